@@ -9,13 +9,15 @@ const stores = caseCount(2400)
 test('the procedure, the general search and brute force agree on small random stores', () => {
   const counts = { valid: 0, illegal: 0, unknown: 0 }
   for (let seed = 0; seed < stores; seed++) {
-    const { recorded, isLegal } = randomStore(seed)
+    const before = seed % 4 === 0 ? 1 + (seed % 7) : 0
+    const { recorded, isLegal } = randomStore(seed, before)
     const operations = operationsIn(recorded)
     const { verdict } = check(etcd, operations)
     counts[verdict]++
     if (isLegal) expect(verdict, `seed ${seed}`).toBe('valid')
     expect(check({ ...etcd, procedures: [] }, operations).verdict, `seed ${seed}`).toBe(verdict)
-    if (recorded.length > 7) continue
+    // Brute force does not support a store with unknown initial contents.
+    if (recorded.length > 7 || before > 0) continue
     expect(isLegalByBruteForce(recorded) ? 'valid' : 'illegal', `brute force, seed ${seed}`).toBe(verdict)
   }
   expect(counts.unknown).toBe(0)

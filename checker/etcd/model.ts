@@ -11,6 +11,7 @@ import type { Model } from '../model.ts'
 import { type ObjectModel, UnreadableOp } from '../object-model.ts'
 import { placeOf } from '../place-of.ts'
 import type { Decision, Limits } from '../procedure.ts'
+import type { Entry, Store } from './contents.ts'
 import { describe } from './describe.ts'
 import {
   contradictionIn,
@@ -22,30 +23,29 @@ import {
   withLatestChanges,
 } from './explain.ts'
 import { answerOf, type EtcdAnswer, type EtcdRequest, type KeyValue, requestOf } from './requests.ts'
-import { type Entry, emptyStore, type Store, step } from './store.ts'
+import { emptyStore, step, unknownStore } from './store.ts'
 
 export const etcd: ObjectModel<Store, EtcdRequest, EtcdAnswer> = {
   summary: "a whole etcd store: range, txn, leaseGrant, leaseRevoke, compact, as etcd's robustness tests record them",
   functions: ['range', 'txn', 'leaseGrant', 'leaseRevoke', 'compact', 'defragment'],
-  init: () => emptyStore,
+  init: () => unknownStore,
   step,
   equal: isSameStore,
   hash: ({ revision }) => revision,
-  readOnly: ({ type }) => type === 'range',
-  // Revisions only increase.
-  lost: ({ revision }, _request, answer) => answer?.revision !== undefined && revision > answer.revision,
+  // A range request changes nothing, so a legal history stays legal without it.
+  removable: (operations) => operations.flatMap(({ input }, index) => (input.type === 'range' ? [[index]] : [])),
   relax: relaxed,
   explain,
   describeOperation: describe,
   describeState({ revision, entries }) {
-    const keys = entries.flatMap(({ key, value, isDeleted }) => (isDeleted ? [] : [`${key}=${value}`]))
+    const keys = entries.flatMap(({ key, value, isDeleted }) => (isDeleted ? [] : [`${key}=${value ?? '?'}`]))
     return `revision ${revision}, ${keys.join(' ') || 'empty'}`
   },
   procedures: [
     {
       name: 'revisions',
       decide(model, operations, limits) {
-        const isThis = model.step === step && model.init() === emptyStore
+        const isThis = model.step === step && model.init() === unknownStore
         return isThis ? decideRevisions(model, operations, limits) : undefined
       },
     },
@@ -65,28 +65,18 @@ type EtcdModel = Model<Store, EtcdRequest, EtcdAnswer>
 function decideRevisions(model: EtcdModel, operations: readonly EtcdOperation[], limits: Limits): Decision {
   const core = contradictionIn(operations)?.pair
   if (core !== undefined) return { verdict: 'illegal', order: [], core, explored: operations.length }
-  if (!canBeEmptyAtFirst(operations)) return { verdict: 'unknown', order: [], explored: 0, reason: notEmpty }
   const indexes = withoutNeedlessCompactions(operations)
   const used = indexes.flatMap((index) => operations[index] ?? [])
-  const { stuck: first, order, ...found } = search(withHints(model, operations), used, limits)
+  const { stuck: first, order, ...found } = search(withHints(model, operations, true), used, limits)
   const decision = { ...found, order: order.map((place) => indexes[place] ?? -1) }
   if (found.verdict !== 'illegal' || first === undefined) return decision
   // Later answers may have ruled out an order that gets further. The search finds it without them, if it is quick.
-  const exact = search(model, used, { ...limits, budget: budgetForStuck })
+  const exact = search(withHints(model, operations, false), used, { ...limits, budget: budgetForStuck })
   const stuck = (exact.verdict === 'illegal' ? exact.stuck : undefined) ?? first
   return { ...decision, order: [], unconfirmedCore: withLatestChanges(operations, indexes[stuck] ?? -1) }
 }
 
 const budgetForStuck = 10_000
-const notEmpty = 'the store was not empty when the history began; give the whole report'
-
-/** Whether the requests up to the first return suffice for the revision of its answer. */
-function canBeEmptyAtFirst(operations: readonly EtcdOperation[]): boolean {
-  const answered = operations.filter(({ output }) => output?.revision !== undefined)
-  const end = answered.reduce((first, each) => Math.min(first, each.return), Number.POSITIVE_INFINITY)
-  const called = operations.filter(({ input, call }) => input.type !== 'range' && call <= end).length
-  return answered.every((each) => each.return > end || (each.output?.revision ?? 0) <= 1 + called)
-}
 
 /**
  * The indexes of all operations that matter. A compaction without an answer matters only if it is needed to explain a
@@ -111,15 +101,23 @@ function revisionIn({ input }: EtcdOperation): number {
   return input.type === 'compact' || input.type === 'range' ? input.revision : 0
 }
 
-/** The model with what later answers show of the changes by requests without an answer. */
-function withHints(model: EtcdModel, operations: readonly EtcdOperation[]): EtcdModel {
-  const canMake = changesAllowedBy(operations)
+/** The model with what the answers show of the first contents and, if `isAhead`, of all later ones. */
+function withHints(model: EtcdModel, operations: readonly EtcdOperation[], isAhead: boolean): EtcdModel {
+  const canMake = isAhead ? changesAllowedBy(operations) : () => true
+  // A store at revision 1 is empty, and so was the store before the change that made revision 2.
+  const isEmptyAtFirst = [...placesOf(operations).values()].some(
+    ({ version, role }) => version === (role === 'write' ? 2 : 1),
+  )
   return {
     ...model,
     step: (store, request, answer) => {
       const isPossible = answer !== undefined || request.type === 'compact' || canMake(request, store.revision + 1)
       return isPossible ? model.step(store, request, answer) : []
     },
+    // Revisions only increase.
+    lost: ({ revision }, _request, answer) => answer?.revision !== undefined && revision > answer.revision,
+    // If the first contents are not known, a read can show some of them.
+    ...(isEmptyAtFirst ? { init: () => emptyStore, readOnly: ({ type }: EtcdRequest) => type === 'range' } : {}),
   }
 }
 
@@ -163,8 +161,10 @@ function isSameStore(a: Store, b: Store): boolean {
   return (
     a.revision === b.revision &&
     a.compacted === b.compacted &&
+    a.knownSince === b.knownSince &&
     isSameList(a.entries, b.entries, isSameEntry) &&
-    isSameList(a.leases, b.leases, (x, y) => x === y)
+    isSameList(a.leases, b.leases, (x, y) => x === y) &&
+    isSameList(a.vacant, b.vacant, (x, y) => x.start === y.start && x.end === y.end)
   )
 }
 

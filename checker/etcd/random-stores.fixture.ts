@@ -5,12 +5,16 @@ import type { EtcdOperation } from './explain.ts'
 import { answerOf, requestOf } from './requests.ts'
 import { type Recorded, SimulatedStore, simulated } from './simulated-store.fixture.ts'
 
-/** `isLegal` means that the history was not damaged. */
-export function randomStore(seed: number): { readonly recorded: Recorded[]; readonly isLegal: boolean } {
+/** `before` is the number of puts before the history begins. `isLegal` means that the history was not damaged. */
+export function randomStore(
+  seed: number,
+  before: number,
+): { readonly recorded: Recorded[]; readonly isLegal: boolean } {
   const draw = chances(seed)
   const values = draw(2) === 0 ? {} : { values: 3 }
   const sizes = { requests: 3 + draw(7), clients: 2 + draw(3), keys: 1 + draw(3) }
-  const recorded = [...simulated(draw, { ...sizes, lost: draw(3) / 10, ...values })]
+  const all = [...simulated(draw, { ...sizes, lost: draw(3) / 10, before, ...values })]
+  const recorded = before === 0 ? all : all.slice(1)
   const changes = draw(3)
   for (let i = 0; i < changes; i++) {
     const place = draw(recorded.length)

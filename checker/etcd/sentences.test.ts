@@ -63,7 +63,15 @@ test.each<[string, string, readonly Row[]]>([
   expect(decide(...rows)).toEqual({ verdict: 'illegal', text, notes: [] })
 })
 
-test('a part of a report is not decided, because the store was not empty when it began', () => {
-  const { verdict, text } = decide([1, 1, 2, get('a'), found(7, 'a', '1', 6)], [1, 3, 4, get('a'), nothing(7)])
-  expect([verdict, text]).toEqual(['unknown', undefined])
+test('a part of a report is decided, although the store was not empty when it began', () => {
+  const first: Row = [1, 1, 2, get('a'), found(7, 'a', '1', 6)]
+  expect(decide(first, [1, 3, 4, get('a'), found(7, 'a', '1', 6)]).verdict).toBe('valid')
+  expect(decide(first, [1, 3, 4, get('a'), nothing(7)]).verdict).toBe('illegal')
+})
+
+test('a compaction without an answer may come before the first answer', () => {
+  const compact = { Type: 'compact', Compact: { Revision: 1 } }
+  const refusal = { ClientError: 'mvcc: required revision has been compacted' }
+  const lost: Row = [1, 1, 2, compact, { Error: 'timeout' }]
+  expect(decide(lost, [2, 3, 4, txn(put('a', '1')), done(2, {})], [2, 5, 6, compact, refusal]).verdict).toBe('valid')
 })

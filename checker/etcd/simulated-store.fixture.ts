@@ -12,6 +12,8 @@ export interface SimulatedOptions {
   readonly keys: number
   /** The share of requests without an answer. */
   readonly lost: number
+  /** Puts before the history begins. */
+  readonly before?: number
   /** The number of different values. If missing, all values are unique. */
   readonly values?: number
 }
@@ -37,6 +39,7 @@ interface Client {
 export function* simulated(draw: Chance, options: SimulatedOptions): Iterable<Recorded> {
   const store = new SimulatedStore()
   const requests = new Requests(draw, options)
+  for (let i = 0; i < (options.before ?? 0); i++) store.answer(requests.put())
   const clients = Array.from({ length: options.clients }, (_, i): Client => {
     return { id: i + 1, time: draw(5), asked: undefined, lease: undefined, latest: store.revision }
   })

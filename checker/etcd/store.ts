@@ -1,62 +1,63 @@
 /**
- * A whole etcd store as one object. Every change makes the next revision, and older revisions can still be read. The
- * store is empty at first, as in all reports of etcd's robustness tests.
+ * A whole etcd store as one object. Every change makes the next revision, and older revisions can still be read. If the
+ * store was not empty when the history began, its contents are unknown until an answer shows them. Unknown contents
+ * contradict no answer.
  */
 import { placeOf } from '../place-of.ts'
+import { type Entry, held, type Store, showing } from './contents.ts'
 import {
   type Action,
   type Condition,
   type EtcdAnswer,
   type EtcdRequest,
   type Found,
-  isIn,
   type KeyRange,
-  type KeyValue,
   noLease,
 } from './requests.ts'
 
-export interface Store {
-  readonly revision: number
-  /** Sorted by key, including deleted keys. */
-  readonly entries: readonly Entry[]
-  readonly leases: readonly string[]
-  /** Revisions below this one can no longer be read. */
-  readonly compacted: number
-}
+export const unknownStore: Store = storeAt(0)
+export const emptyStore: Store = storeAt(1)
 
-/** The state of a key since its `modRevision`. */
-export interface Entry extends KeyValue {
-  readonly isDeleted: boolean
-  readonly lease: string
-  readonly before: Entry | undefined
+/** A store of which only the revision is known. At revision 1, a store is empty. */
+function storeAt(revision: number): Store {
+  return { revision, knownSince: revision, vacant: [], entries: [], leases: [], compacted: -1 }
 }
-
-export const emptyStore: Store = { revision: 1, entries: [], leases: [], compacted: -1 }
 
 /**
- * Returns the possible stores after this request with this answer. If there is no answer, the request is assumed to take
- * effect now.
+ * Returns the possible stores after this request with this answer. There are several only if contents are unknown. If
+ * there is no answer, the request is assumed to take effect now.
  */
 export function step(store: Store, request: EtcdRequest, answer: EtcdAnswer | undefined): readonly Store[] {
+  if (store.revision > 0) return applied(store, request, answer)
+  const { compacted } = store
+  const revision = answer?.revision
+  if (revision === undefined) {
+    // Unknown contents stay unknown after a change.
+    if (request.type !== 'compact' || answer?.refusal !== undefined) return [store]
+    const done = request.revision > compacted ? [{ ...store, compacted: request.revision }] : []
+    return answer === undefined ? [store, ...done] : done
+  }
+  // This is the first answer with a revision. The store had this revision or, if the request made it, the one before.
+  return [revision, revision - 1].flatMap((began) =>
+    began < Math.max(1, compacted) ? [] : applied({ ...storeAt(began), compacted }, request, answer),
+  )
+}
+
+function applied(store: Store, request: EtcdRequest, answer: EtcdAnswer | undefined): readonly Store[] {
   switch (request.type) {
     case 'range':
-      return canAnswerRange(store, request, answer) ? [store] : []
-    case 'txn': {
-      const failed = !request.conditions.every((condition) => holds(store, condition))
-      if ((answer?.txn?.failed ?? failed) !== failed) return []
-      return afterActions(store, failed ? request.onFailure : request.onSuccess, answer)
-    }
+      return afterRange(store, request, answer)
+    case 'txn':
+      return [false, true].flatMap((failed) => {
+        if ((answer?.txn?.failed ?? failed) !== failed || !canDecide(store, request.conditions, failed)) return []
+        return afterActions(store, failed ? request.onFailure : request.onSuccess, answer)
+      })
     case 'leaseGrant':
       return withRevisionOf(answer, { ...store, leases: [...store.leases, request.lease].sort() })
     case 'leaseRevoke':
-      return withRevisionOf(answer, afterRevoke(store, request.lease))
-    case 'compact': {
-      const { revision } = request
-      if (answer?.refusal === 'future revision') return revision > store.revision ? [store] : []
-      if (answer?.refusal === 'compacted') return revision <= store.compacted ? [store] : []
-      if (revision > store.compacted && revision <= store.revision) return [{ ...store, compacted: revision }]
-      return answer === undefined ? [store] : []
-    }
+      return afterRevoke(store, request.lease, answer)
+    case 'compact':
+      return afterCompact(store, request.revision, answer)
     case 'defragment':
       return [store]
     default:
@@ -69,105 +70,123 @@ function withRevisionOf(answer: EtcdAnswer | undefined, store: Store): readonly 
   return answer?.revision === undefined || answer.revision === store.revision ? [store] : []
 }
 
-function canAnswerRange(
+function afterRange(
   store: Store,
   { range, revision }: Extract<EtcdRequest, { type: 'range' }>,
   answer: EtcdAnswer | undefined,
-): boolean {
-  if (answer === undefined) return true
+): readonly Store[] {
+  if (answer === undefined) return [store]
   const { refusal, found } = answer
-  if (refusal === 'future revision') return revision > store.revision
-  if (refusal === 'compacted') return revision < store.compacted
-  if (revision > store.revision || (revision > 0 && revision < store.compacted)) return false
-  if (answer.revision !== undefined && answer.revision !== store.revision) return false
-  if (found === undefined) return true
-  if (answer.revision !== undefined || revision > 0) return shows(store, range, found, revision || store.revision)
-  // Without a revision, the answer may be stale: it may show any revision up to the current one.
+  if (refusal === 'future revision') return revision > store.revision ? [store] : []
+  if (refusal === 'compacted') return revision < store.compacted || store.knownSince > 1 ? [store] : []
+  if (revision > store.revision || (revision > 0 && revision < store.compacted)) return []
+  if (found === undefined) return withRevisionOf(answer, store)
+  if (answer.revision === undefined && revision === 0) return canHaveShown(store, range, found) ? [store] : []
+  const readRevision = revision === 0 ? store.revision : revision
+  return withRevisionOf(answer, store).flatMap((each) => showing(each, range, found, readRevision) ?? [])
+}
+
+/** Whether a stale read can return this answer. Stale reads may read any revision up to the current one. */
+function canHaveShown(store: Store, range: KeyRange, found: Found): boolean {
   const oldest = Math.max(1, ...found.kvs.map(({ modRevision }) => modRevision))
-  for (let at = store.revision; at >= oldest; at--) if (shows(store, range, found, at)) return true
+  for (let revision = store.revision; revision >= oldest; revision--) {
+    if (revision < store.knownSince || showing(store, range, found, revision) !== undefined) return true
+  }
   return false
 }
 
-/** Whether the contents of the store at this revision match the answer. */
-function shows({ entries }: Store, range: KeyRange, found: Found, revision: number): boolean {
-  let [shown, count] = [0, 0]
-  for (let i = placeOf(entries, ({ key }) => key < range.start); i < entries.length; i++) {
-    let entry = entries[i]
-    if (entry === undefined || !isIn(range, entry.key)) break
-    while (entry !== undefined && entry.modRevision > revision) entry = entry.before
-    if (entry === undefined || entry.isDeleted) continue
-    count++
-    if (range.limit > 0 && shown === range.limit) continue
-    const kv = found.kvs[shown++]
-    if (kv === undefined || !isSame(entry, kv, range)) return false
-  }
-  return shown === found.kvs.length && count === found.count
-}
-
-function isSame(entry: Entry, kv: KeyValue, { keysOnly }: KeyRange): boolean {
-  return (
-    entry.key === kv.key &&
-    entry.modRevision === kv.modRevision &&
-    // Version 0 means that the report does not contain it.
-    (entry.version === kv.version || kv.version === 0) &&
-    (entry.value === kv.value || (keysOnly && kv.value === ''))
-  )
-}
-
-/** The current state of a key; `undefined` if the key is absent. */
-function held({ entries }: Store, key: string): Entry | undefined {
-  const entry = entries[placeOf(entries, (each) => each.key < key)]
-  return entry?.key === key && !entry.isDeleted ? entry : undefined
-}
-
-function holds(store: Store, { key, revision, version }: Condition): boolean {
-  const entry = held(store, key)
-  return version > 0 ? entry?.version === version : (entry?.modRevision ?? 0) === revision
+function canDecide(store: Store, conditions: readonly Condition[], failed: boolean): boolean {
+  const found = conditions.map(({ key, revision, version }) => {
+    const entry = held(store, key)
+    if (entry === 'unknown') return undefined
+    const [modRevision, itsVersion] = entry === 'absent' ? [0, 0] : [entry.modRevision, entry.version]
+    if (version > 0) return itsVersion === version || (entry !== 'absent' && itsVersion === 0 ? undefined : false)
+    return modRevision === revision
+  })
+  return failed ? found.some((holds) => holds !== true) : found.every((holds) => holds !== false)
 }
 
 function afterActions(store: Store, actions: readonly Action[], answer: EtcdAnswer | undefined): readonly Store[] {
   const next = store.revision + 1
-  let draft = store
+  let draft: Store = { ...store, revision: next }
+  let isChange = false
+  let isPerhapsChange = false
   for (const [place, action] of actions.entries()) {
     const result = answer?.txn?.results[place]
-    if (action.type === 'range') {
-      if (result !== undefined && !shows(draft, action.range, result, next)) return []
-      continue
-    }
-    const { key } = action
-    const before = held(draft, key)
-    if (action.type === 'put') {
-      const { value, lease } = action
-      // A put with an unknown lease fails the whole transaction.
-      if (lease !== noLease && !store.leases.includes(lease)) return answer === undefined ? [store] : []
-      const version = (before?.version ?? 0) + 1
-      draft = changed(draft, { key, value, lease, modRevision: next, version, isDeleted: false, before: undefined })
-    } else {
-      if (result !== undefined && result.deleted !== (before === undefined ? 0 : 1)) return []
-      if (before !== undefined) draft = changed(draft, deleted(key, next))
+    switch (action.type) {
+      case 'range': {
+        const seen: Store | undefined = result === undefined ? draft : showing(draft, action.range, result, next)
+        if (seen === undefined) return []
+        draft = seen
+        break
+      }
+      case 'put': {
+        const { key, value, lease } = action
+        // A put with an unknown lease fails the whole transaction, unless the lease was granted before the history
+        // began.
+        if (lease !== noLease && !store.leases.includes(lease) && store.knownSince === 1) {
+          return answer === undefined ? [store] : []
+        }
+        const before = held(draft, key)
+        const version = before === 'absent' ? 1 : before === 'unknown' || before.version === 0 ? 0 : before.version + 1
+        draft = changed(draft, { key, value, lease, modRevision: next, version, isDeleted: false, before: undefined })
+        isChange = true
+        break
+      }
+      case 'delete': {
+        const before = held(draft, action.key)
+        if (result !== undefined && before !== 'unknown' && result.deleted !== (before === 'absent' ? 0 : 1)) return []
+        if (before === 'absent' || result?.deleted === 0) break
+        draft = changed(draft, deleted(action.key, next))
+        if (before === 'unknown' && result === undefined) isPerhapsChange = true
+        else isChange = true
+        break
+      }
+      default:
+        return action satisfies never
     }
   }
-  return withRevisionOf(answer, draft)
+  if (isChange) return withRevisionOf(answer, draft)
+  return isPerhapsChange
+    ? [...withRevisionOf(answer, draft), ...withRevisionOf(answer, store)]
+    : withRevisionOf(answer, { ...draft, revision: next - 1 })
 }
 
 function deleted(key: string, modRevision: number): Entry {
   return { key, value: '', lease: noLease, modRevision, version: 0, isDeleted: true, before: undefined }
 }
 
-/** The store with a new entry, at the revision of this entry. */
 function changed(store: Store, entry: Entry): Store {
-  const { modRevision: revision, key } = entry
-  const place = placeOf(store.entries, (each) => each.key < key)
+  const place = placeOf(store.entries, ({ key }) => key < entry.key)
   const top = store.entries[place]
-  if (top?.key !== key) return { ...store, revision, entries: store.entries.toSpliced(place, 0, entry) }
+  if (top?.key !== entry.key) return { ...store, entries: store.entries.toSpliced(place, 0, entry) }
   // A transaction that changes a key twice leaves one entry.
-  const before = top.modRevision === revision ? top.before : top
-  return { ...store, revision, entries: store.entries.with(place, { ...entry, before }) }
+  const before = top.modRevision === entry.modRevision ? top.before : top
+  return { ...store, entries: store.entries.with(place, { ...entry, before }) }
 }
 
 /** Deletes all keys with this lease, at a single revision. */
-function afterRevoke(store: Store, lease: string): Store {
-  const keys = store.entries.filter((each) => each.lease === lease && !each.isDeleted)
+function afterRevoke(store: Store, lease: string, answer: EtcdAnswer | undefined): readonly Store[] {
+  const next = store.revision + 1
+  if (!store.leases.includes(lease)) {
+    // The lease may have been granted before the history began. Then its keys are unknown.
+    return [...withRevisionOf(answer, store), ...(store.knownSince > 1 ? withRevisionOf(answer, storeAt(next)) : [])]
+  }
   const revoked: Store = { ...store, leases: store.leases.filter((each) => each !== lease) }
-  return keys.reduce<Store>((draft, { key }) => changed(draft, deleted(key, store.revision + 1)), revoked)
+  const keys = store.entries.filter((each) => each.lease === lease && !each.isDeleted)
+  if (keys.length === 0) return withRevisionOf(answer, revoked)
+  const left = keys.reduce<Store>((draft, { key }) => changed(draft, deleted(key, next)), revoked)
+  return withRevisionOf(answer, { ...left, revision: next })
+}
+
+function afterCompact(store: Store, revision: number, answer: EtcdAnswer | undefined): readonly Store[] {
+  const isDone = revision > store.compacted && revision <= store.revision
+  if (answer?.refusal === 'future revision') return revision > store.revision ? [store] : []
+  if (answer?.refusal === 'compacted') {
+    if (revision <= store.compacted) return [store]
+    // The store may have been compacted before the history began.
+    return revision <= store.knownSince && store.knownSince > 1 ? [{ ...store, compacted: revision }] : []
+  }
+  if (isDone) return [{ ...store, compacted: revision }]
+  return answer === undefined ? [store] : []
 }
