@@ -101,6 +101,6 @@ function countIn(name: string, count: Json | undefined, fail: (message: string) 
   return Number.isSafeInteger(count) ? { [name]: count } : fail(`${name} should be a whole number`)
 }
 
-function isRepeated(value: Json | undefined, argument: Json | undefined): boolean {
+export function isRepeated(value: Json | undefined, argument: Json | undefined): boolean {
   return value !== undefined && (value === argument || JSON.stringify(value) === JSON.stringify(argument))
 }

@@ -20,7 +20,7 @@ test.each([
 ])('a history can be %s', (_, text) => {
   expect(readHistory(text).events).toEqual([
     { index: 0, timeUs: 0, process: 0, type: 'invoke', f: 'write', value: 3 },
-    { index: 1, timeUs: 1, process: 0, type: 'ok', f: 'write', output: {} },
+    { index: 1, timeUs: 1, process: 0, type: 'ok', f: 'write', value: 3, output: {} },
   ])
 })
 

@@ -7,7 +7,7 @@
  */
 import { isFields, type Json } from '../json.ts'
 import { isModelName } from '../models/index.ts'
-import { type Answer, endingOf, endOf } from './answers.ts'
+import { type Answer, endingOf, endOf, isRepeated } from './answers.ts'
 import { impliedModel, isStoreFunction, plainName, withPlainNames } from './functions.ts'
 import type { History, HistoryEvent, ReadOptions } from './history.ts'
 import type { Draft } from './order.ts'
@@ -73,7 +73,10 @@ export function meaningOf(
     if (type === 'invoke') {
       arguments_.set(process, value)
       if (value !== null && f !== 'read') event.value = value
-    } else if (type === 'ok') complete(event, op)
+      return event
+    }
+    if (isStore && f !== 'read' && value !== null && isRepeated(value, arguments_.get(process))) event.value = value
+    if (type === 'ok') complete(event, op)
     return event
   })
   return { model, events, initial: isStore ? initialOf(events) : null }
