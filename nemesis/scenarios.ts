@@ -30,8 +30,8 @@ interface Scenario {
   readonly needs: readonly string[]
   /** Default: 3. */
   readonly minNodes?: number
-  /** Its steps are shorter than the delay of a slow link. */
-  readonly needsFastLinks?: true
+  /** No slow links are added to it, because its steps depend on the delay of the links. */
+  readonly keepsLinks?: true
   write(script: Script): void
 }
 
@@ -107,7 +107,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   /** Two sides hold an election in single steps, as only one of them runs at a time. The voter between them restarts. */
   lockstep: {
     needs: ['partition', 'pause', 'kill'],
-    needsFastLinks: true,
+    keepsLinks: true,
     write(s) {
       const voter = s.choose('follower', 1)
       const first = s.choose('follower', (s.nodes - 1) >> 1, [voter])
@@ -136,6 +136,35 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       s.wait(0.3, 0.5)
       s.end(frozenAgain)
       s.writes(30, [], 2)
+    },
+  },
+
+  /** Followers that were frozen send late responses and retries. These reach the old leader after it was replaced. */
+  straggler: {
+    needs: ['partition', 'pause', 'weather:slow'],
+    keepsLinks: true,
+    write(s) {
+      const slow = s.drawn('weather:slow', 'all')
+      s.wait(0.3, 0.3)
+      const old = s.choose('leader', 1)
+      const late = s.choose('follower', s.nodes >> 1, [old])
+      const frozenLate = s.hit('pause', late)
+      s.wait(0.8, 1)
+      const frozenOld = s.hit('pause', old)
+      // The messages that are on their way still arrive.
+      s.wait(0.3, 0.3)
+      const cut = s.hit('partition', old, late)
+      s.hit('partition', old, s.choose('follower', s.nodes, [old, late]))
+      s.wait(0.1, 0.1)
+      s.end(slow)
+      s.end(frozenLate)
+      s.failover([old])
+      s.writes(10, [old], 2)
+      s.wait(0.3, 1)
+      s.end(frozenOld)
+      s.wait(0.05, 0.25)
+      s.end(cut)
+      s.wait(0.3, 0.5)
     },
   },
 
@@ -246,10 +275,10 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const list = order
     .flatMap((stream) => stream.shuffle(deck))
     .slice(0, count)
-    .map(([name, { write, needsFastLinks }], at) => {
+    .map(([name, { write, keepsLinks }], at) => {
       const script = new Script({ ...options, random: random.fork(`scenario ${at}`) })
       // The first scenario measures the failover time.
-      const isSlow = at > 0 && !needsFastLinks && script.has('weather:slow') && script.random.chance(slowShare)
+      const isSlow = at > 0 && !keepsLinks && script.has('weather:slow') && script.random.chance(slowShare)
       const isCrawling = isSlow && script.has('weather:crawling') && script.random.chance(0.25)
       if (isSlow) script.drawn(isCrawling ? 'weather:crawling' : 'weather:slow', 'all')
       write(script)
