@@ -8,7 +8,7 @@ import { files } from '../../results/store/run.ts'
 import { judgeInterrupted } from '../run/judge-interrupted.ts'
 import type { RunsOptions } from '../runs/do-runs.ts'
 import { simulate } from '../runs/finished-run.ts'
-import { simulatedRuns } from '../runs/planned-runs.ts'
+import { realRuns, simulatedRuns } from '../runs/planned-runs.ts'
 import { Campaign } from './campaign.ts'
 
 let root = ''
@@ -59,4 +59,35 @@ test('a run whose controller was killed is judged from its history', async () =>
   const notes = ['the run was interrupted before the recovery']
   expect(readRun(dir).outcome).toMatchObject({ outcome: outcome?.outcome, cause: outcome?.cause, notes })
   expect(readdirSync(dir)).toContain(files.page)
+})
+
+/** The timeouts that a campaign uses for a system that responds after 200 ms. */
+async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
+  const timeouts: { ms: number; isInCommand: boolean | undefined }[] = []
+  const sample = simulate(simulatedRuns({ isSwarm: false, durationMs: 1000, faults: [] }, 1, 1).planned('seed 1'))
+  const vacuous = { ...sample.outcome, outcome: 'vacuous', counts: { ...sample.outcome.counts, info: 900 } } as const
+  const doRuns = async ({ next, onFinished }: RunsOptions): Promise<void> => {
+    while (timeouts.length < 9) {
+      const { id, plan, repeat } = next() ?? expect.unreachable()
+      timeouts.push({ ms: plan.opTimeoutMs, isInCommand: repeat?.includes(`--op-timeout ${plan.opTimeoutMs}`) })
+      const outcome = plan.opTimeoutMs < 200 ? vacuous : sample.outcome
+      onFinished({ plan, outcome, run: { ...sample.run, id, mode: 'real', outcome: outcome.outcome } })
+    }
+  }
+  const { signal } = new AbortController()
+  const running = new Campaign({ dir: root, root, signal, system: 'etcd', bug: undefined, doRuns, modes: ['real'] })
+  await running.run(realRuns({ campaign: 1, runs: [], open: { firstSeed: 3, common: { system: 'etcd', ...common } } }))
+  running.end()
+  return timeouts
+}
+
+test('a campaign stops drawing a timeout that the system does not meet, and its commands say so', async () => {
+  const timeouts = await timeoutsOfSlowSystem({})
+  expect(timeouts.map(({ ms }) => ms).sort((a, b) => a - b)).toEqual([150, 300, 300, 300, 1000, 1000, 1000, 1000, 1000])
+  expect(timeouts.filter(({ isInCommand }) => isInCommand)).toHaveLength(2)
+})
+
+test('a campaign keeps the timeout that it was given', async () => {
+  const timeouts = await timeoutsOfSlowSystem({ opTimeoutMs: 150 })
+  expect(new Set(timeouts.map(({ ms }) => ms))).toEqual(new Set([150]))
 })

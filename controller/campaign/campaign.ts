@@ -88,6 +88,7 @@ export class Campaign {
         isTimeOver,
         onFinished: (finished) => {
           if (isFailure(finished.run.outcome)) failed++
+          planned.learn?.(finished.plan, finished.outcome)
           const text = this.#add(finished)
           if (text !== undefined) (progress ?? { print: console.log }).print(text)
           broken = finished.run.outcome === 'harness' ? broken + 1 : 0

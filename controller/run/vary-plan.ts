@@ -34,6 +34,9 @@ export interface SimPlanOptions extends Omit<PlanOptions, 'seed' | 'isVaried'> {
   readonly worldSeed?: string
 }
 
+/** The longest timeout of an operation that is drawn for a black box. */
+export const longestTimeoutMs = 1000
+
 /** The faults of a third-party system whose definition names none. A correct store has to survive each of them. */
 const usualFaults = [...defaults.faults, 'power', 'weather:slow', 'weather:crawling', 'disk:slow', 'crash-point']
 /** Real programs have no crash points at messages or snapshots, and simulated nodes none at system calls. */
@@ -134,7 +137,7 @@ function rangesOf(kind: SystemKind, named: RunSettings, vary: Variations, given:
     workloads: vary.workloads ?? (named.workload === undefined ? openWorkloads(kind, given) : [named.workload]),
     durationsMs: (vary.timeLimitS ?? [named.timeLimitS ?? defaults.durationMs / 1000]).map((seconds) => seconds * 1000),
     clients: [defaults.clients],
-    opTimeoutsMs: named.opTimeoutMs === undefined ? [150, 300, 1000] : [named.opTimeoutMs],
+    opTimeoutsMs: named.opTimeoutMs === undefined ? [150, 300, longestTimeoutMs] : [named.opTimeoutMs],
     systemOptions: (pick) => drawEach(pick, 'option', vary.options ?? {}),
     workloadOptions(workload) {
       const open = Object.entries({ keys: [4, 16, 64], rate: [20, 50] }).filter(

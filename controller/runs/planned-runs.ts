@@ -4,10 +4,12 @@ import { join } from 'node:path'
 import { UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { wrapStoreError } from '../../results/store/disk.ts'
+import type { Outcome } from '../../results/store/outcome.ts'
 import { isFields } from '../../results/store/run.ts'
 import { defaults, drawPlan, type PlanOptions } from '../run/draw-plan.ts'
 import { repeatCommand, repeatSimulated } from '../run/environment.ts'
-import { drawSimPlan, planOf, type SimPlanOptions } from '../run/vary-plan.ts'
+import { systemNamed } from '../run/system-named.ts'
+import { drawSimPlan, longestTimeoutMs, planOf, type SimPlanOptions } from '../run/vary-plan.ts'
 
 export type Mode = 'real' | 'sim'
 
@@ -33,6 +35,8 @@ export interface PlannedRuns {
   readonly count: number
   idAt(index: number): string
   planned(id: string): Required<PlannedRun>
+  /** Lets a finished run change the plans of later ones. */
+  learn?(plan: Plan, outcome: Pick<Outcome, 'outcome' | 'counts'>): void
 }
 
 export function simulatedRuns(options: SimPlanOptions, firstSeed: number, count: number): PlannedRuns {
@@ -108,6 +112,8 @@ export function realRuns({ open, runs }: CampaignDefinition): PlannedRuns {
 }
 
 function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCampaign): PlannedRuns {
+  /** The longest drawn timeout that the system did not meet. */
+  let unmetMs = 0
   return {
     mode: 'real',
     system: common.system ?? defaults.system,
@@ -120,9 +126,15 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
       const faults = faultSets[index % faultSets.length]
       const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
       const named = { ...(faults && { faults }), ...(workload && { workload }) }
-      const asked = { ...common, ...named, seed, isVaried: true, hasScenarios: true }
+      const open = { ...common, ...named, seed, isVaried: true, hasScenarios: true }
+      const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
       const plan = planOf(asked)
       return { id, mode: 'real', group: plan.workload.name, plan, repeat: repeatCommand(asked) }
+    },
+    learn({ opTimeoutMs }, { counts, outcome }) {
+      const { defaults: usual } = systemNamed(common.system ?? defaults.system)
+      const isDrawn = (common.opTimeoutMs ?? usual?.opTimeoutMs) === undefined && opTimeoutMs < longestTimeoutMs
+      if (isDrawn && outcome === 'vacuous' && counts.info > counts.ok) unmetMs = Math.max(unmetMs, opTimeoutMs)
     },
   }
 }
