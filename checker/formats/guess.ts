@@ -4,8 +4,9 @@ import type { History, ReadOptions } from './history.ts'
 import { readJsonl } from './jsonl.ts'
 import { isRefusal, withRefusals } from './normalize.ts'
 import { readRecorded } from './recorded.ts'
+import { startOf, type Text, wholeOf } from './text.ts'
 
-type Reader = (text: string, options: ReadOptions) => History
+type Reader = (text: Text, options: ReadOptions) => History
 
 /** The readers of all formats, by name. */
 export const formats = {
@@ -21,7 +22,7 @@ export const formats = {
       'a failed compare-and-set was taken as proof that the key held another value; --format jepsen-text takes none'
     return observed(history.events.some(isRefusal) ? { ...history, notes: [...history.notes, note] } : history)
   },
-  'etcd-report': readEtcdOperations,
+  'etcd-report': (text, options) => readEtcdOperations(wholeOf(text), options),
 } satisfies Record<string, Reader>
 
 export type FormatName = keyof typeof formats
@@ -29,8 +30,8 @@ export type FormatName = keyof typeof formats
 const sampleSize = 10_000
 
 /** Guesses the format from the beginning of a text. Returns `undefined` if it looks like no known format. */
-export function guessFormat(text: string): FormatName | undefined {
-  const start = text.slice(0, sampleSize).replace(/^(?:\s|,|\ufeff|;[^\n]*(?:\n|$))+/, '')
+export function guessFormat(text: Text): FormatName | undefined {
+  const start = startOf(text, sampleSize).replace(/^(?:\s|,|\ufeff|;[^\n]*(?:\n|$))+/, '')
   if (/^\{\s*"faultline-history"/.test(start)) return 'faultline'
   if (/^INFO\s+jepsen\.util\s+-\s/m.test(start)) return 'etcd-log'
   if (/^(?:\[\s*)?\{\s*"/.test(start)) return guessJson(start)
@@ -49,7 +50,7 @@ function guessJson(start: string): FormatName {
  * has an unknown field.
  */
 export function readHistory(
-  text: string,
+  text: Text,
   format: FormatName | undefined = guessFormat(text),
   options: ReadOptions = {},
 ): History {

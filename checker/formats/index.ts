@@ -16,7 +16,7 @@ export {
   pairs,
   type RecordedOperation,
 } from './pairs.ts'
-export { FormatError, textOf } from './text.ts'
+export { FormatError, type Text, textOf } from './text.ts'
 export { readScalar } from './value-reader.ts'
 export { type WriterName, writers } from './write.ts'
 

@@ -8,7 +8,7 @@ import type { Json } from '../json.ts'
 import { isModelName, isObjectName } from '../models/index.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 import type { History, HistoryEvent, ReadOptions } from './history.ts'
-import { FormatError } from './text.ts'
+import { FormatError, piecesIn, type Text } from './text.ts'
 import { ValueReader } from './value-reader.ts'
 
 /** The first line. It can have further fields, such as the seed, the plan and versions. */
@@ -92,16 +92,18 @@ export class Decoder {
   }
 }
 
-/** Reads a whole history. */
-export function decode(text: string): DecodedHistory {
+/** Reads a whole history. The pieces of its text may end anywhere. */
+export function decode(text: Text): DecodedHistory {
   const decoder = new Decoder()
-  const events = decoder.push(text)
+  const events: HistoryEvent[] = []
+  for (const piece of piecesIn(text)) for (const event of decoder.push(piece)) events.push(event)
   const end = decoder.end()
+  events.push(...end.events)
   // `end` throws if there is no header.
-  return { header: decoder.header as Header, events: [...events, ...end.events], notes: end.notes }
+  return { header: decoder.header as Header, events, notes: end.notes }
 }
 
-export function readJsonl(text: string, { otherModels = [] }: ReadOptions = {}): History {
+export function readJsonl(text: Text, { otherModels = [] }: ReadOptions = {}): History {
   const { header, events, notes } = decode(text)
   const { model } = header
   if (!isModelName(model) && !isObjectName(model) && !otherModels.includes(model))

@@ -23,10 +23,11 @@ import {
   rolesOf,
   type Units,
 } from './roles.ts'
+import type { Text } from './text.ts'
 import { clockOf, isDate, showsUnit, textOf } from './times.ts'
 import { Unreadable } from './value-reader.ts'
 
-export function readRecorded(text: string, notation: Notation, options: ReadOptions = {}): History {
+export function readRecorded(text: Text, notation: Notation, options: ReadOptions = {}): History {
   const read = readRecords(text, notation, (name) => isSkipped(name, options))
   const notes = [...read.notes]
   const fields = new Fields(read, rolesOf(read, options))

@@ -5,6 +5,7 @@
 import type { Json } from '../json.ts'
 import { plural } from '../plural.ts'
 import { isStoreFunction, plainName, storeFunction } from './functions.ts'
+import { piecesIn, type Text } from './text.ts'
 import { type Unreadable, ValueReader } from './value-reader.ts'
 
 export interface RawRecord {
@@ -31,14 +32,22 @@ export interface Records {
 export type Notation = 'edn' | 'json' | 'lines'
 
 /** Fields for which `isSkipped` returns true are not read, so they can have any value. */
-export function readRecords(text: string, notation: Notation, isSkipped: (name: string) => boolean): Records {
-  const reader = new ValueReader(text.replace(/\r\n?/g, '\n'), notation === 'json' ? 'json' : 'edn')
+export function readRecords(text: Text, notation: Notation, isSkipped: (name: string) => boolean): Records {
+  const reader = new ValueReader(withPlainLineBreaks(text), notation === 'json' ? 'json' : 'edn')
   const all = new RecordReader(reader, isSkipped)
   if (notation === 'lines') all.readLines()
   else all.readAll()
   const left = all.place - all.records.length
   if (left > 0) all.notes.push(`${plural(left, 'event')} of the nemesis left out`)
   return all
+}
+
+function withPlainLineBreaks(text: Text): Text {
+  return {
+    *[Symbol.iterator]() {
+      for (const piece of piecesIn(text)) yield piece.replace(/\r\n?/g, '\n')
+    },
+  }
 }
 
 /** The fields of tuples and lines. */
@@ -113,6 +122,7 @@ class RecordReader implements Records {
     const { process } = record.fields
     if (typeof process !== 'string' || !/^:?nemesis/.test(process)) this.records.push(record)
     this.place++
+    this.#reader.forget()
   }
 
   /** Some tools write one object with the list of operations and facts about the whole test. */
@@ -168,6 +178,7 @@ class RecordReader implements Records {
         // Logs also have other lines. A damaged event must not be skipped like them.
         if (/\s:(?:invoke|ok|fail)\s/.test(line)) reader.fail('this line is not a valid event')
         others++
+        reader.forget()
         continue
       }
       const end = reader.at + line.length

@@ -1,4 +1,13 @@
-/** Decodes the bytes of a file. Invalid UTF-8 is an error, because a decoder would replace it by other characters. */
+/**
+ * The text of a history, whole or in pieces, and how it is decoded from bytes. Invalid UTF-8 is an error, because a
+ * decoder would replace it by other characters.
+ */
+
+/**
+ * A string, or the pieces of a text that may be too long for one (512 MB). Each piece but the last ends with a line
+ * break. Readers may iterate over the pieces more than once.
+ */
+export type Text = string | Iterable<string>
 
 /** Thrown if a history cannot be read. Such a history never gets a verdict. */
 export class FormatError extends Error {
@@ -18,7 +27,57 @@ export class FormatError extends Error {
   }
 }
 
-const decoder = new TextDecoder('utf-8', { fatal: true })
+export function piecesIn(text: Text): Iterable<string> {
+  return typeof text === 'string' ? [text] : text
+}
+
+/** Returns the first characters of a text; fewer only if it is shorter. */
+export function startOf(text: Text, length: number): string {
+  let start = ''
+  for (const piece of piecesIn(text)) {
+    start += piece.slice(0, length - start.length)
+    if (start.length === length) break
+  }
+  return start
+}
+
+/** Joins the pieces. Throws a `FormatError` if they are too long for one string. */
+export function wholeOf(text: Text): string {
+  let whole = ''
+  for (const piece of piecesIn(text)) whole = joined(whole, piece)
+  return whole
+}
+
+/** Throws a `FormatError` if the result is too long for one string. */
+export function joined(first: string, second: string): string {
+  try {
+    return first + second
+  } catch (cause) {
+    throw new FormatError(tooLong, 1, 1, { cause })
+  }
+}
+
+/** Returns the line and the column of a character, both from 1. */
+export function positionIn(text: Text, offset: number): readonly [line: number, column: number] {
+  let [line, left] = [1, offset]
+  for (const piece of piecesIn(text)) {
+    const before = piece.slice(0, left)
+    line += lineBreaksIn(before)
+    left -= before.length
+    if (left === 0 || !piece.endsWith('\n')) return [line, before.length - before.lastIndexOf('\n')]
+  }
+  return [line, 1]
+}
+
+function lineBreaksIn(text: string): number {
+  let count = 0
+  for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) count++
+  return count
+}
+
+const tooLong = 'this is too long to be read as one string; write each record on its own line'
+const newline = 0x0a
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** Returns the text without a byte order mark. Throws a `FormatError`. */
 export function textOf(bytes: Uint8Array): string {
@@ -28,27 +87,64 @@ export function textOf(bytes: Uint8Array): string {
   if ((bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff)) {
     throw new FormatError('this is UTF-16; UTF-8 was expected', 1, 1)
   }
-  return decoded(bytes) ?? fail(bytes)
+  const hasMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf
+  return decoded(hasMark ? bytes.subarray(3) : bytes, 1)
 }
 
-function decoded(bytes: Uint8Array): string | undefined {
+/** Like `textOf`, for a file that is read in chunks of any length. Returns pieces of whole lines. */
+export function* decodeChunks(chunks: Iterable<Uint8Array>): Iterable<string> {
+  let line = 1
+  for (const bytes of wholeLines(chunks)) {
+    const piece = line === 1 ? textOf(bytes) : decoded(bytes, line)
+    line += lineBreaksIn(piece)
+    yield piece
+  }
+}
+
+/** Cuts after line breaks. In UTF-8, their byte is never part of another character. */
+function* wholeLines(chunks: Iterable<Uint8Array>): Iterable<Uint8Array> {
+  let unfinished: Uint8Array[] = []
+  for (const chunk of chunks) {
+    const end = chunk.lastIndexOf(newline) + 1
+    if (end > 0) {
+      yield concatenated([...unfinished, chunk.subarray(0, end)])
+      unfinished = []
+    }
+    if (end < chunk.length) unfinished.push(chunk.subarray(end))
+  }
+  if (unfinished.length > 0) yield concatenated(unfinished)
+}
+
+function concatenated(parts: readonly Uint8Array[]): Uint8Array {
+  const whole = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const part of parts) {
+    whole.set(part, at)
+    at += part.length
+  }
+  return whole
+}
+
+/** `line` is the number of the first line, for messages. */
+function decoded(bytes: Uint8Array, line: number): string {
   try {
     return decoder.decode(bytes)
   } catch (error) {
-    if (error instanceof TypeError) return undefined
+    if (error instanceof TypeError) return fail(bytes, line)
     const isTooLong = error instanceof Error && 'code' in error && error.code === 'ERR_STRING_TOO_LONG'
-    throw isTooLong ? new FormatError('this is too long to be read as one string', 1, 1, { cause: error }) : error
+    throw isTooLong ? new FormatError(tooLong, line, 1, { cause: error }) : error
   }
 }
 
 /** Finds the first byte that a decoder would replace by another character. */
-function fail(bytes: Uint8Array): never {
+function fail(bytes: Uint8Array, firstLine: number): never {
   const read = new TextEncoder().encode(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes))
   const valid = bytes.subarray(
     0,
     bytes.findIndex((byte, place) => byte !== read[place]),
   )
   // `stream` leaves out an incomplete character at the end.
-  const lines = new TextDecoder().decode(valid, { stream: true }).split('\n')
-  throw new FormatError('this is not valid UTF-8', lines.length, (lines.at(-1) ?? '').length + 1)
+  const before = new TextDecoder('utf-8', { ignoreBOM: true }).decode(valid, { stream: true })
+  const [line, column] = positionIn(before, before.length)
+  throw new FormatError('this is not valid UTF-8', firstLine - 1 + line, column)
 }

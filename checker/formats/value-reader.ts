@@ -8,7 +8,7 @@
  */
 import type { Json } from '../json.ts'
 import type { KvValue } from '../register/kv-operations.ts'
-import { FormatError } from './text.ts'
+import { FormatError, joined, piecesIn, positionIn, type Text } from './text.ts'
 
 const maximumDepth = 200
 const [newline, blank, hash, comma, zero, nine, semicolon] = [0x0a, 0x20, 0x23, 0x2c, 0x30, 0x39, 0x3b]
@@ -51,8 +51,15 @@ export class Unreadable {
 }
 
 export class ValueReader {
-  readonly #text: string
+  readonly #source: Text
+  readonly #pieces: Iterator<string>
+  /** The part of the source that is in memory. It ends with a whole line, so no token is cut off. */
+  #text = ''
+  /** The offset of `#text` in the source. */
+  #base = 0
   readonly #notation: (typeof notations)['edn']
+  /** The text before this offset is no longer needed. */
+  #forgotten = 0
   /** The nesting depth of the current value. */
   #depth = 0
   /** Why the current value has no counterpart in JSON. */
@@ -64,9 +71,16 @@ export class ValueReader {
   /** Offset of the next character. */
   at = 0
 
-  constructor(text: string, notation: keyof typeof notations) {
-    this.#text = text
+  constructor(text: Text, notation: keyof typeof notations) {
+    this.#source = text
+    this.#pieces = piecesIn(text)[Symbol.iterator]()
     this.#notation = notations[notation]
+    this.#readMore()
+  }
+
+  /** Frees the text before the position. Call it between two records. */
+  forget(): void {
+    this.#forgotten = this.at
   }
 
   get isAtEnd(): boolean {
@@ -76,18 +90,19 @@ export class ValueReader {
   /** The next character that is not white space; '' at the end. */
   peek(): string {
     this.#skipSpace()
-    return this.#text[this.at] ?? ''
+    return this.#text[this.at - this.#base] ?? ''
   }
 
   /** The next characters. The position stays the same. */
   next(length: number): string {
-    return this.#text.slice(this.at, this.at + length)
+    while (this.at + length > this.#base + this.#text.length && this.#readMore());
+    return this.#slice(this.at, this.at + length)
   }
 
   /** Returns the text up to the end of the line. The position stays the same. */
   restOfLine(): string {
-    const end = this.#text.indexOf('\n', this.at)
-    return this.#text.slice(this.at, end === -1 ? this.#text.length : end)
+    const end = this.#text.indexOf('\n', this.at - this.#base)
+    return this.#text.slice(this.at - this.#base, end === -1 ? this.#text.length : end)
   }
 
   /** Reads one value. Throws a `FormatError` if it is damaged or has no counterpart in JSON. */
@@ -104,7 +119,7 @@ export class ValueReader {
     if (this.#flaw === undefined) return value
     const { message, at } = this.#flaw
     this.#flaw = undefined
-    return new Unreadable(this.#text.slice(start, this.at), () => this.fail(message, at))
+    return new Unreadable(this.#slice(start, this.at), () => this.fail(message, at))
   }
 
   /** Skips one value without checking it, and returns its text. */
@@ -116,7 +131,7 @@ export class ValueReader {
     this.#enter()
     while (this.#skipPart(open) || open.length > 0);
     this.#depth--
-    return this.#text.slice(start, this.at)
+    return this.#slice(start, this.at)
   }
 
   /**
@@ -125,7 +140,8 @@ export class ValueReader {
    */
   hasMore(closing: string, start: number): boolean {
     const char = this.peek()
-    if (char === '') this.fail(`${this.#text[start]} is never closed`, start)
+    if (char === '')
+      this.fail(`${Object.keys(closingOf).find((each) => closingOf[each] === closing)} is never closed`, start)
     if (char !== closing) return true
     this.at++
     return false
@@ -135,7 +151,7 @@ export class ValueReader {
   name(start: number): string {
     // Fast path: in most records, the same name follows as in the record before.
     const usual = this.#following.get(this.#name)
-    if (usual !== undefined && this.#text.startsWith(usual.written, this.at)) {
+    if (usual !== undefined && this.#text.startsWith(usual.written, this.at - this.#base)) {
       this.at += usual.written.length
       this.#name = usual.name
     } else this.#readName()
@@ -150,9 +166,9 @@ export class ValueReader {
     const key = this.#value()
     const name = typeof key === 'string' ? key : JSON.stringify(key)
     // In EDN, only a blank shows that this is not the beginning of a longer name.
-    if (isEdn ? this.#text[this.at] === ' ' : this.peek() === ':') {
+    if (isEdn ? this.#text[this.at - this.#base] === ' ' : this.peek() === ':') {
       this.at++
-      if (this.#flaw === undefined) this.#following.set(this.#name, { name, written: this.#text.slice(at, this.at) })
+      if (this.#flaw === undefined) this.#following.set(this.#name, { name, written: this.#slice(at, this.at) })
     }
     this.#name = name
   }
@@ -164,14 +180,32 @@ export class ValueReader {
 
   /** Throws a `FormatError` with the line and column of `offset`. */
   fail(message: string, offset: number = this.at): never {
-    const lines = this.#text.slice(0, offset).split('\n')
-    throw new FormatError(message, lines.length, (lines.at(-1) ?? '').length + 1)
+    throw new FormatError(message, ...positionIn(this.#source, offset))
+  }
+
+  /** Returns false at the end of the source. At least doubles the text that is kept, so a long value takes linear time. */
+  #readMore(): boolean {
+    const kept = this.#slice(this.#forgotten, Number.POSITIVE_INFINITY)
+    let more = ''
+    while (more.length <= kept.length) {
+      const { done, value } = this.#pieces.next()
+      if (done) break
+      more = joined(more, value)
+    }
+    if (more === '') return false
+    this.#text = joined(kept, more)
+    this.#base = this.#forgotten
+    return true
+  }
+
+  #slice(start: number, end: number): string {
+    return this.#text.slice(start - this.#base, end - this.#base)
   }
 
   /** Notes why the current value has no counterpart in JSON. Returns its text. */
   #refuse(message: string, at: number): string {
     this.#flaw ??= { message, at }
-    return this.#text.slice(at, this.at)
+    return this.#slice(at, this.at)
   }
 
   #enter(): void {
@@ -192,15 +226,17 @@ export class ValueReader {
 
   /** Skips white space and comments. Returns the code of the next character. */
   #skipBlanks(): number {
-    let code = this.#text.charCodeAt(this.at)
-    while (code === blank || code === comma || code === newline) code = this.#text.charCodeAt(++this.at)
+    let code = this.#text.charCodeAt(this.at - this.#base)
+    while (code === blank || code === comma || code === newline) code = this.#text.charCodeAt(++this.at - this.#base)
     // Fast path: most values begin here, and the regular expression is slower than this test.
     if (code > blank && code < 128 && code !== semicolon) return code
     const { space } = this.#notation
-    space.lastIndex = this.at
-    space.test(this.#text)
-    this.at = space.lastIndex
-    return this.#text.charCodeAt(this.at)
+    do {
+      space.lastIndex = this.at - this.#base
+      space.test(this.#text)
+      this.at = this.#base + space.lastIndex
+    } while (space.lastIndex === this.#text.length && this.#readMore())
+    return this.#text.charCodeAt(this.at - this.#base)
   }
 
   #value(): Json {
@@ -280,7 +316,7 @@ export class ValueReader {
   #string(): string {
     const start = this.at
     this.#skipString()
-    const literal = this.#text.slice(start, this.at)
+    const literal = this.#slice(start, this.at)
     const plain = this.#notation.escaped.test(literal) ? this.#unescaped(literal, start) : literal.slice(1, -1)
     // In EDN, a string that begins with a colon keeps its quotes: without them it would equal a keyword. A string that
     // begins with a quote also keeps them: without them it could equal such a string.
@@ -308,13 +344,15 @@ export class ValueReader {
   /** Fast path for most numbers: whole ones of up to 15 digits before a blank, a comma or a closing bracket. */
   #count(): number | undefined {
     const { at } = this
-    const first = this.#text.charCodeAt(at)
+    const first = this.#text.charCodeAt(at - this.#base)
     let count = 0
     let code = first
-    for (; code >= zero && code <= nine; code = this.#text.charCodeAt(++this.at)) count = 10 * count + code - zero
+    for (; code >= zero && code <= nine; code = this.#text.charCodeAt(++this.at - this.#base))
+      count = 10 * count + code - zero
     const digits = this.at - at
     const isCount = digits > 0 && digits <= (first === zero ? 1 : 15)
-    if (isCount && (code === blank || code === comma || /[\])}]/.test(this.#text[this.at] ?? ''))) return count
+    if (isCount && (code === blank || code === comma || /[\])}]/.test(this.#text[this.at - this.#base] ?? '')))
+      return count
     this.at = at
     return undefined
   }
@@ -358,10 +396,13 @@ export class ValueReader {
 
   #skipString(): void {
     const start = this.at
-    let end = this.#text.indexOf('"', start + 1)
-    while (this.#isEscaped(end)) end = this.#text.indexOf('"', end + 1)
-    if (end === -1) this.fail('a string is never closed', start)
-    this.at = end + 1
+    do {
+      let end = this.#text.indexOf('"', start + 1 - this.#base)
+      while (this.#isEscaped(end)) end = this.#text.indexOf('"', end + 1)
+      this.at = this.#base + end + 1
+      if (end !== -1) return
+    } while (this.#readMore())
+    this.fail('a string is never closed', start)
   }
 
   #isEscaped(offset: number): boolean {
@@ -374,14 +415,14 @@ export class ValueReader {
   #token(): string {
     const start = this.at
     const { token } = this.#notation
-    token.lastIndex = start
+    token.lastIndex = start - this.#base
     token.test(this.#text)
-    this.at = token.lastIndex
-    return this.#text.slice(start, this.at)
+    this.at = this.#base + token.lastIndex
+    return this.#slice(start, this.at)
   }
 
   #startsWith(start: string): boolean {
-    return this.#notation.isEdn && this.#text.startsWith(start, this.at)
+    return this.#notation.isEdn && this.#text.startsWith(start, this.at - this.#base)
   }
 }
 

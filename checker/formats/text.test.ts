@@ -1,0 +1,67 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { guessFormat, readHistory } from './guess.ts'
+import { decodeChunks, positionIn, type Text, textOf, wholeOf } from './text.ts'
+
+const bytesOf = (text: string) => new TextEncoder().encode(text)
+
+/** The text of a file that is read in chunks of this size. */
+function inChunks(bytes: Uint8Array, size: number): Iterable<string> {
+  const count = Math.ceil(bytes.length / size)
+  const chunks = Array.from({ length: count }, (_, place) => bytes.subarray(place * size, (place + 1) * size))
+  return { [Symbol.iterator]: () => decodeChunks(chunks)[Symbol.iterator]() }
+}
+
+function resultOf(read: () => unknown): unknown {
+  try {
+    return read()
+  } catch (error) {
+    return String(error)
+  }
+}
+
+const texts = fc.string({ unit: fc.constantFrom('a', '\n', '\r', 'ä', '€', '😀', '\ufeff'), maxLength: 30 })
+
+test('chunks of any size give the same text in whole lines, or the same error for a damaged byte', () => {
+  fc.assert(
+    fc.property(texts, fc.integer({ min: 1, max: 9 }), fc.nat(100), (text, size, damaged) => {
+      const bytes = bytesOf(text)
+      bytes[damaged] = 0xc0
+      const pieces = inChunks(bytes, size)
+      expect(resultOf(() => wholeOf(pieces))).toBe(resultOf(() => textOf(bytes)))
+      if (damaged >= bytes.length) expect([...pieces].slice(0, -1).every((piece) => piece.endsWith('\n'))).toBe(true)
+    }),
+  )
+})
+
+test('a character has the same line and column in pieces as in one string', () => {
+  fc.assert(
+    fc.property(texts, fc.nat(30), (text, offset) => {
+      const lines = text.slice(0, offset).split('\n')
+      expect(positionIn(text.split(/(?<=\n)/), offset)).toEqual([lines.length, (lines.at(-1) ?? '').length + 1])
+    }),
+  )
+})
+
+const fixtures = join(import.meta.dirname, '../fixtures')
+const recorded = readdirSync(fixtures, { recursive: true, withFileTypes: true })
+  .filter((entry) => entry.isFile() && /\.(?:jsonl?|edn|log|csv)$/.test(entry.name))
+  .map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8'))
+  .filter(({ length }) => length < 10_000)
+const overSeveralLines = [
+  '[{:process 0 :type :invoke\r\n :f :write ; a comment\n :value "a\nb"}\n\n#_\n{:a 1}\n{:process 0 :type :ok :f :write}\n]\n',
+  JSON.stringify({ ops: [{ client: 1, f: 'write', value: 1, call: 1, return: 2 }], seed: 1 }, undefined, 1),
+  'starting\n0 :invoke :write 1\nnothing\n\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1e999\n',
+]
+
+test('a history that is read line by line gives the same events or the same error, also with a character missing', () => {
+  const damaged = overSeveralLines.flatMap((text) =>
+    Array.from(text, (_, at) => text.slice(0, at) + text.slice(at + 1)),
+  )
+  const read = (text: Text) => resultOf(() => [guessFormat(text), readHistory(text)])
+  for (const text of [...recorded, ...overSeveralLines, ...damaged]) {
+    expect(read(text.split(/(?<=\n)/)), text).toEqual(read(text))
+  }
+})
