@@ -117,10 +117,11 @@ export class ClientConnection implements Connection {
         return { value: this.#stored(await required(operations.echo, 'echo')(client, request.value)) }
       case 'txn': {
         const parts: unknown = await required(operations.txn, 'txn')(client, request.value)
-        if (isAnswerTo(request.value, parts)) return { value: parts }
+        const value = inRequestOrder(request.value, parts)
+        if (value !== undefined) return { value }
         throw this.#mistake(
-          `txn returned ${JSON.stringify(parts)}; expected its parts, each read with the list of ` +
-            'numbers that it found: [["r", "x", [1, 2]], ["append", "y", 3]]',
+          `txn returned ${JSON.stringify(parts)}; expected its parts ${JSON.stringify(request.value)}, each read ` +
+            'with the list of numbers that it found, such as ["r", "x", [1, 2]]',
         )
       }
       case 'cas': {
@@ -163,11 +164,22 @@ export class ClientConnection implements Connection {
   }
 }
 
-function isAnswerTo(parts: readonly TxnPart[], answer: unknown): answer is readonly TxnPart[] {
-  const isList = (list: unknown): boolean =>
+/**
+ * Returns the parts of a response in the order of the request; `undefined` if they are other parts. Only their order on
+ * each key must be the same.
+ */
+function inRequestOrder(request: readonly TxnPart[], response: unknown): readonly TxnPart[] | undefined {
+  if (!Array.isArray(response) || response.length !== request.length || !response.every(Array.isArray)) return undefined
+  const isList = (list: unknown): list is readonly number[] | null =>
     list === null || (Array.isArray(list) && list.every((item) => typeof item === 'number'))
-  const isSame = ([f]: TxnPart, part: unknown): boolean => Array.isArray(part) && (f !== 'r' || isList(part[2]))
-  return Array.isArray(answer) && answer.length === parts.length && parts.every((part, at) => isSame(part, answer[at]))
+  const byKey = Map.groupBy(response, ([, key]) => key)
+  const parts = request.flatMap((part): readonly TxnPart[] => {
+    const [f, , value]: readonly unknown[] = byKey.get(part[1])?.shift() ?? []
+    if (f !== part[0]) return []
+    if (f === 'r') return isList(value) ? [['r', part[1], value]] : []
+    return String(value ?? part[2]) === String(part[2]) ? [part] : []
+  })
+  return parts.length === request.length ? parts : undefined
 }
 
 function required<Operation>(operation: Operation | undefined, name: string): Operation {
