@@ -3,9 +3,8 @@
  * and Elle record it, `[["r", "x", null], ["w", "y", 1], ["append", "z", 2]]`. The answer is the same list with the
  * values that were read. A key holds either a written value or a list of appended items.
  */
-import type { Json } from '../json.ts'
-import type { IsolationLevel } from '../object-model.ts'
-import { type Item, isItem, keyOf, type ObjectModel, throwUnexpected, throwUnknownFunction } from '../object-model.ts'
+import type { IsolationLevel, Item, ObjectModel } from '../object-model.ts'
+import { codec } from './codec.ts'
 import { explainIsolation } from './explain.ts'
 import { isolationProcedure } from './isolation.ts'
 import { definitionOf, withoutOthers } from './levels.ts'
@@ -63,18 +62,7 @@ function transactionsFrom(initial: Item | null, level: IsolationLevel): ObjectMo
       const found = explainIsolation(operations, { initial, promised: level, failed: failed() })
       return found && { ...found, proof: definitionOf(level, this, withoutOthers(found.operations, operations)) }
     },
-    codec: {
-      input(op) {
-        const { f, value } = op
-        if (f !== 'txn') return throwUnknownFunction(f, functions)
-        return { ...keyOf(op), parts: listOf(value, f).map(partOf) }
-      },
-      output({ parts }, output) {
-        const answers = listOf(output, 'txn')
-        if (answers.length !== parts.length) return throwUnexpected('one answer for each of its parts', 'txn', output)
-        return parts.map((part, place) => (part.f === 'r' ? seenIn(answers[place]) : undefined))
-      },
-    },
+    codec,
   }
 }
 
@@ -103,31 +91,4 @@ function describe(part: TxnPart, seen: TxnValue | undefined): string {
 
 function isList<T>(value: T | readonly T[] | undefined): value is readonly T[] {
   return Array.isArray(value)
-}
-
-function listOf(value: Json | undefined, f: string): readonly Json[] {
-  return isList<Json>(value) ? value : throwUnexpected('a list of reads, writes and appends', f, value)
-}
-
-function partOf(part: Json): TxnPart {
-  const [name, given, value]: readonly (Json | undefined)[] = isList<Json>(part) ? part : []
-  const f = typeof name === 'string' ? (longNames[name.replace(/^:/, '')] ?? name.replace(/^:/, '')) : undefined
-  if (typeof given !== 'string' && typeof given !== 'number') return throwUnexpected(examples, 'txn', part)
-  const key = String(given)
-  if (f === 'r') return { f, key }
-  if (f === 'w' && (isItem(value) || value === null)) return { f, key, value }
-  return f === 'append' && isItem(value) ? { f, key, value } : throwUnexpected(examples, 'txn', part)
-}
-
-/** The names of functions in Knossos' multi-register. */
-const longNames: Readonly<Record<string, string>> = { read: 'r', write: 'w' }
-
-const examples = 'parts such as ["r", "x", null], ["w", "x", 1] or ["append", "x", 1]'
-
-function seenIn(answer: Json | undefined): TxnValue {
-  const value = isList<Json>(answer) ? answer[2] : undefined
-  if (value === null || isItem(value)) return value
-  return isList<Json>(value) && value.every(isItem)
-    ? value
-    : throwUnexpected('reads such as ["r", "x", 1]', 'txn', answer)
 }
