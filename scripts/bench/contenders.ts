@@ -1,0 +1,77 @@
+/** The checkers that the benchmark compares, and how one of their processes is measured. */
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { stripTypeScriptTypes } from 'node:module'
+import { join, resolve } from 'node:path'
+import { execa } from 'execa'
+import { packChecker } from '../pack-checker.ts'
+import type { Job } from './rows.ts'
+
+export interface Contender {
+  readonly name: string
+  /** Returns `undefined` if this checker has no model for the history. */
+  commandOf(job: Job): readonly string[] | undefined
+}
+
+/** The checker of this clone, packed as for the registry. */
+export async function thisChecker(scratch: string): Promise<Contender> {
+  await execa('tar', ['-xzf', await packChecker(scratch), '-C', scratch])
+  return packageIn(join(scratch, 'package'), { name: 'porcupine-ts', scratch })
+}
+
+/** The package `porcupine-ts` in a folder, installed or as source. */
+export function packageIn(folder: string, { name, scratch }: { name: string; scratch: string }): Contender {
+  const { bin, exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+  const exported = (name: string) => resolve(folder, exports[name].default ?? exports[name])
+  // Loading TypeScript would add to the time of the short rows.
+  const ownModels = join(scratch, 'own-models.mjs')
+  writeFileSync(ownModels, stripTypeScriptTypes(readFileSync(join(import.meta.dirname, 'own-models.ts'), 'utf8')))
+  const programs = {
+    command: [resolve(folder, bin['porcupine-ts']), '--brief'],
+    'own-models': [ownModels, exported('.')],
+    random: [join(import.meta.dirname, 'random.ts'), exported('.'), exported('./models')],
+  }
+  return { name, commandOf: (job) => [process.execPath, ...programs[job.program], ...job.arguments] }
+}
+
+/** Builds `porcupine/main.go` against a checkout of Porcupine. Nothing is downloaded. */
+export async function porcupineIn(checkout: string, { go, scratch }: { go: string; scratch: string }) {
+  const folder = join(scratch, 'porcupine')
+  mkdirSync(folder)
+  cpSync(join(import.meta.dirname, 'porcupine'), folder, { recursive: true })
+  const module = 'github.com/anishathalye/porcupine'
+  const replace = `replace ${module} => ${JSON.stringify(resolve(checkout))}`
+  writeFileSync(join(folder, 'go.mod'), `module bench\ngo 1.19\nrequire ${module} v0.0.0\n${replace}\n`)
+  await execa(go, ['build', '-o', 'main', '.'], { cwd: folder, env: { GOPROXY: 'off', CGO_ENABLED: '0' } })
+  const commandOf = ({ porcupine }: Job) => porcupine && [join(folder, 'main'), ...porcupine]
+  return { name: 'Porcupine', commandOf } satisfies Contender
+}
+
+export interface Measurement {
+  /** User and system time of all threads. */
+  readonly seconds: number
+  readonly peakMegabytes: number
+  readonly stdout: string
+  readonly stderr: string
+  readonly exitCode: number | undefined
+}
+
+export interface Limits {
+  /** Processor time. */
+  readonly seconds: number
+  readonly megabytes: number
+}
+
+/** Runs a command under GNU time. The kernel ends it at a limit. */
+export async function measure(command: readonly string[], limits: Limits, scratch: string): Promise<Measurement> {
+  const report = join(scratch, 'usage')
+  const limited = `ulimit -c 0 && ulimit -t ${limits.seconds} && ulimit -d ${1024 * limits.megabytes} && exec "$@"`
+  const words = ['-q', '-o', report, '-f', '%U %S %M', 'sh', '-c', limited, 'sh', ...command]
+  const { stdout, stderr, exitCode } = await execa('time', words, { reject: false })
+  const [user = 0, system = 0, kilobytes = 0] = readFileSync(report, 'utf8').split(' ').map(Number)
+  return { seconds: user + system, peakMegabytes: kilobytes / 1024, stdout, stderr, exitCode }
+}
+
+export async function hasGnuTime(): Promise<boolean> {
+  const { stdout, stderr } = await execa('time', ['--version'], { reject: false })
+  return `${stdout}${stderr}`.includes('GNU')
+}
