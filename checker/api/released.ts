@@ -8,9 +8,9 @@ import type { History, ReadOptions } from '../formats/history.ts'
 import { HistoryError, pairs } from '../formats/pairs.ts'
 import { FormatError } from '../formats/text.ts'
 import type { Model } from '../model.ts'
-import { type KvModel, type ModelName, modelNamed, withInitial } from '../models/index.ts'
+import { type ModelName, modelNamed, withInitial } from '../models/index.ts'
 import type { Operation } from '../operation.ts'
-import type { KvInput, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
+import type { KvInput, KvOutput, KvValue } from '../register/kv-operations.ts'
 
 export {
   type WeakerConsistency as Weaker,
@@ -90,25 +90,5 @@ export async function checkColumnsInWorkers(
   return checkColumns(columns, options)
 }
 
-export type { OperationEvent as Happening } from './monitor.ts'
-
-export interface Moment {
-  isOpen(id: number): boolean
-  readonly earliestOpen: number
-  readonly begin: number
-}
-export interface Residue<S, I, O> {
-  readonly init: S
-  readonly operations: readonly Operation<I, O>[]
-  readonly excludes?: (operation: Operation<I, O>) => boolean
-}
-/** Removed old operations from a monitor. Now it keeps them, and never calls these functions. */
-export type Reduction<S, I, O> = (
-  model: Model<S, I, O>,
-  operations: readonly Operation<I, O>[],
-  moment: Moment,
-) => Residue<S, I, O> | undefined
-
-export function kvReductions(_model: KvModel): readonly Reduction<KvState, KvInput, KvOutput>[] {
-  return []
-}
+// `porcupine-ts/columns` is this file, and has the names of the monitor too.
+export { type Happening, kvReductions, type Moment, type Reduction, type Residue } from './monitor.ts'

@@ -11,7 +11,9 @@ import { isPending } from '../operation.ts'
 import type { KvInput, KvOutput, KvState } from '../register/kv-operations.ts'
 import * as plainHistories from '../register/register-histories.fixture.ts'
 import { type HistoryShape, type KvOperation, randomHistory } from '../register/versions.suite.ts'
-import { HistoryMonitor, Monitor, type MonitorOptions, type OperationEvent } from './monitor.ts'
+import { HistoryMonitor, kvReductions } from './history-monitor.ts'
+import type { OperationEvent } from './key-monitor.ts'
+import { Monitor, type MonitorOptions } from './monitor.ts'
 
 type KvEvent = OperationEvent<KvInput, KvOutput>
 
@@ -80,6 +82,11 @@ function compare(history: Stream, options: MonitorOptions<KvState, KvInput, KvOu
   return whole
 }
 
+/** Every fifth history is checked without reductions. */
+function optionsFor(model: KvModel, seed: number) {
+  return { interval: seed % 4, reductions: seed % 5 === 0 ? [] : kvReductions(model) }
+}
+
 const withVersions: readonly [string, Pick<HistoryShape, 'model' | 'values' | 'pending' | 'informed'>][] = [
   ['versions', { model: casRegister, values: 0, pending: 12, informed: 70 }],
   ['versions, repeated values and deletes', { model: casRegister, values: 3, pending: 30, informed: 60 }],
@@ -94,7 +101,7 @@ describe('a monitor returns the verdict of `check`, and its alarm names the even
     const counts = { valid: 0, illegal: 0, unknown: 0 }
     for (let seed = 1; seed <= caseCount(800); seed++) {
       const history = streamOf(shape.model, randomHistory(shape, seed), seed)
-      counts[compare(history, { interval: seed % 4 }, `${name} ${seed}`)]++
+      counts[compare(history, optionsFor(shape.model, seed), `${name} ${seed}`)]++
     }
     expect(counts.illegal).toBeGreaterThan(caseCount(50))
   })
@@ -111,7 +118,7 @@ describe('a monitor returns the verdict of `check`, and its alarm names the even
     const counts = { valid: 0, illegal: 0, unknown: 0 }
     for (let seed = 1; seed <= caseCount(800); seed++) {
       const { model, operations } = plainHistories.randomHistory(shape, seed)
-      counts[compare(streamOf(model, operations, seed), { interval: seed % 4 }, `${name} ${seed}`)]++
+      counts[compare(streamOf(model, operations, seed), optionsFor(model, seed), `${name} ${seed}`)]++
     }
     expect(counts.illegal).toBeGreaterThan(caseCount(50))
   })
