@@ -7,7 +7,7 @@ import { AuditedCluster } from './cluster.ts'
 import { electedWithoutMajority, type InvariantName, invariants } from './invariants.ts'
 import { Readings } from './readings.ts'
 import type { TracedEvent } from './trace.ts'
-import { readTraces } from './trace.ts'
+import { mergedTraces } from './trace.ts'
 
 const checks = Object.entries(invariants) as [InvariantName, (typeof invariants)[InvariantName]][]
 
@@ -57,11 +57,11 @@ export class Audit {
 
 /** Audits the traces that nodes have written to `directory`. `startUs` becomes time 0. */
 export function auditTraces(directory: string, startUs?: number): AuditResult {
-  return auditOf(readTraces(directory)).result(startUs)
+  return auditOf(mergedTraces(directory)).result(startUs)
 }
 
 /** Audits events that are ordered by time. */
-export function auditOf(events: readonly TracedEvent[]): Audit {
+export function auditOf(events: Iterable<TracedEvent>): Audit {
   const audit = new Audit()
   for (const traced of events) audit.observe(traced)
   return audit

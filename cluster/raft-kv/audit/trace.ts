@@ -5,6 +5,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { fileLines } from '../../file-pieces.ts'
 import { traceSuffix } from '../../program.ts'
 import type { LogPosition, NodeId } from '../raft/message.ts'
 import type { Role } from '../raft/ready.ts'
@@ -73,11 +74,28 @@ export interface TracedEvent {
 
 /** The events of all nodes whose traces are in `directory`, in the order of their times. */
 export function readTraces(directory: string): readonly TracedEvent[] {
-  return readTraceFiles(
-    readdirSync(directory)
-      .filter((file) => file.endsWith(traceSuffix))
-      .map((file) => join(directory, file)),
-  )
+  return [...mergedTraces(directory)]
+}
+
+/** Like `readTraces`, but keeps only the next event of each node, as the traces of a long run take gigabytes. */
+export function* mergedTraces(directory: string): Generator<TracedEvent> {
+  const traces = readdirSync(directory)
+    .filter((file) => file.endsWith(traceSuffix))
+    .map((file) => join(directory, file))
+    .map((path) => eventsIn(fileLines(path), path))
+  try {
+    const heads = traces.map((trace) => trace.next().value)
+    for (;;) {
+      const firstUs = Math.min(...heads.map((head) => head?.timeUs ?? Number.POSITIVE_INFINITY))
+      const place = heads.findIndex((head) => head?.timeUs === firstUs)
+      const first = heads[place]
+      if (first === undefined) return
+      yield first
+      heads[place] = traces[place]?.next().value
+    }
+  } finally {
+    for (const trace of traces) trace.return(undefined)
+  }
 }
 
 /** Each file is a trace, or a log that `eventsOfLog` understands with the patterns `own`. */
@@ -96,20 +114,26 @@ export class TraceError extends Error {}
 
 /** Ignores lines that are incomplete because the node was killed or its disk was full. */
 export function parseTrace(text: string, file: string): readonly TracedEvent[] {
-  return text.split('\n').flatMap((line, at) => {
-    if (!line.startsWith('{') || !line.endsWith('}')) return []
+  return [...eventsIn(text.split('\n'), file)]
+}
+
+function* eventsIn(lines: Iterable<string>, file: string): Generator<TracedEvent, undefined> {
+  let number = 0
+  for (const line of lines) {
+    number++
+    if (!line.startsWith('{') || !line.endsWith('}')) continue
     let traced: Readonly<Record<string, unknown>>
     try {
       traced = JSON.parse(line)
     } catch {
-      return []
+      continue
     }
     const { timeUs, node, ...event } = traced
-    if (typeof timeUs !== 'number' || typeof node !== 'string') return []
+    if (typeof timeUs !== 'number' || typeof node !== 'string') continue
     const wrong = wrongField(event)
-    if (wrong !== undefined) throw new TraceError(`line ${at + 1} of ${file} has no valid "${wrong}": ${line}`)
-    return [{ timeUs, node, event: event as unknown as RaftEvent }]
-  })
+    if (wrong !== undefined) throw new TraceError(`line ${number} of ${file} has no valid "${wrong}": ${line}`)
+    yield { timeUs, node, event: event as unknown as RaftEvent }
+  }
 }
 
 const isNumber = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0

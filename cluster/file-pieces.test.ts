@@ -1,0 +1,20 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { fileLines, filePieces } from './file-pieces.ts'
+
+test.each([
+  ['an empty file', ''],
+  ['one line without a line break', 'a'],
+  ['empty lines', '\n\na\n\n'],
+  ['characters that lie across two chunks', '€€€\n'.repeat(30_000)],
+  ['a line that is longer than two chunks', `a\n${'€'.repeat(60_000)}\nb`],
+])('%s is read completely', (_, text) => {
+  const dir = mkdtempSync(join(tmpdir(), 'faultline-pieces-'))
+  onTestFinished(() => rmSync(dir, { recursive: true }))
+  const path = join(dir, 'file')
+  writeFileSync(path, text)
+  expect([...filePieces(path)].join('')).toBe(text)
+  expect([...fileLines(path)]).toEqual(text.split('\n'))
+})
