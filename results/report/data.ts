@@ -1,6 +1,7 @@
 /** The data that the page's program draws, as compressed JSON in the page. */
 
 import { deflateRawSync } from 'node:zlib'
+import type { Matched } from 'porcupine-ts/formats'
 import { type FaultEvidence, nodeNames } from '../../nemesis/plan.ts'
 import { nodeOf } from '../store/describe-event.ts'
 import { brokeAt, type Failure } from '../store/messages.ts'
@@ -15,7 +16,7 @@ import { type NodeLog, readLogs } from './logs.ts'
 export interface PageData {
   readonly endUs: number
   readonly nodes: readonly string[]
-  /** In order of call. */
+  /** In order of call. Of a long run, only a part. */
   readonly ops: readonly Op[]
   /** The ids of the anomaly's ops, in order of call. */
   readonly core: readonly number[]
@@ -49,30 +50,50 @@ export interface Band {
 }
 
 const eventsAtMost = 20_000
+/** With more ops, a browser would need too much time and memory. Those of the anomaly come on top. */
+export const opsAtMost = 200_000
 
 /** The data before it is packed. Reads the nodes' logs from `run.dir`; everything else comes from `run`. */
 export function pageData(run: LoadedRun, endUs: number): PageData {
   const { outcome, operations, events } = run
   const broke = brokeAt(outcome, events, endUs)
-  const ops = operations.map((operation): Op => {
+  // A process has only one op open at a time, so process and call time identify it.
+  const isInCore = ({ invocation }: Matched): boolean =>
+    outcome?.anomaly?.core.some(
+      ({ process, callUs }) => process === invocation.process && callUs === invocation.timeUs,
+    ) === true
+  const shown = sampled(operations, broke.timeUs, isInCore)
+  const ops = shown.map((operation): Op => {
     const { invocation, completion } = operation
     const more = { id: invocation.index, outcome: outcomeOf(operation), endUs: completion?.timeUs ?? endUs }
     return { ...shownOperation(operation), ...more }
   })
-  // A process has only one op open at a time, so process and call time identify it.
-  const isInCore = (op: Op) =>
-    outcome?.anomaly?.core.some(({ process, callUs }) => process === op.process && callUs === op.callUs) === true
   return {
     endUs,
     nodes: nodesOf(run),
     ops,
-    core: ops.filter(isInCore).map(({ id }) => id),
+    core: shown.filter(isInCore).map(({ invocation }) => invocation.index),
     bands: bandsOf(run.evidence, endUs),
     states: statesOf(events, leaderships(events, endUs), endUs),
     events: nodeEvents(events).slice(0, eventsAtMost),
     logs: readLogs(run, broke.timeUs),
     broke,
   }
+}
+
+/** Of a long run, keeps all ops near a moment, those that are needed, and an even sample of the others. */
+function sampled(
+  operations: readonly Matched[],
+  timeUs: number,
+  isNeeded: (operation: Matched) => boolean,
+): readonly Matched[] {
+  const { length } = operations
+  if (length <= opsAtMost) return operations
+  const near = opsAtMost / 2
+  const middle = operations.findLastIndex(({ invocation }) => invocation.timeUs <= timeUs)
+  const first = Math.max(0, Math.min(middle - near / 2, length - near))
+  const step = Math.ceil(length / near)
+  return operations.filter((each, at) => (at >= first && at < first + near) || at % step === 0 || isNeeded(each))
 }
 
 /**

@@ -12,8 +12,8 @@ import { lookOf, outcomes } from '../store/outcome.ts'
 import { installText, type LoadedRun } from '../store/run.ts'
 import { type FaultRecovery, recoveries } from '../store/statistics.ts'
 import { anomalyPart } from './anomaly.ts'
-import { packData, pageData } from './data.ts'
-import { duration, moment, plural, shortened } from './figures.ts'
+import { opsAtMost, packData, pageData } from './data.ts'
+import { count, duration, moment, plural, shortened } from './figures.ts'
 import { type Html, html, trusted } from './html.ts'
 import { messagesPanel } from './messages.ts'
 import { pageProgram, policyFor } from './program.ts'
@@ -43,7 +43,7 @@ ${verdictPanel(run, endUs)}
 ${messagesPanel(run, broke)}
 ${auditPanel(run)}
 ${programPanel(program, 'moment', 'State of the nodes', 'What the nodes reported and logged around the selected op, or when it first went wrong. The verdict depends only on what clients saw.')}
-${programPanel(program, 'explorer', 'The whole history', 'The latency of each op, by the time when it ended. A small ring is a failure, a large ring an op without an answer. Drag to choose the time that is shown below.')}
+${programPanel(program, 'explorer', 'The whole history', `The latency of each op, by the time when it ended. A small ring is a failure, a large ring an op without an answer. Drag to choose the time that is shown below.${sampleHint(run)}`)}
 ${faultsPanel(run, broke.timeUs)}
 ${runPanel(run)}
 </main>
@@ -56,9 +56,9 @@ ${trusted(program)}
 
 /** The time of the last op, event or fault of a run. */
 export function endOfRun({ events, evidence, history }: Pick<LoadedRun, 'events' | 'evidence' | 'history'>): number {
-  const times = [...events, ...history].map(({ timeUs }) => timeUs)
-  const faultTimes = evidence.map(({ beganUs, endedUs }) => endedUs ?? beganUs ?? 0)
-  return [...times, ...faultTimes].reduce((end, timeUs) => Math.max(end, timeUs), 1)
+  const later = (endUs: number, { timeUs }: { readonly timeUs: number }): number => Math.max(endUs, timeUs)
+  const faults = evidence.map(({ beganUs, endedUs }) => ({ timeUs: endedUs ?? beganUs ?? 0 }))
+  return history.reduce(later, [...events, ...faults].reduce(later, 1))
 }
 
 function verdictPanel(run: LoadedRun, endUs: number): Html {
@@ -88,6 +88,11 @@ function auditPanel({ outcome }: LoadedRun): Html | undefined {
   const lines = auditLines(outcome ?? {})
   if (lines.length === 0) return undefined
   return html`<section class="panel" id="audit"><h2>What the nodes recorded</h2>${lines.map((line) => (line.startsWith('  ') ? html`<div class="mono">${line}</div>` : html`<p>${line}</p>`))}</section>`
+}
+
+function sampleHint({ operations: { length } }: LoadedRun): string {
+  if (length <= opsAtMost) return ''
+  return ` This run has ${count(length)} ops. The page has the ${count(opsAtMost / 2)} around the failure or at the end, and an even sample of the others; history.jsonl has all.`
 }
 
 /** A panel that the page's program fills. */

@@ -62,6 +62,8 @@ export function isLocked(dir: string): boolean {
 export class LineFile<Line> {
   /** The first failed write. Nothing is written after it. */
   error: StoreError | undefined
+  /** How much was added to the file. */
+  bytes = 0
   readonly #path: string
   readonly #file: number
   readonly #textOf: (line: Line) => string
@@ -77,7 +79,9 @@ export class LineFile<Line> {
   add(line: Line): void {
     if (this.error !== undefined) return
     try {
-      appendFileSync(this.#file, this.#textOf(line))
+      const text = this.#textOf(line)
+      appendFileSync(this.#file, text)
+      this.bytes += Buffer.byteLength(text)
     } catch (cause) {
       this.error = new StoreError(this.#path, cause)
     }

@@ -1,7 +1,8 @@
 /** Finds and reads stored runs. Accepts files that a killed controller left incomplete, but no damaged history. */
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { type DecodedHistory, decode } from 'porcupine-ts/formats'
+import { type DecodedHistory, decode, FormatError } from 'porcupine-ts/formats'
+import { fileLines, filePieces } from '../../cluster/file-pieces.ts'
 import type { SystemEvent } from '../../cluster/system.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { type FaultEvidence, type Plan, planVersion } from '../../nemesis/plan.ts'
@@ -9,7 +10,16 @@ import { reasonOf } from './disk.ts'
 import { isStoredMessage } from './messages.ts'
 import { operationsOf } from './operations.ts'
 import { isOutcome } from './outcome.ts'
-import { type Environment, files, isFields, type LoadedRun, latest, type VersionedFile, withoutVersion } from './run.ts'
+import {
+  type Environment,
+  files,
+  isFields,
+  type LoadedRun,
+  latest,
+  type RunWithoutHistory,
+  type VersionedFile,
+  withoutVersion,
+} from './run.ts'
 
 /** A file of a run is missing or has been changed or damaged. */
 export class DamagedRunError extends Error {
@@ -21,11 +31,24 @@ export class DamagedRunError extends Error {
  * line, become notes. A damaged plan, environment or history throws a `DamagedRunError` that names the file.
  */
 export function readRun(dir: string): LoadedRun {
+  const run = readWithoutHistory(dir)
+  const notes: string[] = []
+  const decoded = readHistory(run.dir, notes)
+  const history = decoded?.events ?? []
+  return {
+    ...run,
+    ...(decoded === undefined ? {} : { header: decoded.header }),
+    history,
+    operations: operationsOf(history),
+    notes: [...notes, ...run.notes],
+  }
+}
+
+/** Like `readRun`, for callers that need no ops. Those of a long run take a gigabyte. */
+export function readWithoutHistory(dir: string): RunWithoutHistory {
   const path = resolve(dir)
   const notes: string[] = []
   const { plan, environment } = readSetup(path)
-  const decoded = readHistory(path, notes)
-  const history = decoded?.events ?? []
   const events = readLines(path, files.events, isSystemEvent, notes) ?? []
   const messages = readLines(path, files.messages, isStoredMessage, notes)
   const evidence = optional(path, files.evidence, isEvidence, notes)?.faults
@@ -38,9 +61,6 @@ export function readRun(dir: string): LoadedRun {
     name: basename(path),
     plan,
     environment,
-    ...(decoded === undefined ? {} : { header: decoded.header }),
-    history,
-    operations: operationsOf(history),
     events,
     evidence: evidence ?? [],
     ...(messages === undefined ? {} : { messages }),
@@ -109,18 +129,13 @@ function isRun(path: string): boolean {
 
 /** `undefined` if the controller died before it had written the first line. */
 function readHistory(dir: string, notes: string[]): DecodedHistory | undefined {
-  const text = textOf(dir, files.history)
-  if (text === undefined || !text.includes('\n')) {
-    notes.push('There is no history: the run ended before any client started.')
-    return undefined
-  }
-  try {
-    const decoded = decode(text)
-    notes.push(...decoded.notes.map((note) => `${files.history}: ${note}.`))
-    return decoded
-  } catch (cause) {
-    throw new DamagedRunError(`${join(dir, files.history)} is damaged: ${reasonOf(cause)}`, { cause })
-  }
+  const decoded = reading(dir, files.history, (path) => {
+    const [start = ''] = filePieces(path)
+    return start.endsWith('\n') ? decode(filePieces(path)) : undefined
+  })
+  if (decoded === undefined) notes.push('There is no history: the run ended before any client started.')
+  else notes.push(...decoded.notes.map((note) => `${files.history}: ${note}.`))
+  return decoded
 }
 
 /** Reads events or messages. They do not affect the verdict, so damaged lines are skipped and counted in a note. */
@@ -130,9 +145,8 @@ function readLines<T>(
   isIt: (value: unknown) => value is T,
   notes: string[],
 ): T[] | undefined {
-  const text = textOf(dir, file)
-  if (text === undefined) return undefined
-  const lines = text.split('\n')
+  const lines = reading(dir, file, (path) => [...fileLines(path)])
+  if (lines === undefined) return undefined
   const isIncomplete = lines.at(-1) !== ''
   const values: T[] = []
   let damaged = 0
@@ -173,16 +187,24 @@ function optional<T>(
   return undefined
 }
 
-/** Runs may come from elsewhere: a link could lead outside of the directory, and reading a pipe could block. */
 function textOf(dir: string, file: string): string | undefined {
+  return reading(dir, file, (path) => readFileSync(path, 'utf8'))
+}
+
+/**
+ * Returns `undefined` if the file does not exist. Runs may come from elsewhere: a link could lead outside of the
+ * directory, and reading a pipe could block.
+ */
+function reading<T>(dir: string, file: string, read: (path: string) => T): T | undefined {
   const path = join(dir, file)
   const found = lstatSync(path, { throwIfNoEntry: false })
   if (found === undefined) return undefined
   if (!found.isFile()) throw new DamagedRunError(`${path} is not a regular file`)
   try {
-    return readFileSync(path, 'utf8')
+    return read(path)
   } catch (cause) {
-    throw new DamagedRunError(`${path} cannot be read: ${reasonOf(cause)}`, { cause })
+    const problem = cause instanceof FormatError ? 'is damaged' : 'cannot be read'
+    throw new DamagedRunError(`${path} ${problem}: ${reasonOf(cause)}`, { cause })
   }
 }
 

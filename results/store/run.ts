@@ -30,6 +30,8 @@ export interface LoadedRun {
   readonly files: readonly string[]
 }
 
+export type RunWithoutHistory = Omit<LoadedRun, 'header' | 'history' | 'operations'>
+
 /** The time, machine, command and versions of a run. Stored next to its plan. */
 export interface Environment {
   /** ISO 8601. */

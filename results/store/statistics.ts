@@ -120,19 +120,22 @@ export function longestUnavailability(operations: readonly Matched[]): Gap | und
   if (first === undefined) return undefined
   let fromUs = first.invocation.timeUs
   let longest: Gap = { fromUs, toUs: fromUs }
-  for (const toUs of [...okTimes(operations), endOf(operations)]) {
-    const lengthUs = longest.toUs - longest.fromUs
-    if (toUs - fromUs > lengthUs) {
-      let [beganUs, askedUs] = [toUs, Number.NEGATIVE_INFINITY]
-      for (const { invocation, completion } of operations) {
-        const endUs = completion?.timeUs ?? toUs
-        if (endUs <= fromUs || invocation.timeUs >= toUs) continue
-        const callUs = Math.max(fromUs, invocation.timeUs)
-        if (callUs > askedUs + silenceUs) beganUs = callUs
-        askedUs = Math.max(askedUs, endUs)
-      }
-      if (toUs - beganUs > lengthUs) longest = { fromUs: beganUs, toUs }
+  const times = okTimes(operations)
+  let next = 0
+  /** The latest end of the ops before `next`; infinite if one of them never ended. */
+  let askedUs = Number.NEGATIVE_INFINITY
+  for (let at = 0; at <= times.length; at++) {
+    const toUs = times[at] ?? endOf(operations)
+    let beganUs = askedUs > fromUs ? fromUs : toUs
+    let isAsked = askedUs > fromUs
+    for (let op = operations[next]; op !== undefined && op.invocation.timeUs < toUs; op = operations[++next]) {
+      const endUs = op.completion?.timeUs ?? Number.POSITIVE_INFINITY
+      if (endUs <= fromUs) continue
+      if (!isAsked || op.invocation.timeUs > askedUs + silenceUs) beganUs = Math.max(fromUs, op.invocation.timeUs)
+      isAsked = true
+      askedUs = Math.max(askedUs, endUs)
     }
+    if (toUs - beganUs > longest.toUs - longest.fromUs) longest = { fromUs: beganUs, toUs }
     fromUs = Math.max(fromUs, toUs)
   }
   return longest
@@ -144,7 +147,7 @@ export function recoveries(operations: readonly Matched[], evidence: readonly Fa
   return evidence
     .flatMap(({ planned, endedUs }) => {
       if (endedUs === undefined) return []
-      const nextOkUs = times.find((timeUs) => timeUs >= endedUs)
+      const nextOkUs = firstFrom(times, endedUs)
       const recovery = { id: planned.id, fault: planned.fault, endedUs }
       return [nextOkUs === undefined ? recovery : { ...recovery, nextOkUs }]
     })
@@ -185,9 +188,8 @@ const finalReads = 2
  * writes cannot be counted in this way, because later writes replace them.
  */
 export function lostAppends(operations: readonly Matched[]): LostAppends {
-  const answered = operations
-    .flatMap(({ invocation, completion }) => (completion?.type === 'ok' ? [{ invocation, completion }] : []))
-    .sort((a, b) => a.completion.index - b.completion.index)
+  if (!operations.some(({ invocation }) => invocation.f === 'append')) return { lost: 0, acknowledged: 0 }
+  const answered = operations.filter(isAnswered).sort((a, b) => a.completion.index - b.completion.index)
   let lost = 0
   let acknowledged = 0
   let example: LostAppends['example']
@@ -218,10 +220,27 @@ export function endOf(operations: readonly Matched[]): number {
   return operations.reduce((end, { invocation, completion }) => Math.max(end, (completion ?? invocation).timeUs), 0)
 }
 
-function okTimes(operations: readonly Matched[]): number[] {
-  return operations
-    .flatMap(({ completion }) => (completion?.type === 'ok' ? [completion.timeUs] : []))
-    .sort((a, b) => a - b)
+function isAnswered(operation: Matched): operation is Matched & { readonly completion: HistoryEvent } {
+  return operation.completion?.type === 'ok'
+}
+
+/** The times at which ops succeeded, in order. */
+function okTimes(operations: readonly Matched[]): Float64Array {
+  const times = new Float64Array(operations.length)
+  let count = 0
+  for (const operation of operations) if (isAnswered(operation)) times[count++] = operation.completion.timeUs
+  return times.subarray(0, count).sort()
+}
+
+/** The first of the sorted times that is not before `fromUs`, by binary search. */
+function firstFrom(times: Float64Array, fromUs: number): number | undefined {
+  let [low, high] = [0, times.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((times[middle] ?? fromUs) < fromUs) low = middle + 1
+    else high = middle
+  }
+  return times[low]
 }
 
 /** Compares by code units, so that the order does not depend on the machine's locale. */

@@ -15,7 +15,7 @@ import type { Outcome } from './outcome.ts'
 import { type Environment, files, latest, withVersion } from './run.ts'
 
 export { StoreError } from './disk.ts'
-export { DamagedRunError, listRuns, readRun, resolveRun } from './load.ts'
+export { DamagedRunError, listRuns, readRun, readWithoutHistory, resolveRun } from './load.ts'
 // Reading lives in `load.ts`; both halves of the store are imported from here.
 export { defaultRoot, files, latest } from './run.ts'
 

@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { extname, join } from 'node:path'
+import { fileLines } from '../../cluster/file-pieces.ts'
 import { maskedDefinition } from '../../cluster/secrets.ts'
 import { changedOptions, type OptionSpec } from '../../cluster/settings.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
@@ -140,10 +141,7 @@ function settingsOf({ plan, environment }: LoadedRun, specs: Readonly<Record<str
 
 /** The command lines are in the nodes' logs, and the configuration of the first node in its directory. */
 function commandsOf({ dir, files }: LoadedRun): string[] {
-  const commands = files
-    .filter((file) => /^logs\/.*\.log$/.test(file))
-    .flatMap((file) => readFileSync(join(dir, file), 'utf8').split('\n'))
-    .filter((line) => line.startsWith('$ '))
+  const commands = files.filter((file) => /^logs\/.*\.log$/.test(file)).flatMap((file) => commandsIn(join(dir, file)))
   if (commands.length === 0) return []
   const first = join(dir, 'nodes', 'n1')
   const names = existsSync(first) ? readdirSync(first).filter((name) => configurations.has(extname(name))) : []
@@ -189,4 +187,10 @@ function seenLines({ sightings, example: { rate } }: Finding): string[] {
       ? []
       : [`- With other timings, this plan fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}.`]),
   ]
+}
+
+function commandsIn(log: string): string[] {
+  const commands: string[] = []
+  for (const line of fileLines(log)) if (line.startsWith('$ ')) commands.push(line)
+  return commands
 }
