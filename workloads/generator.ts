@@ -113,6 +113,31 @@ function replaced<T>(list: readonly (T | undefined)[], at: number, item: T): rea
   return Array.from({ length: Math.max(list.length, at + 1) }, (_, index) => (index === at ? item : list[index]))
 }
 
+/** A generator over keys copies its state with each event, so it takes at most this many keys at a time. */
+export const keysPerBatch = 1000
+
+/**
+ * Runs the generator of each batch of keys, one after another. Such a generator must end for all clients at once, when no
+ * op is open.
+ */
+export function inBatches(keys: readonly string[], generatorOf: (batch: readonly string[]) => Generator): Generator {
+  const from = (start: number, inner = generatorOf(keys.slice(start, start + keysPerBatch))): Generator => {
+    const self: Generator = {
+      next(context) {
+        const next = inner.next(context)
+        if (next.type !== 'done') return { ...next, next: from(start, next.next) }
+        return start + keysPerBatch < keys.length ? from(start + keysPerBatch).next(context) : next
+      },
+      update(event) {
+        const updated = inner.update(event)
+        return updated === inner ? self : from(start, updated)
+      },
+    }
+    return self
+  }
+  return from(0)
+}
+
 /** How many `ok` answers `untilOk` waits for, and how often it tries at most, so that it ends even if the system is dead. */
 const [oksNeeded, maxAttempts] = [2, 20]
 

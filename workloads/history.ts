@@ -39,6 +39,7 @@ export class History {
   readonly #processes: number[]
   readonly #open: (Invocation | undefined)[]
   readonly #counts = { invoke: 0, ok: 0, fail: 0, info: 0 }
+  readonly #opsByKey = new Map<string, number>()
   #lastUs = 0
 
   constructor(options: HistoryOptions) {
@@ -50,6 +51,16 @@ export class History {
   /** All events so far. Later events are added to the same list. */
   get events(): readonly HistoryEvent[] {
     return this.#events
+  }
+
+  /** The number of ops on each key, in the order of their first ops. Later keys are added to the same map. */
+  get opsByKey(): ReadonlyMap<string, number> {
+    return this.#opsByKey
+  }
+
+  /** Frees the memory of the events. The list in `events` is empty afterwards. */
+  clear(): void {
+    this.#events.length = 0
   }
 
   counts(): Counts {
@@ -67,6 +78,7 @@ export class History {
   invoke(client: number, invocation: Invocation): HistoryEvent {
     assert(this.#open[client] === undefined, `client ${client} has an op open`)
     this.#open[client] = invocation
+    this.#opsByKey.set(invocation.key, (this.#opsByKey.get(invocation.key) ?? 0) + 1)
     return this.#record(client, 'invoke', invocation, {})
   }
 
@@ -94,7 +106,7 @@ export class History {
     const { clock, startUs, sink } = this.#options
     this.#lastUs = Math.max(this.#lastUs, clock.monotonicUs() - startUs)
     const { f, key, value, node } = invocation
-    const event: HistoryEvent = {
+    const event = compacted({
       index: this.#events.length,
       timeUs: this.#lastUs,
       process: this.process(client),
@@ -105,10 +117,18 @@ export class History {
       ...more,
       client,
       node,
-    }
+    })
     this.#events.push(event)
     this.#counts[type]++
     sink?.(event)
     return event
   }
+}
+
+/**
+ * Returns an equal event that needs less memory, as a run keeps millions of them. Parsed objects have no spare room,
+ * share their short strings, and keep no part of a client's buffers alive.
+ */
+function compacted(event: HistoryEvent): HistoryEvent {
+  return JSON.parse(JSON.stringify(event))
 }

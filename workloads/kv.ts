@@ -5,7 +5,15 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { type Random, weighted } from '../cluster/random.ts'
 import type { OptionSpec } from '../cluster/settings.ts'
-import { type Destination, type DrawnOp, type Generator, type OpId, steadyOps, untilOk } from './generator.ts'
+import {
+  type Destination,
+  type DrawnOp,
+  type Generator,
+  inBatches,
+  type OpId,
+  steadyOps,
+  untilOk,
+} from './generator.ts'
 import { modelGuarantee, numberOf, resultOf, type Workload, type WorkloadOptions } from './workload.ts'
 
 /** Options that all workloads over keys have in common. */
@@ -164,11 +172,10 @@ export function drawReadDestination(random: Random, options: WorkloadOptions): D
  * before.
  */
 export function readAll(random: Random, history: readonly HistoryEvent[]): Generator {
-  const keys = [...new Set(history.map(({ key }) => key))].filter((key) => key !== undefined).sort(byNumber)
-  return untilOk(
-    keys.map((key) => ({ f: 'read', key })),
-    random,
-  )
+  const keys = new Set<string>()
+  for (const { key } of history) if (key !== undefined) keys.add(key)
+  const readOf = (key: string) => ({ f: 'read', key }) as const
+  return inBatches([...keys].sort(byNumber), (batch) => untilOk(batch.map(readOf), random))
 }
 
 function byNumber(a: string, b: string): number {

@@ -7,6 +7,7 @@ import type { HistoryEvent, Json, Matched } from 'porcupine-ts/formats'
 import type { Request } from '../cluster/operation.ts'
 import type { Random } from '../cluster/random.ts'
 import type { OptionSpec } from '../cluster/settings.ts'
+import { batchesOf, eventsOf } from './batches.ts'
 import type { Generator } from './generator.ts'
 
 /** All options of a workload by name. Defaults are filled in, and types were checked against the workload's `options`. */
@@ -73,7 +74,7 @@ export function resultOf({ completion }: Pick<Matched, 'completion'>): Json | un
   return typeof output === 'object' && output !== null && 'value' in output ? output.value : undefined
 }
 
-/** The checker has no more time than this, so that a run ends. */
+/** The checker has no more time than this for each batch of keys, so that a run ends. */
 const timeLimitMs = 60_000
 
 export interface ModelOptions {
@@ -93,12 +94,23 @@ export function modelGuarantee(text: string, model: string, byModel: ModelOption
 export function violationOf(
   model: string,
   operations: readonly Matched[],
+  options: ModelOptions,
+): Violation | 'undecided' | undefined {
+  let isUndecided = false
+  for (const batch of batchesOf(operations)) {
+    const found = violationIn(batch, model, options)
+    if (typeof found === 'object') return found
+    isUndecided ||= found === 'undecided'
+  }
+  return isUndecided ? 'undecided' : undefined
+}
+
+function violationIn(
+  operations: readonly Matched[],
+  model: string,
   { adapt = (event) => event, isolation, kind }: ModelOptions,
 ): Violation | 'undecided' | undefined {
-  const events = operations
-    .flatMap(({ invocation, completion }) => [invocation, completion ?? []].flat())
-    .sort((a, b) => a.index - b.index)
-    .map(adapt)
+  const events = eventsOf(operations).map(adapt)
   const input = checkInputOf({ events, model, initial: null, notes: [] }, isolation)
   const { partitions, verdict } = check(input.model, input.operations, { timeLimitMs })
   if (verdict === 'unknown') return 'undecided'

@@ -13,8 +13,8 @@ import {
 } from '../../results/findings/findings.ts'
 import { storeFindings } from '../../results/findings/store.ts'
 import { reasonOf } from '../../results/store/disk.ts'
-import { readRun } from '../../results/store/load.ts'
-import type { LoadedRun } from '../../results/store/run.ts'
+import { readWithoutHistory } from '../../results/store/load.ts'
+import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { StoreError } from '../../results/store/store.ts'
 import { realExample, repeated, simulatedExample } from '../findings/example.ts'
 import { showProgress } from '../run/display.ts'
@@ -140,9 +140,9 @@ export class Examples {
   }
 
   /** The failed real run with the fewest faults. */
-  #simplestRun(signature: string): LoadedRun | undefined {
+  #simplestRun(signature: string): RunWithoutHistory | undefined {
     const failed = this.#results.runs().filter((run) => run.signature === signature)
-    const stored = failed.flatMap(({ dir }) => (dir !== undefined && existsSync(dir) ? [readRun(dir)] : []))
+    const stored = failed.flatMap(({ dir }) => (dir !== undefined && existsSync(dir) ? [readWithoutHistory(dir)] : []))
     return stored.sort((a, b) => faultsOf(a.plan).length - faultsOf(b.plan).length)[0]
   }
 

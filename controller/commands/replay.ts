@@ -9,8 +9,8 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { rateText, signatureOf } from '../../results/findings/findings.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { exitCodeOf, type Outcome, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
-import type { LoadedRun } from '../../results/store/run.ts'
-import { defaultRoot, readRun, resolveRun } from '../../results/store/store.ts'
+import type { LoadedRun, RunWithoutHistory } from '../../results/store/run.ts'
+import { defaultRoot, readRun, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
 import { showProgress } from '../run/display.ts'
 import { interruptSignal } from '../run/interrupt.ts'
@@ -43,15 +43,19 @@ export function replayCommand(): Command {
     .option('--jobs <n>', 'with --simulate: worker threads (default: one per core)', jobCount)
     .option('--root <dir>', 'where the directories of runs are, and are created', defaultRoot)
     .action(async (given: string, options: ReplayOptions, command: Command) => {
-      const run = readRun(resolveRun(options.root, given))
+      const run = readWithoutHistory(resolveRun(options.root, given))
       refuseUnusedOptions(run, options, (name) => command.getOptionValueSource(name) === 'cli')
-      if (run.environment.mode === 'sim') process.exitCode = replaySimulated(run)
+      if (run.environment.mode === 'sim') process.exitCode = replaySimulated(readRun(run.dir))
       else process.exitCode = await (options.simulate ? searchSimulation : replayReal)(run, options)
     })
 }
 
 /** Throws a `UsageError` if an option was given that has no effect on this kind of run. */
-function refuseUnusedOptions(run: LoadedRun, { simulate }: ReplayOptions, isTyped: (name: string) => boolean): void {
+function refuseUnusedOptions(
+  run: RunWithoutHistory,
+  { simulate }: ReplayOptions,
+  isTyped: (name: string) => boolean,
+): void {
   const isReal = run.environment.mode !== 'sim'
   const unused = isReal ? (simulate ? ['times'] : ['runs', 'jobs']) : ['simulate', 'times', 'runs', 'jobs']
   const typed = unused.filter(isTyped).map((name) => `--${name}`)
@@ -86,7 +90,7 @@ function replaySimulated(run: LoadedRun): number {
   return outcomes[outcome].exitCode
 }
 
-async function replayReal(run: LoadedRun, { times, root }: ReplayOptions): Promise<number> {
+async function replayReal(run: RunWithoutHistory, { times, root }: ReplayOptions): Promise<number> {
   const system = run.plan.system.name
   const wanted = signatureOf(system, outcomeOf(run))
   const change = versionChange(run)
@@ -121,7 +125,7 @@ export function versionChange({ plan, environment }: Pick<LoadedRun, 'plan' | 'e
 }
 
 /** Simulates the plan with other timings until a run fails in the same way. */
-async function searchSimulation(run: LoadedRun, { runs, jobs, root }: ReplayOptions): Promise<number> {
+async function searchSimulation(run: RunWithoutHistory, { runs, jobs, root }: ReplayOptions): Promise<number> {
   requireSimulated(run.plan.system.name)
   const wanted = signatureOf(run.plan.system.name, failureOf(run))
   const seen: OutcomeName[] = []
@@ -154,7 +158,7 @@ async function searchSimulation(run: LoadedRun, { runs, jobs, root }: ReplayOpti
   return outcomes[simulated.outcome.outcome].exitCode
 }
 
-function failureOf(run: LoadedRun): Outcome {
+function failureOf(run: RunWithoutHistory): Outcome {
   const outcome = outcomeOf(run)
   if (outcome.outcome !== 'valid') return outcome
   throw new UsageError({
@@ -164,7 +168,7 @@ function failureOf(run: LoadedRun): Outcome {
   })
 }
 
-function outcomeOf(run: LoadedRun): Outcome {
+function outcomeOf(run: RunWithoutHistory): Outcome {
   if (run.outcome) return run.outcome
   throw new UsageError({
     given: `run ${run.name}, which has no outcome`,

@@ -7,7 +7,7 @@ import { type Example, rateText, signatureOf } from '../../results/findings/find
 import { readFindings, storeFindings } from '../../results/findings/store.ts'
 import { plural } from '../../results/report/figures.ts'
 import { isFailure } from '../../results/store/outcome.ts'
-import { defaultRoot, readRun, resolveRun } from '../../results/store/store.ts'
+import { defaultRoot, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
 import { realExample, simulatedExample } from '../findings/example.ts'
 import { showProgress } from '../run/display.ts'
 import { interruptSignal } from '../run/interrupt.ts'
@@ -36,7 +36,7 @@ export function shrinkCommand(): Command {
 }
 
 async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): Promise<void> {
-  const run = readRun(resolveRun(root, given))
+  const run = readWithoutHistory(resolveRun(root, given))
   const { plan, outcome, environment } = run
   if (outcome === undefined || !isFailure(outcome.outcome)) {
     throw new UsageError({

@@ -3,7 +3,7 @@ import { basename } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
 import { type Example, type Rate, signatureOf } from '../../results/findings/findings.ts'
 import { explanationOf, type Outcome } from '../../results/store/outcome.ts'
-import type { LoadedRun } from '../../results/store/run.ts'
+import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { repeatPlan } from '../run/environment.ts'
 import { type Trials, type Tried, type TryOptions, tryPlans } from '../runs/try-plans.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -55,7 +55,7 @@ export async function simulatedRate(plan: Plan, signature: string, trials: Trial
 }
 
 /** Shrinks the plan of a failed run on real processes. Returns the run itself if no smaller plan fails again. */
-export async function realExample(run: LoadedRun, signature: string, search: Search): Promise<Example> {
+export async function realExample(run: RunWithoutHistory, signature: string, search: Search): Promise<Example> {
   const { plan, environment, outcome, dir } = run
   const own = exampleOf({ mode: 'real', plan, outcome, dir, repeat: environment.repeat })
   if (search.forMs === 0) return own

@@ -16,10 +16,11 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { describeValue, operationsOf, shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly, Outcome, ShownOperation } from '../../results/store/outcome.ts'
 import { countsOf, lostAppends } from '../../results/store/statistics.ts'
+import { batchesOf, eventsOf } from '../../workloads/batches.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { type Guarantee, resultOf } from '../../workloads/workload.ts'
 
-/** If the checker has not decided the history within these limits, its verdict is `unknown`. */
+/** If the checker has not decided a batch of keys within these limits, its verdict is `unknown`. */
 const checkLimits = { maxConfigurations: 20_000_000, timeLimitMs: 60_000 }
 /** How many undecided keys the outcome describes. */
 const maxUndecided = 3
@@ -52,29 +53,45 @@ export function decide(
 ): Verdict {
   const startMs = performance.now()
   const counts = countsOf(recorded)
-  const unchecked = { counts, checker: { configurations: 0, ms: 0, partitions: 0 }, verdict: 'unchecked' } as const
-  let input: RunInput
+  const checker = { configurations: 0, ms: 0, partitions: 0 }
+  const undecided: UnknownAdvice[] = []
   try {
-    input = kvCheckInput(model, null, events)
+    const batches = batchesOf(recorded)
+    for (const batch of batches) {
+      // Events that contradict each other have no operations, and the checker says what is wrong with them.
+      const input = kvCheckInput(model, null, batches.length === 1 ? events : eventsOf(batch))
+      const { partitions, explored } = check(input.model, input.operations, limits)
+      checker.configurations += explored
+      checker.partitions += partitions.length
+      checker.ms = performance.now() - startMs
+      const illegal = partitions.find(({ verdict }) => verdict === 'illegal')
+      if (illegal !== undefined) {
+        const run = { model, events, recorded }
+        const anomaly = differing(run) ?? tellingAnomaly(lostAppend(run) ?? { input, illegal }, input, events)
+        return { counts, verdict: 'illegal', checker, anomaly }
+      }
+      const unknown = partitions.filter(({ verdict }) => verdict === 'unknown')
+      undecided.push(...unknown.slice(0, maxUndecided - undecided.length).map(adviseUnknown))
+    }
   } catch (error) {
-    if (error instanceof HistoryError)
-      return { ...unchecked, problem: `the history contradicts itself: ${error.message}` }
-    throw error
+    if (!(error instanceof HistoryError)) throw error
+    return { counts, checker, verdict: 'unchecked', problem: `the history contradicts itself: ${error.message}` }
   }
-  const { verdict, partitions, explored } = check(input.model, input.operations, limits)
-  const illegal = partitions.find((partition) => partition.verdict === 'illegal')
-  return {
-    counts,
-    verdict,
-    checker: { configurations: explored, ms: performance.now() - startMs, partitions: partitions.length },
-    ...(illegal
-      ? {
-          anomaly:
-            differing(input, recorded, events) ?? tellingAnomaly(input, lostAppend(input, recorded) ?? illegal, events),
-        }
-      : {}),
-    ...(verdict === 'unknown' ? { undecided: undecidedIn(partitions) } : {}),
-  }
+  return undecided.length === 0
+    ? { counts, verdict: 'valid', checker }
+    : { counts, verdict: 'unknown', checker, undecided }
+}
+
+interface RecordedRun {
+  readonly model: string
+  readonly events: readonly HistoryEvent[]
+  readonly recorded: readonly Matched[]
+}
+
+/** An illegal key, and a part of the history that has all of its operations. */
+interface IllegalKey {
+  readonly input: RunInput
+  readonly illegal: PartitionResult<RecordedOperation>
 }
 
 /** A difference between replicas counts only if the last reads show it for this long. Until then, they may catch up. */
@@ -82,16 +99,12 @@ const lastingUs = 5_000_000
 
 /**
  * The checker meets short keys first. Their anomaly may have no name; or it may look like a stale read although a change
- * was lost, if the answers have no versions. So a few more keys are searched for one that says more.
+ * was lost, if the answers have no versions. So a few more keys of `input` are searched for one that says more.
  */
-function tellingAnomaly(
-  input: RunInput,
-  illegal: PartitionResult<RecordedOperation>,
-  events: readonly HistoryEvent[],
-): Anomaly {
+function tellingAnomaly(first: IllegalKey, input: RunInput, events: readonly HistoryEvent[]): Anomaly {
   const hasVersions = input.operations.some(({ output }) => output?.version !== undefined)
   const isVague = ({ class: kind }: Anomaly) => kind === 'no order' || (kind === 'stale read' && !hasVersions)
-  let [{ operations }, next, best] = [input, illegal, anomalyOf(input, illegal, events)]
+  let [{ operations }, next, best] = [input, first.illegal, anomalyOf(first, events)]
   for (let keys = 1; keys < 5 && isVague(best); keys++) {
     const { key } = next
     operations = operations.filter((each) => each.input.key !== key)
@@ -99,7 +112,7 @@ function tellingAnomaly(
     const found = partitions.find(({ verdict }) => verdict === 'illegal')
     if (found === undefined) return best
     next = found
-    const anomaly = anomalyOf(input, next, events)
+    const anomaly = anomalyOf({ input, illegal: next }, events)
     if (
       best.class === 'no order' ||
       ['lost acknowledged write', 'lost update', 'split-brain CAS'].includes(anomaly.class ?? '')
@@ -110,11 +123,8 @@ function tellingAnomaly(
 }
 
 /** A key whose value differs between nodes for good. This matters more than the anomaly that the checker meets first. */
-function differing(
-  input: RunInput,
-  recorded: readonly Matched[],
-  events: readonly HistoryEvent[],
-): Anomaly | undefined {
+function differing(run: RecordedRun): Anomaly | undefined {
+  const { events, recorded } = run
   const lastChange = events.findLastIndex(({ f }) => f !== 'read')
   const reads = recorded.filter(
     ({ invocation, completion }) => invocation.index > lastChange && completion?.type === 'ok',
@@ -123,9 +133,9 @@ function differing(
     const nodes = [...Map.groupBy(ofKey, ({ invocation }) => invocation.node).values()].map(lastAnswer)
     const lastedUs = Math.min(...nodes.map(({ toUs }) => toUs)) - Math.max(...nodes.map(({ fromUs }) => fromUs))
     if (new Set(nodes.map(({ answer }) => answer)).size < 2 || lastedUs < lastingUs) continue
-    const illegal = illegalAfter(input, key, lastChange)
+    const illegal = illegalAfter(run, key, lastChange)
     if (illegal === undefined) continue
-    const anomaly = anomalyOf(input, illegal, events)
+    const anomaly = anomalyOf(illegal, events)
     const answers = nodes.map(({ text }) => text).sort()
     const sentence =
       `the replicas of ${key} differed for the last ${Math.floor(lastedUs / 1e6)} s, without any write: ` +
@@ -153,22 +163,20 @@ function lastAnswer(reads: readonly Matched[]) {
  * A key whose final reads lack acknowledged appends, as a lost write matters more than the anomaly that the checker
  * happens to meet first.
  */
-function lostAppend(input: RunInput, recorded: readonly Matched[]): PartitionResult<RecordedOperation> | undefined {
-  const { example } = lostAppends(recorded)
-  return example && illegalAfter(input, example.key, example.lastAppend)
+function lostAppend(run: RecordedRun): IllegalKey | undefined {
+  const { example } = lostAppends(run.recorded)
+  return example && illegalAfter(run, example.key, example.lastAppend)
 }
 
 /**
  * Checks a key without the reads before its last change, so that the final ones are named. Reads change nothing, so a
  * history that is illegal without some of them is also illegal with them.
  */
-function illegalAfter(
-  { model, operations }: RunInput,
-  key: string,
-  lastChange: number,
-): PartitionResult<RecordedOperation> | undefined {
-  const those = operations.filter(({ id, input }) => input.key === key && (input.f !== 'read' || id > lastChange))
-  return check(model, those, checkLimits).partitions.find(({ verdict }) => verdict === 'illegal')
+function illegalAfter({ model, recorded }: RecordedRun, key: string, lastChange: number): IllegalKey | undefined {
+  const input = kvCheckInput(model, null, eventsOf(recorded.filter(({ invocation }) => invocation.key === key)))
+  const those = input.operations.filter(({ id, input: { f } }) => f !== 'read' || id > lastChange)
+  const illegal = check(input.model, those, checkLimits).partitions.find(({ verdict }) => verdict === 'illegal')
+  return illegal && { input, illegal }
 }
 
 /** The last reads of an interrupted run are missing, so it is not judged. */
@@ -197,18 +205,7 @@ export function decideGuarantee(guarantee: Guarantee, operations: readonly Match
   }
 }
 
-function undecidedIn(partitions: readonly PartitionResult<RecordedOperation>[]): readonly UnknownAdvice[] {
-  return partitions
-    .filter((each) => each.verdict === 'unknown')
-    .slice(0, maxUndecided)
-    .map(adviseUnknown)
-}
-
-function anomalyOf(
-  input: RunInput,
-  illegal: PartitionResult<RecordedOperation>,
-  events: readonly HistoryEvent[],
-): Anomaly {
+function anomalyOf({ input, illegal }: IllegalKey, events: readonly HistoryEvent[]): Anomaly {
   const { kind, text, shown, mentioned, core, confirmed, weaker } = diagnose(input, illegal)
   const show = (operation: RecordedOperation): ShownOperation => shownAs(operation, events)
   const proof = confirmed ? proofOf(input.model, core, shown) : undefined

@@ -1,19 +1,141 @@
-/** Finds what the final reads of a run have left unread. `before` is the number of events before these reads. */
+/** The reads after the faults: of every key, again where a read got no response, and then at every replica. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
+import type { Clock } from '../../cluster/env.ts'
+import type { Request } from '../../cluster/operation.ts'
+import { seededRandom } from '../../cluster/random.ts'
+import { type System, servingNodesOf } from '../../cluster/system.ts'
+import { type Baseline, probesOf, refusingCount } from '../../nemesis/baseline.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import { type Generator, inBatches, keysPerBatch } from '../../workloads/generator.ts'
+import { workloadNamed } from '../../workloads/index.ts'
+import { readReplicas } from '../../workloads/replicas.ts'
+import type { Workload } from '../../workloads/workload.ts'
+import type { Clients } from './clients.ts'
 
-/** Returns the keys for which no final read was answered. */
-export function unreadKeys(events: readonly HistoryEvent[], before: number): string[] {
-  const keys = new Set(events.slice(0, before).flatMap(({ key }) => key ?? []))
-  for (const { type, key } of events.slice(before)) if (type === 'ok' && key !== undefined) keys.delete(key)
-  return [...keys]
+export interface FinalReadsOptions {
+  readonly plan: Plan
+  readonly system: System
+  readonly clock: Clock
+  /** Read every key at every node at the end. Not in simulations, since those of earlier versions must repeat exactly. */
+  readonly comparesReplicas?: boolean
+  /**
+   * The operations of a third-party system. Absent for the nodes of this project. The session observes such a system
+   * before the first fault, and repeats final reads until the recovery time is over.
+   */
+  readonly thirdParty?: { readonly operations: readonly Request['f'][] } | undefined
+}
+
+/** Maximum duration of one round of final ops, unless the history has more keys than one batch. */
+export const finalMs = 15_000
+/** Time without ops before the final reads are repeated for a node that has served none. */
+const betweenRoundsMs = 200
+const idle: Generator = {
+  next: () => ({ type: 'pending', untilUs: Number.POSITIVE_INFINITY, next: idle }),
+  update: () => idle,
+}
+
+export class FinalReads {
+  /** Keys for which no final read was answered, although the system had recovered. */
+  unread: readonly string[] = []
+  readonly #options: FinalReadsOptions
+  readonly #clients: Clients
+  readonly #workload: Workload
+  readonly #isInterrupted: () => boolean
+
+  constructor(options: FinalReadsOptions, clients: Clients, isInterrupted: () => boolean) {
+    this.#options = options
+    this.#clients = clients
+    this.#workload = workloadNamed(options.plan.workload.name)
+    this.#isInterrupted = isInterrupted
+  }
+
+  /** The whole final phase. `baseline` says how many nodes refused requests before the first fault. */
+  run(baseline: Baseline | undefined, done: () => void): void {
+    const { clock, plan, thirdParty } = this.#options
+    const { final, readsEveryNode = false } = this.#workload
+    const { events, opsByKey } = this.#clients.history
+    const [before, wanted] = [events.length, [...opsByKey.keys()]]
+    const untilUs = clock.monotonicUs() + plan.recoveryMs * 1000
+    const readRound = (round: number, of = events): void =>
+      this.#readAll(round === 1 ? 'final' : `final ${round}`, of, this.#timeoutMs(), () => afterRound(round))
+    const afterRound = (round: number): void => {
+      if (this.#isInterrupted() || final === undefined) return this.#compareReplicas(done)
+      const reads = events.slice(before)
+      const answered = answeredKeys(reads)
+      const keys = new Set(wanted.filter((key) => !answered.has(key)))
+      const unread = keys.size === 0 && readsEveryNode ? unreadNodes(reads, refusingCount(baseline)) : [...keys]
+      if (!thirdParty || unread.length === 0 || clock.monotonicUs() >= untilUs) {
+        this.unread = unread
+        return this.#compareReplicas(done)
+      }
+      // The probe of the recovery reaches only one shard, and few nodes may serve a key.
+      const isUnread = ({ key = '' }: HistoryEvent): boolean => keys.has(key)
+      if (keys.size > 0) return readRound(round + 1, events.filter(isUnread))
+      // A node may need longer to rejoin than the others need to serve requests again.
+      this.#clients.run({ generator: idle, limitMs: betweenRoundsMs }, () =>
+        this.#isInterrupted() ? afterRound(round + 1) : readRound(round + 1),
+      )
+    }
+    readRound(1)
+  }
+
+  /** Reads all keys once more. `label` names the stream of random numbers. */
+  readAgain(label: string, done: () => void): void {
+    this.#readAll(label, this.#clients.history.events, undefined, done)
+  }
+
+  /** Reads the keys of `events`. */
+  #readAll(label: string, events: readonly HistoryEvent[], opTimeoutMs: number | undefined, done: () => void): void {
+    const { plan, system } = this.#options
+    const random = seededRandom(plan.seed).fork(label)
+    const generator = this.#workload.final?.(plan.workload.options, random, events, servingNodesOf(system).length)
+    if (!generator) return done()
+    // For these workloads, a system has recovered only when its nodes have converged.
+    const limitMs = this.#workload.guarantee === undefined ? finalMs : plan.recoveryMs
+    this.#clients.run({ generator, opTimeoutMs, limitMs, needsMoreTime: this.#watchProgress() }, done)
+  }
+
+  /** Workloads with their own guarantee choose their last reads themselves. */
+  #compareReplicas(done: () => void): void {
+    const { system, comparesReplicas = false } = this.#options
+    if (!comparesReplicas || this.#isInterrupted() || this.#workload.guarantee !== undefined) return done()
+    const nodes = servingNodesOf(system)
+    const generator = inBatches([...this.#clients.history.opsByKey.keys()], (keys) => readReplicas(keys, nodes))
+    const needsMoreTime = this.#watchProgress()
+    this.#clients.run({ generator, opTimeoutMs: this.#timeoutMs(), limitMs: finalMs, needsMoreTime }, done)
+  }
+
+  /** Campaigns draw timeouts that a healthy system may not meet. Like the probes, the final reads wait longer. */
+  #timeoutMs(): number | undefined {
+    const { plan, thirdParty } = this.#options
+    return thirdParty && probesOf(plan, thirdParty.operations).timeoutMs
+  }
+
+  /**
+   * A healthy system may need minutes to read the keys of a long run. Returns a function that says whether the reads of
+   * such a run have reached further keys since its last call.
+   */
+  #watchProgress(): () => boolean {
+    const { events, opsByKey } = this.#clients.history
+    const before = events.length
+    let reached = 0
+    return () => {
+      const last = reached
+      reached = answeredKeys(events.slice(before)).size
+      return opsByKey.size > keysPerBatch && reached > last
+    }
+  }
+}
+
+function answeredKeys(events: readonly HistoryEvent[]): ReadonlySet<string> {
+  return new Set(events.flatMap(({ type, key }) => (type === 'ok' ? (key ?? []) : [])))
 }
 
 /**
  * Returns `KEY at NODE` for each node that answered no final read, unless there are at most `refusing` such nodes. A
  * follower that sends its clients to the leader has answered.
  */
-export function unreadNodes(events: readonly HistoryEvent[], before: number, refusing: number): string[] {
-  const reads = events.slice(before)
+function unreadNodes(reads: readonly HistoryEvent[], refusing: number): string[] {
   const answered = new Set(
     reads.filter(({ type, error }) => type === 'ok' || error === 'not_leader').map(({ node }) => node),
   )

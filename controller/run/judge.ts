@@ -80,6 +80,7 @@ export function judge(plan: Plan, model: string, result: SessionResult, conditio
     nodes: result.nodes,
     faults: faultCounts(evidence),
     notes: [
+      ...shortenedNotes(result, plan),
       ...findings
         .slice(1)
         .filter(({ cause }) => !explanation.why?.includes(cause))
@@ -127,18 +128,27 @@ function withoutFlapping({ readings = [], ...rest }: AuditResult): AuditResult {
 
 /** Names nodes that may be silent because of a mistake in the definition of the system. */
 function silentNotes({ events, history }: SessionResult): string[] {
-  const ended = history.filter(({ type }) => type !== 'invoke')
-  const answered = new Set(
-    ended.filter(({ type, error }) => type === 'ok' || error === 'not_leader').map(({ node }) => node),
-  )
+  const lastErrors = new Map<string, string | undefined>()
+  const answered = new Set<string>()
+  for (const { type, node, error } of history) {
+    if (type === 'invoke' || node === undefined) continue
+    lastErrors.set(node, error)
+    if (type === 'ok' || error === 'not_leader') answered.add(node)
+  }
   const dead = new Set(events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])))
-  const silent = [...new Set(ended.flatMap(({ node }) => node ?? []))].filter(
-    (node) => !answered.has(node) && !dead.has(node),
-  )
-  return silent.map((node) => {
-    const error = ended.findLast((event) => event.node === node)?.error
-    return `no op at ${node} succeeded; the last error was: ${error}. Is the address of ${node} right?`
-  })
+  return [...lastErrors]
+    .filter(([node]) => !answered.has(node) && !dead.has(node))
+    .map(
+      ([node, error]) => `no op at ${node} succeeded; the last error was: ${error}. Is the address of ${node} right?`,
+    )
+}
+
+function shortenedNotes({ shortened }: SessionResult, { durationMs }: Plan): string[] {
+  if (shortened === undefined) return []
+  const when = `after ${Math.round(shortened.timeUs / 1e6)} of ${durationMs / 1000} s`
+  return [
+    `the clients stopped ${when}, because ${shortened.reason}. To test for longer, use a campaign of several runs`,
+  ]
 }
 
 function unconfirmedNotes(evidence: readonly FaultEvidence[]): string[] {
@@ -268,7 +278,8 @@ function servedUnderFaults(
     .flatMap(({ beganUs, endedUs }) => [beganUs ?? [], endedUs ?? []].flat())
     .toSorted((a, b) => a - b)
   const [first, last] = [secondOf(times[0] ?? 0), secondOf(times.at(-1) ?? 0)]
-  const answered = new Set(history.filter(({ type }) => type === 'ok').map(({ timeUs }) => secondOf(timeUs)))
+  const answered = new Set<number>()
+  for (const { type, timeUs } of history) if (type === 'ok') answered.add(secondOf(timeUs))
   return {
     served: [...answered].filter((second) => second >= first && second <= last).length,
     seconds: last - first + 1,

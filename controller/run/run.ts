@@ -4,6 +4,7 @@ import { lstatSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import pc from 'picocolors'
+import type { HistoryEvent } from 'porcupine-ts/formats'
 import { realClock } from '../../cluster/real/clock.ts'
 import { storedOptions } from '../../cluster/secrets.ts'
 import { changedOptions } from '../../cluster/settings.ts'
@@ -24,6 +25,7 @@ import { watchedModel } from './decide.ts'
 import { type Display, type RunPhase, showRun } from './display.ts'
 import { describeEnvironment, repeatPlan, version } from './environment.ts'
 import { isolationNotes } from './expected-isolation.ts'
+import { type HistorySize, historyLimits, limitHeapGrowth, limitReached } from './history-limits.ts'
 import { judge } from './judge.ts'
 import { Session, type SessionResult } from './session.ts'
 import { asUsage, requireLinux, systemNamed } from './system-named.ts'
@@ -41,6 +43,8 @@ export interface RunOptions {
   readonly failFast?: boolean
   /** The user agrees that the tester breaks a cluster that it has not started. Otherwise it asks. */
   readonly mayTouch?: boolean
+  /** Default: `historyLimits`. */
+  readonly limits?: HistorySize
   /** Ends the run early. The history up to then is still checked. */
   readonly signal: AbortSignal
 }
@@ -131,15 +135,19 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   }
   let display: Display | undefined
   let interrupt = (): void => undefined
+  let clearHistory = (): void => undefined
   let startUs: number | undefined
   let clientsBeganAt: string | undefined
   try {
     const seen = await new Promise<SessionResult>((resolve) => {
-      const session = new Session({
+      const session: Session = new Session({
         plan,
         system,
         clock,
-        onHistory: (event) => add(history, event),
+        onHistory: (event) => {
+          add(history, event)
+          limitHistory(session, event, history.bytes, options.limits)
+        },
         onSystem: (event) => add(eventsWriter, event),
         onPhase: (phase) => {
           if (phase === 'main') {
@@ -157,6 +165,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
       if (options.isShown) display = showRun(titlesOf(plan), describeWork(session, kind.reportsLeaders !== false))
       interrupt = () => session.interrupt()
       fail = (what) => session.fail(what)
+      clearHistory = () => session.history?.clear()
       options.signal.addEventListener('abort', interrupt)
       session.start()
       if (options.signal.aborted) interrupt()
@@ -194,6 +203,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
       const messages = judged.outcome === 'valid' ? [] : messagesNear(broke, system, startUs ?? 0)
       if (messages.length > 0) stored.writeMessages(messages)
       isStored = true
+      clearHistory() // The report reads it from its file.
       text = writeReport(stored.dir)
     } catch (error) {
       const why = reasonOf(error)
@@ -220,6 +230,14 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     lag.disable()
     unlock?.()
   }
+}
+
+/** Ends the main phase if the history, whose file has `bytes` with this event, has reached a limit. */
+function limitHistory(session: Session, { key = '' }: HistoryEvent, bytes: number, limits = historyLimits): void {
+  const { opsByKey } = session.history ?? {}
+  const reason = limitReached({ bytes, keys: opsByKey?.size ?? 0, opsOnKey: opsByKey?.get(key) ?? 0 }, limits)
+  if (reason !== undefined) session.shorten(reason)
+  limitHeapGrowth(bytes)
 }
 
 /** Some settings allow what a run calls an anomaly, such as reads that one node answers alone. */

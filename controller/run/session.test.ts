@@ -7,7 +7,10 @@ import { Scheduler } from '../../cluster/sim/scheduler.ts'
 import { SimSystem } from '../../cluster/sim/system.ts'
 import type { Controls, System, SystemEvent } from '../../cluster/system.ts'
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
+import { keysPerBatch } from '../../workloads/generator.ts'
+import { workloadOptions } from '../../workloads/index.ts'
 import { drawPlan, type PlanOptions } from './draw-plan.ts'
+import { finalMs } from './final-reads.ts'
 import { judge } from './judge.ts'
 import { type Phase, Session, type SessionResult } from './session.ts'
 import { requireSimulated } from './system-named.ts'
@@ -20,6 +23,34 @@ const fault = (id: string, name: string, pick: string, atMs: number, forMs: numb
   target: { pick, draw: 7 },
   begin: { atMs },
   forMs,
+})
+
+test('a shortened run heals its faults, recovers, reads all keys and is valid', () => {
+  const faults = [fault('f1', 'partition', 'halves', 1_000, 10_000), fault('f2', 'partition', 'halves', 50_000, 1_000)]
+  const run = began({ durationMs: 60_000, faults: [] }, { faults })
+  run.until(() => run.clock.monotonicUs() >= 4_000_000)
+  run.session.shorten('the history was full')
+  const result = run.end()
+  expect(run.phases).toEqual(['start', 'main', 'recover', 'final', 'over'])
+  expect(run.clock.monotonicUs()).toBeLessThan(15_000_000)
+  const { outcome, notes } = judge(run.plan, 'cas-register', result)
+  expect(outcome).toBe('valid')
+  expect(notes[0]).toMatch(/^the clients stopped after 4 of 60 s, because the history was full/)
+})
+
+test('the final reads of a run with thousands of keys take as long as a healthy system needs', () => {
+  const workload = { name: 'register', options: workloadOptions('register', { rate: 0, keys: 1, opsPerKey: 1 }) }
+  const run = began(
+    { system: 'single-copy', durationMs: 25_000, faults: [] },
+    { clients: 1, workload },
+    { delayUs: 20_000 },
+  )
+  const result = run.end()
+  const { outcome, counts } = judge(run.plan, 'cas-register', result)
+  expect(counts.keys).toBeGreaterThan(keysPerBatch)
+  expect(result.history.at(-1)?.timeUs).toBeGreaterThan((25_000 + 2 * finalMs) * 1000)
+  expect(counts.ok).toBe(3 * counts.keys)
+  expect(outcome).toBe('valid')
 })
 
 describe('an interrupt', () => {
@@ -266,6 +297,8 @@ test('a failure that the system reports is part of the result, and ends the run 
 })
 
 interface Changes {
+  /** Delays each response. */
+  readonly delayUs?: number
   readonly program?: NodeProgram
   readonly without?: (controls: Controls) => Partial<Controls>
   readonly hasOpenFaults?: () => boolean
@@ -275,7 +308,7 @@ interface Changes {
 function began(
   planOptions: Omit<PlanOptions, 'seed'>,
   over: Partial<Plan> = {},
-  { program: changed, without = (all) => all, hasOpenFaults = () => false }: Changes = {},
+  { program: changed, without = (all) => all, hasOpenFaults = () => false, delayUs }: Changes = {},
 ) {
   const plan: Plan = { ...drawPlan({ seed: '5', ...planOptions }), ...over }
   const program = changed ?? programs[plan.system.name as keyof typeof programs]
@@ -298,7 +331,15 @@ function began(
     controls: without(inner.controls as Controls),
     start: (done) => inner.start(done),
     stop: (done) => inner.stop(done),
-    connect: (node) => inner.connect(node),
+    connect(node) {
+      const connection = inner.connect(node)
+      if (delayUs === undefined) return connection
+      return {
+        call: (request, timeoutMs, done) =>
+          connection.call(request, timeoutMs, (reply) => clock.after(delayUs, () => done(reply))),
+        close: () => connection.close(),
+      }
+    },
     subscribe: (listener) => {
       listeners.add(listener)
       return () => void listeners.delete(listener)

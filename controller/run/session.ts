@@ -6,23 +6,19 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { KvModel } from 'porcupine-ts/models'
 import { type HistoryAlarm, HistoryMonitor } from 'porcupine-ts/monitor'
-import { setDeadline } from '../../cluster/deadline.ts'
-import type { Cancel, Clock } from '../../cluster/env.ts'
+import type { Cancel } from '../../cluster/env.ts'
 import { LeaderTracker } from '../../cluster/events.ts'
-import type { Request } from '../../cluster/operation.ts'
 import { seededRandom } from '../../cluster/random.ts'
-import { type NodeId, type NodeStatus, type System, type SystemEvent, servingNodesOf } from '../../cluster/system.ts'
+import type { NodeId, NodeStatus, SystemEvent } from '../../cluster/system.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
-import { type Baseline, measureBaseline, probesOf, refusingCount } from '../../nemesis/baseline.ts'
-import type { FaultEvidence, Plan, PlannedFault, Recovery } from '../../nemesis/plan.ts'
+import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
+import type { FaultEvidence, PlannedFault, Recovery } from '../../nemesis/plan.ts'
 import { isAcknowledgedWrite, Schedule, triggerEventOf } from '../../nemesis/schedule.ts'
-import type { Generator } from '../../workloads/generator.ts'
 import { History } from '../../workloads/history.ts'
 import { workloadNamed } from '../../workloads/index.ts'
-import { type Interpretation, interpret } from '../../workloads/interpreter.ts'
-import { readReplicas } from '../../workloads/replicas.ts'
 import type { Workload } from '../../workloads/workload.ts'
-import { unreadKeys, unreadNodes } from './final-reads.ts'
+import { Clients } from './clients.ts'
+import { FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
 
 export type Phase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'over'
 
@@ -42,40 +38,24 @@ export interface SessionResult {
   /** Failures of the tester or its environment. */
   readonly harness: readonly string[]
   readonly isInterrupted: boolean
+  /** Why and when the main phase was ended before its time. Absent if it was not. */
+  readonly shortened?: { readonly reason: string; readonly timeUs: number } | undefined
   /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
   readonly onlyLeader?: NodeId
   /** Why and when the system was frozen by `failFast`, on the history's clock. Absent if it was not. */
   readonly frozen?: { readonly alarm: HistoryAlarm; readonly timeUs: number }
 }
 
-export interface SessionOptions {
-  readonly plan: Plan
-  readonly system: System
-  readonly clock: Clock
+export interface SessionOptions extends FinalReadsOptions {
   /** Receives every event at once, so that the history is on disk even if the tester crashes. */
   readonly onHistory: (event: HistoryEvent) => void
   readonly onSystem: (event: SystemEvent) => void
   readonly onPhase: (phase: Phase) => void
   /** Check the history against this model during the run. As soon as it is illegal, freeze all nodes and end the run. */
   readonly failFast?: KvModel
-  /** Read every key at every node at the end. Not in simulations, since those of earlier versions must repeat exactly. */
-  readonly comparesReplicas?: boolean
-  /**
-   * The operations of a third-party system. Absent for the nodes of this project. The session observes such a system
-   * before the first fault, and repeats final reads until the recovery time is over.
-   */
-  readonly thirdParty?: { readonly operations: readonly Request['f'][] } | undefined
   readonly done: (result: SessionResult) => void
 }
 
-/** Maximum duration of the final ops. */
-const finalMs = 15_000
-/** Time without ops before the final reads are repeated for a node that has served none. */
-const betweenRoundsMs = 200
-const idle: Generator = {
-  next: () => ({ type: 'pending', untilUs: Number.POSITIVE_INFINITY, next: idle }),
-  update: () => idle,
-}
 /** Time without ops between recovery and final ops, so that late effects of the faults come to an end. */
 const quietMs = 1_000
 const statusTimeoutMs = 2_000
@@ -88,10 +68,11 @@ export class Session {
   #workload: Workload
   /** Time 0 of the history: the begin of the main phase. Earlier events have negative times. */
   #startUs: number
-  #history: History | undefined
   #phase: Phase = 'start'
   #schedule: Schedule | undefined
-  #interpreter: Interpretation | undefined
+  #clients: Clients | undefined
+  #finalReads: FinalReads | undefined
+  #shortened: SessionResult['shortened']
   #baseline: Baseline | undefined
   #recovery: Recovery | undefined
   #crashes: string[] = []
@@ -100,7 +81,6 @@ export class Session {
   #events: SystemEvent[] = []
   /** Events before time 0. They are passed on when the main phase begins and their times are known. */
   #early: SystemEvent[] = []
-  #unread: readonly string[] = []
   #cancelTimer: Cancel = () => undefined
   #monitor: HistoryMonitor | undefined
   #alarm: HistoryAlarm | undefined
@@ -123,7 +103,7 @@ export class Session {
 
   /** Absent before the main phase. */
   get history(): History | undefined {
-    return this.#history
+    return this.#clients?.history
   }
 
   activeFaults(): readonly PlannedFault[] {
@@ -157,6 +137,16 @@ export class Session {
     this.interrupt()
   }
 
+  /** Ends the main phase before its time. The recovery and the final reads follow as usual. */
+  shorten(reason: string): void {
+    if (this.#phase !== 'main' || this.#isInterrupted || this.#shortened !== undefined) return
+    const { clock } = this.#options
+    this.#shortened = { reason, timeUs: clock.monotonicUs() - this.#startUs }
+    this.#cancelTimer()
+    // Not synchronously, because this may have been called by a client.
+    this.#cancelTimer = clock.after(0, () => this.#endMain())
+  }
+
   /** Ends the run early, in any phase: heals all faults and waits for open ops. */
   interrupt(): void {
     if (this.#isInterrupted || this.#phase === 'over') return
@@ -169,7 +159,7 @@ export class Session {
       case 'main':
       case 'final':
       case 'sweep':
-        return this.#interpreter?.stop()
+        return this.#clients?.stop()
       case 'recover':
         return this.#collectStatuses()
       default:
@@ -194,15 +184,20 @@ export class Session {
         if (isAcknowledgedWrite(event)) this.#schedule?.acknowledged(event.node)
       },
     })
-    this.#history = history
+    const clients = new Clients({ plan, system, clock, leaders: this.leaders, history })
+    const reads = new FinalReads(this.#options, clients, () => this.#isInterrupted)
+    this.#clients = clients
+    this.#finalReads = reads
     const scenarios = plan.scenarios && { ...plan.scenarios, durationMs: plan.durationMs }
     this.#schedule = new Schedule({ faults: plan.faults, scenarios, system, clock, startUs })
-    const random = seededRandom(plan.seed).fork('workload')
-    this.#work(history, this.#workload.generator(plan.workload.options, random), () => this.#recover(history))
-    this.#cancelTimer = this.#schedule.after(plan.durationMs * 1000, () => {
-      this.#schedule?.heal()
-      this.#interpreter?.stop()
-    })
+    const generator = this.#workload.generator(plan.workload.options, seededRandom(plan.seed).fork('workload'))
+    clients.run({ generator }, () => this.#recover(reads))
+    this.#cancelTimer = this.#schedule.after(plan.durationMs * 1000, () => this.#endMain())
+  }
+
+  #endMain(): void {
+    this.#schedule?.heal()
+    this.#clients?.stop()
   }
 
   /** Passes the time to the monitor regularly, so that it also finds violations while no op begins or ends. */
@@ -230,64 +225,25 @@ export class Session {
     this.#schedule?.stop()
     for (const node of system.nodes) system.controls.pause?.pause(node)
     if (this.#phase === 'recover') this.#collectStatuses()
-    else this.#interpreter?.stop()
+    else this.#clients?.stop()
   }
 
-  #recover(history: History): void {
+  #recover(reads: FinalReads): void {
     this.#cancelTimer()
     this.#schedule?.heal()
     if (this.#isInterrupted) return this.#collectStatuses()
     this.#awaitRecovery((recovery) => {
       if (this.#isInterrupted) return
       this.#recovery = recovery
-      this.#waitQuietly(history)
+      this.#cancelTimer = this.#options.clock.after(quietMs * 1000, () => {
+        this.#enter('final')
+        reads.run(this.#baseline, () => this.#sweep(reads, 1))
+      })
     })
   }
 
-  #waitQuietly(history: History): void {
-    const { clock } = this.#options
-    this.#cancelTimer = clock.after(quietMs * 1000, () => this.#final(history))
-  }
-
-  #final(history: History): void {
-    const { clock, plan, thirdParty } = this.#options
-    const { final, readsEveryNode = false } = this.#workload
-    this.#enter('final')
-    const before = history.events.length
-    const untilUs = clock.monotonicUs() + plan.recoveryMs * 1000
-    const afterRound = (round: number): void => {
-      if (this.#isInterrupted || final === undefined) return this.#compareReplicas(history)
-      const keys = unreadKeys(history.events, before)
-      const hasNodesLeft = keys.length === 0 && readsEveryNode
-      const unread = hasNodesLeft ? unreadNodes(history.events, before, refusingCount(this.#baseline)) : keys
-      // The probe of the recovery reaches only one shard, and few nodes may serve a key.
-      if (thirdParty && keys.length > 0 && clock.monotonicUs() < untilUs) {
-        const left = history.events.filter(({ key = '' }) => keys.includes(key))
-        return this.#readAll(history, `final ${round + 1}`, () => afterRound(round + 1), left)
-      }
-      // A node may need longer to rejoin than the others need to serve requests again.
-      if (thirdParty && unread.length > 0 && clock.monotonicUs() < untilUs) {
-        const next = (): void => afterRound(round + 1)
-        const again = (): void => (this.#isInterrupted ? next() : this.#readAll(history, `final ${round + 1}`, next))
-        return this.#workUntil(history, idle, betweenRoundsMs, again)
-      }
-      this.#unread = unread
-      this.#compareReplicas(history)
-    }
-    this.#readAll(history, 'final', () => afterRound(1))
-  }
-
-  /** Workloads with a guarantee of their own choose their last reads themselves. */
-  #compareReplicas(history: History): void {
-    const { system, comparesReplicas = false } = this.#options
-    if (!comparesReplicas || this.#isInterrupted || this.#workload.guarantee !== undefined)
-      return this.#sweep(history, 1)
-    const keys = new Set(history.events.flatMap(({ key }) => key ?? []))
-    this.#workUntil(history, readReplicas([...keys], servingNodesOf(system)), finalMs, () => this.#sweep(history, 1))
-  }
-
   /** Kills the leader, reads all keys from its successor, and restarts the killed node. One round for each node. */
-  #sweep(history: History, round: number): void {
+  #sweep(reads: FinalReads, round: number): void {
     const { plan, system } = this.#options
     const leader = this.leaders.newest
     const { crash } = system.controls
@@ -301,12 +257,12 @@ export class Session {
     // Before the election, the reads would use up their attempts.
     const isElected = (event: SystemEvent): boolean => triggerEventOf(event) === 'leader-elected'
     this.#awaitEvent(isElected, () => {
-      this.#readAll(history, `sweep ${round}`, () => {
+      reads.readAgain(`sweep ${round}`, () => {
         if (this.#frozenUs !== undefined) return this.#finish([])
         crash.restart(leader)
         // Killing the next node earlier could leave no majority.
         const isBack = (event: SystemEvent): boolean => event.type === 'node-ready' && event.node === leader
-        this.#awaitEvent(isBack, () => this.#sweep(history, round + 1))
+        this.#awaitEvent(isBack, () => this.#sweep(reads, round + 1))
       })
     })
   }
@@ -343,42 +299,6 @@ export class Session {
     const cancel = clock.after(finalMs * 1000, goOn)
   }
 
-  /** Reads the keys of `events`. */
-  #readAll(history: History, label: string, done: () => void, events = history.events): void {
-    const { plan, system } = this.#options
-    const random = seededRandom(plan.seed).fork(label)
-    const generator = this.#workload.final?.(plan.workload.options, random, events, servingNodesOf(system).length)
-    if (!generator) return done()
-    // For these workloads, a system has recovered only when its nodes have converged.
-    const limitMs = this.#workload.guarantee === undefined ? finalMs : plan.recoveryMs
-    this.#workUntil(history, generator, limitMs, done)
-  }
-
-  #workUntil(history: History, generator: Generator, limitMs: number, done: () => void): void {
-    this.#work(history, generator, () => {
-      this.#cancelTimer()
-      done()
-    })
-    this.#cancelTimer = setDeadline(this.#options.clock, limitMs * 1000, () => this.#interpreter?.stop())
-  }
-
-  #work(history: History, generator: Generator, done: () => void): void {
-    const { plan, system, clock, thirdParty } = this.#options
-    // Campaigns draw timeouts that a healthy system may not meet. Like the probes, the final reads wait longer.
-    const isPatient = thirdParty !== undefined && this.#phase === 'final'
-    this.#interpreter = interpret({
-      system,
-      clock,
-      clients: plan.clients,
-      generator,
-      opTimeoutMs: isPatient ? probesOf(plan, thirdParty.operations).timeoutMs : plan.opTimeoutMs,
-      history,
-      leaders: this.leaders,
-      random: seededRandom(plan.seed).fork('interpreter'),
-      done,
-    })
-  }
-
   /** Requests the status of all nodes, and then ends the run. */
   #collectStatuses(): void {
     const { system } = this.#options
@@ -404,16 +324,17 @@ export class Session {
     this.#unsubscribe()
     const onlyLeader = this.leaders.previous === undefined ? this.leaders.newest : undefined
     this.#options.done({
-      history: this.#history?.events ?? [],
+      history: this.history?.events ?? [],
       events: this.#events,
       evidence: this.#schedule?.evidence() ?? [],
       ...(this.#baseline && { baseline: this.#baseline }),
       recovery: this.#recovery,
       nodes,
-      unread: this.#unread,
+      unread: this.#finalReads?.unread ?? [],
       crashes: this.#crashes,
       harness: this.#harness,
       isInterrupted: this.#isInterrupted,
+      ...(this.#shortened && { shortened: this.#shortened }),
       ...(onlyLeader === undefined ? {} : { onlyLeader }),
       ...(this.#alarm === undefined || this.#frozenUs === undefined
         ? {}

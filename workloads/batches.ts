@@ -1,0 +1,35 @@
+/**
+ * Splits the history of a long run for the checker, which needs about as much memory again as the history that it is given.
+ * Keys are independent, so a history is linearizable exactly if the history of each group of keys is.
+ */
+import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
+
+/** A shorter history is checked as a whole. */
+export const opsPerBatch = 100_000
+
+/** Returns the operations of some keys at a time, in the order of their invocations. There is at least one batch. */
+export function batchesOf(operations: readonly Matched[], size = opsPerBatch): readonly (readonly Matched[])[] {
+  if (operations.length <= size) return [operations]
+  const counts = new Map<string | undefined, number>()
+  for (const { invocation } of operations) counts.set(invocation.key, (counts.get(invocation.key) ?? 0) + 1)
+  const batches: Matched[][] = []
+  const batchOf = new Map<string | undefined, Matched[] | undefined>()
+  let room = 0
+  for (const [key, count] of counts) {
+    if (count > room) {
+      batches.push([])
+      room = size
+    }
+    batchOf.set(key, batches.at(-1))
+    room -= count
+  }
+  for (const operation of operations) batchOf.get(operation.invocation.key)?.push(operation)
+  return batches
+}
+
+/** The events of these operations, in the order of the history. */
+export function eventsOf(operations: readonly Matched[]): readonly HistoryEvent[] {
+  return operations
+    .flatMap(({ invocation, completion }) => (completion === undefined ? [invocation] : [invocation, completion]))
+    .sort((a, b) => a.index - b.index)
+}
