@@ -4,6 +4,7 @@
  */
 import type { Container } from '../collections/container-replay.ts'
 import { decideContainer } from '../collections/containers.ts'
+import { fingerprint } from '../fingerprint.ts'
 import { groupBy } from '../group-by.ts'
 import type { Model } from '../model.ts'
 import {
@@ -18,6 +19,7 @@ import {
   throwUnknownFunction,
 } from '../object-model.ts'
 import type { Operation } from '../operation.ts'
+import { isSameList } from './list.ts'
 
 export type ContainerInput<Put extends string, Take extends string> =
   | { readonly f: Put; readonly key?: string; readonly value: Item }
@@ -95,6 +97,8 @@ function container<Put extends string, Take extends string>(kind: ContainerKind<
     step,
     // Taking from an empty container changes nothing.
     readOnly: (input, output) => output === null && !('value' in input),
+    equal: isSameList,
+    hash: fingerprint,
     removable: removableItems,
     procedures: [
       onlyFor(step, (state) => state.length === 0, {

@@ -1,5 +1,6 @@
 /** A list with `append` and `read`. One read shows the order of all appends before it. */
 import { decideGrowth } from '../collections/growth.ts'
+import { fingerprint } from '../fingerprint.ts'
 import type { Model } from '../model.ts'
 import {
   answerText,
@@ -30,7 +31,7 @@ const step: Model<State, ListInput, ListOutput>['step'] = (state, input, output)
     case 'append':
       return [[...state, input.value]]
     case 'read':
-      return !isRead(output) || (state.length === output.length && isBeginning(state, output)) ? [state] : []
+      return !isRead(output) || isSameList(state, output) ? [state] : []
     default:
       return throwUnknownFunction(input satisfies never, functions)
   }
@@ -43,6 +44,8 @@ export const list: ObjectModel<State, ListInput, ListOutput> = {
   key: ({ key }) => key,
   step,
   readOnly: (input) => input.f === 'read',
+  equal: isSameList,
+  hash: fingerprint,
   // Items never move or disappear.
   lost: (state, _input, output) => isRead(output) && !isBeginning(state, output),
   procedures: [
@@ -72,6 +75,10 @@ export const list: ObjectModel<State, ListInput, ListOutput> = {
 
 function isRead(output: ListOutput | undefined): output is readonly Item[] {
   return Array.isArray(output)
+}
+
+export function isSameList(a: State, b: State): boolean {
+  return a.length === b.length && isBeginning(a, b)
 }
 
 function isBeginning(state: State, answer: readonly Item[]): boolean {
