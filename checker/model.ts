@@ -63,6 +63,11 @@ export interface Model<S, I, O> extends ReleasedHints<I, O> {
    * than `removable` allows.
    */
   relax?(operations: readonly Operation<I, O>[]): Model<unknown, I, O> | undefined
+  /**
+   * Further ways to reduce a history that keep a legal history legal; `undefined` if there are none for these
+   * operations. Used to find a small core.
+   */
+  shrinking?(operations: readonly Operation<I, O>[]): Shrinking<S, I, O> | undefined
   /** Faster procedures for some histories of this model, tried in this order before the general search. */
   readonly procedures?: readonly Procedure<S, I, O>[]
   describeOperation?(input: I, output: O | undefined): string
@@ -80,11 +85,32 @@ export interface Simplified<S, I, O> {
   readonly operations: readonly Operation<I, O>[]
 }
 
+/** Removes or weakens operations so that a legal history stays legal. Returns `undefined` if it does not apply. */
+export type Move<I, O> = <Op extends Operation<I, O>>(operations: readonly Op[]) => readonly Op[] | undefined
+
+/** `given`: the operations start from the model's initial state; `any`: they may start from any state. */
+export type Start = 'given' | 'any'
+
+/** The ways of a model to make an illegal history smaller, in addition to `Model.removable`. */
+export interface Shrinking<S, I, O> {
+  /**
+   * Models that differ only in their initial state. If there is a state from which the operations are legal, at least
+   * one of these models must accept them.
+   */
+  anyStart(operations: readonly Operation<I, O>[]): readonly Model<S, I, O>[]
+  /** Moves to try on these operations, one after the other. Each is applied to the result of the previous moves. */
+  moves(operations: readonly Operation<I, O>[], start: Start): readonly Move<I, O>[]
+  /**
+   * Small sets of these operations that may be illegal from every state. Removing all other operations must keep a
+   * legal history legal. `stuck` is the operation where the search got stuck (`PartitionResult.stuck`).
+   */
+  pairs?<Op extends Operation<I, O>>(operations: readonly Op[], stuck: Op): Iterable<readonly Op[]>
+}
+
 /** Hints that models of the first release may have. No search uses them any more. */
 interface ReleasedHints<I, O> {
   /** An operation after which `lost` may be wrong. A model with this function is never asked for `lost`. */
   resets?(input: I): boolean
   observes?(input: I, output: O): boolean
   order?(operation: Operation<I, O>): number
-  shrinking?(operations: readonly Operation<I, O>[]): unknown
 }

@@ -29,7 +29,7 @@ export interface PartitionResult<Op> {
   readonly stuck?: Op | undefined
   /** With `stuck`: the operations that were called before that return and are not in the linearization. */
   readonly blocked: readonly Op[]
-  /** If illegal: operations that are illegal without the others, if the engine happened to find some. */
+  /** If illegal: operations that are illegal without the others, if there are a few such ones and they are found. */
   readonly core?: readonly Op[] | undefined
   /** If illegal, but no small set of operations is illegal without the others: the operations that explain it best. */
   readonly unconfirmedCore?: readonly Op[] | undefined

@@ -264,6 +264,7 @@ describe('minimize starts from the core that an engine found', () => {
       core: stale,
       confirmed: true,
       isMinimal: true,
+      start: 'given',
       explored: expect.any(Number),
     })
   })

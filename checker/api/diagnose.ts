@@ -1,19 +1,29 @@
 /**
- * Explains why a partition is illegal. If the history shows an anomaly with a name, the operations of its sentence are
- * the core. Otherwise a smallest illegal part is searched.
+ * Explains why a partition is illegal. If the history shows an anomaly with a name, the core is searched among the operations
+ * of its sentence. Otherwise a smallest illegal part is searched.
  */
 
 import type { WeakerConsistency } from '../explain/consistency.ts'
 import { timeFormatOf } from '../explain/evidence.ts'
 import { longestPrefix } from '../explain/longest-prefix.ts'
-import { coreAround, isIllegalByBruteForce, type Minimized, minimize } from '../explain/minimize.ts'
+import {
+  coreAround,
+  coreOfWindow,
+  longHistory,
+  type Minimized,
+  minimize,
+  reduced,
+  smallestCore,
+} from '../explain/minimize.ts'
+import { isIllegalByBruteForce } from '../explain/trial.ts'
+import type { Model } from '../model.ts'
 import { wrapModelErrors } from '../model-error.ts'
-import type { Arrow, CoreExplanation } from '../object-model.ts'
+import type { Arrow, CoreExplanation, Proof } from '../object-model.ts'
 import { byCall, type Operation } from '../operation.ts'
 import type { PartitionResult } from '../result.ts'
 import type { CheckInput } from './check-input.ts'
 
-export interface Diagnosis<Op> extends Pick<Minimized<Op>, 'core' | 'confirmed'> {
+export interface Diagnosis<Op> extends Minimized<Op> {
   /** The kind of anomaly, if the model distinguishes kinds. */
   readonly kind: string | undefined
   readonly text: string
@@ -40,21 +50,17 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
   const timeText = timeFormatOf(input.operations)
   const at = (time: number) => `at ${timeText(time)}`
   const named = namedAnomaly(input, illegal, at)
-  const reduced = named ?? reducedCore(input, illegal)
-  const explained = named?.explained ?? input.explain?.(reduced.core, illegal, at)
+  const smallest = named?.found ?? reducedCore(input, illegal)
+  const explained = named?.explained ?? input.explain?.(smallest.core, illegal, at)
   const { operations, proof } = explained ?? {}
-  const found =
-    proof && operations
-      ? { core: operations, confirmed: isIllegalByBruteForce(proof.model, proof.operations) }
-      : reduced
+  const found = proof && operations ? proven(operations, proof) : smallest
   const isIn = (some: readonly Op[] = []) => {
     const ids = new Set(some.map(({ id }) => id))
     return ({ id }: Op) => ids.has(id)
   }
   const shown = illegal.operations.filter(isIn([...found.core, ...(operations ?? [])])).toSorted(byCall)
   return {
-    core: found.core,
-    confirmed: found.confirmed,
+    ...found,
     kind: explained?.kind,
     arrows: explained?.arrows,
     text: explained?.text ?? listOf(describeCore(input, found.core)),
@@ -64,7 +70,15 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
   }
 }
 
-interface NamedAnomaly<Op> extends Pick<Minimized<Op>, 'core' | 'confirmed'> {
+/** The operations as a core, if brute force finds their proof illegal. */
+function proven<Op>(core: readonly Op[], { model, operations }: Proof): Minimized<Op> {
+  if (!isIllegalByBruteForce(model, operations)) return unconfirmed(core)
+  const found = reduced(model, operations)
+  return { ...found, core, isMinimal: found.isMinimal && found.core.length === operations.length }
+}
+
+interface NamedAnomaly<Op> {
+  readonly found: Minimized<Op>
   readonly explained: CoreExplanation<Op>
 }
 
@@ -82,17 +96,40 @@ function namedAnomaly<S, I, O, Op extends Operation<I, O>>(
   for (const part of operations.length <= 10 * windowSize ? [near, operations] : [near]) {
     const explained = part.length === 0 ? undefined : anomaly(part, illegal, at)
     if (explained?.operations === undefined) continue
-    const core = coreAround(model, operations, explained.operations)
-    return { explained, core: core?.core ?? explained.operations, confirmed: core !== undefined }
+    const found = explained.proof ? undefined : confirmedCore(model, operations, explained.operations, last)
+    return { explained, found: found ?? unconfirmed(explained.operations) }
   }
   return undefined
+}
+
+/**
+ * A core that brute force confirms, among the named operations if possible. If their values repeat, they depend on too many
+ * others, and a core is searched near `stuck`.
+ */
+function confirmedCore<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  operations: readonly Op[],
+  named: readonly Op[],
+  stuck: Op | undefined,
+): Minimized<Op> | undefined {
+  const around = coreAround(model, operations, named)
+  if (around !== undefined) return reduced(around.model, around.core)
+  const found =
+    operations.length > longHistory
+      ? coreOfWindow(model, operations.toSorted(byCall), stuck)
+      : smallestCore(model, operations, stuck)
+  return found?.confirmed === true ? found : undefined
+}
+
+function unconfirmed<Op>(core: readonly Op[]): Minimized<Op> {
+  return { core, confirmed: false, isMinimal: false, start: 'given', explored: 0 }
 }
 
 function reducedCore<S, I, O, Op extends Operation<I, O>>(
   { model }: CheckInput<S, I, O, Op>,
   { operations, stuck, core, unconfirmedCore }: PartitionResult<Op>,
-): Pick<Minimized<Op>, 'core' | 'confirmed'> {
-  if (unconfirmedCore !== undefined) return { core: unconfirmedCore, confirmed: false }
+): Minimized<Op> {
+  if (unconfirmedCore !== undefined) return unconfirmed(unconfirmedCore)
   return wrapModelErrors(model, operations, (watched) => minimize(watched, operations, stuck, { core }))
 }
 

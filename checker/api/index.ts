@@ -3,7 +3,6 @@ export type { Annotation } from '../annotation.ts'
 export {
   type CheckOptions,
   type CheckResult,
-  check,
   type PartitionResult,
   replay,
   type Verdict,
@@ -21,12 +20,13 @@ export { type AnomalyKind, type ExplainContext, type Explanation, explain } from
 export { type LongestPrefix, longestPrefix } from '../explain/longest-prefix.ts'
 export { type Minimized, type MinimizeOptions, minimize } from '../explain/minimize.ts'
 export { adviseUnknown, type UnknownAdvice } from '../explain/unknown.ts'
-export type { Model, Simplified, StepContext } from '../model.ts'
+export type { Model, Move, Shrinking, Simplified, Start, StepContext } from '../model.ts'
 export { ModelError } from '../model-error.ts'
 export { type Arrow, type IsolationLevel, isolationLevels } from '../object-model.ts'
 export { isPending, type Operation } from '../operation.ts'
 export type { Decision, Limits, Procedure } from '../procedure.ts'
 export { explainIsolation, type IsolationContext, type IsolationExplanation } from '../transactions/explain.ts'
+export { check } from './check.ts'
 export { type CheckInput, type CustomModel, checkInputOf, kvCheckInput } from './check-input.ts'
 export { type Diagnosis, diagnose } from './diagnose.ts'
-export { type Move, type Shrinking, type Start, type Weaker, type WeakerOptions, weaker } from './released.ts'
+export { type Weaker, type WeakerOptions, weaker } from './released.ts'

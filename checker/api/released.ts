@@ -7,7 +7,6 @@ import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
 import type { History, ReadOptions } from '../formats/history.ts'
 import { HistoryError, pairs } from '../formats/pairs.ts'
 import { FormatError } from '../formats/text.ts'
-import type { Model } from '../model.ts'
 import { type ModelName, modelNamed, withInitial } from '../models/index.ts'
 import type { Operation } from '../operation.ts'
 import type { KvInput, KvOutput, KvValue } from '../register/kv-operations.ts'
@@ -17,16 +16,8 @@ export {
   type WeakerConsistencyOptions as WeakerOptions,
   weakerConsistency as weaker,
 } from '../explain/consistency.ts'
+export type { Move, Shrinking, Start } from '../model.ts'
 export { OptionError as Misfit, UnknownModel } from './option-error.ts'
-
-/** Told how to reduce an illegal history. Now only `removable` and `relax` do. */
-export interface Shrinking<S, I, O> {
-  anyStart(operations: readonly Operation<I, O>[]): readonly Model<S, I, O>[]
-  moves(operations: readonly Operation<I, O>[], start: Start): readonly Move<I, O>[]
-  pairs?<Op extends Operation<I, O>>(operations: readonly Op[], stuck: Op): Iterable<readonly Op[]>
-}
-export type Move<I, O> = <Op extends Operation<I, O>>(operations: readonly Op[]) => readonly Op[] | undefined
-export type Start = 'given' | 'any'
 
 /** Reads a text for `checkHistory`. */
 export function load(text: string, format: FormatName | undefined, options: ReadOptions): History & { format: string } {

@@ -4,7 +4,7 @@ import { check } from '../check/check.ts'
 import type { HistoryEvent } from '../formats/history.ts'
 import { pairs, type RecordedOperation } from '../formats/pairs.ts'
 import { anEvent, type Line, script } from '../formats/script.fixture.ts'
-import { appendKv, casRegister, type KvModel, register } from '../models/index.ts'
+import { appendKv, casRegister, type KvModel, register, withInitial } from '../models/index.ts'
 import { bruteForce, plain, randomHistory } from '../register/register-histories.fixture.ts'
 import { coreAround, minimize } from './minimize.ts'
 
@@ -161,4 +161,35 @@ test('if a few operations have a confirmed core, the whole history is illegal', 
     expect(bruteForce(model, operations), `seed ${seed}`).toBe('illegal')
   }
   expect(found).toBeGreaterThan(caseCount(100))
+})
+
+test('a core that starts from any state is illegal for every initial value', () => {
+  let found = 0
+  for (let seed = 0; seed < caseCount(2400); seed++) {
+    const { model, operations } = randomHistory({ ...plain, operations: 16, span: 40, repeated: 80, blind: 50 }, seed)
+    const [partition] = check(model, operations).partitions
+    if (partition?.verdict !== 'illegal') continue
+    const { core, start } = minimize(model, operations, partition.stuck)
+    if (start === 'given') continue
+    found++
+    const seen = core.flatMap(({ input, output }) => [
+      output?.value,
+      output?.found,
+      input.f === 'cas' ? input.value[0] : null,
+    ])
+    for (const value of ['none of them', ...seen.filter((each) => each !== undefined)]) {
+      expect(bruteForce(withInitial(model, value), core), `seed ${seed} from ${value}`).toBe('illegal')
+    }
+  }
+  expect(found).toBeGreaterThan(caseCount(15))
+})
+
+test('a long history whose values repeat has a confirmed core near its stale read', () => {
+  const operations = Array.from({ length: 3000 }, (_, id) => {
+    const isRead = id === 2500
+    const input = isRead ? ({ f: 'read' } as const) : ({ f: 'write', value: id % 3 } as const)
+    return { id, process: 0, input, output: isRead ? { value: 2 } : {}, call: 2 * id, return: 2 * id + 1 }
+  })
+  const { core, confirmed, start } = minimize(register, operations, undefined)
+  expect([core.map(({ id }) => id), confirmed, start]).toEqual([[2499, 2500], true, 'any'])
 })

@@ -1,12 +1,12 @@
 /**
- * Reduces an illegal history to a core: a few operations that are illegal without the others. Only such operations are
- * removed that a legal history never needs, and each result is checked again. So the core proves that the whole history
- * is illegal.
+ * Reduces an illegal history to a core: a few operations that are illegal without the others. No step can make a legal
+ * history illegal, and each result is checked again. So the core proves that the whole history is illegal.
  */
-import { check } from '../check/check.ts'
-import type { Model } from '../model.ts'
+import type { Model, Start } from '../model.ts'
 import { byCall, isPending, type Operation } from '../operation.ts'
 import { endingWith, longestPrefix } from './longest-prefix.ts'
+import { isIllegalByBruteForce, maxSizeToConfirm, removableOf, Trial } from './trial.ts'
+import { coreFromAnyState, shrunk } from './windows.ts'
 
 export interface MinimizeOptions<Op> {
   /** A core that an engine found (`PartitionResult.core`), as the starting point. */
@@ -19,22 +19,25 @@ export interface MinimizeOptions<Op> {
 }
 
 export interface Minimized<Op> {
-  /** In the order of calls. Outputs may lack their versions, and operations may have become pending. */
+  /**
+   * In the order of calls. Operations may be weaker than the recorded ones with the same ids: outputs may lack their
+   * versions, a compare-and-set may have become a write or a read, and operations may have become pending.
+   */
   readonly core: readonly Op[]
   /** Whether a brute-force search without any pruning found the core illegal too. */
   readonly confirmed: boolean
   /** Whether no further group can be removed from the core; false if the budget ran out. */
   readonly isMinimal: boolean
+  /** `any`: the core is illegal from every state of the object; `given`: it is illegal from the initial state. */
+  readonly start: Start
   readonly explored: number
 }
 
 const defaultConfigurations = 1_000_000
-/** Fast engines expand hardly any configurations, so the total number of checked operations is limited too. */
-const maxOperationsChecked = 20_000_000
-/** The largest core that the brute-force search confirms. */
-const maxSizeToConfirm = 12
-/** The maximum number of configurations that the brute-force search expands. */
-const confirmBudget = 1_000_000
+/** For a core of at most this size, no smaller one is searched. */
+const smallCore = 4
+/** In a history with more operations, cores near the operation where the search got stuck are searched first. */
+export const longHistory = 2000
 
 /**
  * Finds a small core of the operations of one partition. `stuck` is the operation where the search got stuck
@@ -44,23 +47,118 @@ export function minimize<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
   operations: readonly Op[],
   stuck: Op | undefined,
-  { core, maxConfigurations = defaultConfigurations }: MinimizeOptions<Op> = {},
+  options: MinimizeOptions<Op> = {},
 ): Minimized<Op> {
-  const known = core && coreAround(model, operations, core)
-  if (known !== undefined) return new Reduction(known.model, maxConfigurations).of(known.core)
-  const ordered = operations.toSorted(byCall)
-  const last = stuck ?? longestPrefix(model, ordered, { maxConfigurations }).stuck
-  const early = last === undefined ? ordered : endingWith(ordered, last)
-  // With the relaxed model, any operation can be removed.
-  const relaxed = model.relax?.(early.filter((each) => !isPending(each)))
-  const byVersions = relaxed && new Reduction(relaxed, maxConfigurations)
-  const answered = early.filter((each) => !isPending(each))
-  if (byVersions?.isIllegal(answered) === true) return byVersions.of(answered)
-  const reduction = new Reduction(model, maxConfigurations)
-  const weak = early.map((operation) => weakened(model, operation))
-  const illegal = [weak, early, ordered].find((candidate) => reduction.isIllegal(candidate))
-  if (illegal !== undefined) return reduction.of(illegal)
+  const found = smallestCore(model, operations, stuck, options)
+  if (found !== undefined) return found
   throw new Error('minimize got operations that are not illegal, or that it could not decide within its budget')
+}
+
+/** Like `minimize`, but returns `undefined` instead of throwing. */
+export function smallestCore<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  operations: readonly Op[],
+  stuck: Op | undefined,
+  { core, maxConfigurations: budget = defaultConfigurations }: MinimizeOptions<Op> = {},
+): Minimized<Op> | undefined {
+  const known = core && coreAround(model, operations, core)
+  const given = known && reduced(known.model, known.core, budget)
+  if (given !== undefined && (given.core.length <= smallCore || model.shrinking === undefined)) return given
+  const ordered = operations.toSorted(byCall)
+  const last = stuck ?? longestPrefix(model, ordered, { maxConfigurations: budget }).stuck
+  const near = given ?? relaxedCore(model, ordered, last, budget)
+  const fromAnyState = () => coreOfWindow(model, ordered, last, budget)
+  // In a long history, a search around the stuck return is much faster than reducing the whole history.
+  const part = near === undefined && ordered.length > longHistory ? fromAnyState() : undefined
+  if (part !== undefined) return part
+  const whole = near ?? exactCore(model, ordered, last, budget)
+  if (whole === undefined || whole.core.length <= smallCore) return whole
+  const best = withMoves(model, whole, budget)
+  const other = fromAnyState()
+  // A core from the initial state shows where a value came from, so it is preferred even with one operation more.
+  return other !== undefined && other.core.length < best.core.length - 1 ? other : best
+}
+
+/** A core by the relaxed model, with which any operation can be removed. */
+function relaxedCore<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  ordered: readonly Op[],
+  stuck: Op | undefined,
+  budget: number,
+): Minimized<Op> | undefined {
+  const answered = ordered.filter((each) => !isPending(each) && (stuck === undefined || each.return <= stuck.return))
+  const relaxed = model.relax?.(answered)
+  return relaxed && firstReduced(relaxed, [answered], budget)
+}
+
+/** A core from the initial state, which results from removing groups (`Model.removable`). */
+export function exactCore<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  ordered: readonly Op[],
+  stuck: Op | undefined,
+  budget = defaultConfigurations,
+): Minimized<Op> | undefined {
+  const early = stuck === undefined ? ordered : endingWith(ordered, stuck)
+  return firstReduced(model, [early.map((each) => weakened(model, each)), early, ordered], budget)
+}
+
+/** A core that is illegal from every state (`Model.shrinking`), near the operation where the search got stuck. */
+export function coreOfWindow<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  ordered: readonly Op[],
+  stuck: Op | undefined,
+  budget = defaultConfigurations,
+): Minimized<Op> | undefined {
+  const weak = ordered.map((each) => weakened(model, each))
+  const shrinking = model.shrinking?.(weak)
+  if (shrinking === undefined || stuck === undefined) return undefined
+  const found = coreFromAnyState(model, shrinking, weak, weakened(model, stuck), budget)
+  return found && minimized(found.trial, found.core, 'any')
+}
+
+/** The core, or a smaller one that the moves of the model lead to. */
+function withMoves<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  found: Minimized<Op>,
+  budget: number,
+): Minimized<Op> {
+  const weak = found.core.map((each) => weakened(model, each))
+  // A core of the relaxed model proves nothing without its versions, as operations before it were removed.
+  const shrinking = model.relax?.(found.core) === undefined ? model.shrinking?.(weak) : undefined
+  const trial = new Trial<S, I, O, Op>(() => [model], budget)
+  if (shrinking === undefined || !trial.isIllegal(weak)) return found
+  const core = shrunk(model, shrinking, trial, weak, 'given')
+  return core.length < weak.length ? minimized(trial, core, 'given') : found
+}
+
+/** Removes groups from a history that is known to be illegal. */
+export function reduced<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  illegal: readonly Op[],
+  budget = defaultConfigurations,
+): Minimized<Op> {
+  const trial = new Trial<S, I, O, Op>(() => [model], budget)
+  return minimized(trial, trial.withoutGroups(model, illegal), 'given')
+}
+
+/** Removes groups from the first of these histories that is illegal. */
+function firstReduced<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  candidates: readonly (readonly Op[])[],
+  budget: number,
+): Minimized<Op> | undefined {
+  const trial = new Trial<S, I, O, Op>(() => [model], budget)
+  const illegal = candidates.find((each) => trial.isIllegal(each))
+  return illegal && minimized(trial, trial.withoutGroups(model, illegal), 'given')
+}
+
+function minimized<S, I, O, Op extends Operation<I, O>>(
+  trial: Trial<S, I, O, Op>,
+  core: readonly Op[],
+  start: Start,
+): Minimized<Op> {
+  const confirmed = trial.isIllegalByBruteForce(core)
+  return { core, confirmed, isMinimal: !trial.isBudgetUsedUp, start, explored: trial.explored }
 }
 
 /**
@@ -102,90 +200,6 @@ function removedOthers<S, I, O, Op extends Operation<I, O>>(
     left = left.filter((_, at) => !gone.has(at))
   }
   return left
-}
-
-/** Checks smaller and smaller histories within a common budget. */
-class Reduction<S, I, O> {
-  readonly #model: Model<S, I, O>
-  readonly #budget: number
-  #operationsChecked = 0
-  #explored = 0
-
-  constructor(model: Model<S, I, O>, budget: number) {
-    this.#model = model
-    this.#budget = budget
-  }
-
-  get #isBudgetUsedUp(): boolean {
-    return this.#explored >= this.#budget || this.#operationsChecked >= maxOperationsChecked
-  }
-
-  isIllegal<Op extends Operation<I, O>>(candidate: readonly Op[]): boolean {
-    if (this.#isBudgetUsedUp) return false
-    const result = check<S, I, O, Op>(this.#model, candidate, { maxConfigurations: this.#budget - this.#explored })
-    this.#explored += Math.max(1, result.explored)
-    this.#operationsChecked += candidate.length
-    return result.verdict === 'illegal'
-  }
-
-  of<Op extends Operation<I, O>>(illegal: readonly Op[]): Minimized<Op> {
-    let core = illegal
-    for (let before = core.length + 1; core.length < before; ) {
-      before = core.length
-      core = this.#withoutGroups(core)
-    }
-    const confirmed = isIllegalByBruteForce(this.#model, core)
-    return { core, confirmed, isMinimal: !this.#isBudgetUsedUp, explored: this.#explored }
-  }
-
-  /**
-   * Delta debugging (Zeller & Hildebrandt 2002), but without trying a part alone: removes sequences of adjacent groups
-   * if the other operations stay illegal. Long sequences are tried first, and among equally long ones those at the end.
-   */
-  #withoutGroups<Op extends Operation<I, O>>(operations: readonly Op[]): readonly Op[] {
-    let core = operations
-    let groups = removableOf(this.#model, core).map((group) => group.flatMap((index) => operations[index] ?? []))
-    for (let size = groups.length; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-      for (let end = groups.length; end > 0; ) {
-        const start = Math.max(0, end - size)
-        const gone = new Set(groups.slice(start, end).flat())
-        const rest = core.filter((operation) => !gone.has(operation))
-        if (rest.length < core.length && this.isIllegal(rest)) {
-          core = rest
-          groups = groups.toSpliced(start, end - start)
-        }
-        end = start
-      }
-    }
-    return core
-  }
-}
-
-/** `Model.removable`, or by default each read-only operation. */
-function removableOf<S, I, O>(
-  model: Model<S, I, O>,
-  operations: readonly Operation<I, O>[],
-): readonly (readonly number[])[] {
-  if (model.removable !== undefined) return model.removable(operations)
-  return operations.flatMap(({ input, output }, index) => (model.readOnly?.(input, output) ? [[index]] : []))
-}
-
-/**
- * Whether a few operations are illegal, by brute force: tries all orders that respect the times (Wing & Gong 1993). It
- * shares no code with the engines, so it can confirm their results. Returns false if the operations are too many.
- */
-export function isIllegalByBruteForce<S, I, O>(model: Model<S, I, O>, core: readonly Operation<I, O>[]): boolean {
-  if (core.length > maxSizeToConfirm) return false
-  let left = confirmBudget
-  const canBeCompleted = (state: S, placed: ReadonlySet<number>): boolean => {
-    const firstReturn = Math.min(...core.map((each, i) => (placed.has(i) ? Number.POSITIVE_INFINITY : each.return)))
-    if (firstReturn === Number.POSITIVE_INFINITY || left-- <= 0) return true
-    return core.some(({ input, output, call }, i) => {
-      if (placed.has(i) || call > firstReturn) return false
-      return model.step(state, input, output).some((next) => canBeCompleted(next, new Set([...placed, i])))
-    })
-  }
-  return !canBeCompleted(model.init(), new Set())
 }
 
 function weakened<S, I, O, Op extends Operation<I, O>>(model: Model<S, I, O>, operation: Op): Op {

@@ -22,8 +22,8 @@ function explained(file: string) {
   const input = kvCheckInput(model, initial, events)
   const illegal = check(input.model, input.operations).partitions.find(({ verdict }) => verdict === 'illegal')
   if (illegal === undefined) return undefined
-  const { core, kind, text } = diagnose(input, illegal)
-  return { name: basename(file), size: core.length, line: `${basename(file)}: ${kind}\n  ${text}\n` }
+  const { core, confirmed, kind, text } = diagnose(input, illegal)
+  return { name: basename(file), size: core.length, confirmed, line: `${basename(file)}: ${kind}\n  ${text}\n` }
 }
 
 describe.skipIf(isAbsent)('illegal histories from other projects (skipped if FAULTLINE_DATA has none)', () => {
@@ -39,8 +39,9 @@ describe.skipIf(isAbsent)('illegal histories from other projects (skipped if FAU
     expect(sentences).toBe(readFileSync(golden, 'utf8'))
   })
 
-  test('have cores with a median of at most 4 operations', () => {
+  test('have confirmed cores, with a median of at most 4 operations', () => {
     expect(found).toHaveLength(45)
+    expect(found.filter(({ confirmed }) => !confirmed)).toEqual([])
     const sizes = found.map(({ size }) => size).sort((a, b) => a - b)
     const counts = Map.groupBy(sizes, (size) => size)
     console.log(`operations in a core: ${[...counts].map(([size, { length }]) => `${size} in ${length}`).join(', ')}`)

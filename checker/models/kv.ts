@@ -10,6 +10,7 @@ import { changes, type KvInput, type KvOutput, type KvState, type KvValue } from
 import { registerSearch } from '../register/search.ts'
 import { versions } from '../register/versions.ts'
 import { relaxedKv, removableGroups } from './kv-core.ts'
+import { shrinkingKv } from './kv-shrink.ts'
 import { simplifyKv } from './kv-simplify.ts'
 
 const refused: readonly KvState[] = []
@@ -49,6 +50,9 @@ export function kvModel(functions: readonly KvInput['f'][]): KvModel {
     },
     relax(operations) {
       return relaxedKv(operations, () => this.init())
+    },
+    shrinking(operations) {
+      return shrinkingKv(this, operations)
     },
     procedures: [versions, appends, registerSearch].map((procedure) => onlyFor(ownStep, functions, procedure)),
     describeOperation: describe,

@@ -41,6 +41,8 @@ export const mutex: ObjectModel<Holder, MutexInput, boolean> = {
     return [input.f === 'acquire' ? (input.owner ?? true) : null]
   },
   readOnly: (_input, output) => output === false,
+  // A lock whose owner is unknown allows all that a lock with any owner allows.
+  shrinking: () => ({ anyStart: () => [mutex, { ...mutex, init: () => true }], moves: () => [] }),
   describeOperation: describeLock,
   describeState: describeHolder,
   contradiction: acquiredTwice,
@@ -85,6 +87,10 @@ export const fencedLock: ObjectModel<FencedState, MutexInput, FencedOutput> = {
   readOnly: (_input, output) => output === false,
   // Tokens only increase.
   lost: ({ token }, { f }, output) => f === 'acquire' && typeof output === 'number' && output <= token,
+  shrinking: () => ({
+    anyStart: () => [fencedLock, { ...fencedLock, init: () => ({ ...fencedLock.init(), holder: true }) }],
+    moves: () => [],
+  }),
   describeOperation: describeLock,
   describeState: ({ holder, token }) => {
     const last = token === Number.MIN_SAFE_INTEGER ? 'no token yet' : `token ${token}`

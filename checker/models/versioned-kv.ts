@@ -53,6 +53,11 @@ export const versionedKv: ObjectModel<VersionedState, VersionedInput, VersionedO
     if (input.f === 'get') return output?.f === 'get' && output.version < state.version
     return output?.f === 'put' && output.result === 'applied' && input.version < state.version
   },
+  // From an unknown state, a get changes what is known.
+  shrinking: () => ({
+    anyStart: () => [{ ...versionedKv, init: () => undefined, readOnly: () => false }],
+    moves: () => [],
+  }),
   describeOperation: (input, output) =>
     input.f === 'get'
       ? `${callText(input)}${output?.f === 'get' ? ` -> ${JSON.stringify(output.value)} (version ${output.version})` : ' -> ?'}`

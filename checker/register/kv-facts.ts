@@ -43,7 +43,7 @@ export function failedExpectation({ input, output }: Outcome): KvValue | undefin
 }
 
 /** Whether the operation proves that the key held another value right before or right after it. */
-function provesOtherValue(operation: KvOperation, value: KvValue): boolean {
+export function provesOtherValue(operation: KvOperation, value: KvValue): boolean {
   if (isPending(operation) || operation.output === undefined) return false
   const [left, seen] = [writtenValue(operation), requiredValue(operation)]
   return (left !== undefined && left !== value) || (seen !== undefined && seen !== value)
