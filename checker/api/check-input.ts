@@ -1,10 +1,11 @@
 /** Pairs a recorded history with a model: reads its operations for that model, and explains illegal ones. */
 import { type WeakerConsistency, weakerConsistency } from '../explain/consistency.ts'
 import { explain } from '../explain/explain.ts'
-import { functionOf, modelsKnowing } from '../formats/functions.ts'
+import { eventFor, modelsKnowing } from '../formats/functions.ts'
 import type { History, HistoryEvent } from '../formats/history.ts'
 import { expandDrains } from '../formats/order.ts'
 import { HistoryError, matched, operationsOf, pairs } from '../formats/pairs.ts'
+import { lacksInvocations, noInvocations, withInvocations } from '../formats/transactions.ts'
 import { isFields, type Json } from '../json.ts'
 import type { Model } from '../model.ts'
 import { ModelError } from '../model-error.ts'
@@ -88,12 +89,18 @@ export function objectCheckInput(
   if (!isObjectName(name)) throw new UnknownModel(name)
   const strict = (initial === undefined ? undefined : objects[name].withInitial?.(initial)) ?? objects[name]
   const model = (isolation && strict.withIsolation?.(isolation)) ?? strict
-  const events = expandDrains(given.map((event) => ({ ...event, f: functionOf(model.functions, event.f) })))
+  const isUntimed = lacksInvocations(given)
+  if (isUntimed) refuseRealTime(name, isolation)
+  const events = expandDrains(
+    (isUntimed ? withInvocations(given) : given).map((each) => eventFor(model.functions, each)),
+  )
   refuseOtherFunctions(name, model.functions, events)
-  const operations = operationsOf(events, {
+  const ofProcesses = operationsOf(events, {
     input: (op) => model.codec.input(op),
     output: (input, output) => model.codec.output(input, readValue(output)),
   })
+  // The sessions of transactions are processes.
+  const operations = model.withIsolation === undefined ? byClient(ofProcesses, events) : ofProcesses
   const explained = (core: typeof operations, of: typeof operations, at: (time: number) => string) => {
     const found = model.explain?.(core, at, { operations: of, failed: () => failedIn(events, model.codec) })
     return typeof found === 'string' ? { text: found } : found
@@ -110,8 +117,30 @@ export function objectCheckInput(
         return found && { operations: contradiction, ...found }
       },
     }),
-    remark: () => (isolation === undefined ? undefined : explained([], operations, String)?.text),
+    // Without invocations, the history cannot show whether it keeps a stronger level.
+    remark: () => (isolation === undefined || isUntimed ? undefined : explained([], operations, String)?.text),
   }
+}
+
+/** Throws a `HistoryError` unless the verdict is independent of the times at which operations began. */
+function refuseRealTime(model: string, isolation: IsolationLevel = 'strict-serializable'): void {
+  const isStrict = /^(?:strict|strong)-(?!session)/.test(isolation)
+  if (model === 'bank-total' || (model === 'transactions' && !isStrict)) return
+  const weaker = { transactions: '--isolation serializable', bank: '--model bank-total' }[model]
+  const advice = weaker === undefined ? '' : `, or type ${weaker}, which checks less and needs no times`
+  throw new HistoryError(`${noInvocations}${advice}`, 0)
+}
+
+/** Explanations name the process of an operation. A client can have several, which the file may not even contain. */
+function byClient<I, O>(
+  operations: readonly Operation<I, O>[],
+  events: readonly HistoryEvent[],
+): readonly Operation<I, O>[] {
+  const clients = new Map<number, number>()
+  for (const { process, client = process } of events) if (client !== process) clients.set(process, client)
+  return operations.map((each) =>
+    clients.has(each.process) ? { ...each, process: clients.get(each.process) ?? 0 } : each,
+  )
 }
 
 function failedIn<I, O>(events: readonly HistoryEvent[], codec: Codec<I, O>) {

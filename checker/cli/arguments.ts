@@ -46,6 +46,7 @@ export function readArguments(given: readonly string[]): Arguments | 'help' | 'v
     reading: {
       nilReadsMatchAnything: values['nil-reads-match-anything'] ?? false,
       ...(values.independent === undefined ? {} : { independent: values.independent }),
+      ...(values['adds-return-sums'] === undefined ? {} : { addsReturnSums: values['adds-return-sums'] }),
       ...(values['key-field'] === undefined ? {} : { keyField: values['key-field'] }),
       ...(values['ignore-field'] === undefined ? {} : { ignoredFields: values['ignore-field'] }),
       ...(values.fields === undefined ? {} : { fields: toFields(values.fields) }),
@@ -96,6 +97,7 @@ function parsed(given: readonly string[]) {
         'ignore-field': { type: 'string', multiple: true },
         fields: { type: 'string' },
         independent: { type: 'boolean' },
+        'adds-return-sums': { type: 'boolean' },
         'nil-reads-match-anything': { type: 'boolean' },
         'failed-cas-observes': { type: 'boolean' },
         budget: { type: 'string' },
@@ -176,6 +178,7 @@ How to read the file
                       ${roles.join(', ')}
   --ignore-field NAME a field that does not change the verdict; can be repeated
   --independent       values are [key value]; --no-independent: they are not (default: guessed)
+  --adds-return-sums  an add returns the counter's sum; --no-adds-return-sums: it does not (default: guessed)
   --nil-reads-match-anything   a read of nil matches any value, as in Knossos (default: the key was absent)
   --failed-cas-observes        a failed compare-and-set proves that the value was not the expected one
                                (default: it proves only that nothing was written)

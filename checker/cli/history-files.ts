@@ -8,7 +8,7 @@ import type { History, ReadOptions } from '../formats/history.ts'
 import { decodeChunks, FormatError, piecesIn, type Text } from '../formats/text.ts'
 
 /** Names of the history in the folder of a run: faultline's, Jepsen's, and the plain text of Jepsen and Maelstrom. */
-const names = ['history.jsonl', 'history.edn', 'history.txt']
+const names = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log']
 
 export interface ReadHistory {
   readonly format: FormatName
@@ -31,14 +31,14 @@ export function historyAt(path: string, format: FormatName | undefined, options:
 
 function historyIn(text: Text, format: FormatName | undefined, options: ReadOptions): ReadHistory {
   if (isBlank(text)) throw new FormatError('the file is empty', 1, 1)
-  const known = format ?? guessFormat(text)
+  const known = format ?? guessFormat(text, options)
   if (known === undefined) throw new FormatError(unknownFormat, 1, 1)
   return { format: known, history: readHistory(text, known, options) }
 }
 
 const unknownFormat =
   'the format of this file is unknown. Any history can be written as one JSON object for each event: ' +
-  '{"process":0,"type":"invoke","f":"write","key":"x","value":1}, and the same with the type ok, fail or info when the operation ends'
+  '{"process":0,"type":"invoke","f":"write","key":"x","value":1}, and the same with the type ok, fail or info when the operation ends. A table (CSV) needs a header such as client,op,key,value,start,end'
 
 /** The files of a report of etcd's robustness tests, one for each client. Empty if the folder is not such a report. */
 function reportIn(folder: string): readonly ReportFile[] {

@@ -61,12 +61,19 @@ export function endOf(
   fail: (message: string) => never,
 ): 'ok' | 'fail' | 'info' {
   const said = outcomeIn(outcome)
-  if (said === undefined && outcome !== null) {
-    const advice = 'write ok, fail if the operation surely had no effect, or info if it may have had one'
-    return fail(`the outcome ${JSON.stringify(outcome)} is unknown; ${advice}`)
-  }
+  if (said === undefined && outcome !== null) return fail(unknownOutcome(JSON.stringify(outcome)))
   if (failed === true || said === 'fail') return 'fail'
   return said === 'info' || unknown === true || (said === undefined && isError(error)) ? 'info' : 'ok'
+}
+
+export function unknownOutcome(text: string): string {
+  return `the outcome ${text} is unknown; write ok, fail if the operation surely had no effect, or info if it may have had one`
+}
+
+/** Whether a response is an object in which no field has a known role, such as the balances of all accounts. */
+export function isOpaque(value: Json): boolean {
+  const names = isFields(value) ? Object.keys(value) : []
+  return names.length > 0 && names.every((name) => answerRoleOf(plainName(name)) === undefined)
 }
 
 function isError(error: Json | undefined): boolean {
@@ -82,7 +89,7 @@ function withFields(given: Answer, fail: (message: string) => never): Answer {
   }
   const fields: { -readonly [name in keyof Answer]: Json } = {}
   for (const [name, each] of isFields(value) ? Object.entries(value) : []) {
-    const known = answerRoleOf(plainName(name)) ?? fail(unknownFields([name]))
+    const known = answerRoleOf(plainName(name)) ?? fail(unknownFields([name], false))
     if (fields[known] !== undefined) fail(`its answer has two fields for its ${known}`)
     fields[known] = each
   }

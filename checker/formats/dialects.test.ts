@@ -235,6 +235,42 @@ const kinds: Record<string, readonly [legal: string, illegal: string]> = {
     '[0 :invoke :add 1] [1 :invoke :add 1] [0 :ok :add 1] [1 :ok :add 1] [0 :invoke :add 3] [0 :ok :add 3]',
     '[0 :invoke :add 1] [1 :invoke :add 1] [0 :ok :add 1] [1 :ok :add 1]',
   ],
+  'a counter with decimal amounts, of which the store adds doubles': [
+    '[0 :invoke :add 0.1] [0 :ok :add 0.1] [0 :invoke :add 0.2] [0 :ok :add 0.2] [0 :invoke :read nil] [0 :ok :read 0.30000000000000004]',
+    '[0 :invoke :add 0.1] [0 :ok :add 0.1] [0 :invoke :add 0.2] [0 :ok :add 0.2] [0 :invoke :read nil] [0 :ok :read 0.31]',
+  ],
+  'a counter that is incremented and decremented by 1, and absent at first': [
+    '[0 :invoke :read nil] [0 :ok :read nil] [0 :invoke :decr nil] [0 :ok :decr nil] [0 :invoke :read nil] [0 :ok :read -1]',
+    '[0 :invoke :inc nil] [0 :ok :inc nil] [0 :invoke :read nil] [0 :ok :read nil]',
+  ],
+  'a dequeue whose invocation has the item': [
+    '[0 :invoke :enqueue 1] [0 :ok :enqueue 1] [0 :invoke :poll 1] [0 :ok :poll 1]',
+    '[0 :invoke :poll 1] [0 :ok :poll 1]',
+  ],
+  'items of a queue that come back as strings': [
+    '[0 :invoke :enqueue 1] [0 :ok :enqueue 1] [0 :invoke :dequeue nil] [0 :ok :dequeue "1"]',
+    '[0 :invoke :enqueue 1] [0 :ok :enqueue 1] [0 :invoke :dequeue nil] [0 :ok :dequeue "2"]',
+  ],
+  'items of a set that come back as strings': [
+    '[0 :invoke :add 1] [0 :ok :add 1] [0 :invoke :read nil] [0 :ok :read ["1"]]',
+    '[0 :invoke :add 1] [0 :ok :add 1] [0 :invoke :read nil] [0 :ok :read ["2"]]',
+  ],
+  'transactions with 64-bit values beside small ones, read as strings': [
+    '[0 :invoke :txn [[:w 1 9007199254740993] [:w 2 5]]] [0 :ok :txn nil] [0 :invoke :txn [[:r 1 nil] [:r 2 nil]]] [0 :ok :txn [[:r 1 "9007199254740993"] [:r 2 "5"]]]',
+    '[0 :invoke :txn [[:w 1 9007199254740993]]] [0 :ok :txn nil] [0 :invoke :txn [[:r 1 nil]]] [0 :ok :txn [[:r 1 9007199254740992]]]',
+  ],
+  'interactive transactions that time out or fail': ['info', 'fail'].map(
+    (type) =>
+      `[0 :invoke :txn nil] [0 :${type} :txn [[:append :x 1]]] [1 :invoke :txn nil] [1 :fail :txn nil] [1 :invoke :txn nil] [1 :ok :txn [[:r :x [1]]]]`,
+  ) as [string, string],
+  'a bank whose reads are lists': [
+    '[0 :invoke :read nil] [0 :ok :read [5 5]] [0 :invoke :transfer {:from 0 :to 1 :amount 2}] [0 :ok :transfer {:from 0 :to 1 :amount 2}] [0 :invoke :read nil] [0 :ok :read [3 7]]',
+    '[0 :invoke :read nil] [0 :ok :read [5 5]] [0 :invoke :transfer {:from 0 :to 1 :amount 2}] [0 :fail :transfer [:negative 0 -1]] [0 :invoke :read nil] [0 :ok :read [3 7]]',
+  ],
+  'a bank with named accounts, and a field for each argument': [5, 4].map(
+    (balance) =>
+      `{"op":"read","output":{"A-1":5,"a1":0},"start":1,"end":2}{"op":"transfer","from":"A-1","to":"a1","amount":5,"start":3,"end":4}{"op":"read","output":{"a1":${balance}},"start":5,"end":6}`,
+  ) as [string, string],
   'ops called set and get': [
     '[0 :invoke :set 1] [0 :ok :set 1] [0 :invoke :get nil] [0 :ok :get 1]',
     '[0 :invoke :set 1] [0 :ok :set 1] [0 :invoke :get nil] [0 :ok :get 2]',
@@ -352,7 +388,9 @@ describe('an unknown field', () => {
     ['of an output', go([[0, 0, 1, { f: 'read', key: 'k' }, { value: 1, leader: 2 }]]), 'leader'],
     ['of an operation', operations.replace('"ClientId"', '"Shard"').replace(',"lease":5', ''), 'Shard'],
   ])('is an error: %s', (_, text, name) => {
-    expect(() => readHistory(text)).toThrow(`--key-field ${name} if it holds the key`)
+    // The other histories have a key already.
+    if (name === 'region') expect(() => readHistory(text)).toThrow(`--key-field ${name} if it holds the key`)
+    else expect(() => readHistory(text)).not.toThrow('--key-field')
     expect(() => readHistory(text)).toThrow(`--ignore-field ${name} if the verdict`)
   })
 

@@ -1,6 +1,8 @@
 /** The names by which the functions of the models are known in recorded histories, and the models that have them. */
 import type { Fields, Json } from '../json.ts'
 import { models, objects } from '../models/index.ts'
+import type { HistoryEvent } from './history.ts'
+import { HistoryError } from './pairs.ts'
 
 /** The name in lower case, without punctuation and namespace: `client_id`, `ClientId` and `:op/client-id` are one name. */
 export function plainName(name: string): string {
@@ -47,7 +49,8 @@ export function takesNothing(f: string): boolean {
 const objectNames: Readonly<Record<string, string>> = {
   ...{ offer: 'enqueue', send: 'enqueue', poll: 'dequeue', receive: 'dequeue' },
   ...{ lock: 'acquire', trylock: 'acquire', tryacquire: 'acquire', unlock: 'release' },
-  ...{ inc: 'add', incr: 'add', increment: 'add' },
+  ...{ inc: 'add', incr: 'add', increment: 'add', dec: 'add', decr: 'add', decrement: 'add' },
+  ...{ transaction: 'txn', tx: 'txn' },
 }
 
 /** The name that a model with these functions has for a function. */
@@ -55,6 +58,22 @@ export function functionOf(known: readonly string[], f: string): string {
   if (known.includes(f)) return f
   const other = objectNames[plainName(f)] ?? plainName(f)
   return known.includes(other) ? other : f
+}
+
+export function isTxnFunction(f: string): boolean {
+  return f === 'txn' || /^(?:txn?|transaction)$/i.test(f)
+}
+
+/** The event as a model with these functions knows it. An increment or a decrement is an add, by default of 1 or -1. */
+export function eventFor(known: readonly string[], event: HistoryEvent): HistoryEvent {
+  const f = functionOf(known, event.f)
+  if (f === event.f) return event
+  const name = plainName(event.f)
+  if (f !== 'add' || name === 'add' || event.type !== 'invoke') return { ...event, f }
+  const amount = event.value ?? 1
+  if (!name.startsWith('dec') || typeof amount !== 'number') return { ...event, f, value: amount }
+  if (amount >= 0) return { ...event, f, value: 0 - amount }
+  throw new HistoryError(`a decrement by ${amount} may add or subtract; write it as an add`, event.index)
 }
 
 const all: Readonly<Record<string, { readonly functions: readonly string[] }>> = { ...models, ...objects }
@@ -70,7 +89,9 @@ const readWhole = ['set', 'list']
 export function impliedModel(functions: readonly string[], seen?: Json): string {
   const unknownTo = (name: string) =>
     functions.filter((f) => all[name]?.functions.includes(functionOf(all[name].functions, f)) !== true).length
-  const fitting = inOrder.filter((name) => seen === undefined || readWhole.includes(name) === Array.isArray(seen))
+  // A bank returns its balances as a list or as a map.
+  const fits = (name: string) => name === 'bank' || readWhole.includes(name) === Array.isArray(seen)
+  const fitting = inOrder.filter((name) => seen === undefined || fits(name))
   return fitting.reduce((best, name) => (unknownTo(name) < unknownTo(best) ? name : best), fitting[0] ?? 'cas-register')
 }
 

@@ -1,9 +1,11 @@
 /** Guesses the format of a history from the beginning of its text, and reads it. */
+import { isTable } from './csv.ts'
 import { readEtcdOperations } from './etcd-report.ts'
 import type { History, ReadOptions } from './history.ts'
 import { readJsonl } from './jsonl.ts'
 import { isRefusal, withRefusals } from './normalize.ts'
 import { readRecorded } from './recorded.ts'
+import { hasLoggedEvent } from './records.ts'
 import { startOf, type Text, wholeOf } from './text.ts'
 
 type Reader = (text: Text, options: ReadOptions) => History
@@ -23,6 +25,7 @@ export const formats = {
     return observed(history.events.some(isRefusal) ? { ...history, notes: [...history.notes, note] } : history)
   },
   'etcd-report': (text, options) => readEtcdOperations(wholeOf(text), options),
+  csv: (text, options) => readRecorded(text, 'csv', options),
 } satisfies Record<string, Reader>
 
 export type FormatName = keyof typeof formats
@@ -30,14 +33,16 @@ export type FormatName = keyof typeof formats
 const sampleSize = 10_000
 
 /** Guesses the format from the beginning of a text. Returns `undefined` if it looks like no known format. */
-export function guessFormat(text: Text): FormatName | undefined {
+export function guessFormat(text: Text, options: ReadOptions = {}): FormatName | undefined {
   const start = startOf(text, sampleSize).replace(/^(?:\s|,|\ufeff|;[^\n]*(?:\n|$))+/, '')
   if (/^\{\s*"faultline-history"/.test(start)) return 'faultline'
   if (/^INFO\s+jepsen\.util\s+-\s/m.test(start)) return 'etcd-log'
   if (/^(?:\[\s*)?\{\s*"/.test(start)) return guessJson(start)
-  if (/^(?:.*jepsen\.util.*?)?:?[\w-]+\s+:(?:invoke|ok|fail|info)\s+:/m.test(start)) return 'jepsen-text'
+  if (/^(?:.*jepsen\.(?:util|print).*?)?:?[\w-]+\s+:(?:invoke|ok|fail|info)\s+:/m.test(start)) return 'jepsen-text'
   if (/^[[(]\s*[\])]\s*$/.test(start)) return 'jepsen'
-  return /^[[({#]/.test(start) && /\{\s*:\w|:(?:invoke|ok|fail|info)\b/.test(start) ? 'jepsen' : undefined
+  if (/^[[({#]/.test(start) && /\{\s*:\w|:(?:invoke|ok|fail|info)\b/.test(start)) return 'jepsen'
+  if (hasLoggedEvent(text)) return 'jepsen-text'
+  return isTable(startOf(text, sampleSize), options) ? 'csv' : undefined
 }
 
 function guessJson(start: string): FormatName {
@@ -49,11 +54,8 @@ function guessJson(start: string): FormatName {
  * Reads a history in the given format, or else in the guessed one. Throws a `FormatError` if the history is damaged or
  * has an unknown field.
  */
-export function readHistory(
-  text: Text,
-  format: FormatName | undefined = guessFormat(text),
-  options: ReadOptions = {},
-): History {
+export function readHistory(text: Text, given?: FormatName, options: ReadOptions = {}): History {
+  const format = given ?? guessFormat(text, options)
   if (format === undefined) {
     throw new TypeError(`the format of the history is unknown; it should be one of ${Object.keys(formats).join(', ')}`)
   }

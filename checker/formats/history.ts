@@ -53,6 +53,8 @@ export interface ReadOptions {
    * written.
    */
   readonly failedCasObserves?: boolean
+  /** Whether the response to an add of a counter is the new sum, and not its amount again. Detected by default. */
+  readonly addsReturnSums?: boolean
   /** The field that holds the key of an operation. Default: `key`. */
   readonly keyField?: string
   /** Fields to skip. */

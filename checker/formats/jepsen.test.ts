@@ -108,6 +108,45 @@ describe('the meaning of ops', () => {
   })
 })
 
+describe('jepsen.log', () => {
+  const logged = (name: string, text: string) => `2026-03-01 10:00:00,000{GMT}\tINFO\t[worker 1] ${name}: ${text}\n`
+  const log = (...events: readonly string[]) =>
+    [
+      logged('jepsen.cli', `Test options:\n {:concurrency 5,\n${' :node "n1",\n'.repeat(1000)} :time-limit 60}`),
+      logged('jepsen.print', ':nemesis\t:info\t:start\t[:isolated {"n1"'),
+      ...events.map((event) => logged('jepsen.print', event.replaceAll(' ', '\t'))),
+      logged('jepsen.generator.interpreter', 'Process 0 crashed\nthrow+: {:type :fail :code 7}\n\tat a.B(B.java:1)'),
+      logged('jepsen.core', '{:valid? false,\n :op {:process 1,\n :type :ok :f :read}}'),
+    ].join('')
+  const events = ['0 :invoke :write 1', '0 :ok :write 1', '1 :invoke :read nil']
+
+  test('has events among long options, errors and results that quote ops', () => {
+    expect(verdictOf(log(...events, '1 :ok :read 1'))).toBe('valid')
+    expect(verdictOf(log(...events, '1 :ok :read nil'))).toBe('illegal')
+  })
+
+  test('with a damaged event is an error', () => {
+    expect(() => verdictOf(log(...events, '? :ok :read nil'))).toThrow('this line is not a valid event')
+  })
+})
+
+describe('a history of completions', () => {
+  test('says nothing about real time', () => {
+    const text = '{:type :ok :value [[:append :x 1]]} {:type :ok :value [[:r :x nil]]}'
+    expect(verdictOf(text, { isolation: 'serializable' })).toBe('valid')
+    expect(() => verdictOf(text, { isolation: 'strict-serializable' })).toThrow('has only completions')
+  })
+
+  test.each([
+    ['info', 'valid'],
+    ['fail', 'illegal'],
+  ])('with a read of what an %s wrote is %s', (type, verdict) => {
+    const edn = `[0 :${type} :txn [[:append :x 1]]] [0 :ok :txn [[:r :x [1]]]]`
+    const json = `{"status":"${type}","ops":[["append","x",1]]} {"status":"ok","ops":[["r","x",[1]]]}`
+    for (const text of [edn, json]) expect(verdictOf(text, { isolation: 'read-committed' })).toBe(verdict)
+  })
+})
+
 describe('keys', () => {
   const keyed =
     '[0 :invoke :write [1 5]]\n[0 :ok :write [1 5]]\n[0 :invoke :read [2 nil]]\n[0 :ok :read [2 nil]]\n[0 :invoke :cas [1 [5 6]]]\n[0 :ok :cas [1 [5 6]]]'

@@ -3,15 +3,18 @@
  * events together:
  * - `[key value]`, as `jepsen.independent` writes it; for a compare-and-set `[key [from to]]` or `[key from to]`
  * - `[version value]`, with nil for a version that is not known yet; inside the pair with the key, if there are keys
- * - an answer that only repeats the argument
+ * - an answer that only repeats the argument (`repeats.ts`)
+ * - a transaction whose writes are known only at its end (`transactions.ts`)
  */
 import { isFields, type Json } from '../json.ts'
 import { isModelName } from '../models/index.ts'
-import { type Answer, endingOf, endOf, isRepeated } from './answers.ts'
+import { type Answer, endingOf, endOf, isOpaque, isRepeated } from './answers.ts'
 import { impliedModel, isStoreFunction, plainName, withPlainNames } from './functions.ts'
 import type { History, HistoryEvent, ReadOptions } from './history.ts'
 import type { Draft } from './order.ts'
+import { type RepeatsContext, repeatingFunctions } from './repeats.ts'
 import { isIgnored, isSkipped } from './roles.ts'
+import { lacksInvocations, noInvocations, withWrites } from './transactions.ts'
 
 /** An event as it was recorded. */
 export interface Op {
@@ -37,22 +40,27 @@ type Fail = (message: string, at: number) => never
 export function meaningOf(
   given: readonly Op[],
   options: ReadOptions,
-  fail: Fail,
+  context: Omit<RepeatsContext, 'addsReturnSums'>,
 ): Pick<History, 'model' | 'initial'> & { readonly events: readonly Draft[] } {
-  const ops = withoutVersions(withoutKeys(given, options, fail)).map(asTransaction)
+  const { notes, fail } = context
+  const ops = withWrites(withoutVersions(withoutKeys(given, options, fail)).map(asTransaction), notes, fail)
   const functions = [...new Set(ops.map(({ f }) => f))]
   const seen = ops.find((op) => op.f === 'read' && op.type === 'ok' && seenIn(op) !== null)
   const model = impliedModel(functions, seen && seenIn(seen))
   const isStore = isModelName(model)
   const nameOf = keyNames(fail)
-  const repeats = isStore ? new Set<string>() : repeatingFunctions(ops)
+  const repeats = isStore
+    ? new Set<string>()
+    : repeatingFunctions(ops, { ...context, addsReturnSums: options.addsReturnSums })
+  const isCompletionsOnly = lacksInvocations(ops)
+  if (isCompletionsOnly && isStore) fail(noInvocations, ops[0]?.at ?? 0)
   const arguments_ = new Map<number, Json>()
   /** Sets the output of an event, or its type if the operation did not succeed. */
   const complete = (event: Draft, { f, process, value, answer, at }: Op): void => {
     const failHere = (message: string) => fail(message, at)
     const isPart = (name: string) => !(isStore ? isSkipped : isIgnored)(plainName(name), options)
     const seen = isFields(value) ? Object.fromEntries(Object.entries(value).filter(([name]) => isPart(name))) : value
-    if (isStore && isStoreFunction(f)) {
+    if (isStore && isStoreFunction(f) && !(f === 'read' && isOpaque(seen))) {
       const ending = endingOf(f, arguments_.get(process), { ...answer, value: seen }, failHere)
       event.type = ending.type
       if (ending.type !== 'ok') return
@@ -62,7 +70,10 @@ export function meaningOf(
     }
     event.type = answer.done === false ? 'info' : endOf(answer, failHere)
     if (event.type !== 'ok') return
-    const output = isFields(seen) ? withPlainNames(seen) : seen
+    // A read that matches any value says nothing.
+    if (model === 'counter' && f === 'read' && seen === null && options.nilReadsMatchAnything) event.type = 'fail'
+    // The names of accounts must stay as they are.
+    const output = isFields(seen) && !(f === 'read' && (isStore || model === 'bank')) ? withPlainNames(seen) : seen
     event.output = repeats.has(f) ? null : f === 'read' ? { value: output } : output
   }
   const events = ops.map((op) => {
@@ -76,32 +87,11 @@ export function meaningOf(
       return event
     }
     if (isStore && f !== 'read' && value !== null && isRepeated(value, arguments_.get(process))) event.value = value
+    if (isCompletionsOnly && f !== 'read' && value !== null) event.value = value
     if (type === 'ok') complete(event, op)
     return event
   })
   return { model, events, initial: isStore ? initialOf(events) : null }
-}
-
-/**
- * Functions whose answers say nothing, as each repeats its argument: in Jepsen, `:ok :enqueue 1` follows
- * `:invoke :enqueue 1`. A counter is different if nothing reads it and all amounts are equal: then its additions return
- * the sum. Sums would not repeat several different amounts.
- */
-function repeatingFunctions(ops: readonly Op[]): ReadonlySet<string> {
-  const found = new Set(ops.map(({ f }) => f).filter((f) => f !== 'txn' && f !== 'read'))
-  const hasReads = ops.some(({ f }) => f === 'read')
-  const arguments_ = new Map<number, string>()
-  const amounts: string[] = []
-  for (const { type, process, f, value } of ops) {
-    if (f === 'txn') continue
-    const text = JSON.stringify(value)
-    if (type === 'invoke') {
-      if (f === 'add') amounts.push(text)
-      arguments_.set(process, text)
-    } else if (type === 'ok' && text !== arguments_.get(process)) found.delete(f)
-  }
-  if (!hasReads && amounts.length > 1 && new Set(amounts).size === 1) found.delete('add')
-  return found
 }
 
 /** In a store of texts, programs in Go read "" for a missing key. Then all missing keys are read as "". */

@@ -1,6 +1,8 @@
 /** Normalizes versions and values. Their meaning can only be detected from the whole history. */
 
 import { type Fields, isFields, type Json } from '../json.ts'
+import { partIn } from '../transactions/codec.ts'
+import { functionOf, isTxnFunction } from './functions.ts'
 import type { HistoryEvent } from './history.ts'
 
 /** Returns the changed events and a note about the change; `undefined` if nothing is to be changed. */
@@ -87,23 +89,54 @@ function versionIn(output: Json | undefined): number | undefined {
  * values are strings with numbers in them, these strings become numbers.
  */
 const numbers: Normalizer = (events) => {
-  const written = events.flatMap(({ f, value }) => (f === 'read' || value === undefined ? [] : [value].flat()))
-  const read = events.flatMap(({ output }) => (isFields(output) ? (output.value ?? []) : []))
-  const areNumbers = written.every((value) => value === null || typeof value === 'number')
-  if (written.length === 0 || !areNumbers || read.length === 0 || !read.every(isNumeric)) return undefined
-  const note = `${read[0]} was written as a number and read as a string; such values are treated as equal`
-  return [events.map(withNumber), note]
+  // Whole numbers with too many digits are strings on both sides.
+  const long = new Set<Json>()
+  for (const value of events.flatMap(writtenBy)) {
+    if (typeof value === 'string' && /^-?\d{16,}$/.test(value)) long.add(value)
+    else if (value !== null && typeof value !== 'number') return undefined
+  }
+  let example: string | undefined
+  let areStrings = true
+  const toNumber = (value: Json): Json => {
+    if (Array.isArray(value)) return areStrings ? value.map(toNumber) : value
+    if (value === null || long.has(value)) return value
+    if (isNumeric(value)) example ??= value
+    else areStrings = false
+    return Number(value)
+  }
+  const changed = events.map((event) => (areStrings ? withReads(event, toNumber) : event))
+  if (example === undefined || !areStrings || !events.some((event) => writtenBy(event).length > 0)) return undefined
+  return [changed, `${example} was written as a number and read as a string; such values are treated as equal`]
 }
 
 function isNumeric(value: Json): value is string {
   return typeof value === 'string' && String(Number(value)) === value
 }
 
-function withNumber(event: HistoryEvent): HistoryEvent {
-  const { output } = event
-  if (!isFields(output) || typeof output.value !== 'string') return event
-  return { ...event, output: { ...output, value: Number(output.value) } }
+function writtenBy({ f, value }: HistoryEvent): readonly Json[] {
+  if (f === 'read' || value === undefined) return []
+  const values: readonly Json[] = Array.isArray(value) ? value : [value]
+  if (!isTxnFunction(f)) return values
+  return values.map(partIn).flatMap((part) => (part === undefined || part.f === 'r' ? [] : [part.value ?? null]))
 }
+
+/** Changes the values that an operation read or took out of an object. */
+function withReads(event: HistoryEvent, change: (value: Json) => Json): HistoryEvent {
+  const { f, output } = event
+  if (output === undefined) return event
+  if (isFields(output)) {
+    return output.value === undefined ? event : { ...event, output: { ...output, value: change(output.value) } }
+  }
+  if (takers.includes(functionOf(takers, f))) return { ...event, output: change(output) }
+  if (!isTxnFunction(f) || !Array.isArray(output)) return event
+  const parts = output.map((each: Json) => {
+    const part = partIn(each)
+    return part?.f === 'r' && part.value !== undefined ? [part.f, part.key, change(part.value)] : each
+  })
+  return { ...event, output: parts }
+}
+
+const takers = ['dequeue', 'drain', 'pop', 'remove-min']
 
 /** Whether a compare-and-set failed without an error, as it does if the key holds another value. */
 export function isRefusal({ type, f, error }: HistoryEvent): boolean {

@@ -34,7 +34,7 @@ export function ofLog(
   events.forEach((event, place) => {
     const client = event.process
     let process = current.get(client) ?? client
-    if (event.type === 'invoke' && crashed.has(process)) {
+    if (crashed.has(process)) {
       process += width
       current.set(client, process)
     }
@@ -138,17 +138,18 @@ export function expandDrains(events: readonly HistoryEvent[]): readonly HistoryE
     parts.set(completion, [...items.map((output) => ({ f: 'dequeue', output })), ...others])
   }
   const free = 1 + events.reduce((most, { process }) => Math.max(most, process), 0)
-  return events
-    .flatMap((event) => {
-      if (event.f !== 'drain') return [event]
-      const { output: _, value: __, ...rest } = event
-      // The parts of a drain overlap, so each gets a process number that is not used otherwise.
-      return (parts.get(event) ?? []).map((part, place) => ({
-        ...{ ...rest, ...part },
-        process: free * (place + 1) + event.process,
-      }))
-    })
-    .map((event, index) => ({ ...event, index }))
+  let lastIndex = events.reduce((most, { index }) => Math.max(most, index), 0)
+  return events.flatMap((event) => {
+    if (event.f !== 'drain') return [event]
+    const { output: _, value: __, ...rest } = event
+    // The parts of a drain overlap, so each gets a process number that is not used otherwise.
+    return (parts.get(event) ?? []).map((part, place) => ({
+      ...{ ...rest, ...part },
+      index: place === 0 ? event.index : ++lastIndex,
+      process: free * (place + 1) + event.process,
+      client: event.client ?? event.process,
+    }))
+  })
 }
 
 /** The acknowledged enqueues whose items never came out. */

@@ -6,7 +6,8 @@
 
 import { isFields, type Json } from '../json.ts'
 import type { Answer } from './answers.ts'
-import { remembered, storeFunction, takesNothing, withPlainNames } from './functions.ts'
+import { readTable } from './csv.ts'
+import { isTxnFunction, remembered, storeFunction, takesNothing, withPlainNames } from './functions.ts'
 import type { History, ReadOptions } from './history.ts'
 import { isTransaction, meaningOf, type Op } from './meaning.ts'
 import { normalized } from './normalize.ts'
@@ -16,6 +17,7 @@ import {
   type AnswerRole,
   answerRoles,
   eventTypeIn,
+  type FoundRoles,
   isSkipped,
   outcomeIn,
   type Role,
@@ -23,29 +25,54 @@ import {
   rolesOf,
   type Units,
 } from './roles.ts'
-import type { Text } from './text.ts'
+import { type Text, wholeOf } from './text.ts'
 import { clockOf, isDate, showsUnit, textOf } from './times.ts'
+import { hasParts } from './transactions.ts'
+import { refuseUnknownFields } from './unknown-fields.ts'
 import { Unreadable } from './value-reader.ts'
 
-export function readRecorded(text: Text, notation: Notation, options: ReadOptions = {}): History {
-  const read = readRecords(text, notation, (name) => isSkipped(name, options))
+export function readRecorded(text: Text, notation: Notation | 'csv', options: ReadOptions = {}): History {
+  const read =
+    notation === 'csv'
+      ? readTable(wholeOf(text), options)
+      : readRecords(text, notation, (name) => isSkipped(name, options))
   const notes = [...read.notes]
-  const fields = new Fields(read, rolesOf(read, options))
-  const isLog = fields.has('type') || read.records.length === 0
+  const found = rolesOf(read, options)
+  refuseUnknownFields(read, found.roles, found.unknown)
+  const fields = new Fields(read, found)
+  const isLog = fields.has('type') || read.records.length === 0 || areUntimedTransactions(fields)
   const ops = isLog ? eventsIn(fields) : operationsIn(fields)
   const times = ops.map(({ time }) => time)
-  const { events: drafts, ...facts } = meaningOf(ops, options, read.fail)
+  const { events: drafts, ...facts } = meaningOf(ops, options, { isLog, notes, fail: read.fail })
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, read.fail))
-  if (
-    facts.model === 'counter' &&
-    drafts.every(({ f }) => f === 'add') &&
-    drafts.some(({ output }) => isCount(output))
-  ) {
-    notes.push('nothing reads this counter, so the answer of each add was taken for the sum')
-  }
+  notes.push(...assumptionsOf(facts.model, drafts, options))
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
   const initial = read.records.some((record) => typeof fields.value(record, 'f') === 'boolean') ? 0 : facts.initial
   return { ...facts, initial, events: normalized(events, notes), notes }
+}
+
+/** What a verdict by this model assumes, although the history does not say it. */
+function assumptionsOf(model: string, events: readonly Draft[], { addsReturnSums }: ReadOptions): readonly string[] {
+  if (model === 'bank') {
+    return [
+      'any initial balances are accepted; --model bank checks that reads are linearizable, --model bank-total only that ' +
+        'all have the same total',
+    ]
+  }
+  if (model !== 'counter') return []
+  if (events.some(({ type, output }) => type === 'ok' && isFields(output) && output.value === null)) {
+    return ['a read of nil counts as a read of 0']
+  }
+  const areSums = events.every(({ f }) => f === 'add') && events.some(({ output }) => isCount(output))
+  return areSums && addsReturnSums === undefined
+    ? ['nothing reads this counter, so the answer of each add was taken for the sum']
+    : []
+}
+
+/** Transactions without times are read as a log of their completions. */
+function areUntimedTransactions(fields: Fields): boolean {
+  const isTimed = (['begin', 'end', 'duration'] as const).some((role) => fields.has(role))
+  return !isTimed && fields.records.every((record) => hasParts(fields.value(record, 'value')))
 }
 
 function eventsIn(fields: Fields): readonly Op[] {
@@ -53,9 +80,10 @@ function eventsIn(fields: Fields): readonly Op[] {
   const typeOf = remembered(eventTypeIn)
   const functions = new Map<number, string>()
   return fields.records.map((record): Op => {
-    const named = typeOf(fields.value(record, 'type')) ?? fields.missing(record, 'type')
+    const named = fields.has('type') ? (typeOf(fields.value(record, 'type')) ?? fields.missing(record, 'type')) : 'ok'
     const process = fields.process(record)
-    const begun = named === 'invoke' || fields.value(record, 'f') !== undefined ? undefined : functions.get(process)
+    const begun =
+      named === 'invoke' || (fields.value(record, 'f') ?? null) !== null ? undefined : functions.get(process)
     const f = begun ?? fields.function(record)
     functions.set(process, f)
     const value = fields.value(record, 'value')
@@ -114,7 +142,7 @@ function operationsIn(fields: Fields): readonly Op[] {
     const f = fields.function(record)
     const argument = argumentOf(fields, record, f)
     // Records often use one field for the value that a write stores and the value that a read returns.
-    const isTxn = f === 'txn' || isTransaction(argument)
+    const isTxn = isTxnFunction(f) || isTransaction(argument)
     const invocation: Op = {
       ...{ at, index: 0, type: 'invoke', process: fields.process(record), time, f },
       key: fields.value(record, 'key') ?? null,
@@ -144,6 +172,7 @@ function argumentOf(fields: Fields, record: RawRecord, f: string): Json | undefi
   // The labs of MIT 6.5840 since 2025 (models/versioned-kv.ts).
   if (f === 'get') return undefined
   if (f === 'put') return { value: value ?? '', version: fields.value(record, 'replaces') ?? 0 }
+  if (f === 'transfer' && from !== undefined && to !== undefined) return { from, to, amount: value ?? null }
   if (f === 'cas' && from !== undefined) return [from, to ?? value ?? null]
   const argument = f === 'write' ? (value ?? from) : value
   if (argument === undefined && /^(?:write|cas)$/.test(f)) return fields.fail(`the ${f} has no value`, record.at)
@@ -191,7 +220,7 @@ class Fields {
   readonly #storeFunction = remembered(storeFunction)
   readonly #answerRoles: readonly AnswerRole[]
 
-  constructor({ records, fail }: Records, { roles, units }: ReturnType<typeof rolesOf>) {
+  constructor({ records, fail }: Records, { roles, units }: FoundRoles) {
     this.records = records
     this.fail = fail
     this.#roles = roles
@@ -208,7 +237,11 @@ class Fields {
   value(record: RawRecord, role: Role): Json | undefined {
     const name = this.#roles.get(role)
     const value = name === undefined ? undefined : record.fields[name]
-    return value instanceof Unreadable ? value.throw() : value
+    if (!(value instanceof Unreadable)) return value
+    // Transactions only compare their values, so 64-bit ids can be strings. They may be inside `[key value]`.
+    const { withDigits } = value
+    const isTxn = hasParts(withDigits) || (Array.isArray(withDigits) && hasParts(withDigits[1]))
+    return isTxn ? withDigits : value.throw()
   }
 
   function(record: RawRecord): string {
@@ -277,6 +310,9 @@ class Fields {
       // Without a process, each event must complete the one before it, as in the examples of Elle.
       const isPaired = (record: RawRecord, place: number) =>
         (eventTypeIn(this.value(record, 'type')) === 'invoke') === (place % 2 === 0)
+      // Without invocations, nothing shows which transactions belong to one session.
+      const isAlone = (record: RawRecord) => eventTypeIn(this.value(record, 'type')) !== 'invoke'
+      if (!this.has('begin') && records.every(isAlone)) return ({ place }) => place
       if (this.has('type') && records[0] !== undefined && !records.every(isPaired)) this.missing(records[0], 'client')
       return () => 0
     }

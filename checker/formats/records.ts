@@ -4,9 +4,10 @@
  */
 import type { Json } from '../json.ts'
 import { plural } from '../plural.ts'
+import { partIn } from '../transactions/codec.ts'
 import { isStoreFunction, plainName, storeFunction } from './functions.ts'
 import { piecesIn, type Text } from './text.ts'
-import { type Unreadable, ValueReader } from './value-reader.ts'
+import { Unreadable, ValueReader } from './value-reader.ts'
 
 export interface RawRecord {
   /** Offset in the text. */
@@ -35,11 +36,22 @@ export type Notation = 'edn' | 'json' | 'lines'
 export function readRecords(text: Text, notation: Notation, isSkipped: (name: string) => boolean): Records {
   const reader = new ValueReader(withPlainLineBreaks(text), notation === 'json' ? 'json' : 'edn')
   const all = new RecordReader(reader, isSkipped)
-  if (notation === 'lines') all.readLines()
+  if (notation === 'lines') all.readLines(hasLoggedEvent(text))
   else all.readAll()
   const left = all.place - all.records.length
   if (left > 0) all.notes.push(`${plural(left, 'event')} of the nemesis left out`)
   return all
+}
+
+/** An event of Jepsen's nemesis is no operation of the system. */
+export function isNemesis({ fields: { process } }: RawRecord): boolean {
+  return typeof process === 'string' && /^:?nemesis/.test(process)
+}
+
+/** Whether a text is Jepsen's log. Its first event comes after the options of the test and the set-up of the nodes. */
+export function hasLoggedEvent(text: Text): boolean {
+  for (const piece of piecesIn(text)) if (loggedEvent.test(piece)) return true
+  return false
 }
 
 function withPlainLineBreaks(text: Text): Text {
@@ -58,8 +70,15 @@ const noRecord = 'an op should have the form {:process 0, :type :invoke, :f :rea
 /** A list that is empty or begins with a record. The tuple of an old version of Jepsen begins with its process instead. */
 const listOfRecords = /^.(?:[\s,]|;[^\n]*\n)*[[({#\])]/
 const listOfMaps = /^[[(](?:[\s,]|#[\w.]+)*\{/
-/** The beginning of an event in a log of Jepsen. The prefix depends on the version. */
-const eventLine = /^(?:.*?\bjepsen\.util\b(?:\s+-|:)?\s+)?(?=:?[\w.-]+\s+:(?:invoke|ok|fail|info)\s)/
+/** The start of an event: its process and its type. */
+const eventStart = String.raw`(?=:?[\w.-]+\s+:(?:invoke|ok|fail|info)\s)`
+/** The logger that prints the events of Jepsen. It depends on the version. */
+const logger = String.raw`\bjepsen\.(?:util|print)\b(?:[ \t]+-|:)?[ \t]+`
+/** An event in `jepsen.log`. */
+const loggedEvent = new RegExp(logger + eventStart)
+const eventLine = new RegExp(`^(?:.*?${logger})?${eventStart}`)
+/** In `jepsen.log`, only such lines can be events. Others show the options, errors and results, and may quote ops. */
+const mayBeLogged = new RegExp(String.raw`${logger}|\t:(?:invoke|ok|fail)\t`)
 
 class RecordReader implements Records {
   readonly records: RawRecord[] = []
@@ -117,10 +136,8 @@ class RecordReader implements Records {
     this.#add({ at, place: this.place, fields })
   }
 
-  /** Adds a record, unless it is an event of Jepsen's nemesis, which is no operation of the system. */
   #add(record: RawRecord): void {
-    const { process } = record.fields
-    if (typeof process !== 'string' || !/^:?nemesis/.test(process)) this.records.push(record)
+    if (!isNemesis(record)) this.records.push(record)
     this.place++
     this.#reader.forget()
   }
@@ -129,9 +146,18 @@ class RecordReader implements Records {
   #readWrapped(name: string): boolean {
     const reader = this.#reader
     reader.peek()
-    if (!wrappers.test(plainName(name)) || !listOfMaps.test(reader.next(200))) return false
+    if (!wrappers.test(plainName(name)) || !listOfMaps.test(reader.next(200)) || this.#isAtParts()) return false
     this.#readList()
     return true
+  }
+
+  /** Whether the next list has the parts of one transaction. The position stays the same. */
+  #isAtParts(): boolean {
+    const reader = this.#reader
+    const start = reader.at++
+    const first = reader.valueOrUnreadable()
+    reader.at = start
+    return partIn(first instanceof Unreadable ? first.withDigits : first) !== undefined
   }
 
   /** Reads the fields of an object inside a record, such as its request, as fields of the record. */
@@ -168,15 +194,16 @@ class RecordReader implements Records {
   }
 
   /** Reads one event from each line: its process, type, function and value, and optionally an error in any form. */
-  readLines(): void {
+  readLines(hasLogger: boolean): void {
     const reader = this.#reader
     let others = 0
     for (; !reader.isAtEnd; reader.at += reader.restOfLine().length) {
       const line = reader.restOfLine()
-      const prefix = eventLine.exec(line)
+      const mayBeEvent = !hasLogger || mayBeLogged.test(line)
+      const prefix = mayBeEvent ? eventLine.exec(line) : null
       if (prefix === null) {
         // Logs also have other lines. A damaged event must not be skipped like them.
-        if (/\s:(?:invoke|ok|fail)\s/.test(line)) reader.fail('this line is not a valid event')
+        if (mayBeEvent && /\s:(?:invoke|ok|fail)\s/.test(line)) reader.fail('this line is not a valid event')
         others++
         reader.forget()
         continue
@@ -185,7 +212,9 @@ class RecordReader implements Records {
       reader.at += prefix[0].length
       const { at } = reader
       const fields: MutableFields = {}
-      for (const name of tuple) this.#readField(fields, name)
+      // The values of the nemesis need not be EDN.
+      const isOfNemesis = /^:?nemesis/.test(line.slice(prefix[0].length))
+      for (const name of isOfNemesis ? ['process'] : tuple) this.#readField(fields, name)
       if (reader.at > end) reader.fail('the line ends before the value of its op', at)
       const error = reader.restOfLine().trim()
       if (error !== '') fields.error = errorIn(error)

@@ -2,7 +2,7 @@
  * The roles of the fields in a recorded history, and the names by which each role is known. Capitals and punctuation in
  * names do not matter. A field without a known role can change what an operation means, so such a history is refused.
  */
-import { type Json, unknownFields } from '../json.ts'
+import type { Json } from '../json.ts'
 import { plainName, remembered } from './functions.ts'
 import type { HistoryEvent, ReadOptions } from './history.ts'
 import type { RawRecord, Records } from './records.ts'
@@ -49,7 +49,10 @@ const table = {
     ...['outputvalue', 'readvalue', 'completion'],
   ],
   /** The argument. Without an answer, the value of a read is what it returned. */
-  value: ['value', 'v', 'val', 'arg', 'args', 'argument', 'newvalue', 'data', 'input', 'inputvalue', 'writevalue'],
+  value: [
+    ...['value', 'v', 'val', 'arg', 'args', 'argument', 'newvalue', 'data', 'input', 'inputvalue', 'writevalue'],
+    ...['amount', 'delta', 'ops', 'operations', 'parts'],
+  ],
   /** The new value of a compare-and-set, if writes have their value in another field. */
   to: ['new', 'to', 'arg2', 'newvalue'],
 } satisfies Record<string, readonly string[]>
@@ -80,7 +83,7 @@ export function answerRoleOf(name: string): AnswerRole | 'value' | undefined {
   return answerRoles.find((role) => table[role].includes(name)) ?? (isValue ? 'value' : undefined)
 }
 
-const timeRoles: readonly Role[] = ['begin', 'end', 'duration', 'time']
+export const timeRoles: readonly Role[] = ['begin', 'end', 'duration', 'time']
 const timeSuffix = `(?:e?d)?(?:time|at|timestamp)?(${Object.keys(units).join('|')})?`
 /** Roles that several fields may have, such as a process and a client. The first name counts. */
 const repeatable: readonly Role[] = ['client', 'time', 'duration', 'error']
@@ -92,10 +95,22 @@ const skipped =
 export function isSkipped(name: string, options: ReadOptions): boolean {
   const { fields = {}, keyField } = options
   // Every verdict depends on the times.
-  if (isIgnored(name, options))
-    return !timeRoles.some((role) => table[role].some((each) => isKnownAs(role, each, name)))
+  if (isIgnored(name, options)) return !isTimeName(name)
   const isNamed = [keyField, ...Object.values(fields)].some((each) => each !== undefined && plainName(each) === name)
   return skipped.test(name) && !isNamed
+}
+
+/** The role that a plain name suggests. Only the values of the field can confirm it. */
+export function likelyRole(name: string, options: ReadOptions): Role | undefined {
+  const [named] = namedRoles(options).find(([, given]) => plainName(given) === name) ?? []
+  // These are more often responses than times or outcomes.
+  if (named === undefined && table.answer.includes(name)) return 'answer'
+  return named ?? roles.filter(isRole).find((role) => table[role].some((each) => isKnownAs(role, each, name)))
+}
+
+/** Whether this is a known name of a time or a duration. */
+export function isTimeName(name: string): boolean {
+  return timeRoles.some((role) => table[role].some((each) => isKnownAs(role, each, name)))
 }
 
 export function isIgnored(name: string, { ignoredFields = [] }: ReadOptions): boolean {
@@ -112,6 +127,7 @@ const words: Readonly<Record<string, HistoryEvent['type']>> = {
   invoke: 'invoke',
   ...{ ok: 'ok', success: 'ok', succeeded: 'ok', done: 'ok', completed: 'ok', value: 'ok', nil: 'ok', none: 'ok' },
   ...{ fail: 'fail', failed: 'fail', failure: 'fail', rejected: 'fail', refused: 'fail', aborted: 'fail' },
+  ...{ committed: 'ok', commit: 'ok', abort: 'fail', rolledback: 'fail', rollback: 'fail' },
   ...{ info: 'info', unknown: 'info', indeterminate: 'info', uncertain: 'info', maybe: 'info', pending: 'info' },
   ...{ timeout: 'info', timedout: 'info', deadlineexceeded: 'info', error: 'info' },
   ...{ cancelled: 'info', canceled: 'info', crashed: 'info', lost: 'info' },
@@ -135,9 +151,16 @@ export function eventTypeIn(value: Json | Unreadable | undefined): HistoryEvent[
   return outcomeIn(value) ?? (typeof value === 'string' ? eventWords[plainName(value)] : undefined)
 }
 
-/** Finds the field for each role. Fails if the role of a field is unknown. */
-export function rolesOf(read: Records, options: ReadOptions): { readonly roles: Roles; readonly units: Units } {
-  const { records, names, fail } = read
+export interface FoundRoles {
+  readonly roles: Roles
+  readonly units: Units
+  /** The plain names of the fields that have no role and are not ignored. */
+  readonly unknown: readonly string[]
+}
+
+/** Finds the field for each role. */
+export function rolesOf(read: Records, options: ReadOptions): FoundRoles {
+  const { names, fail } = read
   const free = new Set(names.keys())
   const found = new Map<Role, string>()
   const places = new Map<Role, number>()
@@ -158,14 +181,7 @@ export function rolesOf(read: Records, options: ReadOptions): { readonly roles: 
     if (!found.has(role) && !isEnded && fitting[0] !== undefined) take(role, fitting[0])
     if (repeatable.includes(role)) for (const name of fitting) free.delete(name)
   }
-  const left = [...free].filter((name) => !isIgnored(name, options))
-  const other = records.find(({ fields }) => left.some((name) => fields[name] !== undefined))
-  if (other !== undefined) {
-    const unknown = left.filter((name) => other.fields[name] !== undefined).map((name) => names.get(name) ?? name)
-    const advice = other.fields[found.get('f') ?? ''] !== undefined ? '' : '. If this is no operation, remove it'
-    fail(`${unknownFields(unknown)}, ${describeRoles(found, names)}${advice}`, other.at)
-  }
-  return { roles: found, units: places }
+  return { roles: found, units: places, unknown: [...free].filter((name) => !isIgnored(name, options)) }
 }
 
 type NamedRole = readonly [role: Role, name: string, places?: number | undefined]
@@ -230,10 +246,4 @@ function fits(role: Role, name: string, { records, names }: Records, found: Role
     default:
       return true
   }
-}
-
-/** Says how the fields were read, and how to correct that. */
-function describeRoles(found: Roles, names: ReadonlyMap<string, string>): string {
-  const list = Array.from(found, ([role, name]) => `${role}=${names.get(name) ?? name}`).join(',')
-  return `or --fields ROLE=NAME if it has another role (${roles.join(', ')}). The other fields were read as ${list}`
 }

@@ -43,8 +43,11 @@ const characters: Readonly<Record<string, string>> = {
 export class Unreadable {
   readonly text: string
   readonly throw: () => never
+  /** If its only flaws are whole numbers with too many digits: the value with these numbers as strings. */
+  readonly withDigits: Json | undefined
 
-  constructor(text: string, fail: () => never) {
+  constructor(text: string, fail: () => never, withDigits?: Json) {
+    this.withDigits = withDigits
     this.text = text
     this.throw = fail
   }
@@ -63,7 +66,7 @@ export class ValueReader {
   /** The nesting depth of the current value. */
   #depth = 0
   /** Why the current value has no counterpart in JSON. */
-  #flaw: { readonly message: string; readonly at: number } | undefined
+  #flaw: { readonly message: string; readonly at: number; isOnlyLong: boolean } | undefined
   /** The name of the last field. */
   #name = ''
   /** The name that followed each name, and its text up to the value. */
@@ -117,9 +120,9 @@ export class ValueReader {
     const start = this.at
     const value = this.#value()
     if (this.#flaw === undefined) return value
-    const { message, at } = this.#flaw
+    const { message, at, isOnlyLong } = this.#flaw
     this.#flaw = undefined
-    return new Unreadable(this.#slice(start, this.at), () => this.fail(message, at))
+    return new Unreadable(this.#slice(start, this.at), () => this.fail(message, at), isOnlyLong ? value : undefined)
   }
 
   /** Skips one value without checking it, and returns its text. */
@@ -204,8 +207,11 @@ export class ValueReader {
 
   /** Notes why the current value has no counterpart in JSON. Returns its text. */
   #refuse(message: string, at: number): string {
-    this.#flaw ??= { message, at }
-    return this.#slice(at, this.at)
+    const text = this.#slice(at, this.at)
+    const [, digits] = /^\+?(-?[1-9]\d{15,})N?$/.exec(text) ?? []
+    this.#flaw ??= { message, at, isOnlyLong: true }
+    if (digits === undefined) this.#flaw.isOnlyLong = false
+    return digits ?? text
   }
 
   #enter(): void {

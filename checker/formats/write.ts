@@ -2,6 +2,7 @@
 
 import { type Fields, isFields, type Json } from '../json.ts'
 import { isModelName } from '../models/index.ts'
+import { isOpaque } from './answers.ts'
 import type { History, HistoryEvent } from './history.ts'
 import { encodeEvent, encodeHeader } from './jsonl.ts'
 import { inRealTime, matched } from './pairs.ts'
@@ -60,7 +61,7 @@ function opsOf({ events, model }: History): readonly Fields[] {
 
 /** The answer without the object around the value of a read. */
 function valueIn(output: Json = null): Json {
-  return isFields(output) ? (output.value ?? null) : output
+  return isFields(output) && !isOpaque(output) ? (output.value ?? null) : output
 }
 
 function toEdn(value: Json): string {

@@ -22,7 +22,7 @@ const functions = ['add', 'read']
 const step: Model<number, CounterInput, CounterOutput>['step'] = (sum, input, output) => {
   switch (input.f) {
     case 'add': {
-      const after = sum + input.value
+      const after = rounded(sum + input.value)
       return output === undefined || output === null || output === after ? [after] : []
     }
     case 'read':
@@ -50,13 +50,25 @@ export const counter: ObjectModel<number, CounterInput, CounterOutput> = {
       if (op.f === 'read') return { f: 'read', ...keyOf(op) }
       if (op.f !== 'add') return throwUnknownFunction(op.f, functions)
       const { value } = op
-      return typeof value === 'number' ? { f: 'add', ...keyOf(op), value } : throwUnexpected('a number', op.f, value)
+      if (typeof value !== 'number') return throwUnexpected('a number', op.f, value)
+      if (rounded(value) !== value) return throwUnexpected(`an amount with at most ${decimals} decimals`, op.f, value)
+      return { f: 'add', ...keyOf(op), value }
     },
     output(input, output) {
-      if (typeof output === 'number' || (output === null && input.f === 'add')) return output
+      if (typeof output === 'number') return rounded(output)
+      // A counter that is absent has the sum 0.
+      if (output === null) return input.f === 'add' ? null : 0
       return throwUnexpected('a number as its output', input.f, output)
     },
   },
+}
+
+const decimals = 6
+
+/** Removes the error of floating-point sums, so that 0.1 + 0.2 is 0.3 in any order. A double has 15 exact digits. */
+function rounded(sum: number): number {
+  if (Number.isInteger(sum)) return sum
+  return Number(Math.abs(sum) < 1e9 ? sum.toFixed(decimals) : sum.toPrecision(15)) + 0
 }
 
 /** Explains an answer that no choice among the adds of that time can make. */
@@ -72,8 +84,8 @@ function explainSum(
       if (each.input.f === 'read' || each.call > answered.return) continue
       const { value } = each.input
       const isCertain = each === answered || each.return < answered.call
-      least += isCertain ? value : Math.min(0, value)
-      most += isCertain ? value : Math.max(0, value)
+      least = rounded(least + (isCertain ? value : Math.min(0, value)))
+      most = rounded(most + (isCertain ? value : Math.max(0, value)))
     }
     if (output >= least && output <= most) continue
     const expected = least === most ? `${least}` : `at least ${least} and at most ${most}`

@@ -476,4 +476,19 @@ export const examples: readonly (readonly [ObjectName, 'valid' | 'illegal', stri
       ['txn', putsInEtcd('2'), { Txn: { Results: [{}] }, Revision: 2 }, 1, 2],
     ],
   ],
+  ['bank', 'valid', 'the first read is concurrent with a transfer', afterTransfer(1, { a: 3, b: 7 })],
+  ['bank', 'illegal', 'a read misses a transfer', afterTransfer(3, { a: 5, b: 5 })],
+  ['bank', 'illegal', 'an account is overdrawn', [['read', undefined, { a: -1, b: 11 }, 0, 1]]],
+  ['bank-total', 'valid', 'a read misses a transfer', afterTransfer(3, { a: 5, b: 5 })],
+  ['bank-total', 'illegal', 'a read sees half of a transfer', afterTransfer(3, { a: 3, b: 5 })],
+  ['bank-total', 'illegal', 'an account has no balance', [['read', undefined, { a: null, b: 10 }, 0, 1]]],
 ]
+
+/** A read that ends at 2, a transfer that begins at `call`, and a read of these balances. */
+function afterTransfer(call: number, balances: Json): readonly Row[] {
+  return [
+    ['read', undefined, { a: 5, b: 5 }, 0, 2],
+    ['transfer', { from: 'a', to: 'b', amount: 2 }, null, call, 4],
+    ['read', undefined, balances, 5, 6],
+  ]
+}

@@ -296,7 +296,7 @@ test.each<[ObjectName, Row, string]>([
   ['queue', ['dequeue', undefined, [1], 0, 1], 'event 1: dequeue needs an item or null as its output, not [1]'],
   ['stack', ['peek', undefined, 1, 0, 1], 'event 0: the model knows push, pop, but not "peek"'],
   ['priority-queue', ['insert', 'a', null, 0, 1], 'event 0: insert needs a number as its value, not "a"'],
-  ['counter', ['read', undefined, null, 0, 1], 'event 1: read needs a number as its output, not null'],
+  ['counter', ['read', undefined, 'a', 0, 1], 'event 1: read needs a number as its output, not "a"'],
   ['set', ['read', undefined, [[1]], 0, 1], 'event 1: read needs a list of items as its output, not [[1]]'],
   ['fenced-lock', ['acquire', 'a', true, 0, 1], 'event 1: acquire needs a whole number, its token, or false, not true'],
   [

@@ -5,6 +5,7 @@
 import { etcd } from '../etcd/model.ts'
 import type { ObjectModel } from '../object-model.ts'
 import { transactions } from '../transactions/model.ts'
+import { bank, bankTotal } from './bank.ts'
 import { priorityQueue, queue, stack, unorderedQueue } from './containers.ts'
 import { counter } from './counter.ts'
 import { itemSet } from './item-set.ts'
@@ -25,6 +26,8 @@ const all = {
   transactions,
   'versioned-kv': versionedKv,
   etcd,
+  bank,
+  'bank-total': bankTotal,
 } satisfies Record<string, ObjectModel<unknown, unknown, unknown>>
 
 export type ObjectName = keyof typeof all

@@ -1,0 +1,120 @@
+/** Converts the cells of a table to values. A table has no types, and spreadsheets write numbers as their locale does. */
+import type { Json } from '../json.ts'
+import type { Row } from './csv.ts'
+import type { RawRecord, Records } from './records.ts'
+import { type Role, timeRoles } from './roles.ts'
+import { FormatError } from './text.ts'
+import { Unreadable, ValueReader } from './value-reader.ts'
+
+export interface Table {
+  readonly rows: readonly Row[]
+  /** The columns to read, with their plain names and the roles that these suggest. */
+  readonly columns: readonly { readonly name: string; readonly column: number; readonly role: Role | undefined }[]
+  readonly separator: string
+  /** Whether blanks around a cell are only layout. */
+  readonly isPadded: boolean
+  readonly fail: Records['fail']
+}
+
+/** Returns a function that reads the fields of a row. */
+export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
+  const { columns, isPadded, fail } = table
+  const toTime = timeReader(table)
+  const valueIn = (cell: string, role: Role | undefined, at: number): Json | Unreadable => {
+    const text = cell.trim()
+    if (isRounded(text)) fail(`${text} was rounded by a spreadsheet; save this column as text or with all digits`, at)
+    // The keys 1.10 and 1.1 differ.
+    if (role === 'key') return text === '' ? null : text
+    if (nothing.test(text)) return null
+    if (/^(?:true|false)$/i.test(text)) return text.toLowerCase() === 'true'
+    const plain = isTimeRole(role) ? toTime(text, at) : text
+    if (number.test(plain) && (isTimeRole(role) || !mayBeGrouped(plain, table))) return numberIn(plain)
+    if (/^(?:[[{]|#\{)/.test(text)) return structureIn(text, at, fail) ?? text
+    // Blanks can be part of a stored string.
+    return (role === 'value' || role === 'answer' || role === 'from' || role === 'to') && !isPadded ? cell : text
+  }
+  return ({ at, cells }) => {
+    const fields: Record<string, Json | Unreadable> = {}
+    for (const { name, column, role } of columns) fields[name] = valueIn(cells[column] ?? '', role, at)
+    return fields
+  }
+}
+
+/** How programs and databases write that there is no value. */
+const nothing = /^(?:|nil|null|NULL|None|NA|N\/A|n\/a|NaN|nan|\\N|-)$/
+const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]\d+)?$/
+
+function isTimeRole(role: Role | undefined): boolean {
+  return role !== undefined && timeRoles.includes(role)
+}
+
+/** Spreadsheets save a long number as they show it, such as 1.71E+12. Different numbers may then be equal. */
+function isRounded(text: string): boolean {
+  const [, fraction = '', exponent] = /^-?\d(?:[.,](\d+))?E\+(\d+)$/.exec(text) ?? []
+  return exponent !== undefined && Number(exponent) > fraction.length
+}
+
+/** Whether the mark in a number such as 1,234 may separate thousands. A point does so only where commas are decimal. */
+function mayBeGrouped(text: string, { separator }: Table): boolean {
+  return /^-?[1-9]\d{0,2},\d{3}$/.test(text) || (separator === ';' && /^-?[1-9]\d{0,2}\.\d{3}$/.test(text))
+}
+
+/**
+ * Returns a function that rewrites a time such as `1,5` or `1,234,567.5` as a plain number. It fails for `1,234`, unless
+ * another time in the table shows what that mark means.
+ */
+function timeReader(table: Table): (text: string, at: number) => string {
+  const { rows, columns, fail } = table
+  const times = columns
+    .filter(({ role }) => isTimeRole(role))
+    .flatMap(({ column }) => rows.map(({ cells }) => cells[column]?.trim() ?? ''))
+    .filter((text) => /^-?\d+(?:[.,]\d+)+$/.test(text) && !mayBeGrouped(text, table))
+  // The last mark of a number is decimal, unless the same mark comes before it.
+  const decimalMarks = new Set(
+    times.map((text) => {
+      const marks = text.replace(/[^.,]/g, '')
+      return /,,$/.test(marks) ? '.' : /\.\.$/.test(marks) ? ',' : marks.at(-1)
+    }),
+  )
+  const [mark] = decimalMarks
+  const localNumber =
+    mark === ',' ? /^-?(?:\d+|\d{1,3}(?:\.\d{3})+)(?:,\d+)?$/ : /^-?(?:\d+|\d{1,3}(?:,\d{3})+)(?:\.\d+)?$/
+  return (text, at) => {
+    if (!/^-?\d+(?:[.,]\d+)+$/.test(text)) return text
+    if (decimalMarks.size !== 1 || !localNumber.test(text)) {
+      fail(
+        `it is unclear whether the time ${text} has decimals or separated thousands; save times as whole numbers without separators`,
+        at,
+      )
+    }
+    return mark === ',' ? text.replaceAll('.', '').replace(',', '.') : text.replaceAll(',', '')
+  }
+}
+
+/** A number with too many digits for a double stays a string, which is still exact as a time or as an id. */
+function numberIn(text: string): Json {
+  const value = text.length <= 15 ? Number(text) : new ValueReader(text, 'json').valueOrUnreadable()
+  return value instanceof Unreadable ? text : value
+}
+
+/** A list or a map in JSON or EDN, such as the parts of a transaction. `undefined` if the cell is neither. */
+function structureIn(text: string, at: number, fail: Records['fail']): Json | Unreadable | undefined {
+  for (const notation of ['json', 'edn'] as const) {
+    try {
+      // Python prints lists with single quotes and None.
+      const reader = new ValueReader(text.includes('"') ? text : fromPython(text), notation)
+      const value = reader.valueOrUnreadable()
+      if (!reader.isAtEnd) return undefined
+      if (!(value instanceof Unreadable)) return value
+      if (notation === 'json' && value.withDigits === undefined) continue
+      return new Unreadable(text, () => fail(`${text} cannot be read exactly`, at), value.withDigits)
+    } catch (error) {
+      if (!(error instanceof FormatError)) throw error
+    }
+  }
+  return undefined
+}
+
+function fromPython(text: string): string {
+  return text.replace(/'([^']*)'|\bNone\b/g, (_, string?: string) => (string === undefined ? 'null' : `"${string}"`))
+}

@@ -1,0 +1,127 @@
+/**
+ * Reads a table as records: CSV (RFC 4180) as programs and spreadsheets save it, with commas, semicolons, tabs or bars.
+ * The header names the fields, whose roles `roles.ts` finds as for any other notation.
+ */
+import { plural } from '../plural.ts'
+import { cellValues } from './csv-cells.ts'
+import { plainName } from './functions.ts'
+import type { ReadOptions } from './history.ts'
+import { isNemesis, type RawRecord, type Records } from './records.ts'
+import { isSkipped, likelyRole } from './roles.ts'
+import { FormatError, positionIn } from './text.ts'
+
+export interface Row {
+  /** Offset in the text. */
+  readonly at: number
+  readonly cells: readonly string[]
+}
+
+interface Header extends Row {
+  readonly separator: string
+  /** The offset of the next line. */
+  readonly end: number
+}
+
+/** Whether the beginning of a text has a header with several known names. */
+export function isTable(start: string, options: ReadOptions): boolean {
+  return headerOf(withLineFeeds(start), options) !== undefined
+}
+
+export function readTable(given: string, options: ReadOptions): Records {
+  const text = withLineFeeds(given)
+  const fail = (message: string, at: number): never => {
+    throw new FormatError(message, ...positionIn(text, at))
+  }
+  const header = headerOf(text, options) ?? fail(noHeader, 0)
+  const rows = [...rowsIn(text, header.separator, header.end, fail)].filter(
+    ({ cells }) => !cells.every(isBlank) && cells.join() !== header.cells.join(),
+  )
+  const short = rows.find(({ cells }) => cells.length <= header.cells.findLastIndex((name) => !isBlank(name)))
+  if (short !== undefined) {
+    fail(`this row has only ${plural(short.cells.length, 'cell')}, fewer than the header; it may be cut off`, short.at)
+  }
+  const names = namesOf(header, rows, options, fail)
+  const columns = [...names].map(([name, { column }]) => ({ name, column, role: likelyRole(name, options) }))
+  // If the header has a blank after each separator, so have the rows.
+  const isPadded = header.cells.some((name) => name !== name.trim())
+  const valuesIn = cellValues({ rows, columns, separator: header.separator, isPadded, fail })
+  const all = rows.map((row, place): RawRecord => ({ at: row.at, place, fields: valuesIn(row) }))
+  const records = all.filter((record) => !isNemesis(record))
+  const title = text.slice(0, header.at).replace(/^sep=.\n/, '')
+  const notes = [
+    ...(/[\p{L}\d]/u.test(title) ? ['the lines above the header were left out'] : []),
+    ...(records.length < all.length ? [`${plural(all.length - records.length, 'event')} of the nemesis left out`] : []),
+  ]
+  return { records, names: new Map([...names].map(([name, { written }]) => [name, written])), notes, fail }
+}
+
+const noHeader =
+  'no line is a header such as client,op,key,value,start,end; add one, or name the columns with --fields ROLE=NAME'
+const separators = [',', ';', '\t', '|']
+/** A title or comments may come before the header. */
+const maxLinesAbove = 30
+
+/** The first line that names columns for at least three roles. */
+function headerOf(text: string, options: ReadOptions): Header | undefined {
+  const lines = text.split('\n', maxLinesAbove + 1)
+  let at = 0
+  for (const line of lines) {
+    // JSON and EDN have such names, too.
+    for (const separator of /[{}]/.test(line) ? [] : separators) {
+      const cells = line.split(separator).map((cell) => cell.replace(/^\s*"(.*)"\s*$/, '$1'))
+      const roles = new Set(cells.flatMap((cell) => likelyRole(nameOf(cell), options) ?? []))
+      if (roles.size >= 3) return { at, cells, separator, end: at + line.length + 1 }
+    }
+    at += line.length + 1
+  }
+  return undefined
+}
+
+/** The columns that are read, by their plain names. */
+function namesOf(header: Header, rows: readonly Row[], options: ReadOptions, fail: Records['fail']) {
+  const names = new Map<string, { readonly written: string; readonly column: number }>()
+  const width = rows.reduce((most, { cells }) => Math.max(most, cells.length), header.cells.length)
+  for (let column = 0; column < width; column++) {
+    const written = header.cells[column]?.trim() ?? ''
+    const name = nameOf(written)
+    if (names.has(name)) fail(`the header has two columns called ${written}`, header.at)
+    if (name !== '') {
+      if (!isSkipped(name, options)) names.set(name, { written, column })
+      continue
+    }
+    const filled = rows.find(({ cells }) => !isBlank(cells[column]))
+    // pandas and R put the numbers of the rows into a first column without a name.
+    const isRowNumber = column === 0 && rows.every(({ cells }) => /^\s*\d+\s*$/.test(cells[0] ?? ''))
+    if (filled !== undefined && !isRowNumber) {
+      fail(`column ${column + 1} has no name in the header; a cell that contains the separator needs quotes`, filled.at)
+    }
+  }
+  return names
+}
+
+function nameOf(cell: string): string {
+  return plainName(cell.replace('µ', 'u'))
+}
+
+/** Splits the text from `start` into rows and cells. In quotes, a cell can have separators, line breaks and `""`. */
+export function* rowsIn(text: string, separator: string, start: number, fail: Records['fail']): Generator<Row> {
+  const cell = new RegExp(` *"([^"]*(?:""[^"]*)*)" *(?=[${separator}\\n]|$)|(?! *")[^${separator}\\n]*`, 'y')
+  for (let at = start; at < text.length; at = cell.lastIndex) {
+    const cells: string[] = []
+    cell.lastIndex = at
+    do {
+      const from = cell.lastIndex
+      const [plain, quoted] = cell.exec(text) ?? fail('the quotes of this cell do not end with the cell', from)
+      cells.push(quoted?.replaceAll('""', '"') ?? plain)
+    } while (text[cell.lastIndex++] === separator)
+    yield { at, cells }
+  }
+}
+
+function withLineFeeds(text: string): string {
+  return text.replace(/^\ufeff/, '').replace(/\r\n?/g, '\n')
+}
+
+function isBlank(cell = ''): boolean {
+  return cell.trim() === ''
+}

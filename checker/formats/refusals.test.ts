@@ -1,0 +1,65 @@
+/** What cannot be read is refused, and the advice of the message does not lead to a wrong verdict. */
+import { expect, test } from 'vitest'
+import { readArguments } from '../cli/arguments.ts'
+import { verdictOf } from './verdict.fixture.ts'
+
+/** A write that did not take effect, as this field says, between a write and a read that are fine. */
+const withField = (name: string, done: unknown, notDone: unknown) =>
+  [
+    { op: 'put', key: 'x', value: 1, start: 1, end: 2, [name]: done },
+    { op: 'put', key: 'x', value: 2, start: 3, end: 4, [name]: notDone },
+    { op: 'get', key: 'x', value: 1, start: 5, end: 6, [name]: done },
+  ]
+    .map((each) => JSON.stringify(each))
+    .join('\n')
+
+function refusalOf(text: string): string {
+  try {
+    return expect.fail(`the history is ${verdictOf(text)}`)
+  } catch (error) {
+    expect(error).toMatchObject({ name: expect.stringMatching(/^(?:Format|History)Error$/) })
+    return String(error)
+  }
+}
+
+test.each([
+  ['words in a field with an unknown name', withField('state', 'committed', 'aborted'), '--fields outcome=state'],
+  ['a flag with an unknown name', withField('acked', true, false), '--fields done=acked'],
+  ['equal responses of a counter', '[0 :invoke :add 1] [0 :ok :add 1] '.repeat(2), '--no-adds-return-sums'],
+  [
+    'completions only',
+    '[0 :ok :txn [[:r :x 1]]] [1 :info :txn [[:w :x 1]]] [1 :ok :txn [[:r :y nil]]]',
+    '--isolation serializable',
+  ],
+  [
+    'completions of a bank',
+    '[0 :ok :read {0 5, 1 5}] [0 :ok :transfer {:from 0 :to 1 :amount 1}]',
+    '--model bank-total',
+  ],
+])('a valid history with %s is valid after the advice', (_, text, advice) => {
+  expect(refusalOf(text)).toContain(advice)
+  const parsed = readArguments(['file', ...advice.split(' ')])
+  expect(typeof parsed === 'object' && verdictOf(text, { ...parsed.reading, ...parsed.checking })).toBe('valid')
+})
+
+test.each([
+  ['an unknown status', withField('status', 'ok', 'conflict'), 'line 2, column 1: in the field "status", the outcome'],
+  ['a status code', withField('status', 200, 409), 'the outcome 200 is unknown'],
+  ['an unknown word among outcomes', withField('state', 'ok', 'conflict'), 'the outcome "conflict" is unknown'],
+  ['a mistyped event', '{"process":0,"type":"invoke","f":"read"}{"process":0,"type":"okk"}', 'the type "okk"'],
+  ['a time of day', '{"op":"put","value":1,"start":"10:00:01","end":"10:00:02"}', 'is not a time'],
+  ['a row for each part of a transaction', withField('txn_id', 1, 2), 'write each transaction as one operation'],
+  ['completions of a register', '[0 :ok :write 1] [1 :ok :read nil]', 'has only completions'],
+  ['reads of a map', '[0 :invoke :read nil] [0 :ok :read {0 5, 1 5}]', 'choose its model with --model'],
+  [
+    'a transaction that may have written anything',
+    '[0 :invoke :txn [[:w :x nil]]] [0 :ok :txn [[:w :x 1]]] [0 :invoke :txn [[:w :x nil]]]',
+    'may have committed, but its writes are unknown',
+  ],
+  ['two values for one write', '[0 :invoke :txn [[:w :x 1]]] [0 :ok :txn [[:w :x 2]]]', 'repeats the value 1 for :x'],
+  ['a negative decrement', '[0 :invoke :decrement -1] [0 :ok :decrement -1]', 'may add or subtract'],
+  ['an amount that sums would round', '[0 :invoke :add 0.12345678]', 'at most 6 decimals'],
+])('%s is refused without an offer to skip a field', (_, text, message) => {
+  expect(refusalOf(text)).toContain(message)
+  expect(refusalOf(text)).not.toMatch(/--ignore-field|--key-field/)
+})

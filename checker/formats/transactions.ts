@@ -1,0 +1,106 @@
+/** Completes the requests of transactions in histories that record them partly or not at all. */
+import type { Json } from '../json.ts'
+import { inRequestOrder, partIn } from '../transactions/codec.ts'
+import { isTxnFunction } from './functions.ts'
+import type { HistoryEvent } from './history.ts'
+import type { Op } from './meaning.ts'
+
+/** Whether a value is a list of reads, writes and appends, in any spelling. */
+export function hasParts(value: Json | undefined): boolean {
+  return Array.isArray(value) && value.length > 0 && value.every((each) => partIn(each) !== undefined)
+}
+
+/**
+ * An interactive transaction computes its writes from its reads. So its invocation has nil for the written values, or
+ * no parts at all. This takes them from the completion. Fails if a transaction may have committed, but its writes were
+ * never recorded.
+ */
+export function withWrites(
+  ops: readonly Op[],
+  notes: string[],
+  fail: (message: string, at: number) => never,
+): readonly Op[] {
+  const incomplete = new Map<Op, Op | undefined>()
+  const open = new Map<number, Op>()
+  for (const op of ops) {
+    const begun = open.get(op.process)
+    open.delete(op.process)
+    if (op.type !== 'invoke') {
+      if (begun !== undefined) incomplete.set(begun, op)
+    } else if (isTxnFunction(op.f) && lacksWrites(op.value)) {
+      open.set(op.process, op)
+      incomplete.set(op, undefined)
+    }
+  }
+  const requests = new Map<Op, Json>()
+  for (const [invocation, completion] of incomplete) {
+    const request = completed(invocation.value, completion?.value ?? null)
+    if (request !== undefined) requests.set(invocation, request)
+  }
+  // In other histories, a write of nil deletes the key.
+  if (requests.size === 0) return ops
+  notes.push('some invocations do not say what their transaction writes, so that was taken from the completions')
+  for (const [invocation, completion] of incomplete) {
+    const request = requests.get(invocation) ?? invocation.value
+    if (completion?.type === 'fail') requests.set(invocation, partsIn(request).filter(isKnown))
+    else if (completion?.type !== 'ok' && lacksWrites(request)) {
+      fail('this transaction may have committed, but its writes are unknown; record them in its info', invocation.at)
+    }
+  }
+  return ops.map((op) => (requests.has(op) ? { ...op, value: requests.get(op) ?? null } : op))
+}
+
+/** The request with the values from the response; `undefined` if the response adds nothing. */
+function completed(request: Json, response: Json): Json | undefined {
+  if (!hasParts(response)) return undefined
+  const asked = partsIn(request)
+  if (asked.length === 0) return response
+  const parts = asked.flatMap((each) => partIn(each) ?? [])
+  const done = parts.length === asked.length ? inRequestOrder(parts, partsIn(response)) : undefined
+  const whole = asked.map((each, place) => {
+    const { f, key, value = null } = done?.[place] ?? {}
+    return isKnown(each) || f === undefined || key === undefined || value === null ? each : [f, key, value]
+  })
+  return whole.some((each, place) => each !== asked[place]) ? whole : undefined
+}
+
+function lacksWrites(request: Json): boolean {
+  return partsIn(request).length === 0 || !partsIn(request).every(isKnown)
+}
+
+/** False for a write without a value. */
+function isKnown(given: Json): boolean {
+  const part = partIn(given)
+  return part === undefined || part.f === 'r' || (part.value ?? null) !== null
+}
+
+function partsIn(value: Json): readonly Json[] {
+  return Array.isArray(value) ? value : []
+}
+
+export const noInvocations =
+  'this history has only completions, so it does not show which operations were concurrent; record an invoke for each ' +
+  'operation, or its start and end'
+
+/** Whether a history has completions, but no invocations, as the examples of Elle. */
+export function lacksInvocations(events: readonly Pick<HistoryEvent, 'type'>[]): boolean {
+  return !events.some(({ type }) => type === 'invoke') && events.some(({ type }) => type === 'ok')
+}
+
+/**
+ * Adds an invocation with the same index to each completion. The operation begins as early as it can: after the previous
+ * one of its process. So the history has the order of each session, and no order in real time that may be false.
+ */
+export function withInvocations(completions: readonly HistoryEvent[]): readonly HistoryEvent[] {
+  const lastEnd = new Map<number, number>()
+  const events = completions.flatMap((completion, place): readonly HistoryEvent[] => {
+    const { output: _, error: __, ...request } = completion
+    const [begin, end] = [(lastEnd.get(completion.process) ?? -1) + 1, 2 * place + 1]
+    lastEnd.set(completion.process, end)
+    return [
+      { ...request, type: 'invoke', timeUs: begin },
+      { ...completion, timeUs: end },
+    ]
+  })
+  return events.sort((a, b) => a.timeUs - b.timeUs)
+}

@@ -1,0 +1,88 @@
+/**
+ * Refuses a history with a field whose role is unknown, because the field can change what an operation means. Users type
+ * what the message advises. So it never offers to ignore a field that seems to carry meaning.
+ */
+import { type Json, unknownFields } from '../json.ts'
+import { unknownOutcome } from './answers.ts'
+import type { RawRecord, Records } from './records.ts'
+import { eventTypeIn, isTimeName, outcomeIn, type Roles, roles } from './roles.ts'
+import { isTime } from './times.ts'
+import { Unreadable } from './value-reader.ts'
+
+/** `unknown` has the plain names of the fields without a role. A field that is always empty says nothing. */
+export function refuseUnknownFields(read: Records, found: Roles, unknown: readonly string[]): void {
+  const { records, names, fail } = read
+  const has = ({ fields }: RawRecord, name = '') => (fields[name] ?? null) !== null
+  const first = records.find((record) => unknown.some((name) => has(record, name)))
+  if (first === undefined) return
+  const written = (name: string) => names.get(name) ?? name
+  for (const name of unknown) {
+    const cells = records.flatMap(({ at, fields }) => {
+      const value = fields[name] ?? null
+      return value === null ? [] : [{ at, value }]
+    })
+    const problem = problemOf({ name, written: written(name), cells }, found)
+    if (problem !== undefined) fail(...problem)
+  }
+  const list = Array.from(found, ([role, name]) => `${role}=${written(name)}`).join(',')
+  const advice = unknownFields(unknown.filter((name) => has(first, name)).map(written), !found.has('key'))
+  const others = `or --fields ROLE=NAME if it has another role (${roles.join(', ')}). The other fields were read as ${list}`
+  fail(`${advice}, ${others}${has(first, found.get('f')) ? '' : '. If this is no operation, remove it'}`, first.at)
+}
+
+interface Field {
+  /** The plain name. */
+  readonly name: string
+  readonly written: string
+  /** Its values that are not empty, with the offsets of their records. */
+  readonly cells: readonly Cell[]
+}
+
+interface Cell {
+  readonly at: number
+  readonly value: Json | Unreadable
+}
+
+/** What to do about a field whose name or values show that the verdict depends on it. */
+function problemOf({ name, written, cells }: Field, found: Roles): readonly [message: string, at: number] | undefined {
+  const [first] = cells
+  if (first === undefined) return undefined
+  const field = `the field ${JSON.stringify(written)}`
+  const noTime = cells.find(({ value }) => !isTime(value))
+  if (isTimeName(name) && noTime !== undefined) {
+    const advice = 'write a number, or a date such as 2024-03-01T10:00:00.123Z'
+    return [`${textOf(noTime)} in ${field} is not a time; ${advice}`, noTime.at]
+  }
+  if (cells.some(({ value }) => eventTypeIn(value) === 'invoke') && !found.has('type')) {
+    const odd = cells.find(({ value }) => eventTypeIn(value) === undefined)
+    if (odd === undefined)
+      return [`${field} seems to hold the types of events; type --fields type=${written}`, first.at]
+    return [`the type ${textOf(odd)} in ${field} is unknown; write invoke, ok, fail or info`, odd.at]
+  }
+  if (/^(?:status|outcome)$/.test(name) || cells.some(({ value }) => outcomeIn(value) !== undefined)) {
+    const odd = cells.find(({ value }) => outcomeIn(value) === undefined)
+    if (odd === undefined) {
+      return [`${field} seems to say whether an operation took effect; type --fields outcome=${written}`, first.at]
+    }
+    if (typeof odd.value !== 'boolean') return [`in ${field}, ${unknownOutcome(textOf(odd))}`, odd.at]
+  }
+  if (cells.every(({ value }) => typeof value === 'boolean')) {
+    const advice =
+      `type --fields done=${written} if true means that the operation took effect, failed=${written} if it surely did ` +
+      `not, unknown=${written} if it may have, or --ignore-field ${written} only if it says nothing about that`
+    return [`${field} is not understood; ${advice}`, first.at]
+  }
+  if (
+    /^(?:txn?|transaction)(?:id)?$/.test(name) &&
+    new Set(cells.map(textOf)).size < cells.length &&
+    found.has('key')
+  ) {
+    const advice = 'write each transaction as one operation, with a value such as [["r","x",1],["w","y",2]]'
+    return [`${field} seems to join several operations to a transaction; ${advice}`, first.at]
+  }
+  return undefined
+}
+
+function textOf({ value }: Cell): string {
+  return value instanceof Unreadable ? value.text : JSON.stringify(value)
+}

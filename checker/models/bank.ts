@@ -1,0 +1,218 @@
+/**
+ * Jepsen's bank test: `transfer` moves an amount between two accounts, `read` returns the balances of all accounts.
+ * Histories do not record the initial balances, so any are accepted. An account that a read leaves out has the balance 0.
+ */
+import { groupBy } from '../group-by.ts'
+import { isFields, type Json } from '../json.ts'
+import {
+  answerText,
+  type Codec,
+  type CoreExplanation,
+  callText,
+  keyOf,
+  type ObjectModel,
+  throwUnexpected,
+  throwUnknownFunction,
+} from '../object-model.ts'
+import type { Operation } from '../operation.ts'
+import type { Procedure } from '../procedure.ts'
+
+interface Transfer {
+  readonly from: string
+  readonly to: string
+  readonly amount: number
+}
+
+export type BankInput =
+  | ({ readonly f: 'transfer'; readonly key?: string } & Transfer)
+  /** `isLater`: the read began after another one had ended. Only `simplify` sets it. */
+  | { readonly f: 'read'; readonly key?: string; readonly isLater?: boolean }
+
+/** The balance of each account; `null` if a read found the account without a balance. */
+export type Balances = Readonly<Record<string, number | null>>
+
+/** `null` for a transfer. */
+export type BankOutput = Balances | null
+
+export interface BankState {
+  /** Whether a read has shown the balances. Before that, any balances are possible. */
+  readonly isKnown: boolean
+  /** Without the accounts whose balance is 0, so that equal states are equal data. */
+  readonly balances: Balances
+}
+
+type BankOperation = Operation<BankInput, BankOutput>
+
+const functions = ['transfer', 'read']
+
+const codec: Codec<BankInput, BankOutput> = {
+  input(op) {
+    if (op.f === 'read') return { f: 'read', ...keyOf(op) }
+    if (op.f !== 'transfer') return throwUnknownFunction(op.f, functions)
+    const transfer = transferIn(op.value) ?? throwUnexpected('from, to and a whole amount', op.f, op.value)
+    return { f: 'transfer', ...keyOf(op), ...transfer }
+  },
+  output(input, output) {
+    if (input.f === 'read')
+      return balancesIn(output) ?? throwUnexpected('a whole number for each account', 'read', output)
+    const { from, to, amount } = output === null || output === true ? input : (transferIn(output) ?? {})
+    const isRepeated = from === input.from && to === input.to && amount === input.amount
+    return isRepeated ? null : throwUnexpected('an answer that repeats it', input.f, output)
+  },
+}
+
+const common = {
+  functions,
+  codec,
+  key: ({ key }: BankInput) => key,
+  describeOperation: (input: BankInput, output: BankOutput | undefined) =>
+    input.f === 'read'
+      ? `${callText(input)}${answerText(output)}`
+      : `${callText(input)} ${input.amount} from ${input.from} to ${input.to}${output === undefined ? ' -> ?' : ''}`,
+}
+
+/** Snapshot isolation is enough for this: reads may be stale. The state is the total, once a read has shown it. */
+export const bankTotal: ObjectModel<number | null, BankInput, BankOutput> = {
+  ...common,
+  summary: 'a bank of which only the total is checked: transfer, read; all reads add up to the same amount',
+  init: () => null,
+  step(total, _input, output) {
+    if (output === undefined || output === null) return [total]
+    const sum = totalOf(output)
+    return (total ?? sum) === sum && !Object.values(output).includes(null) ? [sum] : []
+  },
+  readOnly: (input) => input.f === 'transfer',
+  describeState: (total) => `a total of ${total ?? '?'}`,
+  procedures: [wrongReads(false)],
+  explain: (_core, at, { operations }) => explainReads(operations, at, false),
+}
+
+export const bank: ObjectModel<BankState, BankInput, BankOutput> = {
+  ...common,
+  summary: 'a bank: transfer ({from, to, amount}), read (the balances of all accounts, of which none is negative)',
+  init: () => ({ isKnown: false, balances: {} }),
+  step(state, input, output) {
+    if (input.f === 'transfer') return [state.isKnown ? { ...state, balances: after(state.balances, input) } : state]
+    if (output === undefined || output === null) return [state]
+    if (oddAccount(output, true) !== undefined) return []
+    if (!state.isKnown) return [{ isKnown: true, balances: withoutZeros(output) }]
+    const isSame = (account: string) => balanceOf(output, account) === balanceOf(state.balances, account)
+    return Object.keys(output).every(isSame) && Object.keys(state.balances).every(isSame) ? [state] : []
+  },
+  // The first read changes the state, because it makes the balances known.
+  readOnly: (input, output) => input.f === 'read' && (input.isLater === true || output === undefined),
+  simplify(operations) {
+    const reads = operations.filter(({ output }) => output !== undefined && output !== null)
+    const knownAt = reads.reduce((first, read) => Math.min(first, read.return), Number.POSITIVE_INFINITY)
+    const marked = operations.map((each) =>
+      each.input.f === 'read' && each.call > knownAt ? { ...each, input: { ...each.input, isLater: true } } : each,
+    )
+    return { model: bank, operations: marked }
+  },
+  describeState: ({ isKnown, balances }) => (isKnown ? JSON.stringify(balances) : '?'),
+  procedures: [wrongReads(true)],
+  explain: (_core, at, { operations }) => explainReads(operations, at, true),
+}
+
+/** Decides only illegal histories: those with a read that is wrong in any order. */
+function wrongReads<S>(refusesDebts: boolean): Procedure<S, BankInput, BankOutput> {
+  return {
+    name: 'totals',
+    decide(_model, operations) {
+      const core = wrongReadsIn(operations, refusesDebts)?.map((read) => operations.indexOf(read))
+      return core && { verdict: 'illegal', order: [], core, explored: 0 }
+    },
+  }
+}
+
+/** A read with another total than most reads, and one of these. Or else a read with an impossible balance. */
+function wrongReadsIn(
+  operations: readonly BankOperation[],
+  refusesDebts: boolean,
+): readonly BankOperation[] | undefined {
+  const reads = operations.filter(({ output }) => output !== undefined && output !== null)
+  const empty = reads.find(({ output }) => oddAccount(output, false) !== undefined)
+  if (empty !== undefined) return [empty]
+  const byTotal = [...groupBy(reads, ({ output }) => totalOf(output)).values()]
+  const [usual] = byTotal.toSorted((a, b) => b.length - a.length)
+  const [other] = byTotal.find((each) => each !== usual) ?? []
+  if (other !== undefined && usual?.[0] !== undefined) return [other, usual[0]]
+  const negative = reads.find(({ output }) => oddAccount(output, refusesDebts) !== undefined)
+  return negative && [negative]
+}
+
+function explainReads(
+  history: readonly BankOperation[],
+  at: (time: number) => string,
+  refusesDebts: boolean,
+): CoreExplanation<BankOperation> | undefined {
+  const operations = wrongReadsIn(history, refusesDebts) ?? []
+  const [wrong, usual] = operations
+  if (wrong === undefined) return undefined
+  const found = { operations, proof: { model: refusesDebts ? bank : bankTotal, operations } }
+  const read = ({ process, return: end }: BankOperation, what: string) => `c${process} read ${what} ${at(end)}`
+  if (usual !== undefined) {
+    const [first, second] = operations.map((each) => read(each, `a total of ${totalOf(each.output)}`))
+    return { ...found, kind: 'wrong total', text: `${first}, but ${second}. Transfers do not change the total.` }
+  }
+  const [account, balance] = oddAccount(wrong.output, false) ?? oddAccount(wrong.output, true) ?? []
+  if (balance === null)
+    return { ...found, kind: 'no balance', text: `${read(wrong, `no balance for account ${account}`)}.` }
+  const advice = 'If accounts may be overdrawn, type --model bank-total.'
+  return {
+    ...found,
+    kind: 'negative balance',
+    text: `${read(wrong, `${balance} in account ${account}`)}: a negative balance. ${advice}`,
+  }
+}
+
+/** An account without a balance or, if debts are refused, with a negative one. */
+function oddAccount(balances: BankOutput | undefined, refusesDebts: boolean) {
+  return Object.entries(balances ?? {}).find(([, balance]) => balance === null || (refusesDebts && balance < 0))
+}
+
+function totalOf(balances: BankOutput | undefined): number {
+  return Object.values(balances ?? {}).reduce((sum: number, balance) => sum + (balance ?? 0), 0)
+}
+
+function balanceOf(balances: Balances, account: string): number {
+  return (Object.hasOwn(balances, account) ? balances[account] : 0) ?? 0
+}
+
+function after(balances: Balances, { from, to, amount }: Transfer): Balances {
+  if (from === to) return balances
+  return withoutZeros({
+    ...balances,
+    [from]: balanceOf(balances, from) - amount,
+    [to]: balanceOf(balances, to) + amount,
+  })
+}
+
+function withoutZeros(balances: Balances): Balances {
+  if (!Object.values(balances).includes(0)) return balances
+  return Object.fromEntries(Object.entries(balances).filter(([, balance]) => balance !== 0))
+}
+
+function transferIn(value: Json | undefined): Transfer | undefined {
+  const fields = Object.entries(isFields(value) ? value : {})
+  const { from, to, amount } = Object.fromEntries(
+    fields.map(([name, each]) => [name.replace(/^:/, '').toLowerCase(), each]),
+  )
+  const isAccount = (name: Json | undefined) => typeof name === 'string' || typeof name === 'number'
+  if (fields.length !== 3 || !isAccount(from) || !isAccount(to) || !isWhole(amount)) return undefined
+  return { from: String(from), to: String(to), amount }
+}
+
+/** Reads a map from accounts to balances, or the list of balances of older tests. */
+function balancesIn(output: Json): Balances | undefined {
+  if (typeof output !== 'object') return undefined
+  const entries: readonly [string, Json][] = Object.entries(output ?? {})
+  const known = entries.flatMap(([account, balance]) =>
+    balance === null || isWhole(balance) ? [[account, balance] as const] : [],
+  )
+  return known.length === entries.length ? Object.fromEntries(known) : undefined
+}
+
+function isWhole(value: Json | undefined): value is number {
+  return Number.isSafeInteger(value)
+}
