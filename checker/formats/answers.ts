@@ -56,10 +56,12 @@ export function endingOf(
 }
 
 /** Whether the operation took effect. After an error without an outcome, it may or may not have. */
-export function endOf(
-  { outcome = null, error, unknown, failed }: Answer,
-  fail: (message: string) => never,
-): 'ok' | 'fail' | 'info' {
+export function endOf(answer: Answer, fail: (message: string) => never): 'ok' | 'fail' | 'info' {
+  const { outcome = null, error, unknown, failed } = answer
+  for (const name of flags) {
+    const flag = answer[name] ?? true
+    if (typeof flag !== 'boolean') fail(`${name} should be true or false, not ${JSON.stringify(flag)}`)
+  }
   const said = outcomeIn(outcome)
   if (said === undefined && outcome !== null) return fail(unknownOutcome(JSON.stringify(outcome)))
   if (failed === true || said === 'fail') return 'fail'
@@ -93,12 +95,7 @@ function withFields(given: Answer, fail: (message: string) => never): Answer {
     if (fields[known] !== undefined) fail(`its answer has two fields for its ${known}`)
     fields[known] = each
   }
-  const answer = isFields(value) ? { ...given, value: undefined, ...fields } : given
-  for (const name of flags) {
-    const flag = answer[name] ?? true
-    if (typeof flag !== 'boolean') fail(`${name} should be true or false, not ${JSON.stringify(flag)}`)
-  }
-  return answer
+  return isFields(value) ? { ...given, value: undefined, ...fields } : given
 }
 
 const flags = ['done', 'unknown', 'failed'] as const

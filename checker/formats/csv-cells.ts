@@ -23,10 +23,12 @@ export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
   const valueIn = (cell: string, role: Role | undefined, at: number): Json | Unreadable => {
     const text = cell.trim()
     if (isRounded(text)) fail(`${text} was rounded by a spreadsheet; save this column as text or with all digits`, at)
+    if (/^#(?:N\/A|[A-Z/0]+[!?]|#+)$/.test(text)) fail(`${text} is an error of a spreadsheet; restore the cell`, at)
     // The keys 1.10 and 1.1 differ.
     if (role === 'key') return text === '' ? null : text
     if (nothing.test(text)) return null
     if (/^(?:true|false)$/i.test(text)) return text.toLowerCase() === 'true'
+    if (flagRoles.includes(role) && /^(?:[01tfyn]|yes|no)$/i.test(text)) return /^[1ty]/i.test(text)
     const plain = isTimeRole(role) ? toTime(text, at) : text
     if (number.test(plain) && (isTimeRole(role) || !mayBeGrouped(plain, table))) return numberIn(plain)
     if (/^(?:[[{]|#\{)/.test(text)) return structureIn(text, at, fail) ?? text
@@ -42,6 +44,7 @@ export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
 
 /** How programs and databases write that there is no value. */
 const nothing = /^(?:|nil|null|NULL|None|NA|N\/A|n\/a|NaN|nan|\\N|-)$/
+const flagRoles: readonly (Role | undefined)[] = ['done', 'failed', 'unknown', 'exists']
 const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]\d+)?$/
 
 function isTimeRole(role: Role | undefined): boolean {

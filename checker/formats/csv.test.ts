@@ -55,6 +55,8 @@ test.each([
   ['a rounded time', plain.replace('1400', '1.71E+12'), 'line 5, column 1: 1.71E+12 was rounded by a spreadsheet'],
   ['an ambiguous time', 'op;value;start;end\nwrite;1;999;1.001', 'unclear whether the time 1.001 has decimals'],
   ['a date of a locale', plain.replace('1400', '3/1/2024 10:00'), 'line 5, column 1: "3/1/2024 10:00" in the field'],
+  ['an error in a cell', plain.replace('read,a,3', 'read,a,#REF!'), '#REF! is an error of a spreadsheet'],
+  ['an empty start', plain.replace('1400', ''), 'the op has no begin: its field start is empty'],
   ['a column twice', plain.replace('key', 'Value'), 'the header has two columns called value'],
   ['an unknown column', eachRow((row, place) => `${row},${place === 0 ? 'lease' : 7}`), '"lease" is not understood'],
 ])('%s is an error', (_, text, message) => {
@@ -66,6 +68,15 @@ test.each([
   [
     'a compare-and-set',
     (value: string) => `op,expected,value,success,start,end\ncas,,1,TRUE,1,2\ncas,5,2,FALSE,3,4\nget,,${value},,5,6`,
+  ],
+  [
+    'values and outcomes in one column',
+    (value: string) =>
+      `op,value,result,start,end\nget,,not found,1,2\nput,1,ok,3,4\nput,2,fail,5,6\nget,,timeout,7,8\nget,,${value},9,10`,
+  ],
+  [
+    'a queue with outcomes as 0 and 1',
+    (last: string) => `op,value,ok,start,end\nenqueue,7,${Number(last) - 1},1,2\ndequeue,,1,3,4`,
   ],
   [
     'keys that look like equal numbers',

@@ -9,11 +9,11 @@
 import { isFields, type Json } from '../json.ts'
 import { isModelName } from '../models/index.ts'
 import { type Answer, endingOf, endOf, isOpaque, isRepeated } from './answers.ts'
-import { impliedModel, isStoreFunction, plainName, withPlainNames } from './functions.ts'
+import { impliedModel, isStoreFunction, modelsKnowing, plainName, takesNothing, withPlainNames } from './functions.ts'
 import type { History, HistoryEvent, ReadOptions } from './history.ts'
 import type { Draft } from './order.ts'
 import { type RepeatsContext, repeatingFunctions } from './repeats.ts'
-import { isIgnored, isSkipped } from './roles.ts'
+import { isIgnored, isSkipped, outcomeIn } from './roles.ts'
 import { lacksInvocations, noInvocations, withWrites } from './transactions.ts'
 
 /** An event as it was recorded. */
@@ -43,7 +43,11 @@ export function meaningOf(
   context: Omit<RepeatsContext, 'addsReturnSums'>,
 ): Pick<History, 'model' | 'initial'> & { readonly events: readonly Draft[] } {
   const { notes, fail } = context
-  const ops = withWrites(withoutVersions(withoutKeys(given, options, fail)).map(asTransaction), notes, fail)
+  const ops = withWrites(
+    withoutVersions(withoutKeys(withOutcomes(given), options, fail)).map(asTransaction),
+    notes,
+    fail,
+  )
   const functions = [...new Set(ops.map(({ f }) => f))]
   const seen = ops.find((op) => op.f === 'read' && op.type === 'ok' && seenIn(op) !== null)
   const model = impliedModel(functions, seen && seenIn(seen))
@@ -108,6 +112,24 @@ function initialOf(events: readonly Draft[]): '' | null {
 
 function seenIn({ value, answer }: Op): Json {
   return (isFields(value) ? value.value : value) ?? answer.value ?? null
+}
+
+/**
+ * One field may have the value for reads, and a word such as ok or timeout for other operations. A read that says timeout
+ * has then not returned this word, unless an operation wrote it.
+ */
+function withOutcomes(ops: readonly Op[]): readonly Op[] {
+  const hasWord = ({ type, value }: Op) => type === 'ok' && outcomeIn(value) !== undefined
+  if (!ops.some((op) => !takesNothing(op.f) && hasWord(op))) return ops
+  const written = new Set(ops.flatMap(({ type, value }) => (type === 'invoke' ? [value].flat(2) : [])))
+  const isOutcome = (op: Op) => hasWord(op) && op.answer.outcome === undefined && !written.has(op.value)
+  // The user's own model may expect these words.
+  const isKnown = modelsKnowing([...new Set(ops.map(({ f }) => f))]).length > 0
+  if (!isKnown || !ops.some((op) => !takesNothing(op.f) && isOutcome(op))) return ops
+  const hasNoValue = ({ value }: Op) => outcomeIn(value) !== 'ok' || plainName(String(value)).endsWith('notfound')
+  return ops.map((op) =>
+    isOutcome(op) && hasNoValue(op) ? { ...op, value: null, answer: { ...op.answer, outcome: op.value } } : op,
+  )
 }
 
 /** Some tests give a transaction the function of its parts, such as `read`. */

@@ -273,6 +273,8 @@ class Fields {
   }
 
   missing(record: RawRecord, role: Role): never {
+    if (this.has(role))
+      return this.fail(`the op has no ${role}: its field ${this.#roles.get(role)} is empty or missing`, record.at)
     const advice = `type --fields ${role}=NAME if a field with another name holds it`
     return this.fail(`the op has no ${role}; ${advice}`, record.at)
   }
