@@ -254,6 +254,17 @@ describe('options of the check', () => {
   })
 })
 
+test.each([
+  ['queue', 'unordered-queue'],
+  ['g-set', 'convergent-set'],
+])('a run of the workload %s is left to faultline, which knows its guarantee', async (workload, model) => {
+  const header = { 'faultline-history': 1, workload, model } as const
+  const { code, err } = await run(
+    file('run', writers.faultline({ events: [], header, model, initial: null, notes: [] })),
+  )
+  expect([code, err]).toEqual([254, expect.stringContaining('npx faultline check')])
+})
+
 test('a converted history keeps its verdict, with the options of the note, or is refused', async () => {
   const names = readdirSync(fixtures).filter((name) => /^(?:valid|illegal)-.*\.jsonl$/.test(name))
   const sources = [

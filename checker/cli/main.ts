@@ -40,7 +40,16 @@ const noHarness: Harness = {
   help: '',
   models: [],
   pathOf: (file) => file,
-  check: (_path, history, options) => checkHistory(history, options),
+  check(_path, history, options) {
+    // The model alone would miss lost items, and blame the item of the trial and repeats that the plan allows.
+    if (history.header?.workload === 'queue' && history.model === 'unordered-queue' && options.model === undefined) {
+      throw new OptionError(
+        'this is a queue run of faultline, whose guarantee depends on its plan and includes lost items',
+        'the command npx faultline check',
+      )
+    }
+    return checkHistory(history, options)
+  },
 }
 
 const usage = 254

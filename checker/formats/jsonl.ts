@@ -106,8 +106,11 @@ export function decode(text: Text): DecodedHistory {
 export function readJsonl(text: Text, { otherModels = [] }: ReadOptions = {}): History {
   const { header, events, notes } = decode(text)
   const { model } = header
-  if (!isModelName(model) && !isObjectName(model) && !otherModels.includes(model))
-    throw new FormatError(`no model is called ${JSON.stringify(model)}`, 1, 1)
+  if (!isModelName(model) && !isObjectName(model) && !otherModels.includes(model)) {
+    const advice =
+      'if this is a run of faultline, type npx faultline check, which knows the guarantees of its workloads'
+    throw new FormatError(`no model is called ${JSON.stringify(model)}; ${advice}`, 1, 1)
+  }
   return { events, model, initial: header.initial ?? null, notes, header }
 }
 
