@@ -45,11 +45,14 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
   const times = ops.map(({ time }) => time)
   const { events: drafts, ...facts } = meaningOf(ops, options, { isLog, notes, fail: read.fail })
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, read.fail))
+  if (facts.model === 'transactions' && !fields.has('client')) notes.push(noSessions)
   notes.push(...assumptionsOf(facts.model, drafts, options))
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
   const initial = read.records.some((record) => typeof fields.value(record, 'f') === 'boolean') ? 0 : facts.initial
   return { ...facts, initial, events: normalized(events, notes), notes }
 }
+
+const noSessions = 'no operation names its client, so the order within sessions is not checked'
 
 /** What a verdict by this model assumes, although the history does not say it. */
 function assumptionsOf(model: string, events: readonly Draft[], { addsReturnSums }: ReadOptions): readonly string[] {
@@ -312,10 +315,12 @@ class Fields {
       // Without a process, each event must complete the one before it, as in the examples of Elle.
       const isPaired = (record: RawRecord, place: number) =>
         (eventTypeIn(this.value(record, 'type')) === 'invoke') === (place % 2 === 0)
-      // Without invocations, nothing shows which transactions belong to one session.
-      const isAlone = (record: RawRecord) => eventTypeIn(this.value(record, 'type')) !== 'invoke'
-      if (!this.has('begin') && records.every(isAlone)) return ({ place }) => place
-      if (this.has('type') && records[0] !== undefined && !records.every(isPaired)) this.missing(records[0], 'client')
+      const hasInvocations = records.some((record) => eventTypeIn(this.value(record, 'type')) === 'invoke')
+      if (hasInvocations && records[0] !== undefined && !records.every(isPaired)) this.missing(records[0], 'client')
+      // Nothing shows which transactions belong to one session, so each is a session.
+      if (records.some((record) => hasParts(this.value(record, 'value')))) {
+        return ({ place }) => (hasInvocations ? Math.floor(place / 2) : place)
+      }
       return () => 0
     }
     const idOf = ({ fields }: RawRecord) => {
