@@ -33,8 +33,18 @@ export class UnreadableOp extends Error {
   }
 }
 
-/** From weak to strong: each level forbids what the levels before it forbid, and more. */
-export const isolationLevels = ['read-committed', 'snapshot-isolation', 'serializable', 'strict-serializable'] as const
+/** No level is stronger than one that follows it. `transactions/levels.ts` says what each one demands. */
+export const isolationLevels = [
+  'read-uncommitted',
+  'read-committed',
+  'snapshot-isolation',
+  'strong-session-snapshot-isolation',
+  'repeatable-read',
+  'serializable',
+  'strong-session-serializable',
+  'strong-serializable',
+  'strict-serializable',
+] as const
 export type IsolationLevel = (typeof isolationLevels)[number]
 
 /** A model that can be chosen by name to check a recorded history. */
@@ -46,8 +56,11 @@ export interface ObjectModel<S, I, O> extends Model<S, I, O> {
   readonly codec: Codec<I, O>
   /** Returns the model with another initial value. Missing if the object has no such value. */
   withInitial?(value: Item | null): ObjectModel<S, I, O>
-  /** Returns the model with another isolation level. Missing if the object has no transactions. */
-  withIsolation?(level: IsolationLevel): ObjectModel<S, I, O>
+  /**
+   * Returns the model with another isolation level. Missing if the object has no transactions. `failed` returns the
+   * operations that did not take effect, whose changes may be read under `read-uncommitted`.
+   */
+  withIsolation?(level: IsolationLevel, failed?: PartitionContext<I, O>['failed']): ObjectModel<S, I, O>
   /** Finds a few operations that contradict each other even if all others are left out. `explain` describes them. */
   contradiction?(operations: readonly Operation<I, O>[]): readonly Operation<I, O>[] | undefined
   /** Explains in one sentence why a small core is illegal, if possible. `at` formats a time, such as "at 2.5 s". */

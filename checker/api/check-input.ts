@@ -88,12 +88,13 @@ export function objectCheckInput(
 ): CheckInput<unknown, unknown, unknown, Operation<unknown, unknown>> {
   if (!isObjectName(name)) throw new UnknownModel(name)
   const strict = (initial === undefined ? undefined : objects[name].withInitial?.(initial)) ?? objects[name]
-  const model = (isolation && strict.withIsolation?.(isolation)) ?? strict
   const isUntimed = lacksInvocations(given)
   if (isUntimed) refuseRealTime(name, isolation)
   const events = expandDrains(
-    (isUntimed ? withInvocations(given) : given).map((each) => eventFor(model.functions, each)),
+    (isUntimed ? withInvocations(given) : given).map((each) => eventFor(strict.functions, each)),
   )
+  const failed = () => failedIn(events, strict.codec)
+  const model = (isolation && strict.withIsolation?.(isolation, failed)) ?? strict
   refuseOtherFunctions(name, model.functions, events)
   const ofProcesses = operationsOf(events, {
     input: (op) => model.codec.input(op),
@@ -102,7 +103,7 @@ export function objectCheckInput(
   // The sessions of transactions are processes.
   const operations = model.withIsolation === undefined ? byClient(ofProcesses, events) : ofProcesses
   const explained = (core: typeof operations, of: typeof operations, at: (time: number) => string) => {
-    const found = model.explain?.(core, at, { operations: of, failed: () => failedIn(events, model.codec) })
+    const found = model.explain?.(core, at, { operations: of, failed })
     return typeof found === 'string' ? { text: found } : found
   }
   return {

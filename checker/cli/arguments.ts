@@ -187,8 +187,9 @@ What to check
   --model NAME|FILE   ${[...Object.keys(models), ...Object.keys(objects)].join(', ')},
                       or a module that exports model (default: chosen by the operations)
   --initial JSON      the initial value of every key, such as 0 or '""' (default: absent)
-  --isolation LEVEL   the isolation level that transactions were promised: ${isolationLevels.join(', ')}
-                      (default: strict-serializable)
+  --isolation LEVEL   the isolation level that transactions were promised (default: strict-serializable):
+                      ${isolationLevels.slice(0, 4).join(', ')},
+                      ${isolationLevels.slice(4).join(', ')}
   --key KEY           check only the operations of this key
   --budget N          stop after N configurations with the verdict unknown (default: 5 million)
   --time-limit S      stop after S seconds with the verdict unknown (default: no limit)

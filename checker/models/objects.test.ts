@@ -56,12 +56,13 @@ function testObject<S, I, O>(
   inputs: readonly I[],
   answer: (input: I, before: S, after: S) => O,
   wrong: readonly O[],
+  fitted = (_input: I, output: O) => output,
 ): TestObject<S, I, O> {
   return {
     model,
     input: (below) => inputs[below(inputs.length)]!,
     answer: (input, before, after, isDamaged, below) =>
-      isDamaged ? wrong[below(wrong.length)]! : answer(input, before, after),
+      isDamaged ? fitted(input, wrong[below(wrong.length)]!) : answer(input, before, after),
   }
 }
 
@@ -155,6 +156,7 @@ const testObjects = {
     ({ parts }, before, after) =>
       parts.map(({ f, key }, place) => (f === 'r' ? ((place === 0 ? before : after)[key] ?? null) : undefined)),
     [[[1]], [null], [1], [undefined], [[1], undefined, [1, 2]], [undefined, null]],
+    ({ parts }, output) => parts.map(({ f }, place) => (f === 'r' ? output[place] : undefined)),
   ),
   'versioned-kv': testObject(
     versionedKv,

@@ -1,86 +1,130 @@
-/** Decides whether an isolation level allows a history of transactions, and proves it by an order or by a cycle. */
+/** Decides whether an isolation level allows a history of transactions, and proves it by an order or by a contradiction. */
+import { replayIndexes } from '../check/replay.ts'
+import { search } from '../general/search.ts'
 import type { Model } from '../model.ts'
-import type { IsolationLevel, Item } from '../object-model.ts'
-import { type Decision, type Procedure, refuseForMemory } from '../procedure.ts'
-import { dependenciesOf, type Transaction } from './dependencies.ts'
-import type { Point } from './graph.ts'
-import type { TxnInput, TxnOutput, TxnState, TxnValue } from './model.ts'
-import { arrange } from './order.ts'
+import type { IsolationLevel } from '../object-model.ts'
+import { isPending } from '../operation.ts'
+import { type Decision, type Limits, type Procedure, refuseForMemory } from '../procedure.ts'
+import { endOf, type Point } from './graph/graph.ts'
+import { type Arranged, Arranger } from './graph/order.ts'
+import { distinctLevels, implies, rules } from './levels.ts'
+import {
+  checkResponse,
+  responseOf,
+  sessionOf,
+  type Transaction,
+  type TxnHistory,
+  type TxnInput,
+  type TxnOutput,
+  type TxnState,
+  type TxnValue,
+} from './transaction.ts'
 
-/** Decides histories at one level. `initial` is the value of every key at the start. */
+type Store = Model<TxnState, TxnInput, TxnOutput>
+
+/** Decides the histories of one store at one level. */
 export function isolationProcedure(
   level: IsolationLevel,
-  initial: Item | null,
+  { initial, failed }: Omit<TxnHistory, 'transactions'>,
 ): Procedure<TxnState, TxnInput, TxnOutput> {
   return {
     name: 'transaction graph',
-    decide(model, operations, limits) {
-      const refusal = refuseForMemory(operations, limits)
-      if (refusal !== undefined) return refusal
-      const dependencies = dependenciesOf(operations, initial)
-      // The general search can decide strict serializability, since that is linearizability of transactions.
-      if (dependencies === undefined) return level === 'strict-serializable' ? undefined : ambiguous
-      const [impossible] = dependencies.impossible
-      if (impossible !== undefined) return illegal([impossible.reader])
-      const { order, cycle, explored } = arrange(operations, dependencies, level, limits)
-      if (cycle !== undefined)
-        return illegal(
-          cycle.map(({ from }) => from),
-          explored,
-        )
-      if (order === undefined) return { verdict: 'unknown', order: [], explored }
-      if (level !== 'read-committed') replay(model, operations, order)
-      // The order for a weaker level is not a linearization, since it may contradict the times.
-      if (level !== 'strict-serializable') return { verdict: 'valid', order: [], isReplayed: true, explored }
-      const ends = order.filter((point) => point % 2 === 1).map((point) => point >> 1)
-      return { verdict: 'valid', order: ends, isReplayed: true, explored }
+    decide(model, transactions, limits) {
+      transactions.forEach(checkResponse)
+      // If such a transaction takes effect, a linearization must fit its reads. Only the general search knows this rule.
+      const hasLateReads = transactions.some((each) => each.output !== responseOf(each))
+      if (hasLateReads && rules[level].follows === 'time') return undefined
+      const store = transactions[0]?.input.key
+      const history = { transactions, initial, failed: () => failed().filter(({ input }) => input.key === store) }
+      return refuseForMemory(transactions, limits) ?? decide(model, history, level, limits)
     },
   }
 }
 
-const ambiguous: Decision = {
-  verdict: 'unknown',
-  order: [],
-  explored: 0,
-  reason: 'a value was written more than once, so the reads do not show which transaction they saw',
+/**
+ * If the search at the given level reaches its budget, each stronger level gets the same budget. Only the largest use is
+ * charged. So a history that is valid at one level is never unknown at a weaker one.
+ */
+function decide(model: Store, history: TxnHistory, level: IsolationLevel, limits: Limits): Decision {
+  const { transactions } = history
+  const isStrict = rules[level].follows === 'time'
+  const arranger = new Arranger(history)
+  let explored = 0
+  const arrange = (each: IsolationLevel): Arranged => {
+    const found = arranger.arrange(each, limits)
+    explored = Math.max(explored, Math.min(found.explored, limits.budget))
+    if (found.verdict === 'valid') replay(model, transactions, found.order, each)
+    return found
+  }
+  const own = arrange(level)
+  if (own.verdict === 'illegal')
+    return { verdict: 'illegal', order: [], unconfirmedCore: own.proof().members, explored }
+  // The order for a weaker level is not a linearization, since it may contradict the times.
+  const valid = (order: readonly number[] = []): Decision => ({ verdict: 'valid', order, isReplayed: true, explored })
+  if (own.verdict === 'valid') return valid(isStrict ? linearizationOf(transactions, own.order) : [])
+  const stronger = distinctLevels.filter((each) => implies(each, level) && !implies(level, each))
+  if (stronger.some((each) => !limits.isOver() && arrange(each).verdict === 'valid')) return valid()
+  if (arranger.dependenciesAt('strict-serializable').isAmbiguous) {
+    // Strict serializability is linearizability. With few keys and values, the general search decides it sooner.
+    const { stuck, ...found } = search(model, transactions, limits)
+    explored = Math.max(explored, Math.min(found.explored, limits.budget))
+    if (isStrict) return { ...found, ...(stuck === undefined ? {} : { stuck }), explored }
+    if (found.verdict === 'valid' && replayIndexes(model, transactions, found.order, 'whole') === undefined)
+      return valid()
+  }
+  return { verdict: 'unknown', order: [], explored, ...(own.reason === undefined ? {} : { reason: own.reason }) }
 }
 
-function illegal(core: readonly number[], explored = 0): Decision {
-  return { verdict: 'illegal', order: [], unconfirmedCore: core, explored }
+/** The transactions of an order, without the pending ones at its end. */
+function linearizationOf(transactions: readonly Transaction[], order: readonly Point[]): readonly number[] {
+  const indexes = order.map((point) => point >> 1).filter((index) => index < transactions.length)
+  const isAcknowledged = (index: number) => transactions[index] !== undefined && !isPending(transactions[index])
+  return indexes.slice(0, indexes.findLastIndex(isAcknowledged) + 1)
 }
 
 /**
  * Replays the begins and ends against the model: all reads happen at the begin, and all changes at the end. Throws an
- * error unless every read is right, and no other transaction changed the same keys in between.
+ * error unless every read is right, no other transaction changed the same keys in between, and the order fits the times
+ * that the level respects. The levels without a snapshot have no state to replay.
  */
 function replay(
-  model: Model<TxnState, TxnInput, TxnOutput>,
+  model: Store,
   transactions: readonly Transaction[],
   order: readonly Point[],
+  level: IsolationLevel,
 ): void {
+  const { reads, follows } = rules[level]
+  if (reads === 'dirty' || reads === 'committed') return
   const store = new Map<string, { readonly value: TxnValue; readonly place: number }>()
   const running = new Map<Transaction, { readonly state: TxnState; readonly place: number }>()
+  /** For each session, or for all of them together, the latest call of a transaction that has begun. */
+  const calls = new Map<string, number>()
+  const refuse = ({ id }: Transaction, problem: string): never => {
+    throw new Error(`the transaction graph has a wrong order: ${id} ${problem}`)
+  }
   for (const [place, point] of order.entries()) {
     const transaction = transactions[point >> 1]
     if (transaction === undefined) continue
-    const isEnd = point % 2 === 1
-    const { id, input, output } = transaction
-    const keys = new Set(input.parts.filter(({ f }) => !isEnd || f !== 'r').map(({ key }) => key))
-    if (!isEnd) {
-      const present = [...keys].flatMap((key) => {
+    const { input, call } = transaction
+    const group = follows === 'session' ? sessionOf(transaction) : ''
+    if (point % 2 === 0) {
+      const present: Record<string, TxnValue> = Object.create(null)
+      for (const { key } of input.parts) {
         const held = store.get(key)
-        return held === undefined ? [] : [[key, held.value] as const]
-      })
-      const [state] = model.step(Object.fromEntries(present), input, output)
-      if (state === undefined) throw new Error(`the transaction graph has a wrong order: ${id} read something else`)
+        if (held !== undefined) present[key] = held.value
+      }
+      const state = model.step(present, input, responseOf(transaction))[0] ?? refuse(transaction, 'read something else')
       running.set(transaction, { state, place })
-      continue
+      calls.set(group, Math.max(call, calls.get(group) ?? call))
     }
-    const began = running.get(transaction)
-    for (const key of keys) {
-      const isOverlap = (store.get(key)?.place ?? -1) > (began?.place ?? place)
-      if (isOverlap) throw new Error(`the transaction graph has a wrong order: ${id} overwrites ${key}`)
-      store.set(key, { value: began?.state[key] ?? null, place })
+    if (point !== endOf(point >> 1, reads)) continue
+    if (follows !== 'none' && transaction.return < (calls.get(group) ?? call)) refuse(transaction, 'comes too late')
+    const began = running.get(transaction) ?? refuse(transaction, 'has not begun')
+    for (const { f, key } of input.parts) {
+      if (f === 'r') continue
+      const changed = store.get(key)?.place ?? -1
+      if (changed > began.place && changed !== place) refuse(transaction, `overwrites ${key}`)
+      store.set(key, { value: began.state[key] ?? null, place })
     }
     running.delete(transaction)
   }

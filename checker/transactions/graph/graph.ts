@@ -1,17 +1,28 @@
 /** Sorts the begins and ends of transactions by the dependencies between them, or finds a short cycle. */
-import type { Dependency } from './dependencies.ts'
+import type { Rules } from '../levels.ts'
+import type { Dependency } from './dependency.ts'
 
-/** Transaction 3 begins at point 6 and ends at point 7. Higher even points only connect others. */
+/** Transaction 3 begins at point 6. Even points above those of the transactions are junctions. */
 export type Point = number
 
-export interface GraphOptions {
+/** With snapshots, transaction 3 ends at point 7. Otherwise it takes effect at a single point. */
+export function endOf(transaction: number, reads: Rules['reads']): Point {
+  return reads === 'snapshot' ? 2 * transaction + 1 : 2 * transaction
+}
+
+/** One point must come before another one. */
+export interface Link {
+  readonly from: Point
+  readonly to: Point
+}
+
+export interface GraphOptions<D> {
   /** The number of transactions. */
   readonly transactions: number
-  /** The number of transactions and of points in between. */
+  /** The number of transactions and junctions. */
   readonly size: number
-  readonly dependencies: readonly Dependency[]
-  /** The two points that a dependency puts in order; `undefined` if it does not count. */
-  link(dependency: Dependency): readonly [from: Point, to: Point] | undefined
+  readonly dependencies: readonly D[]
+  link(dependency: D): Link
 }
 
 /** How many links the search for the shortest cycle follows. It then returns the shortest one that it found. */
@@ -21,9 +32,9 @@ const unsorted = -1
 const open = -2
 
 /** The links are in typed arrays, since a long history has millions. */
-export class Graph {
+export class Graph<D extends Dependency> {
   readonly #transactions: number
-  readonly #dependencies: readonly Dependency[]
+  readonly #dependencies: readonly D[]
   /** The links to point `p` are those from `#first[p]` up to `#first[p + 1]`. */
   readonly #first: Int32Array
   /** For each link, the points where it begins and ends. */
@@ -34,31 +45,27 @@ export class Graph {
   /** For each point, its place in the order. */
   readonly #places: Int32Array
 
-  constructor({ transactions, size, dependencies, link }: GraphOptions) {
+  constructor({ transactions, size, dependencies, link }: GraphOptions<D>) {
     this.#transactions = transactions
     this.#dependencies = dependencies
     const from = new Int32Array(dependencies.length + transactions)
     const to = new Int32Array(from.length)
     const first = new Int32Array(2 * size + 2)
-    const add = (index: number, [begin, end]: readonly [Point, Point]) => {
+    const add = (index: number, { from: begin, to: end }: Link) => {
       from[index] = begin
       to[index] = end
       first[end + 2] = (first[end + 2] ?? 0) + 1
     }
-    for (const [index, dependency] of dependencies.entries()) {
-      const points = link(dependency)
-      if (points === undefined) to[index] = -1
-      else add(index, points)
-    }
+    for (const [index, dependency] of dependencies.entries()) add(index, link(dependency))
     // These links are the last ones, so that `sort` puts the two points next to each other if it can.
-    for (let each = 0; each < transactions; each++) add(dependencies.length + each, [2 * each, 2 * each + 1])
+    for (let each = 0; each < transactions; each++)
+      add(dependencies.length + each, { from: 2 * each, to: 2 * each + 1 })
     for (let point = 2; point < first.length; point++) first[point] = (first[point] ?? 0) + (first[point - 1] ?? 0)
     this.#from = new Int32Array(from.length)
     this.#to = new Int32Array(from.length)
     this.#cause = new Int32Array(from.length)
     // `first[p + 1]` is where the next link to `p` goes. In the end it is where the links to `p + 1` begin.
     for (const [index, point] of to.entries()) {
-      if (point < 0) continue
       const place = first[point + 1] ?? 0
       first[point + 1] = place + 1
       this.#from[place] = from[index] ?? 0
@@ -97,26 +104,12 @@ export class Graph {
     return { order, cycle: [] }
   }
 
-  /** Whether `first` must come before `last`. Both are sorted. */
-  isBefore(first: Point, last: Point): boolean {
-    const earliest = this.#places[first] ?? 0
-    const found = new Set([last])
-    for (const point of found) {
-      if (point === first) return true
-      for (let link = this.#first[point] ?? 0; link < (this.#first[point + 1] ?? 0); link++) {
-        const before = this.#from[link] ?? 0
-        if ((this.#places[before] ?? 0) >= earliest) found.add(before)
-      }
-    }
-    return false
-  }
-
   /**
    * Returns the cycle with the fewest transactions through the begin of one of these, by breadth-first searches against
    * the direction of the links. Its dependencies lead from transaction to transaction.
    */
-  shortestCycle(transactions: readonly number[]): readonly Dependency[] {
-    let shortest: readonly Dependency[] = []
+  shortestCycle(transactions: readonly number[]): readonly D[] {
+    let shortest: readonly D[] = []
     let followed = 0
     /** For each point, the start of the search that was there last, and the link through which it came. */
     const visitors = new Int32Array(this.#places.length).fill(-1)
@@ -152,9 +145,9 @@ export class Graph {
     return shortest
   }
 
-  /** Follows the links around the cycle, and leaves out the points in between. */
-  #cycleFrom(start: Point, onward: Int32Array): readonly Dependency[] {
-    const cycle: Dependency[] = []
+  /** Follows the links around the cycle, and leaves out the junctions. */
+  #cycleFrom(start: Point, onward: Int32Array): readonly D[] {
+    const cycle: D[] = []
     let point = start
     let from = start >> 1
     do {
@@ -169,7 +162,7 @@ export class Graph {
   }
 
   /** The dependency that leads to a transaction through this link, if it is one. */
-  #dependencyAt(link: number): Dependency | undefined {
+  #dependencyAt(link: number): D | undefined {
     const isTransaction = (this.#to[link] ?? 0) < 2 * this.#transactions
     return isTransaction ? this.#dependencies[this.#cause[link] ?? 0] : undefined
   }

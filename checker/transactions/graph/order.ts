@@ -1,0 +1,185 @@
+/**
+ * Looks for an order of the transactions that an isolation level allows. A level is a choice of the dependencies that the
+ * order must respect (Adya 1999):
+ *
+ * - Read uncommitted has only `ww`, and read committed also `wr`. All other levels respect `rw` and `update` too.
+ * - Under snapshot isolation, a transaction reads at its begin and changes keys at its end. `rw` then only means that the
+ *   first transaction begins before the second one ends (Cerone & Gotsman, JACM 2018).
+ * - The strong levels add `session` or `time`.
+ *
+ * A cycle of known dependencies proves that there is no order. Without one, their topological order may still have
+ * conflicts, since registers do not show which of two writes came first. `search.ts` then solves these.
+ */
+import { groupBy } from '../../group-by.ts'
+import type { IsolationLevel } from '../../object-model.ts'
+import type { Limits } from '../../procedure.ts'
+import { type Rules, rules } from '../levels.ts'
+import { sessionOf, type Transaction, type TxnHistory } from '../transaction.ts'
+import { conflictsIn } from './conflicts.ts'
+import { dependenciesOf } from './dependencies.ts'
+import type { Dependencies, Dependency, WrongRead } from './dependency.ts'
+import { endOf, Graph, type Link, type Point } from './graph.ts'
+import { type Cause, searchOrder } from './search.ts'
+
+export type Arranged = { readonly explored: number } & (
+  | { readonly verdict: 'valid'; readonly order: readonly Point[] }
+  | { readonly verdict: 'illegal'; proof(): Proof }
+  | { readonly verdict: 'unknown'; readonly reason?: string }
+)
+
+export interface Proof {
+  /** These transactions break the level even without all others. */
+  readonly members: readonly number[]
+  /** Without one of these two, the search has ruled out every order. */
+  readonly read?: WrongRead
+  readonly cycle?: readonly Dependency[]
+}
+
+/** Decides one history at several levels, which share its dependencies. */
+export class Arranger {
+  readonly #history: TxnHistory
+  /** The dependencies with and without dirty reads. */
+  readonly #dependencies = new Map<boolean, Dependencies>()
+
+  constructor(history: TxnHistory) {
+    this.#history = history
+  }
+
+  dependenciesAt(level: IsolationLevel): Dependencies {
+    const isDirty = rules[level].reads === 'dirty'
+    const found = this.#dependencies.get(isDirty) ?? dependenciesOf(this.#history, isDirty)
+    this.#dependencies.set(isDirty, found)
+    return found
+  }
+
+  arrange(level: IsolationLevel, limits: Pick<Limits, 'budget' | 'isOver'>): Arranged {
+    const { reads } = rules[level]
+    const { transactions } = this.#history
+    const given = this.dependenciesAt(level)
+    const read = given.wrong[0] ?? (reads === 'committed' ? undefined : given.unrepeatable[0])
+    if (read !== undefined) return illegal(() => ({ members: membersOfRead(transactions, read), read }))
+    const { size, dependencies } = withTimes(transactions, given, rules[level])
+    const { order, cycle } = sort(transactions, { size, dependencies }, level)
+    if (cycle !== undefined) {
+      return illegal(() => {
+        const shortest = cycle()
+        return { members: membersOf(shortest, transactions.length), cycle: shortest }
+      })
+    }
+    if (reads === 'dirty') {
+      const [key] = given.irregular.keys()
+      if (key === undefined) return { verdict: 'valid', order, explored: 0 }
+      const reason = `dirty reads of the key ${key} do not show the order of its changes; append each item only once, and do not write the key`
+      return { verdict: 'unknown', reason, explored: 0 }
+    }
+    const conflicts = (each: ArrayLike<Point>) => conflictsIn(each, this.#history, given, rules[level])
+    if (conflicts(order).next().done) return { verdict: 'valid', order, explored: 0 }
+    const link = linkAt(reads, transactions.length)
+    const known = linksOf(dependencies, reads, transactions.length)
+    const found = searchOrder({ points: 2 * size, order, known, link, conflictsIn: conflicts }, limits)
+    const { causes, explored } = found
+    if (causes !== undefined) return illegal(() => ({ members: membersOf(causes, transactions.length) }), explored)
+    return found.order === undefined
+      ? { verdict: 'unknown', explored }
+      : { verdict: 'valid', order: found.order, explored }
+  }
+}
+
+function illegal(proof: () => Proof, explored = 0): Arranged {
+  return { verdict: 'illegal', proof, explored }
+}
+
+interface Edges<D> {
+  /** The number of transactions and junctions. */
+  readonly size: number
+  readonly dependencies: readonly D[]
+}
+
+/** Sorts the transactions, by their ends where the dependencies allow it. Otherwise `cycle` finds a short cycle. */
+export function sort<D extends Dependency>(
+  transactions: readonly Transaction[],
+  { size, dependencies }: Edges<D>,
+  level: IsolationLevel,
+): { readonly order: readonly Point[]; readonly cycle?: () => readonly D[] } {
+  const { reads } = rules[level]
+  const count = transactions.length
+  const link = linkAt(reads, count)
+  const graph = new Graph<D>({ transactions: count, size, dependencies: dependencies.filter(isRespected(reads)), link })
+  const { order, cycle } = graph.sort(spansOf(transactions).map(({ index }) => endOf(index, reads)))
+  if (cycle.length === 0) return { order }
+  const members = cycle.filter((point) => point % 2 === 0 && point < 2 * count).map((point) => point / 2)
+  return { order, cycle: () => graph.shortestCycle(members) }
+}
+
+function isRespected(reads: Rules['reads']): (dependency: Dependency) => boolean {
+  return ({ kind }) => reads !== 'committed' || (kind !== 'rw' && kind !== 'update')
+}
+
+/** Returns the points that a level puts in order because of a dependency. */
+function linkAt(reads: Rules['reads'], transactions: number): (dependency: Dependency) => Link {
+  const end = (index: number): Point => (index < transactions ? endOf(index, reads) : 2 * index)
+  return ({ kind, from, to }) => (kind === 'rw' ? { from: 2 * from, to: end(to) } : { from: end(from), to: 2 * to })
+}
+
+function* linksOf(dependencies: readonly Dependency[], reads: Rules['reads'], transactions: number) {
+  const link = linkAt(reads, transactions)
+  for (const cause of dependencies.filter(isRespected(reads))) {
+    const { from, to } = link(cause)
+    yield { from, to, cause }
+  }
+  if (reads === 'snapshot') for (let each = 0; each < transactions; each++) yield { from: 2 * each, to: 2 * each + 1 }
+}
+
+interface Span {
+  readonly index: number
+  readonly transaction: Transaction
+}
+
+/** In the order of their ends. */
+function spansOf(transactions: readonly Transaction[]): readonly Span[] {
+  return transactions
+    .map((transaction, index) => ({ index, transaction }))
+    .sort((a, b) => a.transaction.return - b.transaction.return || 0)
+}
+
+/** Adds the dependencies `time` or `session`, through chains with one junction for each end. */
+function withTimes(
+  transactions: readonly Transaction[],
+  given: Dependencies,
+  { follows: kind }: Rules,
+): Edges<Dependency> {
+  if (kind === 'none') return { size: given.size, dependencies: given.known }
+  const dependencies = [...given.known]
+  const all = spansOf(transactions)
+  let size = given.size
+  for (const byEnd of kind === 'time' ? [all] : groupBy(all, ({ transaction }) => sessionOf(transaction)).values()) {
+    for (const [place, { index }] of byEnd.entries()) {
+      dependencies.push({ kind, from: index, to: size + place })
+      if (place > 0) dependencies.push({ kind, from: size + place - 1, to: size + place })
+    }
+    let ended = 0
+    for (const { index, transaction } of byEnd.toSorted((a, b) => a.transaction.call - b.transaction.call)) {
+      while ((byEnd[ended]?.transaction.return ?? transaction.call) < transaction.call) ended++
+      if (ended > 0) dependencies.push({ kind, from: size + ended - 1, to: index })
+    }
+    size += byEnd.length
+  }
+  return { size, dependencies }
+}
+
+/** The transactions that these dependencies and conflicts are about. */
+function membersOf(causes: readonly Cause[], transactions: number): readonly number[] {
+  const all = causes.flatMap((cause) => {
+    if ('members' in cause) return cause.members
+    const { from, to, earlier, witness } = cause
+    return [from, to, earlier?.writer ?? from, witness?.reader ?? from]
+  })
+  return [...new Set(all)].filter((index) => index < transactions)
+}
+
+function membersOfRead(transactions: readonly Transaction[], { read, items, other }: WrongRead): readonly number[] {
+  const isWriter = ({ input }: Transaction) =>
+    input.parts.some((part) => part.f !== 'r' && part.key === read.key && items.includes(part.value))
+  const writers = transactions.flatMap((each, index) => (isWriter(each) ? [index] : []))
+  return [...new Set([read.reader, other?.reader ?? read.reader, ...writers])]
+}
