@@ -54,6 +54,19 @@ describe.each(files)('%s', (file) => {
   })
 })
 
+test('the status of the nodes counts elections, appends, snapshots and truncated entries', () => {
+  const { nodes } = runSimulated(read('bug-heartbeat-stale-prev-term.json').plan)
+  const counters = nodes.flatMap((node) => Object.entries(node.counters))
+  expect([...new Set(counters.filter(([, count]) => count > 0).map(([name]) => name))].sort()).toEqual([
+    'appendsRefused',
+    'appendsSent',
+    'elections',
+    'entriesTruncated',
+    'snapshotsInstalled',
+    'snapshotsSent',
+  ])
+})
+
 test('every known bug has a plan that makes it visible', () => {
   const shown = new Set(files.filter((file) => file.startsWith('bug-')).map((file) => read(file).plan.system.bug))
   expect([...shown].sort()).toEqual(Object.keys(bugs).sort())

@@ -4,7 +4,9 @@ import type { Log } from './log.ts'
 import type { AppendRequest, Entry, LogPosition, SnapshotChunk } from './message.ts'
 import type { Refusal, Rules } from './rules.ts'
 
-export type Accepted = { readonly ok: true; readonly match: number } | ({ readonly ok: false } & Refusal)
+export type Accepted =
+  | { readonly ok: true; readonly match: number; readonly truncated: number }
+  | ({ readonly ok: false } & Refusal)
 
 /** Adds a request's entries to the log and adopts its commit index, or returns where the two logs differ. */
 export function acceptAppend(log: Log, rules: Rules, { prev, entries, commit }: AppendRequest): Accepted {
@@ -12,10 +14,10 @@ export function acceptAppend(log: Log, rules: Rules, { prev, entries, commit }: 
   if (prev.index >= log.base.index && !rules.matchesPrev(log.termAt(prev.index), prev)) {
     return { ok: false, refused: prev.index, conflict: conflictAt(log, prev.index) }
   }
-  acceptEntries(log, rules, entries)
+  const truncated = acceptEntries(log, rules, entries)
   const verified = prev.index + entries.length
   log.commitTo(rules.followerCommit(commit, verified))
-  return { ok: true, match: rules.acknowledged(verified, log.lastIndex) }
+  return { ok: true, match: rules.acknowledged(verified, log.lastIndex), truncated }
 }
 
 /** How many chunks a follower has of the snapshot that ends at `index`. */
@@ -47,16 +49,19 @@ export function receivedOf(incoming: Incoming, term: number, index: number): num
   return incoming.term === term && incoming.index === index ? incoming.received : 0
 }
 
-function acceptEntries(log: Log, rules: Rules, sent: readonly Entry[]): void {
+/** Returns the number of entries that were replaced. */
+function acceptEntries(log: Log, rules: Rules, sent: readonly Entry[]): number {
   const entries = rules.withoutGap(log.lastIndex, sent)
   const at = entries.findIndex((entry) => !isHeld(log, rules, entry))
   const first = entries[at]
-  if (first === undefined) return
-  if (first.index <= log.lastIndex) {
+  if (first === undefined) return 0
+  const truncated = Math.max(0, log.lastIndex - first.index + 1)
+  if (truncated > 0) {
     assert(rules.mayTruncate(first.index, log.commit), `entry ${first.index} is committed and cannot be replaced`)
     log.truncate(first.index)
   }
   log.append(entries.slice(at))
+  return truncated
 }
 
 function isHeld(log: Log, rules: Rules, entry: Entry): boolean {

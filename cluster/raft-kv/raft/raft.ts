@@ -21,7 +21,7 @@ import type {
   VoteReply,
   VoteRequest,
 } from './message.ts'
-import type { RaftOptions, RaftStatus, Ready, ReadyRead, Restored, Role } from './ready.ts'
+import type { RaftCounters, RaftOptions, RaftStatus, Ready, ReadyRead, Restored, Role } from './ready.ts'
 import { rules as correctRules, type Rules, type VoteAnswer } from './rules.ts'
 
 export class Raft {
@@ -32,7 +32,14 @@ export class Raft {
   readonly #newestSnapshot: () => Snapshot | undefined
   readonly #log: Log
   readonly #election: Election
-  #appendsRefused = 0
+  readonly #counters: RaftCounters = {
+    elections: 0,
+    appendsSent: 0,
+    appendsRefused: 0,
+    snapshotsSent: 0,
+    snapshotsInstalled: 0,
+    entriesTruncated: 0,
+  }
   #term: number
   #vote: NodeId | undefined
   #role: Role = 'follower'
@@ -101,7 +108,7 @@ export class Raft {
       commit,
       applied,
       match: this.#leadership?.match,
-      counters: { appendsRefused: this.#appendsRefused },
+      counters: { ...this.#counters },
     }
   }
 
@@ -291,6 +298,7 @@ export class Raft {
     if (role === 'candidate') {
       this.#term++
       this.#vote = this.#options.id
+      this.#counters.elections++
     }
     this.#election.begin(this.#options.id, this.#peers)
     for (const peer of this.#peers) this.#requestVote(peer)
@@ -348,7 +356,11 @@ export class Raft {
         log: this.#log,
         rules: this.#rules,
         newestSnapshot: this.#newestSnapshot,
-        send: (message) => this.#messages.push(message),
+        send: (message) => {
+          if (message.type === 'append-request') this.#counters.appendsSent++
+          if (message.type === 'snapshot-request' && message.chunk.offset === 0) this.#counters.snapshotsSent++
+          this.#messages.push(message)
+        },
       },
       this.#term,
     )
@@ -367,9 +379,10 @@ export class Raft {
     this.#followLeader(from)
     const accepted = acceptAppend(this.#log, this.#rules, request)
     if (accepted.ok) {
+      this.#counters.entriesTruncated += accepted.truncated
       this.#afterSync.push({ ...reply, term: this.#term, ok: true, match: accepted.match })
     } else {
-      this.#appendsRefused++
+      this.#counters.appendsRefused++
       this.#afterSync.push({ ...reply, term: this.#term, ...accepted })
     }
   }
@@ -388,6 +401,7 @@ export class Raft {
     if (incoming !== this.#incoming) {
       this.#incoming = incoming
       this.#chunk = chunk
+      if (chunk.done) this.#counters.snapshotsInstalled++
     }
     const received = receivedOf(incoming, term, index)
     this.#afterSync.push({ ...reply, term: this.#term, match: this.#log.commit, received })

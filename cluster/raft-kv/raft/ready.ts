@@ -48,9 +48,14 @@ export interface RaftStatus {
   readonly applied: number
   /** The highest index known to be replicated, by voter; only a leader knows it. */
   readonly match: Readonly<Record<NodeId, number>> | undefined
-  /** How many append requests this node has refused since it started: a measure of wasted work. */
-  readonly counters: { readonly appendsRefused: number }
+  readonly counters: Readonly<RaftCounters>
 }
+
+/** Counts of events since the node started. */
+export type RaftCounters = Record<
+  'elections' | 'appendsSent' | 'appendsRefused' | 'snapshotsSent' | 'snapshotsInstalled' | 'entriesTruncated',
+  number
+>
 
 /** The durable state with which a node starts again. */
 export interface Restored {
