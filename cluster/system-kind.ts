@@ -47,6 +47,8 @@ export interface SystemKind {
   /** Which of `leads` and the `logEvents` its definition has. Absent if it cannot have `logEvents`. */
   readonly reports?: readonly string[]
   readonly operations: readonly Request['f'][]
+  /** The only workloads that it serves. Default: all that its operations allow. */
+  readonly workloads?: readonly string[]
   /** Its clients may repeat a request by themselves. Default: false. */
   readonly retries?: boolean
   /** The settings of its runs, where they differ from those of other systems. */

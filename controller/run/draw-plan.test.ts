@@ -179,6 +179,11 @@ describe('invalid options cause a usage error that says what was given, what was
       { given: "option 'key' of workload 'register'", expected: 'rate, keys', type: '--with rate=20' },
     ],
     [
+      'a workload that Maelstrom lacks',
+      { system: 'maelstrom', workload: 'counter' },
+      { given: "the workload 'counter'", expected: 'one of register, ', type: '--workload pn-counter' },
+    ],
+    [
       'a value of the workload out of its range',
       { workloadOptions: { keys: 0 } },
       { given: 'keys=0', expected: 'number from 1 to', type: 'keys=4' },

@@ -91,6 +91,13 @@ export function drawPlan(options: PlanOptions): Plan {
     })
   }
   const workload = options.workload ?? reproduction?.workload ?? workloadsFor(system.operations)[0] ?? defaults.workload
+  if (system.workloads?.includes(workload) === false) {
+    throw new UsageError({
+      given: `the workload '${workload}' for the system '${systemName}'`,
+      expected: `one of ${system.workloads.join(', ')}`,
+      type: `--workload ${system.workloads.find((name) => name.endsWith(workload)) ?? system.workloads[0]}`,
+    })
+  }
   const givenOptions = readOptions(
     system.options,
     { ...reproduction?.options, ...options.systemOptions },

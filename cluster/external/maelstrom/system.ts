@@ -8,6 +8,7 @@ import { checkCommands } from '../check-definition.ts'
 import { words } from '../command-words.ts'
 import type { MaelstromDefinition } from '../definition.ts'
 import { usualSizes } from '../vary.ts'
+import { operationsOf } from './operations.ts'
 
 /** Programs may first be compiled, or start a virtual machine. */
 const startTimeoutMs = 60_000
@@ -28,6 +29,7 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
     supportsBugs: false,
     reportsLeaders: false,
     operations: ['read', 'write', 'cas', 'add', 'echo'],
+    workloads: Object.keys(operationsOf),
     // Maelstrom sends only 5 requests per second in all, and many of its programs write each message to their log.
     defaults: { workload, workloadOptions: { rate: 2 } },
     vary: { ...(definition.nodes === undefined && { nodes: usualSizes }), ...definition.vary },
