@@ -1,4 +1,7 @@
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Client } from 'undici'
@@ -157,6 +160,21 @@ test.for(['127.0.0.1', '0.0.0.0', 'its own address'])(
     expect(await call(system, 'n1', { f: 'write', key: 'a', value: 1 })).toEqual({ type: 'ok', output: {} })
   },
 )
+
+test("nodes reach a server that listens on the tester's machine", async () => {
+  const seen: string[] = []
+  const server = createServer(({ url = '' }, response) => response.end(String(seen.push(url))))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  ends.push(async () => void server.close())
+  const { port } = server.address() as AddressInfo
+  const asks = 'if (!(await (await fetch(process.argv[1])).text())) process.exit(1)'
+  const start = ({ id, listen }: DefinedNode): CommandLine => [
+    ...['sh', '-ec', '"$0" -e "$1" "$2"; shift 2; exec "$0" "$@"', process.execPath, asks],
+    ...[`http://127.0.0.1:${port}/${id}`, script, listen.http ?? ''],
+  ]
+  await started({ ...(store as SystemDefinition), start })
+  expect(seen.sort()).toEqual(['/n1', '/n2'])
+})
 
 test('a node keeps its temporary files when it is killed, and does not change those of others', async ({ skip }) => {
   skip(whyNoHosts() !== undefined, whyNoHosts())

@@ -93,7 +93,9 @@ export function externalSystem(definition: SystemDefinition): SystemKind {
         ...setup,
         links: 'peers',
         needsProxies: !areHosts,
-        ...(areHosts && { startAdvice: 'If the nodes need a server outside the system, write `hosts: false`.' }),
+        ...(areHosts && {
+          startAdvice: `If the nodes need a server ${hasNumbers(definition) ? 'outside the system' : 'on another machine or in a container'}, write \`hosts: false\`.`,
+        }),
         sharedPorts: sharedPorts(definition, ports),
         startsInOrder,
         startTimeoutMs: startTimeoutMs * (startsInOrder ? setup.nodes.length : 1),

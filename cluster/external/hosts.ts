@@ -1,12 +1,13 @@
 /**
  * Gives each node of a foreign system an address, a process tree and temporary files of its own, in namespaces of Linux,
  * without root. A bridge connects the nodes, and a cut link loses packets there. The tester and its clients stay outside:
- * they connect to the same addresses as the nodes do, and `gateway.ts` carries their connections inside.
+ * they connect to the same addresses as the nodes do, and `gateway.ts` carries their connections inside. It also
+ * carries those of the nodes to servers on the tester's machine.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readlinkSync } from 'node:fs'
-import { createServer } from 'node:net'
+import { createServer, Socket } from 'node:net'
 import { resolve as resolvePath } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { execa, execaSync } from '../lazy-packages.ts'
@@ -16,6 +17,7 @@ import { signalTo } from '../real/process-tree.ts'
 import type { Link, NodeId } from '../system.ts'
 import type { DefinedNode } from './definition.ts'
 import { loopback } from './nodes.ts'
+import { localServers, relay } from './relay.ts'
 
 /** An ordinary user has the rights for the other namespaces only within a user namespace. */
 const isRoot = process.getuid?.() === 0
@@ -45,7 +47,10 @@ export class Hosts implements NonNullable<NodeRunner['network']> {
   /** The packet filter is changed by one command after another. */
   #changes: Promise<void> = Promise.resolve()
 
-  /** `isAtLoopback`: whether each port also leads to its node at 127.0.0.1. No two nodes may then have the same one. */
+  /**
+   * `isAtLoopback`: whether each port also leads to its node at 127.0.0.1, and the ports of this machine's servers to
+   * these. No two nodes may then have the same one.
+   */
   constructor(nodes: readonly Place[], isAtLoopback: boolean) {
     this.#nodes = nodes
     this.#isAtLoopback = isAtLoopback
@@ -57,15 +62,24 @@ export class Hosts implements NonNullable<NodeRunner['network']> {
     const file = site.log('gateway')
     const log = openSync(file, 'a')
     const entry = fileURLToPath(new URL('./gateway.ts', import.meta.url))
-    const script = `${networkScript(this.#nodes, this.#isAtLoopback)}\nexec "$@"`
+    const servers = new Map(this.#isAtLoopback ? localServers() : [])
+    for (const port of this.#nodes.flatMap((node) => Object.values(node.port))) servers.delete(port)
+    const served = [...servers.keys()].map(String)
+    const script = `${networkScript(this.#nodes, this.#isAtLoopback, served)}\nexec "$@"`
+    const bridge = this.#nodes.map(bridgeOf)[0] ?? ''
     const gateway = spawn(
       'unshare',
-      ['--net', '--mount', ...newUser, 'sh', '-ec', script, 'sh', process.execPath, entry],
+      ['--net', '--mount', ...newUser, 'sh', '-ec', script, 'sh', process.execPath, entry, bridge, ...served],
       { stdio: ['ignore', log, log, 'ipc'], detached: true, env },
     )
     closeSync(log) // The gateway has its own copy of the descriptor.
     this.#gateway = gateway
     const isReady = once(gateway, 'message')
+    gateway.on('message', (port, socket) => {
+      const server = servers.get(Number(port))
+      // The connection must not keep the tester from exiting.
+      if (server !== undefined && socket instanceof Socket) relay(socket.unref(), server).unref()
+    })
     gateway.on('exit', (code, signal) => {
       if (this.#gateway === undefined) return
       this.#gateway = undefined // Another process may get its number.
@@ -170,8 +184,8 @@ type Place = Pick<DefinedNode, 'id' | 'host' | 'port'>
 /** The address of the bridge, from which the connections of the tester come. */
 const bridgeOf = ({ host }: Place): string => host.replace(/\d+$/, '254')
 
-/** Connects a bridge with the network of each node. */
-function networkScript(nodes: readonly Place[], isAtLoopback: boolean): string {
+/** Connects a bridge with the network of each node. `served` are the ports of the servers outside. */
+function networkScript(nodes: readonly Place[], isAtLoopback: boolean, served: readonly string[] = []): string {
   /** Linux sends packets with such addresses to other machines only if it is told to. */
   const join = (device: string, address = ''): string => `
     echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet
@@ -194,7 +208,7 @@ function networkScript(nodes: readonly Place[], isAtLoopback: boolean): string {
     ip link set ${node.id} master br0 up
     nsenter --net=/run/netns/${node.id} sh -ec '
       ${join('eth0', node.host)}
-      nft "${translation(node, isAtLoopback ? nodes : [])}"
+      nft "${translation(node, isAtLoopback ? nodes : [], served)}"
     '`,
       )
       .join('')}`
@@ -215,7 +229,7 @@ const temporaryFiles = (place: string): string => `
  * server that listens only there receives the connections to the address of its node too, and sees 127.0.0.1 as their
  * origin. So does every server if they come from the tester, as many databases accept clients only from there.
  */
-function translation(node: Place, nodes: readonly Place[]): string {
+function translation(node: Place, nodes: readonly Place[], served: readonly string[]): string {
   const others = nodes.filter((each) => each !== node)
   const places = others.flatMap(({ host, port }) => Object.values(port).map((each) => `${each} : ${host}`))
   const isServed = 'socket transparent 0 accept'
@@ -225,6 +239,7 @@ function translation(node: Place, nodes: readonly Place[]): string {
     chain out {
       type nat hook output priority -100
       ${places.length > 0 ? `ip daddr ${loopback} dnat to th dport map { ${places.join(', ')} }` : ''}
+      ${served.length > 0 ? `ip daddr ${loopback} tcp dport { ${served.join(', ')} } dnat to ${bridgeOf(node)}` : ''}
     }
     chain sent { type nat hook postrouting priority 100; oifname eth0 ip saddr ${loopback} snat to ${node.host}; }
     chain in {
