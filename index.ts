@@ -8,6 +8,7 @@ export {
   type Leadership,
   type MaelstromDefinition,
   type Operations,
+  type ReadableDefinition,
   type ReadyCheck,
   type StoredValue,
   SurelyFailed,

@@ -57,8 +57,8 @@ export type StoredValue = string | number | null | undefined | readonly (string 
  * function that goes on after a request that changes data must replace these two by a plain `Error`.
  */
 export interface Operations<Client> {
-  /** Every system needs it, except queues. */
-  read?(client: Client, key: string): StoredValue | Promise<StoredValue>
+  /** A definition needs it, unless it describes a queue. */
+  read(client: Client, key: string): StoredValue | Promise<StoredValue>
   write?(client: Client, key: string, value: string | number): unknown
   /** Writes `to` if the key has the value `from` (`null`: if it is absent). Returns whether it did. */
   cas?(client: Client, key: string, from: string | number | null, to: string | number): boolean | Promise<boolean>
@@ -107,7 +107,7 @@ export interface SystemDefinition<Client = unknown> {
   readonly startTimeoutMs?: number
   /**
    * Whether each node may be a host of its own, in namespaces. Default: true. Write false if the nodes need a server that
-   * is not a part of the system, such as a database on this machine.
+   * they cannot reach from there: one on another machine or, if the ports have numbers, on this one.
    */
   readonly hosts?: boolean
   /** For a node of several processes: one check for each name. */
@@ -118,7 +118,7 @@ export interface SystemDefinition<Client = unknown> {
   servesClients?(node: DefinedNode): boolean
   /** Connects a client to a node. Its own retries and offline queues must be switched off. */
   connect(node: DefinedNode): Client | Promise<Client>
-  readonly operations: Operations<Client>
+  readonly operations: Partial<Operations<Client>>
   /**
    * The client may repeat a request by itself, because its retries are under test too. Default: false, and such a client
    * is refused. If true, a refused connection leaves an operation indeterminate.
@@ -193,7 +193,14 @@ export type Leadership = boolean | { readonly term: number } | undefined
 /** The name of a shard; `undefined` if the node does not know it yet. */
 export type Group = string | number | undefined
 
+/** A definition with the operation `read`. */
+export interface ReadableDefinition<Client> extends SystemDefinition<Client> {
+  readonly operations: Operations<Client>
+}
+
 /** Returns the definition unchanged. Its types check a definition while you write it. */
+export function defineSystem<Client>(definition: ReadableDefinition<Client>): ReadableDefinition<Client>
+export function defineSystem<Client>(definition: SystemDefinition<Client>): SystemDefinition<Client>
 export function defineSystem<Client>(definition: SystemDefinition<Client>): SystemDefinition<Client> {
   return definition
 }

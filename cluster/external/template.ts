@@ -221,7 +221,7 @@ const argumentNames = {
   dequeue: ['key'],
 }
 
-function operationsOf(fields: Fields, surelyFailed: readonly number[]): Operations<Client> {
+function operationsOf(fields: Fields, surelyFailed: readonly number[]): Partial<Operations<Client>> {
   const operations = Object.entries(argumentNames).flatMap(([name, places]) => {
     if (!fields.has(name)) return []
     const send = senderOf(fields.fields(name), surelyFailed)
