@@ -129,7 +129,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
     await expect.poll(() => page.locator('td .badge').allInnerTexts()).toEqual(['✕\nILLEGAL'])
     await expect.poll(() => page.locator('td', { hasText: script }).count()).toBe(1)
     await page.getByText('register none 1').click()
-    await expect.poll(() => page.url()).toMatch(/\/runs\/broken\/report\.html$/)
+    await expect.poll(() => page.url()).toMatch(/\/runs\/broken\/$/)
   })
 
   test('each outcome has a word and a symbol in light and in dark mode', async () => {

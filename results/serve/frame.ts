@@ -74,7 +74,7 @@ td code { font-size: 12.5px; overflow-wrap: anywhere }
 @media (max-width: 700px) {
   .wide table { min-width: 0 } .wide thead { display: none }
   .wide tr { display: block; padding: 10px 0; border-bottom: 1px solid var(--line) }
-  .wide td { display: inline-block; padding: 2px 14px 2px 0; border: 0 } .wide td:is(:empty, :nth-child(n + 8):not(:last-child)) { display: none }
+  .wide td { display: inline-block; padding: 2px 14px 2px 0; border: 0 } .wide td:is(:empty, :nth-child(n + 8):not(:nth-last-child(2))) { display: none }
 }
 `
 

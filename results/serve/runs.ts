@@ -76,8 +76,11 @@ function table(root: string, rows: readonly RunRow[], query: URLSearchParams): H
     html`${badge(statusOf(root, row))} ${row.state === 'damaged' ? row.cause : row.class}`,
     ...Object.values(columns).map((textOf) => textOf(row)),
     row.isRemoved ? undefined : runLink(row.name, 'archive.tar.gz', 'download'),
+    row.isRemoved
+      ? undefined
+      : html`<input type="checkbox" name="run" value="${row.name}" aria-label="compare ${row.name}">`,
   ])
-  return tableOf([...heads, ''], lines)
+  return html`<form action="/compare">${tableOf([...heads, '', html`<button>Compare two</button>`], lines)}</form>`
 }
 
 function statusOf(root: string, { name, state, outcome }: RunRow): Status {

@@ -118,7 +118,7 @@ describe('the list', () => {
     expect(namesIn((await get('/?fault=kill')).body)).toEqual(['one'])
     expect(namesIn((await get('/?q=alert+illegal')).body)).toEqual(['two'])
     expect(namesIn((await get('/?q=nothing')).body)).toEqual([])
-    expect(namesIn((await get('/compare?run=one&run=two')).body)).toEqual(['one', 'two'])
+    expect(namesIn((await get('/?run=one&run=two')).body)).toEqual(['one', 'two'])
   })
 
   test('is also available as JSON', async () => {
@@ -155,7 +155,9 @@ test('the first page begins with the open findings of all campaigns, and folds t
 
 test('the address of a run leads to its report, and its files are sent unchanged', async () => {
   expect((await get('/runs/one')).headers.location).toBe('/runs/one/')
-  expect((await get('/runs/one/')).headers.location).toBe('/runs/one/report.html')
+  const report = await get('/runs/one/')
+  expect([report.status, report.body]).toEqual([200, '<p>the report</p>'])
+  expect(report.headers['content-security-policy']).toMatch(/^sandbox allow-scripts; /)
   expect((await get('/')).body).toContain('"/runs/one/archive.tar.gz"')
   const log = await get('/runs/one/logs/n1.log')
   expect(log.headers['content-type']).toBe('text/plain; charset=utf-8')
@@ -295,6 +297,7 @@ describe('texts of a run are escaped:', () => {
     '/runs/two/',
     '/runs/%3Cimg%20src%3Dx%20onerror%3Dalert(1)%3E/',
     '/compare?run=one&run=two',
+    `/compare?run=linked&run=${encodeURIComponent(image)}`,
     '/campaigns/',
     `/campaigns/${encodeURIComponent(image)}/`,
     '/campaigns/%3Cscript%3Ealert(2)%3C%2Fscript%3E/',
@@ -338,10 +341,20 @@ test('requests that could change something are refused', async () => {
 test('a run in progress is in the list, also at its own address', async () => {
   const { dir } = makeRun(root, { name: 'live' })
   const unlock = lockDirectory(dir)
-  expect((await get('/runs/live/live')).headers.location).toBe('/runs/live/')
   expect((await get('/runs/live/')).body).toMatch(/1 run<.*running/s)
   unlock?.()
   expect((await get('/runs/live/')).body).toMatch(/1 run<.*no outcome/s)
+  rmSync(dir, { recursive: true })
+})
+
+test('the stream of a run sends its state until it has an outcome', async () => {
+  const { dir } = makeRun(root, { name: 'followed' })
+  const response = await fetch(`${site.serving.url}runs/followed/live`)
+  writeFileSync(join(dir, 'outcome.json'), '{}')
+  expect(response.headers.get('content-type')).toBe('text/event-stream; charset=utf-8')
+  expect(await response.text()).toMatch(
+    /^data: {"isOver":false.*\n\ndata: {"isOver":true.*\n\nevent: over\ndata: {}\n\n$/s,
+  )
   rmSync(dir, { recursive: true })
 })
 
@@ -350,7 +363,7 @@ test('a run that was deleted between two requests is not found, and other runs s
   expect((await get('/runs/brief/')).status).toBe(200)
   rmSync(dir, { recursive: true })
   expect((await get('/runs/brief/')).status).toBe(404)
-  expect((await get('/runs/one/')).status).toBe(308)
+  expect((await get('/runs/one/')).status).toBe(200)
 })
 
 test('if the port is in use, serve reports the error and stops', async () => {

@@ -11,11 +11,14 @@ import { join } from 'node:path'
 import { pipeline, type Readable } from 'node:stream'
 import { style } from '../report/style.ts'
 import { listed, readRow, readRows, runsJson } from '../store/list/run-list.ts'
+import { DamagedRunError, readRun } from '../store/load.ts'
 import { files } from '../store/run.ts'
-import { summaryFiles } from '../summaries/of-run.ts'
+import { summaryFiles, summaryOf } from '../summaries/of-run.ts'
 import { campaignPage, campaignsPage } from './campaigns.ts'
+import { type Compared, comparePage } from './compare.ts'
 import { findingsPanel } from './findings.ts'
 import { icon, moreStyle, problemPage } from './frame.ts'
+import { sendLive } from './live.ts'
 import { filterOf, listPage } from './runs.ts'
 
 export interface ServeOptions {
@@ -88,12 +91,13 @@ function answer({ headers, method = '', url = '' }: IncomingMessage, response: S
   const query = new URLSearchParams(url.slice(path.length))
   switch (path) {
     case '/':
-    case '/compare': // The list of the runs that `query` names.
       return send(
         response,
         'text/html',
         listPage(root, readRows(root), query, url === '/' ? findingsPanel(root, campaigns) : undefined),
       )
+    case '/compare':
+      return sendComparison(response, root, query.getAll('run'))
     case '/runs.json':
       return send(response, 'application/json', runsJson(root, listed(readRows(root), filterOf(query))))
     case '/campaigns':
@@ -110,15 +114,44 @@ function answer({ headers, method = '', url = '' }: IncomingMessage, response: S
   const parent = kind === 'runs' ? root : campaigns
   const shown = kind === undefined ? [] : shownFiles(parent, name)
   if (shown.length === 0) return sendProblem(response, 404, 'There is no such page.')
-  if (rest === undefined || file === 'live') return redirect(response, `/${kind}/${encoded}/`)
+  if (kind === 'runs' && file === 'live') return sendLive(join(root, name), response, onProblem)
+  if (rest === undefined) return redirect(response, `/${kind}/${encoded}/`)
   const dir = join(parent, name)
   if (shown.includes(file)) return sendFile(response, dir, file, onProblem)
   if (file === 'archive.tar.gz') return sendArchive(response, parent, name, onProblem)
   if (file !== '') return sendProblem(response, 404, 'There is no such file, or it is only in the archive.')
   if (kind === 'campaigns') return send(response, 'text/html', campaignPage(campaigns, name, root))
   options.judgeInterrupted?.(dir)
-  if (shownFiles(root, name).includes(files.page)) return redirect(response, `/runs/${encoded}/${files.page}`)
+  if (shownFiles(root, name).includes(files.page)) return sendFile(response, dir, files.page, onProblem)
   return send(response, 'text/html', listPage(root, [readRow(root, name)], query))
+}
+
+function sendComparison(response: ServerResponse, root: string, names: readonly string[]): void {
+  const [left, right] = names
+  // Any other number of runs is a list.
+  if (left === undefined || right === undefined || names.length > 2) {
+    return send(
+      response,
+      'text/html',
+      listPage(root, readRows(root), new URLSearchParams(names.map((name) => ['run', name]))),
+    )
+  }
+  if (names.some((name) => shownFiles(root, name).length === 0))
+    return sendProblem(response, 404, 'One of these runs does not exist.')
+  send(response, 'text/html', comparePage(compared(root, left), compared(root, right)))
+}
+
+function compared(root: string, name: string): Compared {
+  const dir = join(root, name)
+  const shown = shownFiles(root, name)
+  const isLinked = Object.values(files).some((file) => existsSync(join(dir, file)) && !shown.includes(file))
+  try {
+    const run = isLinked ? undefined : readRun(dir)
+    return { name, plan: run?.plan ?? {}, summary: run && summaryOf(run) }
+  } catch (error) {
+    if (error instanceof DamagedRunError) return { name, plan: {}, summary: undefined }
+    throw error
+  }
 }
 
 /**
@@ -138,6 +171,7 @@ const shownNames: readonly string[] = [
   ...Object.values(summaryFiles),
   'campaign.json',
   'finished.jsonl',
+  'regression.json',
 ]
 
 /** The files of a run or a campaign that can be opened; empty if there is no such directory. */
