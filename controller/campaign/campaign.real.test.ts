@@ -48,6 +48,12 @@ test.runIf(isComplete)(
     expect(rest.stdout).toMatch(/^2 runs: 2 valid; summaries in /m)
     expect(new Set(finished().map(({ id }) => id)).size).toBe(2)
 
+    const lines = readFileSync(join(cwd, dir, 'finished.jsonl'), 'utf8')
+      .trimEnd()
+      .split('\n')
+    const line = { outcome: 'valid', cause: expect.any(String), dir: expect.any(String), seconds: expect.any(Number) }
+    expect(lines.map((each) => JSON.parse(each))).toEqual(finished().map(({ id }) => ({ id, ...line })))
+
     const nothing = await launch(['campaign', '--resume', dir, '--root', 'runs'], { cwd })
     expect([nothing.exitCode, nothing.stdout]).toEqual([0, expect.stringMatching(/^0 of 2 runs to do/)])
   },

@@ -2,10 +2,10 @@
  * A campaign: plans in, results out, whether they are simulated or run on real processes. At the end of each part, new
  * findings get a small example, and known ones that were not seen are looked for.
  */
-import { existsSync } from 'node:fs'
+import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
-import { isExplained } from '../../results/findings/findings.ts'
+import { type CampaignRun, isExplained } from '../../results/findings/findings.ts'
 import { type FindingRow, findingsText, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
 import { readFindings } from '../../results/findings/store.ts'
 import { count, plural } from '../../results/report/figures.ts'
@@ -67,6 +67,7 @@ export class Campaign {
     const { mode } = planned
     const beganMs = performance.now()
     this.results.begin(planned, { isTimed: Number.isFinite(forMs) })
+    if (mode === 'real') this.#list(this.results.runs(), writeFileSync)
     const { left } = this.results
     const first = `from ${planned.idAt(0)}`
     const what = Number.isFinite(left) ? `${left} of ${planned.count} runs to do, ${first}` : `runs ${first} on`
@@ -116,6 +117,7 @@ export class Campaign {
   #add(finished: FinishedRun): string | undefined {
     const { run } = finished
     this.results.add(run)
+    if (run.mode === 'real') this.#list([run], appendFileSync)
     const isFirst = this.#examples.addFirst(finished)
     if (isFirst || run.mode === 'real' || performance.now() - this.#writtenMs > writeEveryMs) this.#write()
     const { root, keepsValid = true } = this.#options
@@ -148,6 +150,20 @@ export class Campaign {
     for (const problem of this.#examples.problems) console.log(pc.red(problem))
     if (this.#crash !== undefined) throw this.#crash
     return summary?.exitCode ?? outcomes.harness.exitCode
+  }
+
+  /** Lists real runs in `finished.jsonl`, which other programs can follow. An error is only reported. */
+  #list(runs: readonly CampaignRun[], write: (file: string, text: string) => void): void {
+    const lines = runs
+      .filter(({ mode, repeat }) => mode === 'real' && repeat !== undefined) // Others were found while a plan was shrunk.
+      .map(({ id, outcome, cause, signature, dir, seconds }) =>
+        JSON.stringify({ id, outcome, cause, signature, dir, seconds }),
+      )
+    try {
+      write(join(this.#options.dir, 'finished.jsonl'), lines.map((line) => `${line}\n`).join(''))
+    } catch (error) {
+      this.#examples.report(error)
+    }
   }
 
   /** Writes the summaries. An error is only reported, so that a full disk does not hide the results. */

@@ -4,7 +4,8 @@ import { type Delivery, describeMessage, heartbeatsOf } from '../../cluster/sim/
 import type { Plan } from '../../nemesis/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { brokeAt, type Failure, isNear, nearest, type StoredMessage } from '../../results/store/messages.ts'
-import { createRun, runName } from '../../results/store/store.ts'
+import { isFailure, type Outcome } from '../../results/store/outcome.ts'
+import { createRun, runName, writeAtomically } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { describeEnvironment, repeatPlan, version } from '../run/environment.ts'
@@ -38,7 +39,16 @@ export function storeSimulated(
   stored.writeOutcome(run.outcome)
   if (run.outcome.outcome !== 'valid')
     stored.writeMessages(messagesNear(plan, run, brokeAt(run.outcome, run.events, endOfRun(run))))
+  if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
   return { dir: stored.dir, text: writeReport(stored.dir) }
+}
+
+/** Writes the plan as a file for `regressions/`. Nodes with a known bug must fail again, and correct nodes must be fixed. */
+function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }: Outcome): void {
+  const failure = { outcome, ...(invariant && { invariant: invariant.name }) }
+  const expect = plan.system.bug === undefined ? { outcome: 'valid' } : failure
+  const regression = { note: `${outcome} with seed ${plan.seed}: ${cause}`, plan, expect }
+  writeAtomically(dir, 'regression.json', `${JSON.stringify(regression, undefined, 2)}\n`)
 }
 
 /** Finds the messages around the failure of a simulated run, by repeating the run. */
