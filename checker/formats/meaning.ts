@@ -14,7 +14,7 @@ import type { History, HistoryEvent, ReadOptions } from './history.ts'
 import type { Draft } from './order.ts'
 import { type RepeatsContext, repeatingFunctions } from './repeats.ts'
 import { isIgnored, isSkipped, outcomeIn } from './roles.ts'
-import { lacksInvocations, noInvocations, withWrites } from './transactions.ts'
+import { lacksInvocations, noInvocations, withAnyValues, withWrites } from './transactions.ts'
 
 /** An event as it was recorded. */
 export interface Op {
@@ -79,6 +79,7 @@ export function meaningOf(
     // The names of accounts must stay as they are.
     const output = isFields(seen) && !(f === 'read' && (isStore || model === 'bank')) ? withPlainNames(seen) : seen
     event.output = repeats.has(f) ? null : f === 'read' ? { value: output } : output
+    if (model === 'transactions' && options.nilReadsMatchAnything) event.output = withAnyValues(output)
   }
   const events = ops.map((op) => {
     const { type, process, f, value, error, index, key, at } = op

@@ -1,6 +1,6 @@
 /** Completes the requests of transactions in histories that record them partly or not at all. */
 import type { Json } from '../json.ts'
-import { inRequestOrder, partIn } from '../transactions/codec.ts'
+import { anyValue, inRequestOrder, isAnyValue, partIn } from '../transactions/codec.ts'
 import { isTxnFunction } from './functions.ts'
 import type { HistoryEvent } from './history.ts'
 import type { Op } from './meaning.ts'
@@ -62,6 +62,25 @@ function completed(request: Json, response: Json): Json | undefined {
     return isKnown(each) || f === undefined || key === undefined || value === null ? each : [f, key, value]
   })
   return whole.some((each, place) => each !== asked[place]) ? whole : undefined
+}
+
+/** A response whose reads of nil match any value. */
+export function withAnyValues(response: Json): Json {
+  return withReads(response, (value) => value === null, anyValue)
+}
+
+/** The opposite of `withAnyValues`. */
+export function withoutAnyValues(response: Json): Json {
+  return withReads(response, isAnyValue, null)
+}
+
+function withReads(response: Json, isReplaced: (value: Json | undefined) => boolean, value: Json): Json {
+  if (!Array.isArray(response)) return response
+  return partsIn(response).map((each) => {
+    const part = partIn(each)
+    if (part?.f !== 'r' || !isReplaced(part.value)) return each
+    return Array.isArray(each) ? each.with(2, value) : ['r', part.key, value]
+  })
 }
 
 function lacksWrites(request: Json): boolean {

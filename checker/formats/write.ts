@@ -6,6 +6,7 @@ import { isOpaque } from './answers.ts'
 import type { History, HistoryEvent } from './history.ts'
 import { encodeEvent, encodeHeader } from './jsonl.ts'
 import { inRealTime, matched } from './pairs.ts'
+import { withoutAnyValues } from './transactions.ts'
 
 /** The writers, by the name of their format. */
 export const writers = {
@@ -61,7 +62,7 @@ function opsOf({ events, model }: History): readonly Fields[] {
 
 /** The answer without the object around the value of a read. */
 function valueIn(output: Json = null): Json {
-  return isFields(output) && !isOpaque(output) ? (output.value ?? null) : output
+  return isFields(output) && !isOpaque(output) ? (output.value ?? null) : withoutAnyValues(output)
 }
 
 function toEdn(value: Json): string {

@@ -19,6 +19,7 @@ export const codec: Codec<TxnInput, TxnOutput> = {
     }
     return parts.map((part, place) => {
       const { value } = responses[place] ?? {}
+      if (part.f === 'r' && isAnyValue(value)) return undefined
       if (part.f === 'r') return isTxnValue(value) ? value : throwUnexpected(reads, 'txn', output)
       // It would be unclear which of two different values was written.
       const isRepeated = value === undefined || value === null || String(value) === String(part.value)
@@ -26,6 +27,13 @@ export const codec: Codec<TxnInput, TxnOutput> = {
       return isRepeated ? undefined : throwUnexpected(wanted, 'txn', output)
     })
   },
+}
+
+/** In a response, the value of a read that matches any value. */
+export const anyValue = { 'any-value': true }
+
+export function isAnyValue(value: Json | undefined): boolean {
+  return isFields(value) && value['any-value'] === true
 }
 
 /** A part of a request or a response, whose value is not checked yet. */
