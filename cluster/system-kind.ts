@@ -26,7 +26,7 @@ export type UnsupportedFaults = Readonly<Record<string, string | undefined>>
 
 /** The isolation level that a system promises for its settings. */
 export interface PromisedIsolation {
-  /** `read-committed`, `snapshot-isolation`, `serializable` or `strict-serializable`. */
+  /** One of the checker's `isolationLevels`, such as `read-committed` or `strong-session-snapshot-isolation`. */
   readonly level: string
   /** The reason, as a clause for the report: `PostgreSQL implements repeatable read as snapshot isolation`. */
   readonly why: string
@@ -57,6 +57,8 @@ export interface SystemKind {
   readonly vary?: Variations
   /** The isolation level that these settings promise; `undefined` if they promise none. Default: strict serializability. */
   isolation?(options: RealSetup['options'], nodes: number): PromisedIsolation | undefined
+  /** The levels that `isolation` returns for any settings, if the definition lists them. */
+  readonly isolationLevels?: readonly string[]
   /** The faults that real processes with these options, or this machine, do not support. Default: none. */
   withoutFaults?(options: RealSetup['options'], nodes: number): UnsupportedFaults
   /** Describes how the nodes are connected in a run with these kinds of faults. Absent if there is only one way. */

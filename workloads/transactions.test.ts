@@ -35,7 +35,12 @@ const writeSkew = [
 test.each([
   ['strict-serializable', 'write skew'],
   ['serializable', 'write skew'],
+  ['strong-serializable', 'write skew'],
+  ['strong-session-serializable', 'write skew'],
+  ['repeatable-read', 'write skew'],
+  ['strong-session-snapshot-isolation', undefined],
   ['snapshot-isolation', undefined],
+  ['read-uncommitted', undefined],
 ])('a write skew and the promise of %s: %s', (isolation, kind) => {
   const guarantee = guaranteeOf('transactions', workloadOptions('transactions', { isolation }))
   const found = guarantee?.violation(matched(history(writeSkew)))
@@ -60,7 +65,7 @@ test.each([
   ['show one of two concurrent commits', history([...appends, finalRead([], [2])]), undefined],
   ['did not succeed', serial([...appends, [['r', 'y', [2]]]]), undefined],
 ])('at levels without real time, final reads that %s', (_name, events, kind) => {
-  for (const isolation of ['read-committed', 'snapshot-isolation', 'serializable']) {
+  for (const isolation of ['read-uncommitted', 'read-committed', 'snapshot-isolation', 'serializable']) {
     const guarantee = guaranteeOf('transactions', workloadOptions('transactions', { isolation }))
     const found = guarantee?.violation(matched(events))
     expect(typeof found === 'object' ? found.kind : found).toBe(kind)

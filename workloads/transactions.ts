@@ -58,7 +58,7 @@ export const transactions: Workload = {
 }
 
 function isolation(level: IsolationLevel): Guarantee {
-  const name = level.replace('-', ' ')
+  const name = level.replaceAll('-', ' ')
   const text = `the transactions were ${level.endsWith('serializable') ? name : `isolated by ${name}`}`
   const guarantee = modelGuarantee(text, 'transactions', {
     isolation: level,

@@ -151,6 +151,8 @@ export interface SystemDefinition<Client = unknown> {
    * is none. `--with isolation` overrides it. Default: strict serializability.
    */
   isolation?(options: DefinedNode['options'], nodes: number): PromisedIsolation | undefined
+  /** The levels that `isolation` returns for any options, so that `check-system` can verify all their names. */
+  readonly isolationLevels?: readonly string[]
   /** Default settings of its runs: workload, faults, time. */
   readonly defaults?: RunSettings
   /** Values that campaigns try, such as small limits that make rare code run: `{ options: { snapshots: [10, 1000] } }`. */

@@ -66,6 +66,7 @@ export function externalSystem(definition: SystemDefinition): SystemKind {
       ...definition.vary,
     },
     ...(definition.isolation && { isolation: definition.isolation }),
+    ...(definition.isolationLevels && { isolationLevels: definition.isolationLevels }),
     operations: operationNames.filter((name) => operations[name] !== undefined),
     retries: definition.retries === true,
     network(faults) {

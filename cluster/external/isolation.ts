@@ -5,7 +5,7 @@ import type { SystemDefinition } from './definition.ts'
 import type { Fields } from './fields.ts'
 
 /** The field is a level, or maps the values of one option to levels: `{ option: mode, levels: { fast: read-committed } }`. */
-export function isolationField(fields: Fields): Pick<SystemDefinition, 'isolation'> {
+export function isolationField(fields: Fields): Pick<SystemDefinition, 'isolation' | 'isolationLevels'> {
   const given = fields.any('isolation')
   if (given === undefined) return {}
   if (typeof given === 'string') return { isolation: () => ({ level: given, why: 'the definition promises it' }) }
@@ -17,6 +17,7 @@ export function isolationField(fields: Fields): Pick<SystemDefinition, 'isolatio
     throw new DefinitionError(`isolation.option is '${option}', which is not in options`)
   }
   return {
+    isolationLevels: [...levels.values()],
     isolation(options) {
       const level = levels.get(String(options[option]))
       return level === undefined

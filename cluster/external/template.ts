@@ -111,7 +111,9 @@ export function maelstromTemplate(text: string): MaelstromDefinition | undefined
   return definition
 }
 
-export function generalFields(fields: Fields): Pick<SystemDefinition, 'summary' | 'options' | 'install' | 'isolation'> {
+export function generalFields(
+  fields: Fields,
+): Pick<SystemDefinition, 'summary' | 'options' | 'install' | 'isolation' | 'isolationLevels'> {
   return {
     ...fields.optional('summary', (text) => text),
     ...fields.optional('install', (text) => text),

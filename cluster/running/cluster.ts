@@ -27,6 +27,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
     ...(defaults && { defaults }),
     ...(definition.vary && { vary: definition.vary }),
     ...(definition.isolation && { isolation: definition.isolation }),
+    ...(definition.isolationLevels && { isolationLevels: definition.isolationLevels }),
     operations: operationNames.filter((name) => operations[name] !== undefined),
     retries,
     withoutFaults: () => ({

@@ -12,7 +12,10 @@ const mariadb = defineSystem({
   summary: 'MariaDB (the package mariadb-server of Debian and Ubuntu), one node',
   nodes: 1,
   options: {
-    isolation: { summary: 'read committed, repeatable read or serializable', default: 'repeatable read' },
+    isolation: {
+      summary: 'read uncommitted, read committed, repeatable read or serializable',
+      default: 'repeatable read',
+    },
   },
   ports: { sql: 3306 },
   files: (node) => ({
@@ -111,8 +114,9 @@ export const galeraSystem = externalSystem(
   }),
 )
 
-/** From "SET TRANSACTION" in the manual. Read uncommitted is below all levels of the checker. */
+/** From "SET TRANSACTION" in the manual. */
 const promises = new Map<string, PromisedIsolation>([
+  ['read uncommitted', { level: 'read-uncommitted', why: 'MariaDB was set to read uncommitted' }],
   ['read committed', { level: 'read-committed', why: 'MariaDB was set to read committed' }],
   [
     'repeatable read',

@@ -27,6 +27,7 @@ import { workloadNamed } from '../../workloads/index.ts'
 import { requireConsent } from '../run/consent.ts'
 import { drawPlan, type PlanOptions } from '../run/draw-plan.ts'
 import { repeatCommand } from '../run/environment.ts'
+import { refuseUnknownLevels } from '../run/expected-isolation.ts'
 import { asUsage, systemNamed } from '../run/system-named.ts'
 import { above0, addYes, planOptionsFrom, type SetupOptions, setOption, whole } from './options.ts'
 
@@ -66,6 +67,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
   const { seed, ...given } = { ...planOptionsFrom({ ...options, with: {} }), system: name }
   const plan = drawPlan({ seed, ...given })
   const { nodes: count, options: values } = plan.system
+  refuseUnknownLevels(kind, plan.system)
   const version = asUsage(name, () => kind.prepare?.(count, values))
   say(true, `the definition is complete${version === undefined ? '' : `; ${version}`}`)
   if (kind.network) say(true, kind.network([]))

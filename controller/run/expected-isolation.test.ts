@@ -1,8 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { isolationLevels } from 'porcupine-ts'
 import { afterAll, expect, test } from 'vitest'
 import type { Plan } from '../../nemesis/plan.ts'
+import { checkSystemCommand } from '../commands/check-system.ts'
 import { drawPlan, type PlanOptions } from './draw-plan.ts'
 import { isolationNotes } from './expected-isolation.ts'
 import { readPlan } from './read-plan.ts'
@@ -30,6 +32,7 @@ test.each([
   ['patroni', 3, {}, 'serializable'],
   ['patroni', 3, { isolation: 'repeatable read' }, 'snapshot-isolation'],
   ['mariadb', 1, {}, 'read-committed'],
+  ['mariadb', 1, { isolation: 'read uncommitted' }, 'read-uncommitted'],
   ['mariadb', 1, { isolation: 'serializable' }, 'serializable'],
   ['galera', 3, {}, 'read-committed'],
   ['galera', 3, { isolation: 'serializable' }, 'snapshot-isolation'],
@@ -55,7 +58,7 @@ test('a given level overrides the promise, also in a stored plan', () => {
 })
 
 test('a setting that promises no known level needs a given one', () => {
-  const options = { system: 'mariadb', systemOptions: { isolation: 'read uncommitted' } }
+  const options = { system: 'mariadb', systemOptions: { isolation: 'snapshot' } }
   expect(() => planOf(options)).toThrow('promises no known isolation level')
   const plan = planOf({ ...options, workloadOptions: { isolation: 'read-committed' } })
   expect(plan.workload.options.isolation).toBe('read-committed')
@@ -66,16 +69,21 @@ const client = { client: 'client', operations: ['read', 'txn'], options: { mode:
 test.each([
   ['started', { ...client, ports: { sql: 1 }, start: 'server' }],
   ['running', { ...client, nodes: { a: '127.0.0.1:1' } }],
-])('a definition of %s nodes declares its levels as data', (name, definition) => {
+])('a definition of %s nodes declares its levels as data', async (name, definition) => {
   let count = 0
   const levelOf = (isolation: unknown, systemOptions = {}) => {
     const system = written(`${name}-${count++}.json`, { ...definition, isolation })
     return planOf({ system, systemOptions }).workload.options.isolation
   }
   const levels = { fast: 'read-committed', safe: 'serializable' }
-  expect(levelOf('snapshot-isolation')).toBe('snapshot-isolation')
+  for (const level of isolationLevels) expect(levelOf(level)).toBe(level)
   expect(levelOf({ option: 'mode', levels })).toBe('read-committed')
   expect(levelOf({ option: 'mode', levels }, { mode: 'safe' })).toBe('serializable')
   expect(() => levelOf('snapshot')).toThrow("the unknown isolation level 'snapshot'")
   expect(() => levelOf({ option: 'other', levels })).toThrow("isolation.option is 'other'")
+  for (const isolation of ['snapshot', { option: 'mode', levels: { ...levels, safe: 'snapshot' } }]) {
+    const system = written(`${name}-${count++}.json`, { ...definition, isolation })
+    const checked = checkSystemCommand().parseAsync([system], { from: 'user' })
+    await expect(checked).rejects.toThrow("the unknown isolation level 'snapshot'")
+  }
 })

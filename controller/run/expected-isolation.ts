@@ -23,7 +23,18 @@ export function promisedIsolation(
   throw new UsageError({
     given: `${name}${settings.length === 0 ? '' : ` with ${settings.join(', ')}`}, which promises ${promise}`,
     expected: `settings that promise one of ${isolationLevels.join(', ')}, or the level to expect`,
-    type: `--with isolation=${isolationLevels[0]}`,
+    type: '--with isolation=read-committed',
+  })
+}
+
+/** Throws a `UsageError` if a definition names an unknown level, which a run would notice only with transactions. */
+export function refuseUnknownLevels(kind: SystemKind, { name, nodes, options }: Plan['system']): void {
+  const named = [kind.isolation?.(options, nodes)?.level ?? [], kind.isolationLevels ?? []].flat()
+  const unknown = named.find((level) => !isolationLevels.some((known) => known === level))
+  if (unknown === undefined) return
+  throw new UsageError({
+    given: `${name}, which promises the unknown isolation level '${unknown}'`,
+    expected: `one of ${isolationLevels.join(', ')} in its field isolation`,
   })
 }
 

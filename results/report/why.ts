@@ -40,13 +40,15 @@ export const nearUs = 1_000_000
 /** Released systems are asked every 200 ms who leads, so the end of a leadership is recorded late. */
 const pollUs = 250_000
 
+const missedChanges = ['lost update', 'non-repeatable read', 'read skew', 'long fork', 'G-nonadjacent', 'write skew']
+
 /** Returns one or two sentences about the answers that are to blame. */
 export function whyOf({ events, faults, operations, kind = '', isolation, invariant }: Situation): Explanation {
   const all = answersOf(operations)
   if (all.length === 0) return {}
   const lastUs = Math.max(...all.map(({ timeUs }) => timeUs))
   // The isolation level decides whether transactions miss changes of others that run at the same time.
-  const isAboutLevel = isolation !== undefined && ['read skew', 'write skew', 'lost update'].includes(kind)
+  const isAboutLevel = isolation !== undefined && missedChanges.includes(kind)
   const answers = isAboutLevel ? [] : suspects(all, kind)
   /** The last few answers about which `tell` knows something. */
   const told = (tell: (answer: Answer) => string | undefined, most: number) =>
