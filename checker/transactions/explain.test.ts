@@ -47,7 +47,9 @@ function explained(history: TxnHistory, promised: IsolationLevel = 'strict-seria
   const { transactions, initial, failed } = history
   const found = explainIsolation(transactions, { initial, promised, failed: failed() })
   if (found?.broken === undefined) return found
-  const { text, kind = '', broken, operations, arrows = [] } = found
+  const { kind = '', broken, operations, arrows = [] } = found
+  const [text = '', other] = found.text.split(/ Another anomaly breaks [^.]*\. /)
+  if (other !== undefined) checkSentences(history, other, /: ([^:]*)\.$/.exec(other)?.[1] ?? '')
   checkSentences(history, text.slice(text.indexOf('. ') + 2), kind)
   expect(levelsOf[kind], text).toContain(broken)
   for (const [name] of text.matchAll(/T\d+(?!\d|, which)/g))
@@ -180,7 +182,9 @@ test('one old read in a long history of registers is explained truthfully', () =
       initial: null,
       failed: () => [],
     })
-    if (found?.broken !== undefined) broken++
+    if (found?.broken === undefined) continue
+    broken++
+    expect(found.text, 'some anomaly has a name').toMatch(/: [a-zG -]+\.$/)
   }
   expect(broken).toBeGreaterThan(caseCount(40) / 2)
 })

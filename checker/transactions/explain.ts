@@ -5,7 +5,7 @@ import { byCall } from '../operation.ts'
 import { anomalyOf } from './anomaly.ts'
 import { Arranger, type Proof } from './graph/order.ts'
 import { checkLevel, distinctLevels, implies } from './levels.ts'
-import { describe, levelName, listOf } from './sentences.ts'
+import { describe, levelName, listOf, noOrder } from './sentences.ts'
 import { checkResponse, type FailedTransaction, type Transaction, type TxnHistory } from './transaction.ts'
 
 export interface IsolationExplanation {
@@ -51,7 +51,8 @@ export function explainIsolation(
   checkLevel(promised)
   transactions.forEach(checkResponse)
   const history = { transactions: transactions.map(inOneStore), initial, failed: () => failed.map(inOneStore) }
-  const { kept, proofs } = decideLevels(history)
+  const arranger = new Arranger(history)
+  const { kept, proofs } = decideLevels(arranger)
   const allBroken = [...proofs.keys()]
   const broken =
     allBroken.findLast((level) => implies(promised, level)) ?? (kept.includes(promised) ? allBroken.at(-1) : undefined)
@@ -68,7 +69,17 @@ export function explainIsolation(
   const operations = anomaly.members.flatMap((index) => transactions[index] ?? []).sort(byCall)
   const placeOf = (index: number) => operations.findIndex(({ id }) => id === anomaly.transactions[index]?.id)
   const arrows = reasons?.map(({ from, to, text }) => ({ from: placeOf(from), to: placeOf(to), text }))
-  return { ...levels, kind, text: `${headline} ${text}`, operations, ...(arrows && { arrows }) }
+  const hasOther = kind === noOrder && !kept.includes(promised) && !implies(broken, promised)
+  const sentences = [headline, text, ...(hasOther ? simplerAnomaly(history, arranger, promised) : [])]
+  return { ...levels, kind, text: sentences.join(' '), operations, ...(arrows && { arrows }) }
+}
+
+/** A stronger level orders more transactions, so one old read can be a plain anomaly there and a tangle below it. */
+function simplerAnomaly(history: TxnHistory, arranger: Arranger, level: IsolationLevel): readonly string[] {
+  const found = arranger.arrange(level, limits)
+  if (found.verdict !== 'illegal') return []
+  const { kind, text } = describe(anomalyOf(history, level, found.proof()), history, level)
+  return kind === noOrder ? [] : [`Another anomaly breaks ${levelName(level)}.`, text]
 }
 
 /** Prefixes each key with the name of its store. */
@@ -82,8 +93,7 @@ function inOneStore<T extends FailedTransaction>(transaction: T): T {
 }
 
 /** Decides the levels from strong to weak. A level that is neither kept nor implies a broken one is undecided. */
-function decideLevels(history: TxnHistory) {
-  const arranger = new Arranger(history)
+function decideLevels(arranger: Arranger) {
   const valid: IsolationLevel[] = []
   const isKept = (level: IsolationLevel) => valid.some((each) => implies(each, level))
   /** Only for the weakest broken levels, since a proof holds on to its whole graph. */

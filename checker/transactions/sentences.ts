@@ -12,11 +12,14 @@ export interface Described {
   readonly reasons?: readonly { readonly from: number; readonly to: number; readonly text: string }[]
 }
 
+/** The kind of an anomaly without a name. */
+export const noOrder = 'no order'
+
 /** Longer lists and more transactions are shortened. */
 const maxListed = 8
 
 export function describe(anomaly: Anomaly, history: TxnHistory, level: IsolationLevel): Described {
-  const { transactions, members, read, cases, kind = 'no order' } = anomaly
+  const { transactions, members, read, cases, kind = noOrder } = anomaly
   if (read !== undefined) {
     const [kind, text] = describeRead(history, read, level)
     return { kind, text: `${text}: ${kind}.` }
