@@ -15,6 +15,7 @@ import { type Codec, type CoreExplanation, UnreadableOp } from '../object-model.
 import type { Operation } from '../operation.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 import type { PartitionResult } from '../result.ts'
+import { rules } from '../transactions/levels.ts'
 import { UnknownModel } from './option-error.ts'
 
 export interface CheckInput<S, I, O, Op extends Operation<I, O>> {
@@ -100,8 +101,9 @@ export function objectCheckInput(
     input: (op) => model.codec.input(op),
     output: (input, output) => model.codec.output(input, readValue(output)),
   })
-  // The sessions of transactions are processes.
-  const operations = model.withIsolation === undefined ? byClient(ofProcesses, events) : ofProcesses
+  // In a run, which names nodes, each process has a new connection. For transactions, that is a new session.
+  const isRun = model.withIsolation !== undefined && events.some(({ node }) => node !== undefined)
+  const operations = isRun ? ofProcesses : byClient(ofProcesses, events)
   const explained = (core: typeof operations, of: typeof operations, at: (time: number) => string) => {
     const found = model.explain?.(core, at, { operations: of, failed })
     return typeof found === 'string' ? { text: found } : found
@@ -125,14 +127,13 @@ export function objectCheckInput(
 
 /** Throws a `HistoryError` unless the verdict is independent of the times at which operations began. */
 function refuseRealTime(model: string, isolation: IsolationLevel = 'strict-serializable'): void {
-  const isStrict = /^(?:strict|strong)-(?!session)/.test(isolation)
-  if (model === 'bank-total' || (model === 'transactions' && !isStrict)) return
+  if (model === 'bank-total' || (model === 'transactions' && rules[isolation].follows !== 'time')) return
   const weaker = { transactions: '--isolation serializable', bank: '--model bank-total' }[model]
   const advice = weaker === undefined ? '' : `, or type ${weaker}, which checks less and needs no times`
   throw new HistoryError(`${noInvocations}${advice}`, 0)
 }
 
-/** Explanations name the process of an operation. A client can have several, which the file may not even contain. */
+/** Explanations and sessions go by processes. A reader gives a client several if its operations overlap or time out. */
 function byClient<I, O>(
   operations: readonly Operation<I, O>[],
   events: readonly HistoryEvent[],

@@ -31,8 +31,8 @@ const maxListed = 8
 /** Throws an `OptionError` if no operation has this key, since any history would be valid for a mistyped key. */
 export function refuseOtherKeys(events: readonly HistoryEvent[], key: string): void {
   const keys = new Set<string>()
-  for (const { type, key: each } of events) {
-    if (type !== 'invoke' || each === undefined) continue
+  for (const { key: each } of events) {
+    if (each === undefined) continue
     if (each === key) return
     keys.add(each)
   }
@@ -56,5 +56,6 @@ export function refuseInitial(model: string, initial: KvValue | undefined): void
 /** Throws an `OptionError` if an isolation level is given for a model without transactions. */
 export function refuseIsolation(model: string, isolation: string | undefined): void {
   if (isolation === undefined || (isObjectName(model) && objects[model].withIsolation !== undefined)) return
-  throw new OptionError(`${model} has no isolation levels`, '--isolation only with transactions')
+  const other = model === 'bank' ? ', or --model bank-total, which allows stale reads' : ''
+  throw new OptionError(`${model} has no isolation levels`, `--isolation only with transactions${other}`)
 }

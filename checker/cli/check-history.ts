@@ -109,7 +109,7 @@ function ofKey(events: readonly HistoryEvent[], key: string | undefined): readon
   if (key === undefined) return events
   const open = new Set<number>()
   return events.filter(({ process, type, key: given }) => {
-    if (type !== 'invoke') return open.delete(process)
+    if (type !== 'invoke') return open.delete(process) || given === key
     if (given === key) open.add(process)
     return given === key
   })

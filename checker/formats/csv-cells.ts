@@ -20,20 +20,25 @@ export interface Table {
 export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
   const { columns, isPadded, fail } = table
   const toTime = timeReader(table)
+  const areStrings = appendsStrings(table)
   const valueIn = (cell: string, role: Role | undefined, at: number): Json | Unreadable => {
     const text = cell.trim()
     if (isRounded(text)) fail(`${text} was rounded by a spreadsheet; save this column as text or with all digits`, at)
     if (/^#(?:N\/A|[A-Z/0]+[!?]|#+)$/.test(text)) fail(`${text} is an error of a spreadsheet; restore the cell`, at)
     // The keys 1.10 and 1.1 differ.
     if (role === 'key') return text === '' ? null : text
+    if (role === 'f' && /^[rw]$/i.test(text)) return /r/i.test(text) ? 'read' : 'write'
+    const isValue = valueRoles.includes(role)
+    // Blanks can be part of a stored string.
+    const string = isValue && !isPadded ? cell : text
     if (nothing.test(text)) return null
+    if (isValue && areStrings && !/^(?:true|false)$/i.test(text)) return string
     if (/^(?:true|false)$/i.test(text)) return text.toLowerCase() === 'true'
     if (flagRoles.includes(role) && /^(?:[01tfyn]|yes|no)$/i.test(text)) return /^[1ty]/i.test(text)
     const plain = isTimeRole(role) ? toTime(text, at) : text
     if (number.test(plain) && (isTimeRole(role) || !mayBeGrouped(plain, table))) return numberIn(plain)
     if (/^(?:[[{]|#\{)/.test(text)) return structureIn(text, at, fail) ?? text
-    // Blanks can be part of a stored string.
-    return (role === 'value' || role === 'answer' || role === 'from' || role === 'to') && !isPadded ? cell : text
+    return string
   }
   return ({ at, cells }) => {
     const fields: Record<string, Json | Unreadable> = {}
@@ -44,8 +49,18 @@ export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
 
 /** How programs and databases write that there is no value. */
 const nothing = /^(?:|nil|null|NULL|None|NA|N\/A|n\/a|NaN|nan|\\N|-)$/
+const valueRoles: readonly (Role | undefined)[] = ['value', 'answer', 'from', 'to']
 const flagRoles: readonly (Role | undefined)[] = ['done', 'failed', 'unknown', 'exists']
 const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]\d+)?$/
+
+/** If a table has appends and no lists, its values are strings: 3 and 4 make 34. */
+function appendsStrings({ rows, columns }: Table): boolean {
+  const has = (roles: readonly (Role | undefined)[], pattern: RegExp) =>
+    columns.some(
+      ({ role, column }) => roles.includes(role) && rows.some(({ cells }) => pattern.test(cells[column] ?? '')),
+    )
+  return has(['f'], /^\s*:?append\s*$/i) && !has(valueRoles, /^\s*\[/)
+}
 
 function isTimeRole(role: Role | undefined): boolean {
   return role !== undefined && timeRoles.includes(role)

@@ -78,6 +78,7 @@ test.each([
     'a queue with outcomes as 0 and 1',
     (last: string) => `op,value,ok,start,end\nenqueue,7,${Number(last) - 1},1,2\ndequeue,,1,3,4`,
   ],
+  ['appends of digits', (last: string) => `op,value,start,end\nW,0,1,2\nappend,1,3,4\nR,0${last},5,6`],
   [
     'keys that look like equal numbers',
     (value: string) => `op,key,value,start,end\nput,1.1,1,1,2\nput,1.10,2,3,4\nget,1.1,${value},5,6`,

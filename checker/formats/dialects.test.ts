@@ -375,6 +375,18 @@ test.each([
   expect([...new Set(readHistory(text).events.map(({ process }) => process))]).toEqual(processes)
 })
 
+test.each([
+  ['"client":1,', 'illegal'],
+  ['', 'valid'],
+])('a session is a client (%s), also if its transactions touch: missing an own append is %s', (client, verdict) => {
+  const text = [
+    `{${client}"start":1,"end":2,"ops":[["r","x",null]]}`,
+    `{${client}"start":2,"end":3,"ops":[["append","x",1]]}`,
+    `{${client}"start":5,"end":6,"ops":[["r","x",null]]}`,
+  ].join('')
+  expect(verdictOf(text, { isolation: 'strong-session-serializable' })).toBe(verdict)
+})
+
 describe('an unknown field', () => {
   const events = jepsen([
     ...write(0, { region: 'a', value: 1 }),

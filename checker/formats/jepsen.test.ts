@@ -138,6 +138,14 @@ describe('a history of completions', () => {
   })
 
   test.each([
+    [0, 'illegal'],
+    [1, 'valid'],
+  ])('has the order of each process: if process %i misses an append of process 0, it is %s', (process, verdict) => {
+    const text = `[0 :ok :txn [7 [[:append :x 1]]]] [${process} :ok :txn [7 [[:r :x nil]]]] [2 :ok :txn [8 [[:r :x [5]]]]]`
+    expect(verdictOf(text, { isolation: 'strong-session-serializable', key: '7' })).toBe(verdict)
+  })
+
+  test.each([
     ['info', 'valid'],
     ['fail', 'illegal'],
   ])('with a read of what an %s wrote is %s', (type, verdict) => {

@@ -25,6 +25,7 @@ function refusalOf(text: string): string {
 test.each([
   ['words in a field with an unknown name', withField('state', 'committed', 'aborted'), '--fields outcome=state'],
   ['a flag with an unknown name', withField('acked', true, false), '--fields done=acked'],
+  ['errors in a field with an unknown name', withField('reason', null, 'no quorum'), '--fields error=reason'],
   ['equal responses of a counter', '[0 :invoke :add 1] [0 :ok :add 1] '.repeat(2), '--no-adds-return-sums'],
   [
     'completions only',
@@ -44,9 +45,10 @@ test.each([
 
 test.each([
   ['an unknown status', withField('status', 'ok', 'conflict'), 'line 2, column 1: in the field "status", the outcome'],
-  ['a status code', withField('status', 200, 409), 'the outcome 200 is unknown'],
+  ['a status code', withField('code', 200, 409), 'the outcome 200 is unknown'],
   ['an unknown word among outcomes', withField('state', 'ok', 'conflict'), 'the outcome "conflict" is unknown'],
   ['a mistyped event', '{"process":0,"type":"invoke","f":"read"}{"process":0,"type":"okk"}', 'the type "okk"'],
+  ['a version in a request', withField('version', 1, 2), '--fields replaces=version if it expects it'],
   ['a time of day', '{"op":"put","value":1,"start":"10:00:01","end":"10:00:02"}', 'is not a time'],
   ['a row for each part of a transaction', withField('txn_id', 1, 2), 'write each transaction as one operation'],
   ['completions of a register', '[0 :ok :write 1] [1 :ok :read nil]', 'has only completions'],
@@ -62,4 +64,8 @@ test.each([
 ])('%s is refused without an offer to skip a field', (_, text, message) => {
   expect(refusalOf(text)).toContain(message)
   expect(refusalOf(text)).not.toMatch(/--ignore-field|--key-field/)
+})
+
+test('a transaction with an unknown field is not called a line to remove', () => {
+  expect(refusalOf('{"start":1,"end":2,"shard":7,"value":[["w","x",1]]}')).not.toContain('remove it')
 })

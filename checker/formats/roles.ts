@@ -38,7 +38,7 @@ const table = {
   outcome: ['outcome', 'status', 'result', 'response', 'output', 'ret', 'type', 'kind'],
   error: ['error', 'err', 'errorcode'],
   unknown: ['unknown', 'uncertain', 'timeout', 'timedout'],
-  failed: ['failed'],
+  failed: ['failed', 'aborted'],
   /** Whether a compare-and-set wrote its value. */
   done: ['swapped', 'applied', 'success', 'succeeded', 'ok'],
   exists: ['found', 'exists', 'present'],
@@ -51,7 +51,7 @@ const table = {
   /** The argument. Without an answer, the value of a read is what it returned. */
   value: [
     ...['value', 'v', 'val', 'arg', 'args', 'argument', 'newvalue', 'data', 'input', 'inputvalue', 'writevalue'],
-    ...['amount', 'delta', 'ops', 'operations', 'parts'],
+    ...['amount', 'delta', 'by', 'ops', 'operations', 'parts'],
   ],
   /** The new value of a compare-and-set, if writes have their value in another field. */
   to: ['new', 'to', 'arg2', 'newvalue'],

@@ -27,7 +27,8 @@ export function refuseUnknownFields(read: Records, found: Roles, unknown: readon
   const list = Array.from(found, ([role, name]) => `${role}=${written(name)}`).join(',')
   const advice = unknownFields(unknown.filter((name) => has(first, name)).map(written), !found.has('key'))
   const others = `or --fields ROLE=NAME if it has another role (${roles.join(', ')}). The other fields were read as ${list}`
-  fail(`${advice}, ${others}${has(first, found.get('f')) ? '' : '. If this is no operation, remove it'}`, first.at)
+  const isOperation = has(first, found.get('f')) || has(first, found.get('value'))
+  fail(`${advice}, ${others}${isOperation ? '' : '. If this is no operation, remove it'}`, first.at)
 }
 
 interface Field {
@@ -59,17 +60,27 @@ function problemOf({ name, written, cells }: Field, found: Roles): readonly [mes
       return [`${field} seems to hold the types of events; type --fields type=${written}`, first.at]
     return [`the type ${textOf(odd)} in ${field} is unknown; write invoke, ok, fail or info`, odd.at]
   }
-  if (/^(?:status|outcome)$/.test(name) || cells.some(({ value }) => outcomeIn(value) !== undefined)) {
+  if (
+    /^(?:outcome|status|(?:status|result|return|http)?code)$/.test(name) ||
+    cells.some(({ value }) => outcomeIn(value) !== undefined)
+  ) {
     const odd = cells.find(({ value }) => outcomeIn(value) === undefined)
     if (odd === undefined) {
       return [`${field} seems to say whether an operation took effect; type --fields outcome=${written}`, first.at]
     }
     if (typeof odd.value !== 'boolean') return [`in ${field}, ${unknownOutcome(textOf(odd))}`, odd.at]
   }
+  if (/^(?:reason|cause|failure|err(?:or)?(?:msg|message|text))$/.test(name)) {
+    return [`${field} seems to hold errors; type --fields error=${written}`, first.at]
+  }
+  if (name === 'version') {
+    const advice = `--fields version=${written} if a write creates this version, --fields replaces=${written} if it expects it`
+    return [`${field} of a request is ambiguous; type ${advice}`, first.at]
+  }
   if (cells.every(({ value }) => typeof value === 'boolean')) {
     const advice =
-      `type --fields done=${written} if true means that the operation took effect, failed=${written} if it surely did ` +
-      `not, unknown=${written} if it may have, or --ignore-field ${written} only if it says nothing about that`
+      `type --fields done=${written} if true means that the operation took effect (false then counts as a timeout), ` +
+      `failed=${written} if it surely did not, unknown=${written} if it may have, or --ignore-field ${written} only if it says nothing about that`
     return [`${field} is not understood; ${advice}`, first.at]
   }
   if (
