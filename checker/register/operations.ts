@@ -108,14 +108,14 @@ export function withPositions<T extends Pick<KvOperation, 'call' | 'return'>>(
   operations: readonly T[],
   effectOf: (operation: T, index: number) => Effect | undefined,
 ): readonly RegisterOperation[] {
-  const byCall = operations
-    .flatMap((operation, index): Mutable<RegisterOperation> | readonly [] => {
-      const effect = effectOf(operation, index)
-      if (effect === undefined) return []
-      const { meets, refuses, puts } = effect
-      return { meets, refuses, puts, call: operation.call, return: operation.return, operation: index }
-    })
-    .sort((a, b) => a.call - b.call)
+  const byCall: Mutable<RegisterOperation>[] = []
+  operations.forEach((operation, index) => {
+    const effect = effectOf(operation, index)
+    if (effect === undefined) return
+    const { meets, refuses, puts } = effect
+    byCall.push({ meets, refuses, puts, call: operation.call, return: operation.return, operation: index })
+  })
+  byCall.sort((a, b) => a.call - b.call)
   const returned = byCall.filter((each) => each.return < Number.POSITIVE_INFINITY).sort((a, b) => a.return - b.return)
   let position = 0
   let called = 0

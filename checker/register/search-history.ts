@@ -46,24 +46,28 @@ export interface SearchHistory {
 
 export function historyOf({ operations: given, initial, values: count }: RegisterHistory): SearchHistory {
   // The values that no operation reads or expects share one number, the highest.
-  const observed = new Set(given.flatMap(({ meets, refuses }) => [meets, refuses]))
-  const nameOf = (value: number) => (observed.has(value) || value === none ? value : count)
+  const observed = new Uint8Array(count)
+  for (const { meets, refuses } of given) {
+    if (meets !== none) observed[meets] = 1
+    if (refuses !== none) observed[refuses] = 1
+  }
+  const nameOf = (value: number) => (value === none || observed[value] === 1 ? value : count)
   const operations: SearchedOperation[] = []
   const pending: PendingClass[] = []
-  const values = Array.from({ length: count + 1 }, emptyValue)
+  const values = new Array(count + 1).fill(0).map(emptyValue)
   for (const each of given) {
+    const { meets, refuses, call, return: end, operation } = each
     const puts = nameOf(each.puts)
-    if (each.return === infinity) {
-      const same = classOf(each.meets, puts, pending, values)
-      same.members.push({ ...each, puts, number: same.members.length, pending: same })
-      continue
-    }
-    const returned = { ...each, puts, number: operations.length, pending: undefined }
-    operations.push(returned)
-    values[returned.meets]?.observers.push(returned)
-    values[returned.puts]?.sources.push(returned)
-    const refused = values[returned.refuses]
-    if (refused !== undefined) refused.lastRefusal = Math.max(refused.lastRefusal, returned.return)
+    const same = end === infinity ? classOf(meets, puts, pending, values) : undefined
+    const list = same?.members ?? operations
+    // A spread with further fields is several times slower, and so is a lookup of the index `none`.
+    const searched = { meets, refuses, puts, call, return: end, operation, number: list.length, pending: same }
+    list.push(searched)
+    if (same !== undefined) continue
+    if (meets !== none) values[meets]?.observers.push(searched)
+    if (puts !== none) values[puts]?.sources.push(searched)
+    const refused = refuses === none ? undefined : values[refuses]
+    if (refused !== undefined) refused.lastRefusal = Math.max(refused.lastRefusal, end)
   }
   for (const { observers, earliestReturn } of values) {
     let earliest: number = infinity
