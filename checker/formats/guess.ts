@@ -4,6 +4,7 @@ import { readEtcdOperations } from './etcd-report.ts'
 import type { History, ReadOptions } from './history.ts'
 import { readJsonl } from './jsonl.ts'
 import { isRefusal, withRefusals } from './normalize.ts'
+import { readPlainOperations } from './plain-operations.ts'
 import { readRecorded } from './recorded.ts'
 import { hasLoggedEvent } from './records.ts'
 import { startOf, type Text, wholeOf } from './text.ts'
@@ -16,7 +17,7 @@ export const formats = {
   jepsen: (text, options) => readRecorded(text, 'edn', options),
   'jepsen-json': (text, options) => readRecorded(text, 'json', options),
   'jepsen-text': (text, options) => readRecorded(text, 'lines', options),
-  porcupine: (text, options) => readRecorded(text, 'json', options),
+  porcupine: (text, options) => readPlainOperations(text, options) ?? readRecorded(text, 'json', options),
   // In these logs of Porcupine, a failed compare-and-set was executed, but the register held another value.
   'etcd-log': (text, options) => {
     const history = readRecorded(text, 'lines', options)

@@ -10,11 +10,15 @@ type Normalizer = (events: readonly HistoryEvent[]) => readonly [readonly Histor
 
 /** Adds a note about each change. */
 export function normalized(given: readonly HistoryEvent[], notes: string[]): readonly HistoryEvent[] {
-  return [versionsFromZero, versionsAfterDeletes, revisions, numbers].reduce((events, normalize) => {
-    const [changed, note] = normalize(events) ?? [events]
-    if (note !== undefined) notes.push(note)
-    return changed
-  }, given)
+  const hasVersions = given.some(({ output }) => versionIn(output) !== undefined)
+  return [...(hasVersions ? [versionsFromZero, versionsAfterDeletes, revisions] : []), numbers].reduce(
+    (events, normalize) => {
+      const [changed, note] = normalize(events) ?? [events]
+      if (note !== undefined) notes.push(note)
+      return changed
+    },
+    given,
+  )
 }
 
 /** In ZooKeeper, a key has version 0 after its first change, not 1. */
@@ -89,6 +93,8 @@ function versionIn(output: Json | undefined): number | undefined {
  * values are strings with numbers in them, these strings become numbers.
  */
 const numbers: Normalizer = (events) => {
+  if (events.some(({ f, output }) => f === 'read' && isFields(output) && typeof output.value === 'number'))
+    return undefined
   // Whole numbers with too many digits are strings on both sides.
   const long = new Set<Json>()
   for (const value of events.flatMap(writtenBy)) {

@@ -61,23 +61,37 @@ export interface Timed {
 /** If a client begins an operation while another one of its operations is open, the new one gets another process. */
 export function inOrder(operations: readonly Timed[]): readonly HistoryEvent[] {
   const toUs = clockFor(operations.flatMap(({ call, return: end }) => [call, end]))
-  const processes = processesOf(operations)
-  const hasOthers = operations.some(({ client }, place) => client !== processes[place])
-  const events = operations.flatMap(({ client, call, return: end, invocation, completion }, place) => {
-    invocation.timeUs = toUs(call)
-    if (completion !== undefined) completion.timeUs = toUs(end)
-    const both = completion === undefined ? [invocation] : [invocation, completion]
-    for (const event of both) {
-      event.process = processes[place] ?? 0
-      if (hasOthers) event.client = client
-    }
-    return both
+  const events: Draft[] = []
+  for (const { client, call, return: end, invocation, completion } of operations) {
+    events.push(Object.assign(invocation, { process: client, timeUs: toUs(call) }))
+    if (completion !== undefined) events.push(Object.assign(completion, { process: client, timeUs: toUs(end) }))
+  }
+  return inOrderOfTime(events)
+}
+
+/** Like `inOrder`, for events that have their times, and their clients as processes. A completion follows its invocation. */
+export function inOrderOfTime(given: readonly Draft[]): readonly HistoryEvent[] {
+  const [invocations, completions]: [Draft[], Draft[]] = [[], []]
+  let width = 1
+  given.forEach((event, place) => {
+    event.index = place
+    width = Math.max(width, event.process + 1)
+    if (event.type === 'invoke') invocations.push(event)
+    else completions.push(event)
   })
-  // Operations are concurrent if one ends at the time when the other begins, so the beginning comes first.
-  const isEnd = ({ type }: Draft) => Number(type !== 'invoke')
-  events.sort((a, b) => a.timeUs - b.timeUs || isEnd(a) - isEnd(b))
-  for (const [index, event] of events.entries()) event.index = index
-  return events
+  // Each list is nearly sorted already, unlike both together.
+  for (const list of [invocations, completions])
+    list.sort((a, b) => (a.timeUs < b.timeUs ? -1 : +(a.timeUs > b.timeUs)))
+  assignProcesses(invocations, given, width)
+  let [begun, ended] = [0, 0]
+  return given.map((any, index) => {
+    const [invocation, completion] = [invocations[begun], completions[ended]]
+    // Operations are concurrent if one ends at the time when the other begins, so the beginning comes first.
+    const isBegin = completion === undefined || (invocation !== undefined && invocation.timeUs <= completion.timeUs)
+    const event = (isBegin ? invocations[begun++] : completions[ended++]) ?? any
+    event.index = index
+    return event
+  })
 }
 
 /** Above this, two different times in nanoseconds could become the same number of microseconds. */
@@ -99,22 +113,31 @@ function clockFor(times: readonly (bigint | undefined)[]): (time: bigint | undef
   return (time = latest + 1n) => Number(time - start) / 1000
 }
 
-/** Gives each operation the first process of its client that has no other open operation. */
-function processesOf(operations: readonly Timed[]): readonly number[] {
-  const width = 1 + operations.reduce((most, { client }) => Math.max(most, client), 0)
-  const processes: number[] = []
-  /** For each client, the times when its processes are free again; `undefined` if never. */
-  const freeAt = new Map<number, (bigint | undefined)[]>()
-  const inOrderOfCall = [...operations.entries()].sort(([, a], [, b]) => Number(a.call - b.call))
-  for (const [place, { client, call, return: end, completion }] of inOrderOfCall) {
-    const own = freeAt.get(client) ?? []
-    freeAt.set(client, own)
-    const free = own.findIndex((time) => time !== undefined && time < call)
+/**
+ * Gives each operation the first process of its client that has no other open operation. The invocations are in the order
+ * of their times, and their indexes are their places in `events`. `width` is above the numbers of all clients.
+ */
+function assignProcesses(invocations: readonly Draft[], events: readonly Draft[], width: number): void {
+  /** For each client, the times when its processes are free again. */
+  const freeAt = new Map<number, number[]>()
+  let hasOthers = false
+  for (const invocation of invocations) {
+    const { process: client, timeUs, index } = invocation
+    const next = events[index + 1]
+    const completion = next?.type === 'invoke' ? undefined : next
+    let own = freeAt.get(client)
+    if (own === undefined) {
+      own = []
+      freeAt.set(client, own)
+    }
+    const free = own.findIndex((freeUs) => freeUs < timeUs)
     const lane = free === -1 ? own.length : free
-    own[lane] = completion === undefined ? undefined : end
-    processes[place] = client + width * lane
+    own[lane] = completion?.timeUs ?? Number.POSITIVE_INFINITY
+    invocation.process = client + width * lane
+    if (completion !== undefined) completion.process = invocation.process
+    hasOthers ||= lane > 0
   }
-  return processes
+  if (hasOthers) for (const event of events) event.client = event.process % width
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Pairs invocations with completions, and converts events to operations. */
 
-import { isFields, type Json } from '../json.ts'
+import { type Fields, isFields, type Json } from '../json.ts'
 import { type Codec, UnreadableOp } from '../object-model.ts'
 import type { Operation } from '../operation.ts'
 import type { KvInput, KvOutput, KvValue } from '../register/kv-operations.ts'
@@ -73,8 +73,10 @@ export function inRealTime(events: readonly HistoryEvent[]): readonly HistoryEve
   let latest = Number.NEGATIVE_INFINITY
   let latestGiven = latest
   let lastEnd: number | undefined
-  for (const [place, event] of events.entries()) {
+  let place = -1
+  for (const event of events) {
     const { timeUs } = event
+    place++
     if (timeUs < latestGiven) return events
     latestGiven = timeUs
     if (timeUs > latest) latest = timeUs
@@ -163,57 +165,69 @@ function toOperation(invocation: HistoryEvent, completion: HistoryEvent | undefi
 
 function toInput(invocation: HistoryEvent): KvInput {
   const { f, key, value } = invocation
-  const at = key === undefined ? {} : { key }
   switch (f) {
     case 'read':
     case 'delete':
-      return { f, ...at }
+      return key === undefined ? { f } : { f, key }
     case 'write':
       if (!isValue(value)) throw unfit(invocation, 'a string or a number')
-      return { f, ...at, value }
+      return key === undefined ? { f, value } : { f, key, value }
     case 'append':
       if (typeof value !== 'string') throw unfit(invocation, 'a string')
-      return { f, ...at, value }
-    case 'cas': {
-      const [from, to, ...others]: readonly (Json | undefined)[] = Array.isArray(value) ? value : []
-      if (!isValue(from) || !isValue(to) || others.length > 0) throw unfit(invocation, '[from, to]')
-      return { f, ...at, value: [from, to] }
-    }
+      return key === undefined ? { f, value } : { f, key, value }
+    case 'cas':
+      if (!isPair(value)) throw unfit(invocation, '[from, to]')
+      return key === undefined ? { f, value } : { f, key, value }
     default:
       throw new HistoryError(`a key-value store has no function ${JSON.stringify(f)}`, invocation.index)
   }
+}
+
+function isPair(value: Json | undefined): value is readonly [KvValue, KvValue] {
+  return Array.isArray(value) && value.length === 2 && isValue(value[0]) && isValue(value[1])
 }
 
 function unfit({ f, value, index }: HistoryEvent, wanted: string): HistoryError {
   return new HistoryError(`${f} needs ${wanted} as its value, not ${JSON.stringify(value)}`, index)
 }
 
-/** Keeps only the fields that the function can observe. */
-function toOutput({ f, output = {}, index }: HistoryEvent): KvOutput {
-  const advice = 'if the system is not a key-value store, choose its model with --model'
-  const misfit = () => new HistoryError(`${JSON.stringify(output)} is not an output of ${f}; ${advice}`, index)
-  if (!isFields(output)) throw misfit()
+/** Keeps only the fields that the function can observe, always in the same order. */
+function toOutput(completion: HistoryEvent): KvOutput {
+  const { f, output = {} } = completion
+  if (!isFields(output)) throw misfit(completion)
+  const { version, revision, value, swapped, found } = output
   const seen: Mutable<KvOutput> = {}
-  for (const name of ['version', 'revision'] as const) {
-    const count = output[name]
-    if (count === undefined) continue
-    if (!Number.isSafeInteger(count)) throw misfit()
-    seen[name] = Number(count)
-  }
-  const { value, swapped, found } = output
-  if (f === 'read' && value !== undefined) {
-    if (!isValue(value)) throw misfit()
-    seen.value = value
-  }
+  if (version !== undefined) seen.version = countIn(version, completion)
+  if (revision !== undefined) seen.revision = countIn(revision, completion)
+  if (f === 'read' && value !== undefined) seen.value = valueIn(value, completion)
   if (f === 'cas') {
-    if (typeof swapped !== 'boolean') throw misfit()
+    if (typeof swapped !== 'boolean') throw misfit(completion)
     seen.swapped = swapped
-    if (!swapped && found !== undefined) {
-      if (!isValue(found)) throw misfit()
-      seen.found = found
-    }
+    if (!swapped && found !== undefined) seen.found = valueIn(found, completion)
   }
-  return seen
+  return isSameOutput(output, seen) ? output : seen
+}
+
+/** Most outputs have at most one field. Sharing them with their events saves a tenth of the memory of a long history. */
+function isSameOutput(output: Fields, seen: KvOutput): output is Fields & KvOutput {
+  let fields = 0
+  for (const name in output) if (++fields > 1 || !(name in seen)) return false
+  return true
+}
+
+function countIn(count: Json, completion: HistoryEvent): number {
+  if (typeof count === 'number' && Number.isSafeInteger(count)) return count
+  throw misfit(completion)
+}
+
+function valueIn(value: Json, completion: HistoryEvent): KvValue {
+  if (isValue(value)) return value
+  throw misfit(completion)
+}
+
+function misfit({ f, output = {}, index }: HistoryEvent): HistoryError {
+  const advice = 'if the system is not a key-value store, choose its model with --model'
+  return new HistoryError(`${JSON.stringify(output)} is not an output of ${f}; ${advice}`, index)
 }
 
 function isValue(value: Json | undefined): value is KvValue {
