@@ -8,7 +8,7 @@ import { plainName } from './functions.ts'
 import type { ReadOptions } from './history.ts'
 import { isNemesis, type RawRecord, type Records } from './records.ts'
 import { isSkipped, likelyRole } from './roles.ts'
-import { FormatError, positionIn } from './text.ts'
+import { extended, FormatError, piecesIn, positionIn, startOf, type Text, wholeOf, withLineFeeds } from './text.ts'
 
 export interface Row {
   /** Offset in the text. */
@@ -24,15 +24,16 @@ interface Header extends Row {
 
 /** Whether the beginning of a text has a header with several known names. */
 export function isTable(start: string, options: ReadOptions): boolean {
-  return headerOf(withLineFeeds(start), options) !== undefined
+  return headerOf(wholeOf(withLineFeeds(start)), options) !== undefined
 }
 
-export function readTable(given: string, options: ReadOptions): Records {
+export function readTable(given: Text, options: ReadOptions): Records {
   const text = withLineFeeds(given)
   const fail = (message: string, at: number): never => {
     throw new FormatError(message, ...positionIn(text, at))
   }
-  const header = headerOf(text, options) ?? fail(noHeader, 0)
+  const start = startOf(text, maxCharactersAbove)
+  const header = headerOf(start, options) ?? fail(noHeader, 0)
   const rows = [...rowsIn(text, header.separator, header.end, fail)].filter(
     ({ cells }) => !cells.every(isBlank) && cells.join() !== header.cells.join(),
   )
@@ -47,7 +48,7 @@ export function readTable(given: string, options: ReadOptions): Records {
   const valuesIn = cellValues({ rows, columns, separator: header.separator, isPadded, fail })
   const all = rows.map((row, place): RawRecord => ({ at: row.at, place, fields: valuesIn(row) }))
   const records = all.filter((record) => !isNemesis(record))
-  const title = text.slice(0, header.at).replace(/^sep=.\n/, '')
+  const title = start.slice(0, header.at).replace(/^sep=.\n/, '')
   const notes = [
     ...(/[\p{L}\d]/u.test(title) ? ['the lines above the header were left out'] : []),
     ...(records.length < all.length ? [`${plural(all.length - records.length, 'event')} of the nemesis left out`] : []),
@@ -60,6 +61,7 @@ const noHeader =
 const separators = [',', ';', '\t', '|']
 /** A title or comments may come before the header. */
 const maxLinesAbove = 30
+const maxCharactersAbove = 1_000_000
 
 /** The first line that names columns for at least three roles. */
 function headerOf(text: string, options: ReadOptions): Header | undefined {
@@ -104,22 +106,34 @@ function nameOf(cell: string): string {
 }
 
 /** Splits the text from `start` into rows and cells. In quotes, a cell can have separators, line breaks and `""`. */
-export function* rowsIn(text: string, separator: string, start: number, fail: Records['fail']): Generator<Row> {
+export function* rowsIn(text: Text, separator: string, start: number, fail: Records['fail']): Generator<Row> {
   const cell = new RegExp(` *"([^"]*(?:""[^"]*)*)" *(?=[${separator}\\n]|$)|(?! *")[^${separator}\\n]*`, 'y')
-  for (let at = start; at < text.length; at = cell.lastIndex) {
-    const cells: string[] = []
-    cell.lastIndex = at
-    do {
-      const from = cell.lastIndex
-      const [plain, quoted] = cell.exec(text) ?? fail('the quotes of this cell do not end with the cell', from)
-      cells.push(quoted?.replaceAll('""', '"') ?? plain)
-    } while (text[cell.lastIndex++] === separator)
-    yield { at, cells }
+  const pieces = piecesIn(text)[Symbol.iterator]()
+  /** The lines that are in memory, and their offset. */
+  let [lines, base] = ['', 0]
+  /** Drops the text before `at`, and adds further lines. Returns false at the end of the text. */
+  const readMore = (at: number): boolean => {
+    const dropped = Math.min(at - base, lines.length)
+    const more = extended(lines.slice(dropped), pieces)
+    if (more !== undefined) [lines, base] = [more, base + dropped]
+    return more !== undefined
   }
-}
-
-function withLineFeeds(text: string): string {
-  return text.replace(/^\ufeff/, '').replace(/\r\n?/g, '\n')
+  for (let at = start; ; ) {
+    while (at >= base + lines.length) if (!readMore(at)) return
+    const row = { at, cells: [] as string[] }
+    do {
+      cell.lastIndex = at - base
+      let match = cell.exec(lines)
+      // The cell may go on in the next piece.
+      for (; match === null; match = cell.exec(lines)) {
+        if (!readMore(at)) return fail('the quotes of this cell do not end with the cell', at)
+        cell.lastIndex = at - base
+      }
+      row.cells.push(match[1]?.replaceAll('""', '"') ?? match[0])
+      at = base + cell.lastIndex + 1
+    } while (lines[cell.lastIndex] === separator)
+    yield row
+  }
 }
 
 function isBlank(cell = ''): boolean {

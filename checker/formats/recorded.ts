@@ -15,29 +15,32 @@ import { normalized } from './normalize.ts'
 import { type Draft, inOrder, ofLog, type Timed } from './order.ts'
 import { type Notation, type RawRecord, type Records, readRecords } from './records.ts'
 import { eventTypeIn, isSkipped, outcomeIn, rolesOf } from './roles.ts'
-import { type Text, wholeOf } from './text.ts'
+import type { Text } from './text.ts'
 import { hasParts } from './transactions.ts'
 import { refuseUnknownFields } from './unknown-fields.ts'
 
 export function readRecorded(text: Text, notation: Notation | 'csv', options: ReadOptions = {}): History {
+  const { ops, isLog, hasClients, isFirstExample, notes, fail } = opsIn(text, notation, options)
+  const times = ops.map(({ time }) => time)
+  const { events: drafts, ...facts } = meaningOf(ops, options, { isLog, notes, fail })
+  const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, fail))
+  if (facts.model === 'transactions' && !hasClients) notes.push(noSessions)
+  notes.push(...assumptionsOf(facts.model, drafts, options))
+  return { ...facts, initial: isFirstExample ? 0 : facts.initial, events: normalized(events, notes), notes }
+}
+
+/** The records take a third of the memory of a long history. They are freed when this returns. */
+function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
   const read =
-    notation === 'csv'
-      ? readTable(wholeOf(text), options)
-      : readRecords(text, notation, (name) => isSkipped(name, options))
-  const notes = [...read.notes]
+    notation === 'csv' ? readTable(text, options) : readRecords(text, notation, (name) => isSkipped(name, options))
   const found = rolesOf(read, options)
   refuseUnknownFields(read, found.roles, found.unknown)
   const fields = new Fields(read, found)
   const isLog = fields.has('type') || read.records.length === 0 || areUntimedTransactions(fields)
   const ops = isLog ? eventsIn(fields) : operationsIn(fields)
-  const times = ops.map(({ time }) => time)
-  const { events: drafts, ...facts } = meaningOf(ops, options, { isLog, notes, fail: read.fail })
-  const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, read.fail))
-  if (facts.model === 'transactions' && !fields.has('client')) notes.push(noSessions)
-  notes.push(...assumptionsOf(facts.model, drafts, options))
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
-  const initial = read.records.some((record) => typeof fields.value(record, 'f') === 'boolean') ? 0 : facts.initial
-  return { ...facts, initial, events: normalized(events, notes), notes }
+  const isFirstExample = read.records.some((record) => typeof fields.value(record, 'f') === 'boolean')
+  return { ops, isLog, hasClients: fields.has('client'), isFirstExample, notes: [...read.notes], fail: read.fail }
 }
 
 const noSessions = 'no operation names its client, so the order within sessions is not checked'

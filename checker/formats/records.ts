@@ -6,7 +6,7 @@ import type { Json } from '../json.ts'
 import { plural } from '../plural.ts'
 import { partIn } from '../transactions/codec.ts'
 import { isStoreFunction, plainName, storeFunction } from './functions.ts'
-import { piecesIn, type Text } from './text.ts'
+import { piecesIn, type Text, withLineFeeds } from './text.ts'
 import { Unreadable, ValueReader } from './value-reader.ts'
 
 export interface RawRecord {
@@ -34,13 +34,14 @@ export type Notation = 'edn' | 'json' | 'lines'
 
 /** Fields for which `isSkipped` returns true are not read, so they can have any value. */
 export function readRecords(text: Text, notation: Notation, isSkipped: (name: string) => boolean): Records {
-  const reader = new ValueReader(withPlainLineBreaks(text), notation === 'json' ? 'json' : 'edn')
+  const reader = new ValueReader(withLineFeeds(text), notation === 'json' ? 'json' : 'edn')
   const all = new RecordReader(reader, isSkipped)
   if (notation === 'lines') all.readLines(hasLoggedEvent(text))
   else all.readAll()
   const left = all.place - all.records.length
   if (left > 0) all.notes.push(`${plural(left, 'event')} of the nemesis left out`)
-  return all
+  // `fail` is needed for longer than the records, so it must not refer to them.
+  return { records: all.records, names: all.names, notes: all.notes, fail: reader.fail.bind(reader) }
 }
 
 /** An event of Jepsen's nemesis is no operation of the system. */
@@ -52,14 +53,6 @@ export function isNemesis({ fields: { process } }: RawRecord): boolean {
 export function hasLoggedEvent(text: Text): boolean {
   for (const piece of piecesIn(text)) if (loggedEvent.test(piece)) return true
   return false
-}
-
-function withPlainLineBreaks(text: Text): Text {
-  return {
-    *[Symbol.iterator]() {
-      for (const piece of piecesIn(text)) yield piece.replace(/\r\n?/g, '\n')
-    },
-  }
 }
 
 /** The fields of tuples and lines. */
@@ -80,7 +73,7 @@ const eventLine = new RegExp(`^(?:.*?${logger})?${eventStart}`)
 /** In `jepsen.log`, only such lines can be events. Others show the options, errors and results, and may quote ops. */
 const mayBeLogged = new RegExp(String.raw`${logger}|\t:(?:invoke|ok|fail)\t`)
 
-class RecordReader implements Records {
+class RecordReader {
   readonly records: RawRecord[] = []
   readonly names = new Map<string, string>()
   readonly notes: string[] = []
@@ -95,8 +88,6 @@ class RecordReader implements Records {
     this.#reader = reader
     this.#isSkipped = isSkipped
   }
-
-  readonly fail = (message: string, at: number): never => this.#reader.fail(message, at)
 
   readAll(): void {
     const reader = this.#reader

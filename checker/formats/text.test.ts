@@ -53,6 +53,7 @@ const recorded = readdirSync(fixtures, { recursive: true, withFileTypes: true })
 const overSeveralLines = [
   '[{:process 0 :type :invoke\r\n :f :write ; a comment\n :value "a\nb"}\n\n#_\n{:a 1}\n{:process 0 :type :ok :f :write}\n]\n',
   JSON.stringify({ ops: [{ client: 1, f: 'write', value: 1, call: 1, return: 2 }], seed: 1 }, undefined, 1),
+  'a title\r\nclient,op,value,start,end\r\n1,write,"a\n""\n\nb",1,2\n\n2,read,"c",3,4',
   'starting\n0 :invoke :write 1\nnothing\n\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1e999\n',
 ]
 

@@ -41,6 +41,19 @@ export function startOf(text: Text, length: number): string {
   return start
 }
 
+/** Returns the text without a byte order mark, and with a line feed for each line break. */
+export function withLineFeeds(text: Text): Text {
+  return {
+    *[Symbol.iterator]() {
+      let isFirst = true
+      for (const piece of piecesIn(text)) {
+        yield (isFirst ? piece.replace(/^\ufeff/, '') : piece).replace(/\r\n?/g, '\n')
+        isFirst = false
+      }
+    },
+  }
+}
+
 /** Joins the pieces. Throws a `FormatError` if they are too long for one string. */
 export function wholeOf(text: Text): string {
   let whole = ''
@@ -48,8 +61,22 @@ export function wholeOf(text: Text): string {
   return whole
 }
 
+/**
+ * Appends the next pieces to the text that a reader still needs. That text is at least doubled, so a value over many lines
+ * takes linear time. Returns `undefined` after the last piece.
+ */
+export function extended(kept: string, pieces: Iterator<string>): string | undefined {
+  let more = ''
+  while (more.length <= kept.length) {
+    const { done, value } = pieces.next()
+    if (done) break
+    more = joined(more, value)
+  }
+  return more === '' ? undefined : joined(kept, more)
+}
+
 /** Throws a `FormatError` if the result is too long for one string. */
-export function joined(first: string, second: string): string {
+function joined(first: string, second: string): string {
   try {
     return first + second
   } catch (cause) {

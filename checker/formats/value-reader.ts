@@ -8,7 +8,7 @@
  */
 import type { Json } from '../json.ts'
 import type { KvValue } from '../register/kv-operations.ts'
-import { FormatError, joined, piecesIn, positionIn, type Text } from './text.ts'
+import { extended, FormatError, piecesIn, positionIn, type Text } from './text.ts'
 
 const maximumDepth = 200
 const [newline, blank, hash, comma, zero, nine, semicolon] = [0x0a, 0x20, 0x23, 0x2c, 0x30, 0x39, 0x3b]
@@ -186,17 +186,11 @@ export class ValueReader {
     throw new FormatError(message, ...positionIn(this.#source, offset))
   }
 
-  /** Returns false at the end of the source. At least doubles the text that is kept, so a long value takes linear time. */
+  /** Returns false at the end of the source. */
   #readMore(): boolean {
-    const kept = this.#slice(this.#forgotten, Number.POSITIVE_INFINITY)
-    let more = ''
-    while (more.length <= kept.length) {
-      const { done, value } = this.#pieces.next()
-      if (done) break
-      more = joined(more, value)
-    }
-    if (more === '') return false
-    this.#text = joined(kept, more)
+    const text = extended(this.#slice(this.#forgotten, Number.POSITIVE_INFINITY), this.#pieces)
+    if (text === undefined) return false
+    this.#text = text
     this.#base = this.#forgotten
     return true
   }
