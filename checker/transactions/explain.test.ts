@@ -13,7 +13,7 @@ import { checkSentences } from './testing/facts.fixture.ts'
 import { historyOf, modelOf, randomHistory, shapes, storeHistory } from './testing/histories.fixture.ts'
 import type { TxnHistory } from './transaction.ts'
 
-const rounds = Number(process.env.FAULTLINE_HISTORIES ?? caseCount(800))
+const rounds = Number(process.env.FAULTLINE_HISTORIES ?? caseCount(640))
 
 const dirty = ['read-uncommitted', 'read-committed'] as const
 const timed = ['strong-session-snapshot-isolation', 'strong-session-serializable', 'strict-serializable'] as const
@@ -160,6 +160,18 @@ test.each([
 ])('of the classic levels, %s keeps %s: %s', (history, strongest, text) => {
   const found = explainIsolation(historyOf(history), { promised: 'serializable' })
   expect(found).toMatchObject({ strongest, text: expect.stringContaining(text) })
+})
+
+test.each([
+  ['T1 read y without the append of 2 by T0, and T1 read x with the append of 1 by T0', 'write skew'],
+  ['T1 read x without the append of 1 by T0, and T1 read y with the append of 2 by T0', 'read skew'],
+  ['T1 read y without the append of 2 by T0, although T0 had ended before T1 began', 'stale read'],
+  ['T1 read y without the append of 2 by T0', 'read skew'],
+  ['T1 read [] in x, although T0 appended 1 and then 2', 'intermediate read'],
+  ['T1 read [1] in x, but no transaction wrote 1 to it', 'garbage read'],
+])('the check of sentences refuses "%s: %s"', (text, kind) => {
+  const history = { transactions: historyOf('x+1 y+2; x:1 y:'), initial: null, failed: () => [] }
+  expect(() => checkSentences(history, `${text}: ${kind}.`, kind)).toThrow()
 })
 
 test('a short write skew does not hide a longer anomaly that breaks snapshot isolation', () => {

@@ -37,7 +37,10 @@ export interface IsolationContext {
 }
 
 /** For each level, if the reads do not show all dependencies. */
-const limits = { budget: 200_000, isOver: () => false }
+const limits = { budget: 500_000, isOver: () => false }
+
+/** An anomaly of more transactions is hard to follow. */
+const maxPlain = 6
 
 /** Each of these implies the next one. */
 const classicLevels = ['strict-serializable', 'serializable', 'snapshot-isolation', 'read-committed'] as const
@@ -69,7 +72,8 @@ export function explainIsolation(
   const operations = anomaly.members.flatMap((index) => transactions[index] ?? []).sort(byCall)
   const placeOf = (index: number) => operations.findIndex(({ id }) => id === anomaly.transactions[index]?.id)
   const arrows = reasons?.map(({ from, to, text }) => ({ from: placeOf(from), to: placeOf(to), text }))
-  const hasOther = kind === noOrder && !kept.includes(promised) && !implies(broken, promised)
+  const isTangled = kind === noOrder || operations.length > maxPlain
+  const hasOther = isTangled && !kept.includes(promised) && !implies(broken, promised)
   const sentences = [headline, text, ...(hasOther ? simplerAnomaly(history, arranger, promised) : [])]
   return { ...levels, kind, text: sentences.join(' '), operations, ...(arrows && { arrows }) }
 }
@@ -78,8 +82,11 @@ export function explainIsolation(
 function simplerAnomaly(history: TxnHistory, arranger: Arranger, level: IsolationLevel): readonly string[] {
   const found = arranger.arrange(level, limits)
   if (found.verdict !== 'illegal') return []
-  const { kind, text } = describe(anomalyOf(history, level, found.proof()), history, level)
-  return kind === noOrder ? [] : [`Another anomaly breaks ${levelName(level)}.`, text]
+  const anomaly = anomalyOf(history, level, found.proof())
+  const { kind, text } = describe(anomaly, history, level)
+  return kind === noOrder || anomaly.members.length > maxPlain
+    ? []
+    : [`Another anomaly breaks ${levelName(level)}.`, text]
 }
 
 /** Prefixes each key with the name of its store. */

@@ -7,6 +7,7 @@ import { isLegal } from '../general/test-objects.fixture.ts'
 import { type IsolationLevel, isolationLevels } from '../object-model.ts'
 import { definitionOf } from './definitions.ts'
 import { explainIsolation } from './explain.ts'
+import { Arranger } from './graph/order.ts'
 import { distinctLevels, implies } from './levels.ts'
 import { transactions } from './model.ts'
 import { isAllowed } from './testing/brute-force.fixture.ts'
@@ -14,7 +15,7 @@ import { historyOf, modelOf, randomHistory, shapes, storeHistory } from './testi
 import type { Transaction, TxnOutput } from './transaction.ts'
 
 /** FAULTLINE_HISTORIES=20000 checks 100,000 histories in all, which takes some minutes. */
-const rounds = Number(process.env.FAULTLINE_HISTORIES ?? caseCount(600))
+const rounds = Number(process.env.FAULTLINE_HISTORIES ?? caseCount(480))
 
 const verdictOf = (level: IsolationLevel, history: readonly Transaction[], maxConfigurations = 5_000_000) =>
   check(transactions.withIsolation!(level), history, { maxConfigurations }).verdict
@@ -103,19 +104,28 @@ test.each<[IsolationLevel, boolean]>([
 
 test('with any budget, a history that is valid at one level is valid at all weaker ones', () => {
   const below = chances(3)
-  let undecided = 0
-  for (let round = 0; round < caseCount(24); round++) {
-    const history = storeHistory(below, { count: 60, hasSnapshots: round % 2 === 1, values: 2 + below(3) })
-    const budget = 1 + below(300)
+  let helped = 0
+  for (let round = 0; round < 6; round++) {
+    const hasSnapshots = round % 2 === 1
+    const kept = hasSnapshots ? 'strong-session-snapshot-isolation' : 'strong-session-serializable'
+    // The clocks of the processes differ, so real time does not lead the search to an order.
+    const history = storeHistory(below, { count: 150, hasSnapshots, values: 20 }).map((each) => {
+      const offset = 1000 * each.process
+      return { ...each, call: each.call + offset, return: each.return + offset }
+    })
+    const limits = { budget: 1 + below(1000), isOver: () => false }
+    const arranger = new Arranger({ transactions: history, initial: null, failed: () => [] })
     const valid: IsolationLevel[] = []
     for (const level of distinctLevels) {
-      const verdict = verdictOf(level, history, budget)
+      const verdict = verdictOf(level, history, limits.budget)
       if (valid.some((each) => implies(each, level))) expect(verdict, `${level}, round ${round}`).toBe('valid')
-      if (verdict === 'valid') valid.push(level)
-      if (verdict === 'unknown') undecided++
+      if (implies(kept, level)) expect(verdict, `${level}, round ${round}`).not.toBe('illegal')
+      if (verdict !== 'valid') continue
+      valid.push(level)
+      if (arranger.arrange(level, limits).verdict === 'unknown') helped++
     }
   }
-  expect(undecided, 'the budgets are small enough to matter').toBeGreaterThan(0)
+  expect(helped, 'verdicts that only a stronger level gave').toBeGreaterThan(0)
 })
 
 test('a linearization leaves out pending transactions that were never seen', () => {

@@ -31,7 +31,7 @@ export function* conflictsIn(
   order: ArrayLike<Point>,
   history: TxnHistory,
   { changes, registerReads, irregular }: Dependencies,
-  { reads }: Rules,
+  reads: Rules['reads'],
 ): Generator<Conflict> {
   const { transactions, initial } = history
   const latest = new Map<string, Committed>()

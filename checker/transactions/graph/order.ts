@@ -12,14 +12,13 @@
  */
 import { groupBy } from '../../group-by.ts'
 import type { IsolationLevel } from '../../object-model.ts'
-import type { Limits } from '../../procedure.ts'
 import { type Rules, rules } from '../levels.ts'
 import { sessionOf, type Transaction, type TxnHistory } from '../transaction.ts'
 import { conflictsIn } from './conflicts.ts'
 import { dependenciesOf } from './dependencies.ts'
 import type { Dependencies, Dependency, WrongRead } from './dependency.ts'
 import { endOf, Graph, type Link, type Point } from './graph.ts'
-import { type Cause, searchOrder } from './search.ts'
+import { type Cause, type Found, type Problem, type SearchLimits, searchOrder } from './search.ts'
 
 export type Arranged = { readonly explored: number } & (
   | { readonly verdict: 'valid'; readonly order: readonly Point[] }
@@ -52,14 +51,15 @@ export class Arranger {
     return found
   }
 
-  arrange(level: IsolationLevel, limits: Pick<Limits, 'budget' | 'isOver'>): Arranged {
-    const { reads } = rules[level]
+  arrange(level: IsolationLevel, limits: SearchLimits): Arranged {
+    const { reads, follows } = rules[level]
     const { transactions } = this.#history
     const given = this.dependenciesAt(level)
     const read = given.wrong[0] ?? (reads === 'committed' ? undefined : given.unrepeatable[0])
     if (read !== undefined) return illegal(() => ({ members: membersOfRead(transactions, read), read }))
-    const { size, dependencies } = withTimes(transactions, given, rules[level])
-    const { order, cycle } = sort(transactions, { size, dependencies }, level)
+    const known = { size: given.size, dependencies: given.known }
+    const edges = follows === 'none' ? known : withTimes(known, follows, spansOf(transactions))
+    const { order, cycle } = sort(transactions, edges, level)
     if (cycle !== undefined) {
       return illegal(() => {
         const shortest = cycle()
@@ -72,16 +72,46 @@ export class Arranger {
       const reason = `dirty reads of the key ${key} do not show the order of its changes; append each item only once, and do not write the key`
       return { verdict: 'unknown', reason, explored: 0 }
     }
-    const conflicts = (each: ArrayLike<Point>) => conflictsIn(each, this.#history, given, rules[level])
-    if (conflicts(order).next().done) return { verdict: 'valid', order, explored: 0 }
-    const link = linkAt(reads, transactions.length)
-    const known = linksOf(dependencies, reads, transactions.length)
-    const found = searchOrder({ points: 2 * size, order, known, link, conflictsIn: conflicts }, limits)
+    if (conflictsIn(order, this.#history, given, reads).next().done) return { verdict: 'valid', order, explored: 0 }
+    const likely = follows === 'time' ? undefined : this.#likelyOrder(level, edges, limits)
+    if (likely !== undefined) return { verdict: 'valid', order: likely, explored: 0 }
+    const found = this.#search(level, edges, order, limits)
     const { causes, explored } = found
     if (causes !== undefined) return illegal(() => ({ members: membersOf(causes, transactions.length) }), explored)
     return found.order === undefined
       ? { verdict: 'unknown', explored }
       : { verdict: 'valid', order: found.order, explored }
+  }
+
+  /**
+   * Most stores respect real time even if they do not promise it, or at least for transactions that change something.
+   * These times leave the search few choices, so it tries them first, without any budget. Further dependencies only
+   * remove orders, so an order that it finds is one that the level allows. A failure says nothing.
+   */
+  #likelyOrder(level: IsolationLevel, own: Edges<Dependency>, { isOver }: SearchLimits): readonly Point[] | undefined {
+    const { transactions } = this.#history
+    const all = spansOf(transactions)
+    const writers = all.filter(({ transaction }) => transaction.input.parts.some(({ f }) => f !== 'r'))
+    for (const spans of writers.length < all.length ? [all, writers] : [all]) {
+      const edges = withTimes(own, 'time', spans)
+      const { order, cycle } = sort(transactions, edges, level)
+      const found = cycle === undefined ? this.#search(level, edges, order, { budget: 0, isOver }) : undefined
+      if (found?.order !== undefined) return found.order
+    }
+    return undefined
+  }
+
+  #search(level: IsolationLevel, edges: Edges<Dependency>, order: readonly Point[], limits: SearchLimits): Found {
+    const { reads } = rules[level]
+    const { length } = this.#history.transactions
+    const problem: Problem = {
+      points: 2 * edges.size,
+      order,
+      known: linksOf(edges.dependencies, reads, length),
+      link: linkAt(reads, length),
+      conflictsIn: (each) => conflictsIn(each, this.#history, this.dependenciesAt(level), reads),
+    }
+    return searchOrder(problem, limits)
   }
 }
 
@@ -143,15 +173,9 @@ function spansOf(transactions: readonly Transaction[]): readonly Span[] {
 }
 
 /** Adds the dependencies `time` or `session`, through chains with one junction for each end. */
-function withTimes(
-  transactions: readonly Transaction[],
-  given: Dependencies,
-  { follows: kind }: Rules,
-): Edges<Dependency> {
-  if (kind === 'none') return { size: given.size, dependencies: given.known }
-  const dependencies = [...given.known]
-  const all = spansOf(transactions)
-  let size = given.size
+function withTimes(given: Edges<Dependency>, kind: 'time' | 'session', all: readonly Span[]): Edges<Dependency> {
+  const dependencies = [...given.dependencies]
+  let { size } = given
   for (const byEnd of kind === 'time' ? [all] : groupBy(all, ({ transaction }) => sessionOf(transaction)).values()) {
     for (const [place, { index }] of byEnd.entries()) {
       dependencies.push({ kind, from: index, to: size + place })

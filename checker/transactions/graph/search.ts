@@ -23,6 +23,8 @@ export interface Problem {
   conflictsIn(order: ArrayLike<Point>): Iterable<Conflict>
 }
 
+export type SearchLimits = Pick<Limits, 'budget' | 'isOver'>
+
 /** Without `order` and `causes`, the limits were reached. */
 export interface Found {
   readonly order?: readonly Point[]
@@ -50,13 +52,13 @@ interface Guess extends Link {
 }
 
 /** So many steps through the graph or the order take about as long as a configuration of the general search. */
-const stepsPerConfiguration = 100
+const stepsPerConfiguration = 25
 /** The cost of a new link, in steps. It also limits the memory. */
 const stepsPerLink = 200
 /** An ordinary history needs fewer steps for each point. They are not charged, as only the budget ends a hard search. */
-const freeSteps = 1000
+const freeSteps = 2000
 
-export function searchOrder(problem: Problem, limits: Pick<Limits, 'budget' | 'isOver'>): Found {
+export function searchOrder(problem: Problem, limits: SearchLimits): Found {
   return new Search(problem).run(limits)
 }
 
@@ -78,7 +80,7 @@ class Search {
     return Math.max(0, Math.ceil(steps / stepsPerConfiguration))
   }
 
-  run({ budget, isOver }: Pick<Limits, 'budget' | 'isOver'>): Found {
+  run({ budget, isOver }: SearchLimits): Found {
     const graph = this.#graph
     for (let mayGuess = false; ; ) {
       const before = this.#added
