@@ -1,4 +1,5 @@
 /** A counter: `add` changes the sum and may return it, `read` returns it. */
+import { decideBounds } from '../collections/counter-bounds.ts'
 import type { Model } from '../model.ts'
 import {
   answerText,
@@ -45,6 +46,12 @@ export const counter: ObjectModel<number, CounterInput, CounterOutput> = {
       : `${callText(input)}${answerText(output)}`,
   describeState: String,
   explain: explainSum,
+  procedures: [
+    {
+      name: 'bounds',
+      decide: (model, operations) => (model.step === step ? decideBounds(model.init(), operations) : undefined),
+    },
+  ],
   codec: {
     input(op) {
       if (op.f === 'read') return { f: 'read', ...keyOf(op) }
