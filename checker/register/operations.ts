@@ -40,7 +40,6 @@ export interface RegisterHistory {
   readonly values: number
 }
 
-type Mutable<T> = { -readonly [field in keyof T]: T[field] }
 type KvOperation = Operation<KvInput, KvOutput>
 export type Effect = Pick<RegisterOperation, 'meets' | 'refuses' | 'puts'>
 
@@ -80,21 +79,23 @@ function effectOf(operation: KvOperation, idOf: (value: KvValue) => number): Eff
   switch (input.f) {
     case 'read':
       if (isPending(operation)) return undefined
-      return output?.value === undefined ? nothing : { ...nothing, meets: idOf(output.value) }
+      return output?.value === undefined ? nothing : { meets: idOf(output.value), refuses: none, puts: none }
     case 'write':
-      return { ...nothing, puts: idOf(input.value) }
+      return { meets: none, refuses: none, puts: idOf(input.value) }
     case 'delete':
-      return { ...nothing, puts: idOf(null) }
+      return { meets: none, refuses: none, puts: idOf(null) }
     case 'cas': {
       const [from, to] = input.value
       if (isPending(operation)) {
-        return from === to || output?.swapped === false ? undefined : { ...nothing, meets: idOf(from), puts: idOf(to) }
+        return from === to || output?.swapped === false
+          ? undefined
+          : { meets: idOf(from), refuses: none, puts: idOf(to) }
       }
       if (output?.swapped === undefined) return nothing
-      if (output.swapped) return { ...nothing, meets: idOf(from), puts: from === to ? none : idOf(to) }
-      if (output.found === undefined) return { ...nothing, refuses: idOf(from) }
+      if (output.swapped) return { meets: idOf(from), refuses: none, puts: from === to ? none : idOf(to) }
+      if (output.found === undefined) return { meets: none, refuses: idOf(from), puts: none }
       // No register refuses a compare-and-set that found what it expected.
-      return { ...nothing, meets: idOf(output.found), refuses: output.found === from ? idOf(from) : none }
+      return { meets: idOf(output.found), refuses: output.found === from ? idOf(from) : none, puts: none }
     }
     case 'append':
       throw new Error('a history with appends must be left to other procedures')
@@ -108,24 +109,26 @@ export function withPositions<T extends Pick<KvOperation, 'call' | 'return'>>(
   operations: readonly T[],
   effectOf: (operation: T, index: number) => Effect | undefined,
 ): readonly RegisterOperation[] {
-  const byCall: Mutable<RegisterOperation>[] = []
-  operations.forEach((operation, index) => {
-    const effect = effectOf(operation, index)
-    if (effect === undefined) return
-    const { meets, refuses, puts } = effect
-    byCall.push({ meets, refuses, puts, call: operation.call, return: operation.return, operation: index })
-  })
-  byCall.sort((a, b) => a.call - b.call)
-  const returned = byCall.filter((each) => each.return < Number.POSITIVE_INFINITY).sort((a, b) => a.return - b.return)
-  let position = 0
-  let called = 0
-  for (const each of returned) {
-    for (let next = byCall[called]; next !== undefined && next.call <= each.return; next = byCall[++called]) {
-      next.call = position++
+  const effects = operations.map(effectOf)
+  const byCall: number[] = []
+  for (let index = 0; index < operations.length; index++) if (effects[index] !== undefined) byCall.push(index)
+  const callOf = (index: number) => (operations[index] as T).call
+  const returnOf = (index: number) => (operations[index] as T).return
+  byCall.sort((a, b) => callOf(a) - callOf(b))
+  const byReturn = byCall.filter((index) => returnOf(index) < Number.POSITIVE_INFINITY)
+  byReturn.sort((a, b) => returnOf(a) - returnOf(b))
+  const calls = new Int32Array(operations.length)
+  const returns = new Int32Array(operations.length).fill(infinity)
+  let [position, returned] = [0, 0]
+  for (const index of byCall) {
+    for (; returned < byReturn.length && returnOf(byReturn[returned] as number) < callOf(index); returned++) {
+      returns[byReturn[returned] as number] = position++
     }
-    each.return = position++
+    calls[index] = position++
   }
-  for (const each of byCall.slice(called)) each.call = position++
-  for (const each of byCall) if (each.return === Number.POSITIVE_INFINITY) each.return = infinity
-  return byCall
+  for (const index of byReturn.slice(returned)) returns[index] = position++
+  return byCall.map((operation) => {
+    const { meets, refuses, puts } = effects[operation] ?? nothing
+    return { meets, refuses, puts, call: calls[operation] ?? 0, return: returns[operation] ?? infinity, operation }
+  })
 }

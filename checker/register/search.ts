@@ -68,6 +68,7 @@
 import { budgetExhausted, type Decision, type Limits, type Procedure, refuseForMemory } from '../procedure.ts'
 import { isContradictory } from './blocks.ts'
 import type { KvInput, KvOutput, KvState } from './kv-operations.ts'
+import { likelyHistory } from './likely.ts'
 import { none, type RegisterHistory, registerHistory } from './operations.ts'
 import {
   afterMove,
@@ -106,7 +107,15 @@ export const registerSearch: Procedure<KvState, KvInput, KvOutput> = {
 }
 
 export function decideRegister(history: RegisterHistory, limits: Limits): Decision {
-  return isContradictory(history) ? { verdict: 'illegal', order: [], explored: 0 } : searchRegister(history, limits)
+  if (isContradictory(history)) return { verdict: 'illegal', order: [], explored: 0 }
+  const likely = likelyHistory(history)
+  if (likely === undefined) return searchRegister(history, limits)
+  const search = new DepthFirstSearch(historyOf(likely), limits)
+  const verdict = search.run(Math.floor(limits.budget / 2))
+  const { explored, farthest } = search
+  if (verdict === 'valid') return { verdict, order: orderOf(farthest.trail), explored }
+  const exact = searchRegister(history, { ...limits, budget: limits.budget - explored })
+  return { ...exact, explored: explored + exact.explored }
 }
 
 export function searchRegister(given: RegisterHistory, limits: Limits): Decision {
