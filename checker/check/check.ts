@@ -113,6 +113,7 @@ function schedule<S, I, O, Op extends Operation<I, O>>(
         attempt,
         isOver: watch.isOver,
         watch,
+        undecided: open.length,
         ...memory,
       })
       explored += work

@@ -1,6 +1,6 @@
 /** The operations of one key and the latest decision about them. */
 
-import { search } from '../general/search.ts'
+import { defaultBytes, Search } from '../general/search.ts'
 import type { Model } from '../model.ts'
 import type { Operation } from '../operation.ts'
 import { budgetExhausted, type Decision, type Limits, type Procedure } from '../procedure.ts'
@@ -12,6 +12,8 @@ const generalSearch = 'general search'
 
 export interface Turn extends Limits {
   readonly watch: Watch
+  /** The number of undecided partitions. They share the memory for searches that wait for their next turn. */
+  readonly undecided: number
 }
 
 /** Why the check ended, as reasons for the partitions that are still undecided. */
@@ -29,6 +31,8 @@ export class Partition<S, I, O, Op extends Operation<I, O>> {
   /** The procedures that have not rejected these operations yet. */
   #procedures: readonly Procedure<S, I, O>[]
   #simplified: { readonly model: Model<S, I, O>; readonly operations: readonly Operation<I, O>[] } | undefined
+  /** The general search of the last turn, if the next turn can continue it. */
+  #paused: Search<S, I, O> | undefined
   #engine = 'none'
   #decision: Decision | undefined
   #explored = 0
@@ -77,11 +81,12 @@ export class Partition<S, I, O, Op extends Operation<I, O>> {
     return this.#search(turn)
   }
 
-  #search({ budget, isOver, maxBytes, watch }: Turn): Decision {
+  #search({ budget, isOver, maxBytes = defaultBytes, watch, undecided }: Turn): Decision {
     this.#simplified ??= this.#model.simplify?.(this.operations) ?? { model: this.#model, operations: this.operations }
     const { model, operations } = this.#simplified
-    const memory = maxBytes === undefined ? {} : { maxBytes }
-    const { stuck, ...found } = search(model, operations, { budget, isOver, context: watch, ...memory })
+    const search = this.#paused ?? new Search(model, operations, { context: watch, maxBytes })
+    const { stuck, ...found } = search.run({ budget, isOver })
+    this.#paused = found.verdict === 'unknown' && search.bytes * undecided <= maxBytes ? search : undefined
     return stuck === undefined ? found : { ...found, stuck }
   }
 

@@ -2,9 +2,10 @@
  * The proof of a valid verdict: replays the linearization against the times and the model, independently of the engine
  * that found it. It is one pass, which takes a fraction of a second for a million operations, so it is always done.
  */
-import { fingerprint } from '../fingerprint.ts'
+import { Numbering } from '../general/hash-index.ts'
 import type { Model } from '../model.ts'
 import { isPending, type Operation } from '../operation.ts'
+import { hashOfData, isSameData } from '../plain-data.ts'
 
 /**
  * Returns the first problem of an order of operations, or `undefined` if it is a linearization: it respects the times,
@@ -66,16 +67,7 @@ function step<S, I, O>(model: Model<S, I, O>, states: readonly S[], { input, out
 
 /** Removes duplicate states. Without this, a coin that is thrown thirty times would have a billion states. */
 function distinct<S, I, O>({ hash, equal }: Model<S, I, O>, states: readonly S[]): readonly S[] {
-  const found = new Map<string | number, S[]>()
-  for (const state of states) {
-    const name = hash === undefined ? (equal === undefined ? fingerprint(state) : 0) : hash(state)
-    const others = found.get(name)
-    if (others === undefined) found.set(name, [state])
-    else if (!others.some((other) => isSame(equal, other, state))) others.push(state)
-  }
-  return [...found.values()].flat()
-}
-
-function isSame<S>(equal: ((a: S, b: S) => boolean) | undefined, a: S, b: S): boolean {
-  return equal === undefined ? fingerprint(a) === fingerprint(b) : equal(a, b)
+  const found = new Numbering<S>(equal ?? isSameData)
+  for (const state of states) found.numberOf(state, hashOfData(equal === undefined ? state : hash?.(state)))
+  return found.values
 }

@@ -1,113 +1,132 @@
 /**
- * Turns a model into a state machine over small integers, and caches all steps. If a step of a nondeterministic model
- * leads to several states, the search continues from the set of these states (the power set construction), so it does
- * not branch over them. Operations with equal input and output have the same class. Equal sets have the same number.
+ * Turns a model into a state machine over small integers, and caches its latest steps. If a step of a nondeterministic
+ * model leads to several states, the search continues from the set of these states (the power set construction), so it
+ * does not branch over them. Operations with equal input and output have the same class. Equal sets have the same
+ * number: an even one for a single state, an odd one for several.
  */
-import { fingerprint } from '../fingerprint.ts'
 import type { Model, StepContext } from '../model.ts'
 import type { Operation } from '../operation.ts'
+import { hashOfData, isSameData, mixed } from '../plain-data.ts'
+import { Numbering } from './hash-index.ts'
 
 /** The result of `successor` if the state does not accept the operation. */
 export const refused = -1
-/** The result of `successor` if, according to the model, no later state accepts the operation either. */
-export const lost = -2
 
 interface OperationClass<I, O> {
   readonly input: I
   readonly output: O | undefined
-  readonly isReadOnly: boolean
 }
 
-/** The approximate memory of a state and of its steps. */
+/** The approximate memory of a state. */
 const bytesPerState = 400
+/** The cache of steps grows up to this many slots. A larger one no longer fits into the cache of the processor. */
+const maxSlots = 1 << 14
 
 export class Machine<S, I, O> {
   readonly initial: number
   readonly #model: Model<S, I, O>
   readonly #context: StepContext | undefined
-  /** Nearly always sets of one state. */
-  readonly #sets: (readonly S[])[] = []
-  readonly #setNumbers = new Map<string, number>()
-  /** For each set, the results of the known steps by class of operation. */
-  readonly #steps: Map<number, number>[] = []
-  /** The states by the hash that the model gives them, or by their content, with a number for each. */
-  readonly #states = new Map<string | number, { readonly state: S; readonly number: number }[]>()
-  #stateCount = 0
-  readonly #classes: OperationClass<I, O>[] = []
-  readonly #classNumbers = new Map<string, number>()
+  readonly #states: Numbering<S>
+  /** Sets of several states, as sorted lists of their numbers. */
+  readonly #sets = new Numbering<readonly number[]>(isSameData)
+  readonly #classes = new Numbering<OperationClass<I, O>>(isSameClass)
+  readonly #isReadOnly: boolean[] = []
+  /** Three words for each slot: a set, a class and their successor. A new step replaces the one in its slot. */
+  #steps = new Int32Array(3 * 64).fill(refused)
+  #slots = 64
+  #misses = 0
 
   constructor(model: Model<S, I, O>, context: StepContext | undefined) {
     this.#model = model
     this.#context = context
-    this.initial = this.#setOf([model.init()])
+    this.#states = new Numbering<S>(model.equal ?? isSameData)
+    this.initial = 2 * this.#numberOf(model.init())
   }
 
   get bytes(): number {
-    return this.#sets.length * bytesPerState
+    return (this.#states.values.length + this.#sets.values.length) * bytesPerState
   }
 
   classOf({ input, output }: Operation<I, O>): number {
-    const name = `${fingerprint(input)} ${fingerprint(output)}`
-    const known = this.#classNumbers.get(name)
-    if (known !== undefined) return known
-    this.#classNumbers.set(name, this.#classes.length)
-    return this.#classes.push({ input, output, isReadOnly: this.#model.readOnly?.(input, output) ?? false }) - 1
+    const number = this.#classes.numberOf({ input, output }, mixed(hashOfData(input), hashOfData(output)))
+    this.#isReadOnly[number] ??= this.#model.readOnly?.(input, output) ?? false
+    return number
   }
 
   isReadOnly(operationClass: number): boolean {
-    return this.#classes[operationClass]?.isReadOnly === true
+    return this.#isReadOnly[operationClass] === true
   }
 
-  /** The set of states after an operation of this class; `refused` or `lost` if it is empty. */
+  /** Whether the model says that neither these states nor any later ones accept an operation of this class. */
+  isLost(set: number, operationClass: number): boolean {
+    const model = this.#model
+    // A model of the first release with `resets` may have a `lost` that is wrong.
+    if (model.lost === undefined || model.resets !== undefined) return false
+    if (this.successor(set, operationClass) !== refused) return false
+    const { input, output } = this.#classAt(operationClass)
+    return this.#membersOf(set).every((state) => model.lost?.(this.#states.values[state] as S, input, output) === true)
+  }
+
+  /** The set of states after an operation of this class; `refused` if it is empty. */
   successor(set: number, operationClass: number): number {
-    const known = this.#steps[set]?.get(operationClass)
-    if (known !== undefined) return known
-    const found = this.#step(set, operationClass)
-    this.#steps[set]?.set(operationClass, found)
+    const steps = this.#steps
+    const at = 3 * (mixed(set, operationClass) & (this.#slots - 1))
+    if (steps[at] === set && steps[at + 1] === operationClass) return steps[at + 2] ?? refused
+    const found = set % 2 === 0 ? this.#stepOfOne(set, operationClass) : this.#stepOfSeveral(set, operationClass)
+    steps[at] = set
+    steps[at + 1] = operationClass
+    steps[at + 2] = found
+    if (++this.#misses === this.#slots && this.#slots < maxSlots) {
+      this.#slots *= 4
+      this.#steps = new Int32Array(3 * this.#slots).fill(refused)
+    }
     return found
   }
 
-  #step(set: number, operationClass: number): number {
-    const states = this.#sets[set]
-    const known = this.#classes[operationClass]
-    if (states === undefined || known === undefined) throw new RangeError(`no set ${set} or class ${operationClass}`)
-    const { input, output, isReadOnly } = known
-    const model = this.#model
-    const found = states.flatMap((state) => {
-      const next = model.step(state, input, output, this.#context)
-      if (!isReadOnly || next.length === 0 || this.#context?.expired() === true) return next
-      if (next.length === 1 && this.#numberOf(next[0] as S) === this.#numberOf(state)) return next
-      throw new Error(
-        `the model's readOnly is true for ${shown(input)}, but its step changes the state ${shown(state)}`,
-      )
-    })
-    if (found.length > 0) return this.#setOf(found)
-    // A model of the first release with `resets` may have a `lost` that is wrong.
-    const isLost = model.resets === undefined && states.every((state) => model.lost?.(state, input, output) === true)
-    return isLost ? lost : refused
+  #stepOfOne(set: number, operationClass: number): number {
+    const state = this.#states.values[set >> 1] as S
+    const { input, output } = this.#classAt(operationClass)
+    const next = this.#model.step(state, input, output, this.#context)
+    if (next.length === 0) return refused
+    if (next.length === 1 && next[0] === state) return set
+    const found =
+      next.length === 1 ? 2 * this.#numberOf(next[0] as S) : this.#setOf(next.map((each) => this.#numberOf(each)))
+    if (found === set || !this.isReadOnly(operationClass) || this.#context?.expired() === true) return found
+    throw new Error(`the model's readOnly is true for ${shown(input)}, but its step changes the state ${shown(state)}`)
   }
 
-  /** The number of a set of states. The list may be in any order and contain duplicates. */
-  #setOf(states: readonly S[]): number {
-    const distinct = new Map(states.map((state) => [this.#numberOf(state), state]))
-    const name = [...distinct.keys()].sort((a, b) => a - b).join()
-    const known = this.#setNumbers.get(name)
-    if (known !== undefined) return known
-    this.#setNumbers.set(name, this.#sets.length)
-    this.#steps.push(new Map())
-    return this.#sets.push([...distinct.values()]) - 1
+  #stepOfSeveral(set: number, operationClass: number): number {
+    const next = this.#membersOf(set).flatMap((state) => this.#membersOf(this.successor(2 * state, operationClass)))
+    return this.#setOf(next)
+  }
+
+  #membersOf(set: number): readonly number[] {
+    if (set === refused) return []
+    return set % 2 === 0 ? [set >> 1] : (this.#sets.values[set >> 1] ?? [])
+  }
+
+  /** The numbers of the states may be in any order and repeat. */
+  #setOf(states: readonly number[]): number {
+    const distinct = [...new Set(states)].sort((a, b) => a - b)
+    const [first] = distinct
+    if (first === undefined) return refused
+    return distinct.length === 1 ? 2 * first : 2 * this.#sets.numberOf(distinct, hashOfData(distinct)) + 1
   }
 
   #numberOf(state: S): number {
     const { equal, hash } = this.#model
-    const name = equal === undefined ? fingerprint(state) : (hash?.(state) ?? 0)
-    const alike = this.#states.get(name) ?? []
-    const known = alike.find((other) => equal === undefined || equal(other.state, state))
-    if (known !== undefined) return known.number
-    if (alike.length === 0) this.#states.set(name, alike)
-    alike.push({ state, number: this.#stateCount })
-    return this.#stateCount++
+    return this.#states.numberOf(state, hashOfData(equal === undefined ? state : hash?.(state)))
   }
+
+  #classAt(operationClass: number): OperationClass<I, O> {
+    const known = this.#classes.values[operationClass]
+    if (known === undefined) throw new RangeError(`no class ${operationClass}`)
+    return known
+  }
+}
+
+function isSameClass(a: OperationClass<unknown, unknown>, b: OperationClass<unknown, unknown>): boolean {
+  return isSameData(a.input, b.input) && isSameData(a.output, b.output)
 }
 
 function shown(value: unknown): string {

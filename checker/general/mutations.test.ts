@@ -17,6 +17,7 @@ import type { search } from './search.ts'
 import {
   isLegal,
   listsSubject,
+  plainRegisterObject,
   randomHistory,
   registerObject,
   rowObject,
@@ -71,78 +72,79 @@ function txn(
   return { id, process: id, input: { parts }, output, call, return: end }
 }
 
-/** Only the write of 2 may take effect before the first read. The search also tries it after the write of 1. */
+/** The refusal needs one of the pending writes. The search first tries the write of 2, which the read needs later. */
 const pendingWrites: readonly Operation<KvInput, KvOutput>[] = [
-  ...[1, 2, 3, 4].map((value) => {
+  ...[1, 2].map((value) => {
     const input = { f: 'write', value } as const
     return { id: value, process: value, input, output: undefined, call: 0, return: Number.POSITIVE_INFINITY }
   }),
-  { id: 5, process: 5, input: { f: 'read' }, output: { value: 2 }, call: 1, return: 2 },
-  { id: 6, process: 5, input: { f: 'read' }, output: { value: 1 }, call: 3, return: 4 },
+  { id: 3, process: 3, input: { f: 'cas', value: [null, 5] }, output: { swapped: false }, call: 1, return: 2 },
+  { id: 4, process: 3, input: { f: 'write', value: 0 }, output: {}, call: 3, return: 4 },
+  { id: 5, process: 3, input: { f: 'read' }, output: { value: 2 }, call: 5, return: 6 },
 ]
 
 const mutations: readonly Mutation[] = [
   {
     name: 'of equal operations, the last to return is tried instead of the first',
-    file: 'search.ts',
-    from: 'item.return < other.return',
-    to: 'item.return > other.return',
+    file: 'moves.ts',
+    from: 'returnsBefore(other, item)',
+    to: 'returnsBefore(item, other)',
     testObject: registerObject,
   },
   {
     name: 'operations with equal inputs but different outputs count as equal',
     file: 'machine.ts',
-    from: 'fingerprint(output)',
-    to: '0',
+    from: 'const { input, output } = this.#classAt(operationClass)\n    const next',
+    to: 'const { input, output } = this.#classes.values.find((each) => isSameData(each.input, this.#classAt(operationClass).input))\n    const next',
     testObject: registerObject,
   },
   {
-    name: 'a visited configuration with more pending operations used prunes one with fewer',
-    file: 'search.ts',
-    from: 'count <= (other.used',
-    to: 'count >= (other.used',
+    name: 'a visited configuration prunes one that has used other pending operations',
+    file: 'visited.ts',
+    from: 'this.#pending.includes(this.#used[entry])',
+    to: 'true',
     testObject: registerObject,
     history: pendingWrites,
   },
   {
     name: 'a visited configuration with fewer reads placed prunes one with more',
-    file: 'search.ts',
-    from: 'at === one.open.length && ',
+    file: 'visited.ts',
+    from: 'if (at < end) return false',
     to: '',
     testObject: tossObject,
   },
   {
     name: 'pending operations take effect before their call',
-    file: 'search.ts',
-    from: 'item !== undefined && item.call <= due.return',
-    to: 'item !== undefined',
+    file: 'pending.ts',
+    from: '.call <= due.return',
+    to: '.call <= Infinity',
     testObject: registerObject,
   },
   {
     name: 'operations that touch at one timestamp are not concurrent',
-    file: 'search.ts',
+    file: 'configuration.ts',
     from: 'next.call <= due.return',
     to: 'next.call < due.return',
     testObject: registerObject,
   },
   {
     name: 'only operations with a scope of the due one are tried before it',
-    file: 'search.ts',
+    file: 'moves.ts',
     from: 'size < connected.size;',
     to: 'false;',
     testObject: listsSubject,
   },
   {
     name: 'pending operations connect no scopes',
-    file: 'search.ts',
-    from: '[...configuration.open, ...this.#nextPending(configuration, due).map(({ item }) => item)]',
-    to: 'configuration.open',
+    file: 'moves.ts',
+    from: 'others.push(item)',
+    to: 'continue',
     testObject: listsSubject,
     history: joined,
   },
   {
     name: 'scopes are connected in one pass over the operations',
-    file: 'search.ts',
+    file: 'moves.ts',
     from: 'size = connected.size\n',
     to: 'size = Number.POSITIVE_INFINITY\n',
     testObject: rowObject,
@@ -150,16 +152,37 @@ const mutations: readonly Mutation[] = [
   },
   {
     name: 'a read that excludes some of the possible states is placed without an alternative',
-    file: 'search.ts',
-    from: 'item.class) === start.state',
-    to: 'item.class) >= 0',
+    file: 'configuration.ts',
+    from: 'each.class) === state',
+    to: 'each.class) >= 0',
     testObject: tossObject,
+  },
+  {
+    name: 'a move counts as a detour although a read lies between it and the pending operation',
+    file: 'configuration.ts',
+    from: 'trail?.item === item ? before.state : refused',
+    to: 'before.state',
+    testObject: registerObject,
+  },
+  {
+    name: 'a move counts as a detour if it is possible without the pending operation, but with another result',
+    file: 'moves.ts',
+    from: 'from.stateBeforePending, item.class) === state',
+    to: 'from.stateBeforePending, item.class) !== refused',
+    testObject: listsSubject,
+  },
+  {
+    name: 'the alternatives to an operation that leaves the state as it is are dropped',
+    file: 'walk.ts',
+    from: 'this.#agenda.add(moves, costs.insteadOfIdle)',
+    to: '',
+    testObject: plainRegisterObject,
   },
   {
     name: 'a set of states is reduced to one state',
     file: 'machine.ts',
-    from: '[...distinct.values()]',
-    to: '[...distinct.values()].slice(0, 1)',
+    from: '[...new Set(states)]',
+    to: 'states.slice(0, 1)',
     testObject: tossObject,
   },
 ]
@@ -169,9 +192,10 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 test('an unchanged copy of the search decides all these histories correctly', async () => {
   const copy = await searchWith(undefined)
-  const testObjects = [registerObject, listsSubject, separateListsSubject, tossObject]
+  const testObjects = [registerObject, plainRegisterObject, listsSubject, separateListsSubject, tossObject]
   for (const subject of testObjects) expect(firstWrong(copy, subject, caseCount(1000))).toBe(-1)
   expect(firstWrong(copy, rowObject, caseCount(1000), { history: chain })).toBe(-1)
+  expect(firstWrong(copy, registerObject, 1, { history: pendingWrites })).toBe(-1)
   expect(firstWrong(copy, listsSubject, 1, { history: joined })).toBe(-1)
 })
 

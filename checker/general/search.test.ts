@@ -5,11 +5,13 @@ import { chances } from '../chances.fixture.ts'
 import { replay } from '../check/replay.ts'
 import type { Model } from '../model.ts'
 import type { Operation } from '../operation.ts'
-import { type SearchOptions, search } from './search.ts'
+import { historyOf, orderOf } from './configuration.ts'
+import { Search, type SearchOptions, search } from './search.ts'
 import {
   firstStuck,
   isLegal,
   listsSubject,
+  plainRegisterObject,
   randomHistory,
   registerObject,
   rowObject,
@@ -17,12 +19,14 @@ import {
   type TestObject,
   tossObject,
 } from './test-objects.fixture.ts'
+import { Walk } from './walk.ts'
 
 const unlimited: SearchOptions = { budget: Number.POSITIVE_INFINITY, isOver: () => false }
 const variants = { 'the search': unlimited, 'the search with a tiny cache': { ...unlimited, maxBytes: 1 } }
 // biome-ignore lint/suspicious/noExplicitAny: testObjects differ in all their types, and each is only used with itself.
 const testObjects: Record<string, TestObject<any, any, any>> = {
   'a register': registerObject,
+  'a register without hints': plainRegisterObject,
   'lists and transactions': listsSubject,
   'lists of separate keys': separateListsSubject,
   'a row of registers': rowObject,
@@ -57,8 +61,31 @@ describe.each(Object.entries(testObjects))('the search over %s', (_, testObject)
       const expected = isLegal(model, operations) ? 'valid' : 'illegal'
       seen[expected]++
       expect(search(model, operations, unlimited).verdict, `round ${round}`).toBe(expected)
+      // Short histories end before the depth-first walk gets a turn, and before the agenda is full.
+      for (const [strategy, maxBytes] of [
+        ['depth first', 2 ** 20],
+        ['likely first', 4000],
+      ] as const) {
+        const walk = new Walk(historyOf(model, operations, undefined), strategy, maxBytes)
+        expect(walk.run(1e9, 1e9), `${strategy}, round ${round}`).toBe(expected)
+        const placed = orderOf(walk.farthest).map((index) => operations[index]!)
+        expect(replay(model, placed, expected === 'valid' ? operations : [])).toBeUndefined()
+      }
     }
     expect(Math.min(seen.valid, seen.illegal)).toBeGreaterThan(caseCount(50))
+  })
+
+  test('a search that is continued after each configuration reaches the same verdict', () => {
+    const below = chances(4)
+    for (let round = 0; round < caseCount(200); round++) {
+      const operations = randomHistory(testObject, below, { most: 12, span: 20 })
+      const paused = new Search(model, operations, {})
+      let result = paused.run({ ...unlimited, budget: 0 })
+      for (let turn = 0; result.verdict === 'unknown' && turn < 1e5; turn++)
+        result = paused.run({ ...unlimited, budget: 1 })
+      const { verdict, stuck } = search(model, operations, unlimited)
+      expect(result).toMatchObject({ verdict, stuck })
+    }
   })
 
   test('names the first return that no order passes, with an order up to that return', () => {
@@ -130,6 +157,29 @@ test('a step that throws does not affect the next search', () => {
   }
   expect(() => search(failing, operations, unlimited)).toThrow('broken')
   expect(search(counter, operations, unlimited)).toEqual(before)
+})
+
+describe('many pending operations', () => {
+  /** A string. An input is appended to it, and an output is the whole string before that. */
+  const text: Model<string, string, string> = {
+    init: () => '',
+    step: (state, input, output) => (output === undefined || output === state ? [state + input] : []),
+  }
+  const letters = [...'abcdefghijklmnopqrst']
+  const pending = letters.map((input, id) => ({ id, process: id, input, output: undefined, call: id, return: 1 / 0 }))
+  const append = (id: number, input: string, output: string | undefined, call: number, end: number) => {
+    return { id, process: id, input, output, call, return: end }
+  }
+
+  test('a wrong order of two operations is corrected before all combinations of pending ones are tried', () => {
+    const last = [append(20, '1', undefined, 30, 32), append(21, '2', undefined, 31, 33), append(22, '', '21', 34, 35)]
+    expect(search(text, [...pending, ...last], { ...unlimited, budget: 100 }).verdict).toBe('valid')
+  })
+
+  test('they may all take effect in the order of their calls', () => {
+    const read = append(20, '', letters.join(''), 30, 31)
+    expect(search(text, [...pending, read], { ...unlimited, budget: 20_000 }).verdict).toBe('valid')
+  })
 })
 
 describe('limits', () => {

@@ -113,6 +113,12 @@ export const registerObject: TestObject<KvState, KvInput, KvOutput> = {
   answer: kvAnswer,
 }
 
+/** The same register without hints, so that the search does not know which operations are read-only. */
+export const plainRegisterObject: TestObject<KvState, KvInput, KvOutput> = {
+  ...registerObject,
+  model: { init: registerObject.model.init, step: registerObject.model.step },
+}
+
 /** Removes the versions from the states. No output shows them here, and without them many more states are equal. */
 function unversioned(model: KvModel): KvModel {
   return {

@@ -4,7 +4,6 @@
  */
 import type { Container } from '../collections/container-replay.ts'
 import { decideContainer } from '../collections/containers.ts'
-import { fingerprint } from '../fingerprint.ts'
 import { groupBy } from '../group-by.ts'
 import type { Model } from '../model.ts'
 import {
@@ -19,6 +18,7 @@ import {
   throwUnknownFunction,
 } from '../object-model.ts'
 import type { Operation } from '../operation.ts'
+import { hashOfData } from '../plain-data.ts'
 import { isSameList } from './list.ts'
 
 export type ContainerInput<Put extends string, Take extends string> =
@@ -98,7 +98,7 @@ function container<Put extends string, Take extends string>(kind: ContainerKind<
     // Taking from an empty container changes nothing.
     readOnly: (input, output) => output === null && !('value' in input),
     equal: isSameList,
-    hash: fingerprint,
+    hash: hashOfData,
     removable: removableItems,
     procedures: [
       onlyFor(step, (state) => state.length === 0, {

@@ -1,6 +1,5 @@
 /** A list with `append` and `read`. One read shows the order of all appends before it. */
 import { decideGrowth } from '../collections/growth.ts'
-import { fingerprint } from '../fingerprint.ts'
 import type { Model } from '../model.ts'
 import {
   answerText,
@@ -13,6 +12,7 @@ import {
   throwUnexpected,
   throwUnknownFunction,
 } from '../object-model.ts'
+import { hashOfData } from '../plain-data.ts'
 import { itemsOf } from './item-set.ts'
 
 export type ListInput =
@@ -45,7 +45,7 @@ export const list: ObjectModel<State, ListInput, ListOutput> = {
   step,
   readOnly: (input) => input.f === 'read',
   equal: isSameList,
-  hash: fingerprint,
+  hash: hashOfData,
   // Items never move or disappear.
   lost: (state, _input, output) => isRead(output) && !isBeginning(state, output),
   procedures: [

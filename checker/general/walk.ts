@@ -1,0 +1,112 @@
+/**
+ * One search through the configurations of a history. It tries every move in the end, so the order of the moves affects
+ * only its speed.
+ *
+ * A plain depth-first search that has made a wrong move tries all combinations of later moves before it corrects that
+ * one. With forty unused pending operations, it never gets there. So the strategy `likely first` charges a cost for each
+ * alternative to the first move of a configuration, and continues where the number of returns passed, less the costs on
+ * the way there, is highest. A configuration that passes a new return has its costs waived. This is a best-first form of
+ * limited discrepancy search (Harvey & Ginsberg 1995).
+ */
+import { Agenda } from './agenda.ts'
+import { type Configuration, firstConfiguration, type History } from './configuration.ts'
+import { refused } from './machine.ts'
+import { Moves, type Rules } from './moves.ts'
+import { Pending } from './pending.ts'
+import { Visited } from './visited.ts'
+
+/** `likely first` tries the latest pending operation first, as most take effect soon or never; `depth first` the oldest. */
+export type Strategy = 'likely first' | 'depth first'
+
+/** The costs of alternatives, in returns. They are tuned on the rows of the benchmark that have their own model. */
+const costs = {
+  nextOpen: 3,
+  /** An operation that leaves the state as it is, such as a read, is hardly ever a wrong move. */
+  insteadOfIdle: 128,
+  /** The first pending operation costs this much, and the nth further one a share of 1/n. */
+  pending: 8,
+} as const
+
+/** The approximate memory of a postponed configuration. */
+const bytesPerPostponed = 400
+
+export class Walk {
+  /** Configurations expanded. */
+  explored = 0
+  /** The configuration that passed the most returns. */
+  farthest: Configuration
+  readonly #rules: Rules
+  readonly #visited: Visited
+  readonly #agenda: Agenda<Moves>
+  /** The configuration to visit next, and the costs on the way to it. */
+  #next: Configuration | undefined
+  #cost = 0
+
+  constructor(history: History, strategy: Strategy, maxBytes: number) {
+    const pending = new Pending(history)
+    this.#rules = { history, pending, triesOldestFirst: strategy === 'depth first' }
+    this.#visited = new Visited(pending, maxBytes / 2)
+    this.#agenda = new Agenda(strategy === 'depth first' ? 0 : maxBytes / 2 / bytesPerPostponed)
+    this.farthest = firstConfiguration(history)
+    this.#next = this.farthest
+  }
+
+  get bytes(): number {
+    return this.#visited.bytes + this.#agenda.postponed * bytesPerPostponed
+  }
+
+  /** Continues for at most this many moves, and until `explored` reaches `maxExplored`. */
+  run(moves: number, maxExplored: number): 'valid' | 'illegal' | 'unknown' {
+    const { byReturn, machine } = this.#rules.history
+    for (let left = moves; left > 0; left--) {
+      const configuration = this.#next
+      if (configuration === undefined) {
+        const earlier = this.#agenda.take()
+        if (earlier === undefined) return 'illegal'
+        this.#next = this.#tryNext(earlier)
+        continue
+      }
+      if (configuration.passed > this.farthest.passed) this.#cost = 0
+      if (isFarther(configuration, this.farthest)) this.farthest = configuration
+      const due = byReturn[configuration.passed]
+      if (due === undefined) return 'valid'
+      if (this.explored >= maxExplored) return 'unknown'
+      this.#next = undefined
+      if (!this.#visited.add(configuration)) continue
+      this.explored++
+      if (machine.isLost(configuration.state, due.class)) continue
+      this.#next = this.#tryFirst(new Moves(this.#rules, configuration, due))
+    }
+    return 'unknown'
+  }
+
+  #tryFirst(moves: Moves): Configuration | undefined {
+    moves.priority = moves.from.passed - this.#cost
+    const idle = this.#rules.history.knowsReads ? undefined : moves.afterIdle()
+    if (idle === undefined) return this.#tryNext(moves)
+    this.#agenda.add(moves, costs.insteadOfIdle)
+    return idle
+  }
+
+  /** Makes the next move, and puts the remaining ones on the agenda. */
+  #tryNext(moves: Moves): Configuration | undefined {
+    this.#cost = moves.from.passed - moves.priority
+    if (!moves.hasOpen) {
+      const next = moves.afterPending()
+      if (next !== undefined) this.#agenda.add(moves, costs.pending / moves.pendingTried)
+      return next
+    }
+    const next = moves.afterOpen()
+    if (moves.hasOpen) this.#agenda.add(moves, costs.nextOpen)
+    else if (this.#rules.pending.calledAt(moves.from.passed) > 0) {
+      // Most pending operations lead to a dead end, where all moves are detours. Dropping it now keeps the agenda small.
+      const isAfterPending = next === undefined && moves.from.stateBeforePending !== refused
+      if (!isAfterPending || moves.peekPending() !== undefined) this.#agenda.add(moves, costs.pending)
+    }
+    return next
+  }
+}
+
+export function isFarther(a: Configuration, b: Configuration): boolean {
+  return a.passed > b.passed || (a.passed === b.passed && (a.trail?.length ?? 0) > (b.trail?.length ?? 0))
+}
