@@ -48,7 +48,7 @@ test.each([
   ['a status code', withField('code', 200, 409), 'the outcome 200 is unknown'],
   ['an unknown word among outcomes', withField('state', 'ok', 'conflict'), 'the outcome "conflict" is unknown'],
   ['a mistyped event', '{"process":0,"type":"invoke","f":"read"}{"process":0,"type":"okk"}', 'the type "okk"'],
-  ['a version in a request', withField('version', 1, 2), '--fields replaces=version if it expects it'],
+  ['a version in a request', withField('version', 1, 2), 'a write that expects it needs a model'],
   ['a time of day', '{"op":"put","value":1,"start":"10:00:01","end":"10:00:02"}', 'is not a time'],
   ['a row for each part of a transaction', withField('txn_id', 1, 2), 'write each transaction as one operation'],
   ['completions of a register', '[0 :ok :write 1] [1 :ok :read nil]', 'has only completions'],

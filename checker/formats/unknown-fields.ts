@@ -74,8 +74,8 @@ function problemOf({ name, written, cells }: Field, found: Roles): readonly [mes
     return [`${field} seems to hold errors; type --fields error=${written}`, first.at]
   }
   if (name === 'version') {
-    const advice = `--fields version=${written} if a write creates this version, --fields replaces=${written} if it expects it`
-    return [`${field} of a request is ambiguous; type ${advice}`, first.at]
+    const advice = `if a write creates this version, type --fields version=${written}; a write that expects it needs a model`
+    return [`${field} of a request is ambiguous; ${advice}`, first.at]
   }
   if (cells.every(({ value }) => typeof value === 'boolean')) {
     const advice =
