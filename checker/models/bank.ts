@@ -2,6 +2,7 @@
  * Jepsen's bank test: `transfer` moves an amount between two accounts, `read` returns the balances of all accounts.
  * Histories do not record the initial balances, so any are accepted. An account that a read leaves out has the balance 0.
  */
+import { type BankRead, type BankTransfer, guessOrder } from '../collections/bank-order.ts'
 import { groupBy } from '../group-by.ts'
 import { isFields, type Json } from '../json.ts'
 import {
@@ -14,8 +15,8 @@ import {
   throwUnexpected,
   throwUnknownFunction,
 } from '../object-model.ts'
-import type { Operation } from '../operation.ts'
-import type { Procedure } from '../procedure.ts'
+import { byCall, isPending, type Operation } from '../operation.ts'
+import type { Decision, Procedure } from '../procedure.ts'
 
 interface Transfer {
   readonly from: string
@@ -83,7 +84,7 @@ export const bankTotal: ObjectModel<number | null, BankInput, BankOutput> = {
   },
   readOnly: (input) => input.f === 'transfer',
   describeState: (total) => `a total of ${total ?? '?'}`,
-  procedures: [wrongReads(false)],
+  procedures: [wrongReads(false), { name: 'totals', decide: (_model, operations) => inOrderOfCalls(operations) }],
   explain: (_core, at, { operations }) => explainReads(operations, at, false),
 }
 
@@ -110,7 +111,7 @@ export const bank: ObjectModel<BankState, BankInput, BankOutput> = {
     return { model: bank, operations: marked }
   },
   describeState: ({ isKnown, balances }) => (isKnown ? JSON.stringify(balances) : '?'),
-  procedures: [wrongReads(true)],
+  procedures: [wrongReads(true), guessedOrder()],
   explain: (_core, at, { operations }) => explainReads(operations, at, true),
 }
 
@@ -123,6 +124,41 @@ function wrongReads<S>(refusesDebts: boolean): Procedure<S, BankInput, BankOutpu
       return core && { verdict: 'illegal', order: [], core, explored: 0 }
     },
   }
+}
+
+/** If no read has a wrong total, every order that respects real time is legal. */
+function inOrderOfCalls(operations: readonly BankOperation[]): Decision {
+  const returned = [...operations.entries()].filter(([, each]) => !isPending(each))
+  return { verdict: 'valid', order: returned.sort(([, a], [, b]) => byCall(a, b)).map(([index]) => index), explored: 0 }
+}
+
+/** Decides only valid histories, but far larger ones than the general search. */
+function guessedOrder(): Procedure<BankState, BankInput, BankOutput> {
+  return {
+    name: 'bank order',
+    decide(_model, operations, { isOver }) {
+      const order = guessOrder(stepsOf(operations), isOver)
+      if (order === undefined && isOver()) return { verdict: 'unknown', order: [], explored: 0 }
+      return order && { verdict: 'valid', order, explored: 0 }
+    },
+  }
+}
+
+function stepsOf(operations: readonly BankOperation[]): readonly (BankRead | BankTransfer)[] {
+  const named = ({ input, output }: BankOperation) =>
+    input.f === 'read' ? Object.keys(output ?? {}) : [input.from, input.to]
+  const accounts = [...new Set(operations.flatMap(named))]
+  return operations.flatMap(({ input, output, call, return: end }, index): readonly (BankRead | BankTransfer)[] => {
+    const step = { index, call, return: end }
+    if (input.f === 'transfer') {
+      const [from, to] = input.amount < 0 ? [input.to, input.from] : [input.from, input.to]
+      return [{ ...step, from: accounts.indexOf(from), to: accounts.indexOf(to), amount: Math.abs(input.amount) }]
+    }
+    if (end === Number.POSITIVE_INFINITY) return []
+    // A read that returned but shows nothing is like a transfer of nothing.
+    if (output === undefined || output === null) return [{ ...step, from: 0, to: 0, amount: 0 }]
+    return [{ ...step, balances: accounts.map((account) => balanceOf(output, account)) }]
+  })
 }
 
 /** A read with another total than most reads, and one of these. Or else a read with an impossible balance. */

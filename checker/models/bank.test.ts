@@ -1,0 +1,71 @@
+/** The procedures and hints of the banks, compared with brute force and on a history of the size of a real test. */
+import { expect, test } from 'vitest'
+import { caseCount } from '../../scripts/case-count.ts'
+import { type Chance, chances } from '../chances.fixture.ts'
+import { check } from '../check/check.ts'
+import { isLegal } from '../general/test-objects.fixture.ts'
+import type { Model } from '../model.ts'
+import type { Operation } from '../operation.ts'
+import { type BankInput, type BankOutput, bank, bankTotal } from './bank.ts'
+
+interface Shape {
+  readonly size: number
+  readonly accounts: number
+  /** One in so many transfers times out, and one in so many reads is wrong. 0: none. */
+  readonly timeouts: number
+  readonly wrongReads: number
+}
+
+/** Operation n takes effect at time n, and overlaps about ten others. A wrong read is stale or has another total. */
+function history(below: Chance, { size, accounts, timeouts, wrongReads }: Shape): Operation<BankInput, BankOutput>[] {
+  const states = [Array.from({ length: accounts }, () => 5)]
+  const isOneIn = (count: number) => count > 0 && below(count) === 0
+  return Array.from({ length: size }, (_, id) => {
+    const base = {
+      id,
+      process: id,
+      call: id - below(Math.min(10, size / 2)),
+      return: id + below(Math.min(10, size / 2)),
+    }
+    const present = states.at(-1)!
+    if (isOneIn(2)) {
+      const wrong = isOneIn(4) ? present.with(0, below(8) - 1) : states[below(states.length)]!
+      const balances = isOneIn(wrongReads) ? wrong : present
+      return { ...base, input: { f: 'read' }, output: Object.fromEntries(balances.entries()) }
+    }
+    const [from, to] = [below(accounts), below(accounts)]
+    const amount = Math.min(1 + below(5), present[from]!)
+    const input = { f: 'transfer', from: String(from), to: String(to), amount } as const
+    const isLost = isOneIn(timeouts)
+    if (!isLost || isOneIn(2)) {
+      states.push(
+        present.map((balance, account) => balance + amount * (Number(account === to) - Number(account === from))),
+      )
+    }
+    return isLost ? { ...base, input, output: undefined, return: Infinity } : { ...base, input, output: null }
+  })
+}
+
+test.each<[string, Model<unknown, BankInput, BankOutput>]>([
+  ['bank', bank],
+  ['bank-total', bankTotal],
+])('%s: procedures and hints change no verdict', (_, model) => {
+  const below = chances(7)
+  const seen = { valid: 0, illegal: 0 }
+  for (let round = 0; round < caseCount(2400); round++) {
+    const operations = history(below, { size: 2 * (1 + below(4)), accounts: 3, timeouts: 4, wrongReads: 2 })
+    const verdict = isLegal(model, operations) ? 'valid' : 'illegal'
+    seen[verdict]++
+    expect(check(model, operations).verdict, JSON.stringify(operations)).toBe(verdict)
+    expect(check({ ...model, procedures: [] }, operations).verdict).toBe(verdict)
+  }
+  expect(Math.min(seen.valid, seen.illegal)).toBeGreaterThan(caseCount(200))
+})
+
+test('5,000 operations with timeouts are decided without the general search', () => {
+  const operations = history(chances(1), { size: 5000, accounts: 8, timeouts: 50, wrongReads: 0 })
+  expect(check(bank, operations).partitions).toMatchObject([{ verdict: 'valid', engine: 'bank order' }])
+  const read = operations.findLastIndex(({ input }) => input.f === 'read')
+  const damaged = operations.with(read, { ...operations[read]!, output: { 0: 39 } })
+  expect(check(bank, damaged).partitions).toMatchObject([{ verdict: 'illegal', engine: 'totals' }])
+})
