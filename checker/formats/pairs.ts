@@ -53,10 +53,10 @@ export interface Matched {
 export function pairs(events: readonly HistoryEvent[]): Pairs {
   const operations: RecordedOperation[] = []
   const failed: RecordedOperation[] = []
-  for (const { invocation, completion } of matched(inRealTime(events))) {
+  forEachPair(inRealTime(events), (invocation, completion) => {
     if (completion?.type === 'fail') failed.push(toOperation(invocation, completion))
     else if (completion?.type === 'ok' || invocation.f !== 'read') operations.push(toOperation(invocation, completion))
-  }
+  })
   return { operations, failed }
 }
 
@@ -94,29 +94,41 @@ export function inRealTime(events: readonly HistoryEvent[]): readonly HistoryEve
  * `pairs`.
  */
 export function matched(events: readonly HistoryEvent[]): readonly Matched[] {
-  const open = new Map<number, Mutable<Matched>>()
-  const crashed = new Set<number>()
   const found: Matched[] = []
-  for (const event of events) {
-    const { type, process } = event
-    const begun = open.get(process)
-    if (type === 'invoke') {
-      if (begun !== undefined) {
-        refuse(event, `begins an operation while that of event ${begun.invocation.index} is still open`)
-      }
-      if (crashed.has(process)) refuse(event, 'continues after an info; its client needs a new process number')
-      const begins = { invocation: event, completion: undefined }
-      open.set(process, begins)
-      found.push(begins)
-      continue
-    }
-    if (begun === undefined) return refuse(event, 'completes an operation that it did not begin')
-    checkPair(begun.invocation, event)
-    begun.completion = event
-    open.delete(process)
-    if (type === 'info') crashed.add(process)
-  }
+  forEachPair(events, (invocation, completion) => found.push({ invocation, completion }))
   return found
+}
+
+/** Like `matched`, without an object for each pair. All events are checked before the first call. */
+function forEachPair(
+  events: readonly HistoryEvent[],
+  visit: (invocation: HistoryEvent, completion: HistoryEvent | undefined) => void,
+): void {
+  /** For each process, the place of its open invocation. */
+  const states = new Map<number, number | 'idle' | 'crashed'>()
+  /** For each invocation, the place of its completion. */
+  const ends = new Int32Array(events.length)
+  const [noInvocation, noCompletion] = [0, -1]
+  events.forEach((event, place) => {
+    const { type, process } = event
+    const state = states.get(process)
+    const begun = typeof state === 'number' ? events[state] : undefined
+    if (type === 'invoke') {
+      if (begun !== undefined) refuse(event, `begins an operation while that of event ${begun.index} is still open`)
+      if (state === 'crashed') refuse(event, 'continues after an info; its client needs a new process number')
+      states.set(process, place)
+      ends[place] = noCompletion
+      return
+    }
+    if (begun === undefined) refuse(event, 'completes an operation that it did not begin')
+    checkPair(begun, event)
+    ends[Number(state)] = place
+    states.set(process, type === 'info' ? 'crashed' : 'idle')
+  })
+  events.forEach((event, place) => {
+    const end = ends[place] ?? noInvocation
+    if (end !== noInvocation) visit(event, end === noCompletion ? undefined : events[end])
+  })
 }
 
 type Mutable<T> = { -readonly [field in keyof T]: T[field] }

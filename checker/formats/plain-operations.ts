@@ -163,7 +163,7 @@ class PlainReader {
     const value = from === undefined ? scalarOf(match[groups.value]) : [scalarOf(from), scalarOf(match[groups.to])]
     if (f === undefined || !takes(f, value)) return false
     this.#functions.add(f)
-    const process = Number(match[groups.client])
+    const process = numberIn(match[groups.client] ?? '')
     const key = this.#keyOf(match[groups.key] ?? '')
     const timeUs = this.#timeOf(match[groups.call] ?? '')
     // An object that gets all its fields at once needs the least memory.
@@ -190,7 +190,7 @@ class PlainReader {
   /** In microseconds. NaN if large and small times are mixed, or for a time near the end of time. Then `history` gives up. */
   #timeOf(digits: string): number {
     this.#origin ??= digits.length > 16 ? BigInt(digits) : 0n
-    let time = Number(digits)
+    let time = numberIn(digits)
     if (this.#origin !== 0n) time = time < 9e18 ? Number(BigInt(digits) - this.#origin) : Number.NaN
     else if (digits.length > 15) time = Number.NaN
     this.#earliest = Math.min(this.#earliest, time)
@@ -214,5 +214,12 @@ function outputOf(f: string, match: RegExpExecArray, groups: Layout['groups']): 
 /** A slice would keep the whole piece of the text in memory, so strings are parsed. */
 function scalarOf(text = 'null'): string | number | null {
   if (text === 'null') return null
-  return text.startsWith('"') ? String(JSON.parse(text)) : Number(text)
+  return text.startsWith('"') ? String(JSON.parse(text)) : numberIn(text)
+}
+
+/** Exact up to 15 digits, and several times faster than `Number`. */
+function numberIn(digits: string): number {
+  let number = 0
+  for (let at = 0; at < digits.length; at++) number = 10 * number + (digits.charCodeAt(at) - 0x30)
+  return number
 }
