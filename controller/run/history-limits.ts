@@ -14,6 +14,9 @@ export interface HistorySize {
 /** The main phase ends when the history reaches one of these. `docs/results.md` states them. */
 export const historyLimits: HistorySize = { bytes: 1_100_000_000, keys: 100_000, opsOnKey: 250_000 }
 
+/** The monitor of `--fail-fast` keeps most ops of short keys a second time. */
+export const monitoredLimits: HistorySize = { ...historyLimits, bytes: historyLimits.bytes / 2 }
+
 /** Says which limit the history has reached; `undefined` if it may grow further. */
 export function limitReached({ bytes, keys, opsOnKey }: HistorySize, limits: HistorySize): string | undefined {
   const reached = (limit: string): string => `the history had reached its limit of ${limit}`

@@ -25,7 +25,7 @@ import { watchedModel } from './decide.ts'
 import { type Display, type RunPhase, showRun } from './display.ts'
 import { describeEnvironment, repeatPlan, version } from './environment.ts'
 import { isolationNotes } from './expected-isolation.ts'
-import { type HistorySize, historyLimits, limitHeapGrowth, limitReached } from './history-limits.ts'
+import { type HistorySize, historyLimits, limitHeapGrowth, limitReached, monitoredLimits } from './history-limits.ts'
 import { judge } from './judge.ts'
 import { Session, type SessionResult } from './session.ts'
 import { asUsage, requireLinux, systemNamed } from './system-named.ts'
@@ -43,7 +43,7 @@ export interface RunOptions {
   readonly failFast?: boolean
   /** The user agrees that the tester breaks a cluster that it has not started. Otherwise it asks. */
   readonly mayTouch?: boolean
-  /** Default: `historyLimits`. */
+  /** Default: those of `history-limits.ts`. */
   readonly limits?: HistorySize
   /** Ends the run early. The history up to then is still checked. */
   readonly signal: AbortSignal
@@ -81,7 +81,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     ),
   )
   await requireConsent(plan.system.name, kind.warning?.(systemOptions), options.mayTouch)
-  const { repeat } = options
+  const { repeat, limits = options.failFast ? monitoredLimits : historyLimits } = options
   const environment = {
     ...describeEnvironment('real', repeat),
     ...(systemVersion === undefined ? {} : { systemVersion }),
@@ -146,7 +146,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
         clock,
         onHistory: (event) => {
           add(history, event)
-          limitHistory(session, event, history.bytes, options.limits)
+          limitHistory(session, event, history.bytes, limits)
         },
         onSystem: (event) => add(eventsWriter, event),
         onPhase: (phase) => {
@@ -233,7 +233,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
 }
 
 /** Ends the main phase if the history, whose file has `bytes` with this event, has reached a limit. */
-function limitHistory(session: Session, { key = '' }: HistoryEvent, bytes: number, limits = historyLimits): void {
+function limitHistory(session: Session, { key = '' }: HistoryEvent, bytes: number, limits: HistorySize): void {
   const { opsByKey } = session.history ?? {}
   const reason = limitReached({ bytes, keys: opsByKey?.size ?? 0, opsOnKey: opsByKey?.get(key) ?? 0 }, limits)
   if (reason !== undefined) session.shorten(reason)
