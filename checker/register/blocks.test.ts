@@ -1,15 +1,17 @@
 /** Compares the contradictions that `blocks.ts` finds with brute force and with the general search. */
 import { describe, expect, test } from 'vitest'
+import { replayIndexes } from '../check/replay.ts'
 import { search } from '../general/search.ts'
 import { casRegister, type KvModel } from '../models/index.ts'
-import { isContradictory } from './blocks.ts'
+import { orderOfBlocks } from './block-order.ts'
+import { blocksOf } from './blocks.ts'
 import type { KvInput, KvValue } from './kv-operations.ts'
 import { registerHistory } from './operations.ts'
 import { bruteForce, type KvOperation, plain, randomHistory, type Shape } from './register-histories.fixture.ts'
 
 function isRefuted(model: KvModel, operations: readonly KvOperation[]): boolean {
   const history = registerHistory(model, operations)
-  return history !== undefined && isContradictory(history)
+  return history !== undefined && blocksOf(history) === 'contradictory'
 }
 
 const shapes: Record<string, Shape> = {
@@ -35,6 +37,24 @@ describe.each(Object.entries(shapes))('with %s', (_, shape) => {
       } else if (isIllegal && hasUniqueValues && !operations.some(isRefusal)) seen.missed++
     }
     expect(seen.contradictory).toBeGreaterThan(70)
+    expect(seen.missed).toBe(0)
+  })
+
+  test('the model accepts each order of blocks, and with unique values and no refusals there always is one', () => {
+    const hasUniqueValues = shape.deletes === 0 && shape.repeated === 0
+    const seen = { ordered: 0, missed: 0 }
+    for (let seed = 1; seed <= 1500; seed++) {
+      const { model, operations } = randomHistory(shape, seed)
+      const history = registerHistory(model, operations)
+      const blocks = history && blocksOf(history)
+      if (history === undefined || blocks === undefined || blocks === 'contradictory') continue
+      const order = orderOfBlocks(history, blocks)
+      if (order !== undefined) {
+        expect([seed, replayIndexes(model, operations, order, 'whole')]).toEqual([seed, undefined])
+        seen.ordered++
+      } else if (hasUniqueValues && !operations.some(isRefusal)) seen.missed++
+    }
+    expect(seen.ordered).toBeGreaterThan(500)
     expect(seen.missed).toBe(0)
   })
 

@@ -20,12 +20,12 @@
  *   - A pending operation belongs to a block only if another operation observed it, which shows that it took effect.
  *
  * Each linearization of the history contains one of the operations that are left. So what contradicts these contradicts
- * the whole history. If there is no contradiction, the search decides.
+ * the whole history. If there is no contradiction, `block-order.ts` tries to build an order, and then the search decides.
  */
 import { placeOf } from '../place-of.ts'
 import { infinity, none, type RegisterHistory, type RegisterOperation } from './operations.ts'
 
-interface Node {
+export interface Node {
   readonly operation: RegisterOperation
   /**
    * The latest call of an operation that returned before this one was called, and that shows another value than this
@@ -37,29 +37,41 @@ interface Node {
   earliestReturn: number
   /** The compare-and-set that replaced its value. */
   swap: Node | undefined
+  /** The only write whose value it can have observed. */
+  source: Node | undefined
   hasTakenEffect: boolean
+  /** The place of a write in the order that `block-order.ts` builds. */
+  rank: number
 }
 
-export function isContradictory(history: RegisterHistory): boolean {
+export interface Blocks {
+  /** In the order of their calls. */
+  readonly nodes: readonly Node[]
+  /** The first write of each block. No block must precede an earlier one. */
+  readonly roots: readonly Node[]
+}
+
+export function blocksOf(history: RegisterHistory): Blocks | 'contradictory' {
   const nodes = nodesOf(history)
-  const writers = writersOf(nodes)
+  const writers = writersOf(nodes, history.values)
   const roots: Node[] = []
   let swaps = 0
   // The list grows meanwhile.
   const effective = nodes.filter(({ hasTakenEffect }) => hasTakenEffect)
   for (const node of effective) {
     const { meets, refuses, puts, call, return: end } = node.operation
-    if (meets !== none && meets === refuses) return true
-    const source = meets === none ? 'unknown' : sourceOf(node, writers.get(meets))
-    if (source === 'none') return true
+    if (meets !== none && meets === refuses) return 'contradictory'
+    const source = meets === none ? 'unknown' : sourceOf(node, writers[meets])
+    if (source === 'none') return 'contradictory'
     if (source === 'unknown') {
       if (puts !== none) roots.push(node)
       continue
     }
     if (!source.hasTakenEffect) effective.push(source)
     source.hasTakenEffect = true
+    node.source = source
     if (puts !== none) {
-      if (source.swap !== undefined) return true
+      if (source.swap !== undefined) return 'contradictory'
       source.swap = node
       swaps++
     } else {
@@ -72,17 +84,19 @@ export function isContradictory(history: RegisterHistory): boolean {
     let [first, last]: [number, number] = [infinity, none]
     for (let node: Node | undefined = root; node !== undefined; node = node.swap) {
       if (node !== root) swaps--
-      if (node.earliestReturn < Math.max(last, node.operation.call)) return true
+      if (node.earliestReturn < Math.max(last, node.operation.call)) return 'contradictory'
       first = Math.min(first, node.earliestReturn)
       last = Math.max(last, node.latestCall)
     }
-    blocks.push({ first, last })
+    blocks.push({ root, first, last })
   }
   // No root leads to the compare-and-sets of a cycle.
-  return swaps > 0 || hasMutualPrecedence(blocks)
+  if (swaps > 0 || hasMutualPrecedence(blocks)) return 'contradictory'
+  return { nodes, roots: blocks.map(({ root }) => root) }
 }
 
 interface Block {
+  readonly root: Node
   readonly first: number
   readonly last: number
 }
@@ -120,7 +134,16 @@ function nodesOf({ operations, initial }: RegisterHistory): readonly Node[] {
     }
     const otherCall = meets === shown ? other : latest
     const hasTakenEffect = end !== infinity
-    return { operation, otherCall, latestCall: call, earliestReturn: end, swap: undefined, hasTakenEffect }
+    return {
+      operation,
+      otherCall,
+      latestCall: call,
+      earliestReturn: end,
+      swap: undefined,
+      source: undefined,
+      hasTakenEffect,
+      rank: none,
+    }
   })
 }
 
@@ -132,18 +155,28 @@ interface Writers {
   readonly pending: Node[]
 }
 
-function writersOf(nodes: readonly Node[]): ReadonlyMap<number, Writers> {
-  const writers = new Map<number, Writers>()
+/** By value. A value with only one writer, as most are, needs no lists. */
+function writersOf(nodes: readonly Node[], values: number): readonly (Node | Writers | undefined)[] {
+  const byValue = new Array<Node | Writers | undefined>(values).fill(undefined)
   for (const node of nodes) {
-    const { puts, return: end } = node.operation
+    const { puts } = node.operation
     if (puts === none) continue
-    const { returned, latestReturn, pending } = writers.get(puts) ?? { returned: [], latestReturn: [], pending: [] }
-    if (end === infinity) pending.push(node)
-    else {
-      returned.push(node)
-      latestReturn.push(Math.max(end, latestReturn.at(-1) ?? none))
-    }
-    writers.set(puts, { returned, latestReturn, pending })
+    const known = byValue[puts]
+    byValue[puts] = known === undefined ? node : withWriter(listed(known), node)
+  }
+  return byValue
+}
+
+function listed(writers: Node | Writers): Writers {
+  return 'operation' in writers ? withWriter({ returned: [], latestReturn: [], pending: [] }, writers) : writers
+}
+
+function withWriter(writers: Writers, node: Node): Writers {
+  const { return: end } = node.operation
+  if (end === infinity) writers.pending.push(node)
+  else {
+    writers.returned.push(node)
+    writers.latestReturn.push(Math.max(end, writers.latestReturn.at(-1) ?? none))
   }
   return writers
 }
@@ -152,8 +185,12 @@ function writersOf(nodes: readonly Node[]): ReadonlyMap<number, Writers> {
 const maxCompared = 100
 
 /** The only write whose value the operation can have observed, if there is only one. */
-function sourceOf({ operation, otherCall }: Node, writers: Writers | undefined): Node | 'none' | 'unknown' {
-  const { returned = [], latestReturn = [], pending = [] } = writers ?? {}
+function sourceOf({ operation, otherCall }: Node, writers: Node | Writers | undefined): Node | 'none' | 'unknown' {
+  if (writers === undefined) return 'none'
+  if ('operation' in writers) {
+    return writers.operation.call < operation.return && writers.operation.return >= otherCall ? writers : 'none'
+  }
+  const { returned, latestReturn, pending } = writers
   const isCalledBefore = (writer: Node) => writer.operation.call < operation.return
   const last = placeOf(returned, isCalledBefore) - 1
   let source: Node | 'none' = 'none'

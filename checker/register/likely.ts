@@ -5,6 +5,8 @@
  * The result is stricter than the given history: some pending operations must return, and others are left out. A pending
  * operation may take effect early or never, so each linearization of the result is one of the given history too. If the
  * result is illegal, that proves nothing: a refused compare-and-set may need an operation that was left out.
+ *
+ * Several operations of the result can have the same position of their return. The search may pass them in any order.
  */
 import { infinity, none, type RegisterHistory, type RegisterOperation } from './operations.ts'
 

@@ -66,7 +66,8 @@
  * `search-moves.test.ts` compares the rules with brute force, configuration by configuration.
  */
 import { budgetExhausted, type Decision, type Limits, type Procedure, refuseForMemory } from '../procedure.ts'
-import { isContradictory } from './blocks.ts'
+import { orderOfBlocks } from './block-order.ts'
+import { blocksOf } from './blocks.ts'
 import type { KvInput, KvOutput, KvState } from './kv-operations.ts'
 import { likelyHistory } from './likely.ts'
 import { none, type RegisterHistory, registerHistory } from './operations.ts'
@@ -107,7 +108,14 @@ export const registerSearch: Procedure<KvState, KvInput, KvOutput> = {
 }
 
 export function decideRegister(history: RegisterHistory, limits: Limits): Decision {
-  if (isContradictory(history)) return { verdict: 'illegal', order: [], explored: 0 }
+  const blocks = blocksOf(history)
+  if (blocks === 'contradictory') return { verdict: 'illegal', order: [], explored: 0 }
+  const order = orderOfBlocks(history, blocks)
+  return order === undefined ? searchLikelyFirst(history, limits) : { verdict: 'valid', order, explored: 0 }
+}
+
+/** The likely history gets up to half of the budget. Only a valid verdict counts from it. */
+export function searchLikelyFirst(history: RegisterHistory, limits: Limits): Decision {
   const likely = likelyHistory(history)
   if (likely === undefined) return searchRegister(history, limits)
   const search = new DepthFirstSearch(historyOf(likely), limits)
