@@ -9,24 +9,24 @@ import { readRecorded } from './recorded.ts'
 import { hasLoggedEvent } from './records.ts'
 import { startOf, type Text, wholeOf } from './text.ts'
 
-type Reader = (text: Text, options: ReadOptions) => History
+type Reader = (text: Text, options?: ReadOptions) => History
 
 /** The readers of all formats, by name. */
 export const formats = {
   faultline: readJsonl,
-  jepsen: (text, options) => readRecorded(text, 'edn', options),
-  'jepsen-json': (text, options) => readRecorded(text, 'json', options),
-  'jepsen-text': (text, options) => readRecorded(text, 'lines', options),
-  porcupine: (text, options) => readPlainOperations(text, options) ?? readRecorded(text, 'json', options),
+  jepsen: (text, options = {}) => readRecorded(text, 'edn', options),
+  'jepsen-json': (text, options = {}) => readRecorded(text, 'json', options),
+  'jepsen-text': (text, options = {}) => readRecorded(text, 'lines', options),
+  porcupine: (text, options = {}) => readPlainOperations(text, options) ?? readRecorded(text, 'json', options),
   // In these logs of Porcupine, a failed compare-and-set was executed, but the register held another value.
-  'etcd-log': (text, options) => {
+  'etcd-log': (text, options = {}) => {
     const history = readRecorded(text, 'lines', options)
     const note =
       'a failed compare-and-set was taken as proof that the key held another value; --format jepsen-text takes none'
     return observed(history.events.some(isRefusal) ? { ...history, notes: [...history.notes, note] } : history)
   },
-  'etcd-report': (text, options) => readEtcdOperations(wholeOf(text), options),
-  csv: (text, options) => readRecorded(text, 'csv', options),
+  'etcd-report': (text, options = {}) => readEtcdOperations(wholeOf(text), options),
+  csv: (text, options = {}) => readRecorded(text, 'csv', options),
 } satisfies Record<string, Reader>
 
 export type FormatName = keyof typeof formats

@@ -1,6 +1,10 @@
 /** Reads and writes histories in faultline's own format and in those of Jepsen, Porcupine and etcd. */
+import { type Codec, UnreadableOp } from '../object-model.ts'
+import type { Operation } from '../operation.ts'
 import { formats } from './guess.ts'
-import type { History, ReadOptions } from './history.ts'
+import type { History, HistoryEvent, ReadOptions } from './history.ts'
+import { expandDrains } from './order.ts'
+import { operationsOf as decoded } from './pairs.ts'
 
 export type { Json } from '../json.ts'
 export { visible } from '../visible.ts'
@@ -11,7 +15,6 @@ export {
   HistoryError,
   type Matched,
   matched,
-  operationsOf,
   type Pairs,
   pairs,
   type RecordedOperation,
@@ -19,6 +22,21 @@ export {
 export { FormatError, type Text, textOf } from './text.ts'
 export { readScalar } from './value-reader.ts'
 export { type WriterName, writers } from './write.ts'
+
+/**
+ * Returns the operations that took effect or may have, in the order of their invocations. Ids are the indexes of the
+ * invocations; times are in µs. A drain of a queue becomes one dequeue for each item, unless the codec reads it as it is.
+ * Throws a `HistoryError` if events do not fit together, or if the codec cannot read one.
+ */
+export function operationsOf<I, O>(events: readonly HistoryEvent[], codec: Codec<I, O>): readonly Operation<I, O>[] {
+  const drain = events.find(({ f }) => f === 'drain')
+  try {
+    if (drain !== undefined) codec.input(drain)
+  } catch (error) {
+    if (error instanceof UnreadableOp) return decoded(expandDrains(events), codec)
+  }
+  return decoded(events, codec)
+}
 
 // Names of earlier versions, so that programs written for them keep working.
 

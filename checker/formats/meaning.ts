@@ -91,7 +91,8 @@ export function meaningOf(
       if (value !== null && f !== 'read') event.value = value
       return event
     }
-    if (isStore && f !== 'read' && value !== null && isRepeated(value, arguments_.get(process))) event.value = value
+    const isArgument = !arguments_.has(process) || isRepeated(value, arguments_.get(process))
+    if (isStore && f !== 'read' && value !== null && isArgument) event.value = value
     if (isCompletionsOnly && f !== 'read' && value !== null) event.value = value
     if (type === 'ok') complete(event, op)
     return event

@@ -153,6 +153,6 @@ test('in an etcd log, a timed-out read fails, and a failed compare-and-set is an
     { type: 'fail', f: 'read', error: 'timed-out' },
     { type: 'invoke', f: 'write', value: 3 },
     { type: 'info', f: 'write', error: 'timed-out' },
-    { type: 'ok', f: 'cas', output: { swapped: false } },
+    { type: 'ok', f: 'cas', value: [1, 2], output: { swapped: false } },
   ])
 })

@@ -12,7 +12,7 @@ import { isTxnFunction, remembered, takesNothing, withPlainNames } from './funct
 import type { History, ReadOptions } from './history.ts'
 import { isTransaction, meaningOf, type Op } from './meaning.ts'
 import { normalized } from './normalize.ts'
-import { type Draft, inOrder, ofLog, type Timed } from './order.ts'
+import { type Draft, expandDrains, inOrder, ofLog, type Timed } from './order.ts'
 import { type Notation, type RawRecord, type Records, readRecords } from './records.ts'
 import { eventTypeIn, isSkipped, outcomeIn, rolesOf } from './roles.ts'
 import type { Text } from './text.ts'
@@ -24,6 +24,7 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
   const times = ops.map(({ time }) => time)
   const { events: drafts, ...facts } = meaningOf(ops, options, { isLog, notes, fail })
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, fail))
+  expandDrains(events) // Refuses a drain that makes the history undecidable.
   if (facts.model === 'transactions' && !hasClients) notes.push(noSessions)
   notes.push(...assumptionsOf(facts.model, drafts, options))
   return { ...facts, initial: isFirstExample ? 0 : facts.initial, events: normalized(events, notes), notes }

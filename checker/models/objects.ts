@@ -35,7 +35,29 @@ export type ObjectName = keyof typeof all
 /**
  * Inputs and outputs have the type `unknown` here, because they are only passed from the codec of a model to the model.
  */
-export const objects: Readonly<Record<ObjectName, ObjectModel<unknown, unknown, unknown>>> = all
+export const objects = Object.fromEntries(
+  Object.entries(all).map(([name, model]) => [name, explainingAlone(model)]),
+) as Readonly<Record<ObjectName, BuiltInModel>> // It has the names of `all`.
+
+type AnyModel = ObjectModel<unknown, unknown, unknown>
+type Explain = NonNullable<AnyModel['explain']>
+
+export interface BuiltInModel extends AnyModel {
+  /** Without a context, it explains the core as a history of its own, and returns only the sentence. */
+  readonly explain?: ((core: Parameters<Explain>[0], at: Parameters<Explain>[1]) => string | undefined) & Explain
+}
+
+function explainingAlone(model: AnyModel): AnyModel {
+  const { explain } = model
+  if (explain === undefined) return model
+  return {
+    ...model,
+    explain(core, at, context?: Parameters<Explain>[2]) {
+      const found = explain.call(this, core, at, context ?? { operations: core, failed: () => [] })
+      return context === undefined && typeof found === 'object' ? found.text : found
+    },
+  }
+}
 
 export function isObjectName(name: string): name is ObjectName {
   return Object.hasOwn(objects, name)
