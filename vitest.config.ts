@@ -1,6 +1,7 @@
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { isComplete } from './scripts/case-count.ts'
 import { summaryReporter } from './scripts/summary-reporter.ts'
 
 /** Tests that start nodes as processes. These need prompt answers, so they run after all other tests. */
@@ -12,6 +13,15 @@ const clusters = [
 ]
 
 const common = {
+  // As in `tsconfig.json`. The package's own exports are compiled files, which may be old.
+  alias: { faultline: join(import.meta.dirname, 'index.ts') },
+  tags: [
+    {
+      name: 'slow',
+      description: 'Its parts have quicker tests, so only `npm run check` runs it.',
+      ...(!isComplete && { skip: true }),
+    },
+  ],
   testTimeout: 120_000,
   // Some hooks start a browser.
   hookTimeout: 120_000,
