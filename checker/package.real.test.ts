@@ -1,4 +1,6 @@
 /** Tests the package as users get it: packed, installed into an empty project, and used as in its README. */
+// It takes long to pack and install.
+// @module-tag slow
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import { stripTypeScriptTypes } from 'node:module'
@@ -7,8 +9,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join, normalize } from 'node:path'
 import { execa } from 'execa'
 import { chromium } from 'playwright-core'
-import { afterAll, test as anyTest, beforeAll, describe, expect } from 'vitest'
-import { isComplete } from '../scripts/case-count.ts'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { olderNode } from '../scripts/older-node.ts'
 import { packChecker } from '../scripts/pack-checker.ts'
 
@@ -39,7 +40,6 @@ const examples = [...Array.from(readme.matchAll(/```ts\n(.*?)```/gs), ([, code =
 /** The expected output of an example, from the comments behind its `console.log` calls. */
 const promises = (example: string) => Array.from(example.matchAll(/\) \/\/ (\S.*)$/gm), ([, promised = '']) => promised)
 
-const test = anyTest.runIf(isComplete) // It takes long to pack and install.
 let project: string
 
 beforeAll(async () => {
@@ -194,8 +194,8 @@ const talkative = `export const model = {
 }
 `
 
-anyTest.runIf(isComplete && existsSync('/dev/full'))(
-  'output that cannot be written is reported, and changes every exit code except that of an illegal history',
+test.runIf(existsSync('/dev/full'))(
+  'output that cannot be written is reported, and changes every exit code except that of an illegal history (needs /dev/full)',
   async () => {
     writeFileSync(join(project, 'valid.edn'), '[0 :invoke :write 3]\n[0 :ok :write 3]\n')
     writeFileSync(join(project, 'illegal.edn'), '[0 :invoke :read nil]\n[0 :ok :read 3]\n')

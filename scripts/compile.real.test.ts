@@ -1,11 +1,12 @@
 /** Tests the npm package of faultline: packed, installed into an empty project, and used there. */
+// It takes long to pack and install.
+// @module-tag slow
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, test as anyTest, beforeAll, expect } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { launch } from '../controller/fixtures/launch.ts'
-import { isComplete } from './case-count.ts'
 import { olderNode } from './older-node.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -14,8 +15,6 @@ beforeAll(() => {
   project = mkdtempSync(join(tmpdir(), 'faultline-user-'))
 })
 afterAll(() => rmSync(project, { recursive: true }))
-
-const test = anyTest.runIf(isComplete) // It takes long to pack and install.
 
 /** A model as a user writes it. */
 const model = `import { SurelyFailed } from 'faultline'

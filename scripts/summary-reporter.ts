@@ -1,9 +1,10 @@
 /**
- * Writes the result of `npm test` to a file, which `npm run summary` prints: the skipped tests with the reasons, and in
+ * Writes the result of `npm test` to a file, which `npm run summary` prints: the skipped tests by reason and file, and in
  * the last line how many passed and failed.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import type { Reporter, TestCase } from 'vitest/node'
+import { isComplete } from './case-count.ts'
 
 export const summaryReporter: Reporter = {
   onTestRunEnd(modules) {
@@ -15,7 +16,12 @@ export const summaryReporter: Reporter = {
     const lines = [
       ...broken.map((module) => `failed to load ${module.moduleId}: ${module.errors()[0]?.message}`),
       `${skipped.length} tests were skipped${skipped.length > 0 ? ':' : ''}`,
-      ...skipped.map((test) => `  ${test.fullName}: ${reasonOf(test)}`),
+      ...[...Map.groupBy(skipped, reasonOf)].flatMap(([reason, tests]) => [
+        `  ${tests.length}: ${reason}`,
+        ...[...Map.groupBy(tests, ({ module }) => module.relativeModuleId)].map(
+          ([file, { length }]) => `    ${length} in ${file}`,
+        ),
+      ]),
       `${testsThat('passed').length} passed, ${testsThat('failed').length + broken.length} failed`,
     ]
     mkdirSync('.cache', { recursive: true })
@@ -23,9 +29,10 @@ export const summaryReporter: Reporter = {
   },
 }
 
-/** The reason is the argument of `skip`, or is in parentheses in the title. */
+/** The reason is the argument of `skip`, the tag `slow`, or is in parentheses in the title. */
 function reasonOf(test: TestCase): string {
   const result = test.result()
   const note = result.state === 'skipped' ? result.note : undefined
-  return note ?? /\((skipped [^)]*)\)/.exec(test.fullName)?.[1] ?? 'no reason given'
+  if (!isComplete && test.tags.includes('slow')) return 'slow; npm run check runs it'
+  return note ?? /\(((?:skipped|needs)\b[^)]*)\)/.exec(test.fullName)?.[1] ?? 'no reason given'
 }

@@ -1,21 +1,19 @@
 /**
- * Explains illegal histories from other projects and compares the sentences with a golden file, whose contents were
- * reviewed by hand. Also tests the size of the cores. `UPDATE_GOLDEN=1` writes the file again; review its diff.
+ * Explains illegal histories from other projects and compares the sentences with a golden file.
+ * Also tests the size of the cores. `UPDATE_GOLDEN=1` writes the file again; review its diff.
  */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { isAbsent, needsData, recordedFiles } from '../../scripts/recorded-data.ts'
 import { kvCheckInput } from '../api/check-input.ts'
 import { diagnose } from '../api/diagnose.ts'
 import { check } from '../check/check.ts'
 import { readHistory } from '../formats/index.ts'
 
-const data = process.env.FAULTLINE_DATA ?? join(import.meta.dirname, '../../../shared/data')
-const isAbsent = !existsSync(data)
-if (isAbsent) console.log(`skipped: no recorded histories at ${data}; set FAULTLINE_DATA to their folder`)
 const golden = join(import.meta.dirname, '../fixtures', 'recorded-sentences.txt')
 
-const folders = ['porcupine/etcd', 'porcupine/kv', 'knossos/cas-register/bad']
+const folders = ['porcupine/etcd', 'porcupine/kv', 'knossos/cas-register/bad'] as const
 
 function explained(file: string) {
   const { events, model, initial } = readHistory(readFileSync(file, 'utf8'))
@@ -26,12 +24,8 @@ function explained(file: string) {
   return { name: basename(file), size: core.length, confirmed, line: `${basename(file)}: ${kind}\n  ${text}\n` }
 }
 
-describe.skipIf(isAbsent)('illegal histories from other projects (skipped if FAULTLINE_DATA has none)', () => {
-  const found = isAbsent
-    ? []
-    : folders
-        .flatMap((folder) => readdirSync(join(data, folder)).map((name) => join(data, folder, name)))
-        .flatMap((file) => explained(file) ?? [])
+describe.skipIf(isAbsent)(`illegal histories from other projects ${needsData}`, () => {
+  const found = isAbsent ? [] : folders.flatMap(recordedFiles).flatMap((file) => explained(file) ?? [])
 
   test('are explained as in the golden file', () => {
     const sentences = found.map(({ line }) => line).join('')

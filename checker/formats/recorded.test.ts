@@ -1,17 +1,14 @@
 /** Tests the verdicts of histories that other projects recorded, and those of our fixtures. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { data, isAbsent, needsData, recordedCases, recordedFiles } from '../../scripts/recorded-data.ts'
 import { main } from '../cli/main.ts'
 import { longestPrefix } from '../explain/longest-prefix.ts'
 import { casRegister } from '../models/index.ts'
 import { guessFormat, readHistory } from './guess.ts'
 import { pairs } from './pairs.ts'
 import { verdictOf } from './verdict.fixture.ts'
-
-const data = process.env.FAULTLINE_DATA ?? join(import.meta.dirname, '../../../shared/data')
-const isAbsent = !existsSync(data)
-if (isAbsent) console.log(`skipped: no recorded histories at ${data}; set FAULTLINE_DATA to their folder`)
 
 const validLogs = ['002', '005', '007', '018', '025', '031', '038', '045', '048', '049']
 /** Index of the first completion that cannot be linearized. */
@@ -39,7 +36,7 @@ const dialects: readonly (readonly [args: string, verdict: string, says?: string
   ['mutex-held-twice.json', 'illegal', 'c0 acquired the lock at 162 ns, and c1 acquired it at 166 ns'],
 ]
 
-describe.skipIf(isAbsent)('recorded histories (skipped without FAULTLINE_DATA)', () => {
+describe.skipIf(isAbsent)(`recorded histories ${needsData}`, () => {
   test.each(dialects)('%s is %s', async (args = '', verdict = '', says = '') => {
     const [file = '', ...options] = args.split(' ')
     let said = ''
@@ -51,26 +48,27 @@ describe.skipIf(isAbsent)('recorded histories (skipped without FAULTLINE_DATA)',
     expect(said).toContain(says)
   })
 
-  test.each(wantedCases())('%s gives the exit code %s', async (args = '', codes = '') => {
-    const words = args.split(' ').map((word) => (/^\w+\/[\w.-]+$/.test(word) ? join(data, 'cases', word) : word))
+  test.each(wantedCases())('the exit code of %s', async (line) => {
+    const [file = '', codes = '', ...options] = line.split(' ')
+    const words = [file, ...options].map((word) => (/^\w+\/[\w.-]+$/.test(word) ? join(data, 'cases', word) : word))
     const code = await main(words, { out: () => {}, err: () => {}, hasColour: false })
     expect(codes.split(',')).toContain(String(code))
   })
 
-  test.each(filesOf('porcupine/etcd'))('etcd log %s gets its verdict', (file) => {
+  test.each(recordedFiles('porcupine/etcd'))('etcd log %s gets its verdict', (file) => {
     const number = basename(file).slice(5, 8)
     expect(decide(file, 'etcd-log')).toBe(validLogs.includes(number) ? 'valid' : 'illegal')
   })
 
-  test.each(filesOf('porcupine/kv'))('key-value history %s gets its verdict', (file) => {
+  test.each(recordedFiles('porcupine/kv'))('key-value history %s gets its verdict', (file) => {
     expect(decide(file, 'jepsen')).toBe(file.includes('-bad') ? 'illegal' : 'valid')
   })
 
-  test.each(filesOf('knossos/cas-register/good'))('Knossos history %s is valid', (file) => {
+  test.each(recordedFiles('knossos/cas-register/good'))('Knossos history %s is valid', (file) => {
     expect(decide(file, 'jepsen')).toBe('valid')
   })
 
-  test.each(filesOf('knossos/cas-register/bad'))('Knossos history %s becomes illegal at the known op', (file) => {
+  test.each(recordedFiles('knossos/cas-register/bad'))('Knossos history %s becomes illegal at the known op', (file) => {
     const { events } = readHistory(readFileSync(file, 'utf8'))
     const { stuck, isExact } = longestPrefix(casRegister, pairs(events).operations)
     expect(isExact).toBe(true)
@@ -88,22 +86,13 @@ function decide(file: string, format: string): string {
   return verdictOf(text)
 }
 
-/** The arguments and the exit code for each file that an earlier version refused or got wrong. */
-function wantedCases(): readonly (readonly [args: string, codes: string])[] {
-  if (isAbsent) return [['none', '0']]
-  return readFileSync(join(data, 'cases', 'wanted.txt'), 'utf8')
-    .trim()
-    .split('\n')
-    .map((line) => {
-      const [file = '', codes = '', ...options] = line.split(' ')
-      return [[file, ...options].join(' '), codes]
-    })
-}
-
-function filesOf(folder: string): string[] {
-  if (isAbsent) return ['none']
-  const path = join(data, folder)
-  return readdirSync(path).map((name) => join(path, name))
+/** Lines with a file that an earlier version refused or got wrong, its exit codes, and its options. */
+function wantedCases(): readonly string[] {
+  return recordedCases('cases', 72, () =>
+    readFileSync(join(data, 'cases', 'wanted.txt'), 'utf8')
+      .trim()
+      .split('\n'),
+  )
 }
 
 function fixtures(): string[] {

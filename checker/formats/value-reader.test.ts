@@ -1,10 +1,10 @@
 /** Tests of EDN as JSON values: a table, and a comparison with `edn-data` on random and recorded texts. */
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { parseEDNString, toEDNString } from 'edn-data'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { isAbsent, needsData, recordedFiles } from '../../scripts/recorded-data.ts'
 import type { Json } from '../json.ts'
 import { FormatError } from './text.ts'
 import { ValueReader } from './value-reader.ts'
@@ -145,13 +145,10 @@ test('every text is either read or fails with a valid line and column', () => {
   )
 })
 
-const data = process.env.FAULTLINE_DATA ?? join(import.meta.dirname, '../../../shared/data')
-const folders = ['knossos/cas-register/good', 'knossos/cas-register/bad', 'porcupine/kv'].map((each) =>
-  join(data, each),
-)
-
-describe.skipIf(!existsSync(data))('recorded histories (skipped without FAULTLINE_DATA)', () => {
-  const files = existsSync(data) ? folders.flatMap((each) => readdirSync(each).map((file) => join(each, file))) : []
+describe.skipIf(isAbsent)(`recorded histories ${needsData}`, () => {
+  const files = (['knossos/cas-register/good', 'knossos/cas-register/bad', 'porcupine/kv'] as const).flatMap(
+    recordedFiles,
+  )
   test.each(files)('%s is read as edn-data reads it', (file) => {
     const text = readFileSync(file, 'utf8')
     expect(valuesIn(`[${text}\n]`)).toEqual([asJson(parseEDNString(`[${text}\n]`))])

@@ -66,7 +66,7 @@ async function started(faults: readonly string[], hosts = true) {
 
 const repeat = (code: string): string => `while True: ${code}; time.sleep(0.01)`
 
-describe.skipIf(whyNoTracing() !== undefined)('a crash point', () => {
+describe.skipIf(whyNoTracing() !== undefined)('a crash point (needs strace and the right to trace)', () => {
   test.each([true, false])('kills a node with its write not done (hosts: %s)', async (hosts) => {
     const { controls, next, path, run } = await started(['crash-point'], hosts)
     controls.crash?.arm?.('n1', 'before-write')

@@ -59,7 +59,7 @@ function newDisk(clock = realClock()) {
   return { disk, directory, outside, path, read, start, run, begin }
 }
 
-describe.skipIf(whyNoPower() !== undefined)('a power cut', () => {
+describe.skipIf(whyNoPower() !== undefined)('a power cut (needs strace and the right to trace)', () => {
   const write = (flags = '0'): string => `fd = os.open(name, os.O_RDWR | ${flags}); os.write(fd, b"new")`
   /** Python statements that leave `new` in the file `name`, which contains `old`. */
   const durable = {

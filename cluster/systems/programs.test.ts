@@ -42,7 +42,7 @@ test("without a server on PATH, PostgreSQL is the newest in Debian's folder", ()
   expect(postgresProgram('initdb', root)).toBe(join(root, '15/bin/initdb'))
 })
 
-test.skipIf(!existsSync('/usr/sbin/mariadbd'))('MariaDB is found without /usr/sbin on PATH', () => {
+test.skipIf(!existsSync('/usr/sbin/mariadbd'))('MariaDB is found without /usr/sbin on PATH (needs MariaDB)', () => {
   vi.stubEnv('PATH', '/usr/bin:/bin')
   expect(versionOf('mariadb')).toContain('MariaDB')
 })

@@ -2,7 +2,6 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { isComplete } from '../../scripts/case-count.ts'
 import { eventually, killAll, launch, processesOf } from '../fixtures/launch.ts'
 
 let cwd = ''
@@ -24,37 +23,34 @@ const finished = (): readonly { readonly id: string }[] => {
 
 const timeout = 600_000
 
-test.runIf(isComplete)(
-  'an interrupted campaign can be continued, and ends with its outcomes and the worst exit code',
-  {
-    timeout,
-  },
-  async () => {
-    const first = launch(tiny, { cwd })
-    await eventually('the first run', () => finished().length === 1, timeout)
-    first.kill('SIGINT')
-    const cut = await first
-    expect(processesOf(cwd)).toEqual([])
-    expect(finished()).toHaveLength(1)
-    expect(cut.exitCode).toBe(2)
-    expect(cut.stdout).toContain(`1 more were not run; continue with --resume ${dir}`)
+test('an interrupted campaign can be continued, and ends with its outcomes and the worst exit code', {
+  tags: ['slow'],
+  timeout,
+}, async () => {
+  const first = launch(tiny, { cwd })
+  await eventually('the first run', () => finished().length === 1, timeout)
+  first.kill('SIGINT')
+  const cut = await first
+  expect(processesOf(cwd)).toEqual([])
+  expect(finished()).toHaveLength(1)
+  expect(cut.exitCode).toBe(2)
+  expect(cut.stdout).toContain(`1 more were not run; continue with --resume ${dir}`)
 
-    const taken = await launch(tiny, { cwd })
-    expect([taken.exitCode, taken.stderr]).toEqual([254, expect.stringContaining(`--resume ${dir}`)])
+  const taken = await launch(tiny, { cwd })
+  expect([taken.exitCode, taken.stderr]).toEqual([254, expect.stringContaining(`--resume ${dir}`)])
 
-    const rest = await launch(['campaign', '--resume', dir, '--root', 'runs'], { cwd })
-    expect(rest.exitCode).toBe(0)
-    expect(rest.stdout).toMatch(/^1 of 2 runs to do/)
-    expect(rest.stdout).toMatch(/^2 runs: 2 valid; summaries in /m)
-    expect(new Set(finished().map(({ id }) => id)).size).toBe(2)
+  const rest = await launch(['campaign', '--resume', dir, '--root', 'runs'], { cwd })
+  expect(rest.exitCode).toBe(0)
+  expect(rest.stdout).toMatch(/^1 of 2 runs to do/)
+  expect(rest.stdout).toMatch(/^2 runs: 2 valid; summaries in /m)
+  expect(new Set(finished().map(({ id }) => id)).size).toBe(2)
 
-    const lines = readFileSync(join(cwd, dir, 'finished.jsonl'), 'utf8')
-      .trimEnd()
-      .split('\n')
-    const line = { outcome: 'valid', cause: expect.any(String), dir: expect.any(String), seconds: expect.any(Number) }
-    expect(lines.map((each) => JSON.parse(each))).toEqual(finished().map(({ id }) => ({ id, ...line })))
+  const lines = readFileSync(join(cwd, dir, 'finished.jsonl'), 'utf8')
+    .trimEnd()
+    .split('\n')
+  const line = { outcome: 'valid', cause: expect.any(String), dir: expect.any(String), seconds: expect.any(Number) }
+  expect(lines.map((each) => JSON.parse(each))).toEqual(finished().map(({ id }) => ({ id, ...line })))
 
-    const nothing = await launch(['campaign', '--resume', dir, '--root', 'runs'], { cwd })
-    expect([nothing.exitCode, nothing.stdout]).toEqual([0, expect.stringMatching(/^0 of 2 runs to do/)])
-  },
-)
+  const nothing = await launch(['campaign', '--resume', dir, '--root', 'runs'], { cwd })
+  expect([nothing.exitCode, nothing.stdout]).toEqual([0, expect.stringMatching(/^0 of 2 runs to do/)])
+})

@@ -2,12 +2,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { isComplete } from '../../scripts/case-count.ts'
 import { killAll, launch, processesOf } from '../fixtures/launch.ts'
 
 const timeout = 600_000
 
-test.runIf(isComplete)('a night leaves one summary, with its canaries', { timeout }, async () => {
+test('a night leaves one summary, with its canaries', { tags: ['slow'], timeout }, async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'faultline-night-'))
   try {
     const args = ['--for', '1s', '--name', 'tiny', '--system', 'single-copy', '--time', '9', '--root', 'runs']

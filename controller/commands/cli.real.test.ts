@@ -85,7 +85,7 @@ test('a closed output pipe does not change the exit code', async () => {
 })
 
 test.skipIf(!existsSync('/dev/full'))(
-  'a valid history does not exit with 0 if the output cannot be written',
+  'a valid history does not exit with 0 if the output cannot be written (needs /dev/full)',
   async () => {
     const launcher = join(import.meta.dirname, '..', 'launch.js')
     for (const [command, code] of [

@@ -8,7 +8,7 @@ import { exampleEnvironment, validRun } from '../../results/store/examples.fixtu
 import type { Anomaly, Outcome } from '../../results/store/outcome.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { createRun, readRun } from '../../results/store/store.ts'
-import { caseCount, isComplete } from '../../scripts/case-count.ts'
+import { caseCount } from '../../scripts/case-count.ts'
 import { killAll, launch, processesOf } from '../fixtures/launch.ts'
 import { drawPlan, type PlanOptions } from '../run/draw-plan.ts'
 import { repeatCommand } from '../run/environment.ts'
@@ -81,7 +81,7 @@ describe('with --simulate, the failure of a real run', () => {
     expect(history).toEqual(found.history)
   })
 
-  test.runIf(isComplete)('is reported as not reproduced if no run fails in the same way', async () => {
+  test('is reported as not reproduced if no run fails in the same way', { tags: ['slow'] }, async () => {
     const dir = asIf('stuck', { outcome: 'stuck' })
     const { exitCode, stdout } = await typed('replay', dir, '--simulate', '--runs', '2', '--root', 'stuck')
     expect(stdout).toContain('not reproduced in simulation in 2 runs: raft-kv/stuck.')

@@ -9,7 +9,7 @@ import { work } from './work.ts'
 const planned = simulatedRuns({ isSwarm: false, system: 'single-copy', faults: [], durationMs: 1_000 }, 1, 70)
 const never = new AbortController().signal
 
-describe.skipIf(postgresPrograms === undefined)('on PostgreSQL', () => {
+describe.skipIf(postgresPrograms === undefined)('on PostgreSQL (needs the server of PostgreSQL)', () => {
   let queue: Queue
   let server: PostgresServer
   beforeAll(async () => {

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { readRun } from '../../results/store/load.ts'
-import { isComplete } from '../../scripts/case-count.ts'
 import { killAll, launch, processesOf } from '../fixtures/launch.ts'
 
 let cwd = ''
@@ -45,7 +44,7 @@ test('a run of nodes with a bug ends at the first violation, with all nodes froz
   expect(existsSync(join(dir, 'report.html'))).toBe(true)
 })
 
-test.runIf(isComplete)('a run of correct nodes is not ended early, and is valid', async () => {
+test('a run of correct nodes is not ended early, and is valid', { tags: ['slow'] }, async () => {
   const small = ['--clients', '4', '--nodes', '3', '--time', '6', '--seed', '1']
   const args = ['run', '--faults', 'kill', '--root', 'runs', '--quiet', '--fail-fast', ...small]
   const { exitCode } = await launch(args, { cwd })

@@ -2,7 +2,6 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { isComplete } from '../../scripts/case-count.ts'
 import { launch } from '../fixtures/launch.ts'
 import { drawPlan } from './draw-plan.ts'
 import { runReal } from './run.ts'
@@ -24,13 +23,13 @@ test.concurrent.each<Case>([
   ['echo', 'eventual.js bug', 'none', 'but the answer was'],
 ])(title, runs)
 
-test.runIf(isComplete).concurrent.each<Case>([
+test.concurrent.each<Case>([
   ['register', 'lin-kv.js', 'partition', undefined],
   ['register', 'proxy.js lww-kv', 'none', 'k'],
   ['g-set', 'eventual.js', 'partition', undefined],
   ['pn-counter', 'eventual.js counter', 'partition', undefined],
   ['echo', 'eventual.js', 'pause', undefined],
-])(title, runs)
+])(title, { tags: ['slow'] }, runs)
 
 async function runs(...[workload, program, fault, anomaly]: Case): Promise<void> {
   const plan = drawPlan({

@@ -3,7 +3,6 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { isComplete } from '../../scripts/case-count.ts'
 import { eventually, killAll, launch, processesOf } from '../fixtures/launch.ts'
 
 /** Tests of `faultline node`, which starts a single node by hand. */
@@ -53,13 +52,30 @@ async function put(url: string, value: string): Promise<void> {
 }
 
 describe.each(['raft-kv', 'single-copy'])('%s', (program) => {
-  const testOf = test.runIf(isComplete || program === 'raft-kv')
+  const testOf = (title: string, run: () => Promise<void>) =>
+    test(title, { tags: program === 'raft-kv' ? [] : ['slow'] }, run)
 
   testOf('serves as a single node, and still has all acknowledged writes after a restart', async () => {
     const first = await started(['--program', program])
     await put(`${first.url}/kv/greeting`, 'hello')
     expect(await request(`${first.url}/kv/greeting/append`, 'POST', { value: ' world' })).toEqual([200, { version: 2 }])
-    expect(await request(`${first.url}/status`)).toMatchObject([200, { role: 'leader' }])
+    expect(await request(`${first.url}/status`)).toMatchObject([
+      200,
+      {
+        role: 'leader',
+        counters:
+          program === 'raft-kv'
+            ? {
+                elections: 1,
+                appendsSent: 0,
+                appendsRefused: 0,
+                snapshotsSent: 0,
+                snapshotsInstalled: 0,
+                entriesTruncated: 0,
+              }
+            : {},
+      },
+    ])
     expect(await first.stop('SIGINT')).toBe(0)
     expect(processesOf(cwd)).toEqual([])
 
@@ -100,7 +116,7 @@ test('a directory in use by a node is refused to others, and free again after th
   expect(await next.stop('SIGTERM')).toBe(0)
 })
 
-test.runIf(isComplete)('by default each node has its own data directory', async () => {
+test('by default each node has its own data directory', { tags: ['slow'] }, async () => {
   for (const id of ['n1', 'n2']) {
     const child = launch(['node', ...anyPort.slice(0, 4), '--id', id], { cwd })
     await eventually('a directory', () => existsSync(join(cwd, 'faultline-node', id)))
