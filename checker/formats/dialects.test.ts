@@ -296,6 +296,10 @@ const kinds: Record<string, readonly [legal: string, illegal: string]> = {
     '{"op":"lock","start":1,"end":2,"ok":true}\n{"op":"try_lock","start":3,"end":4,"ok":false}',
     '{"op":"lock","start":1,"end":2,"ok":true}\n{"op":"try_lock","start":3,"end":4,"ok":true}',
   ],
+  'a write that threw an exception': [
+    '{"op":"put","value":7,"start":1,"end":2,"exception":{"class":"Reset"}}\n{"op":"get","value":null,"start":3,"end":4}',
+    '{"op":"put","value":7,"start":1,"end":2,"exception":null}\n{"op":"get","value":null,"start":3,"end":4}',
+  ],
   'a queue whose items were perhaps not added': [
     '{"op":"offer","value":7,"start":1,"end":2,"error":"timeout"}\n{"op":"poll","value":null,"start":3,"end":4}',
     '{"op":"offer","value":7,"start":1,"end":2,"error":"<nil>"}\n{"op":"poll","value":null,"start":3,"end":4}',

@@ -172,7 +172,7 @@ class RecordReader {
     const plain = request !== undefined && known === 'version' ? 'requestversion' : known
     if (Object.hasOwn(fields, plain)) reader.fail(`it has two fields called ${plain}`)
     if (!this.names.has(plain)) this.names.set(plain, name.replace(/^:/, ''))
-    fields[plain] = plain === 'error' ? errorIn(reader.ignore()) : reader.valueOrUnreadable()
+    fields[plain] = plain === 'error' || plain === 'exception' ? errorIn(reader.ignore()) : reader.valueOrUnreadable()
   }
 
   #plainName(name: string): string | null {

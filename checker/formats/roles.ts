@@ -36,7 +36,7 @@ const table = {
   from: ['expected', 'expectedvalue', 'expect', 'from', 'old', 'oldvalue', 'arg1'],
   /** Whether the operation took effect, in words. */
   outcome: ['outcome', 'status', 'result', 'response', 'output', 'ret', 'type', 'kind'],
-  error: ['error', 'err', 'errorcode'],
+  error: ['error', 'err', 'errorcode', 'exception'],
   unknown: ['unknown', 'uncertain', 'timeout', 'timedout'],
   failed: ['failed', 'aborted'],
   /** Whether a compare-and-set wrote its value. */
@@ -90,7 +90,7 @@ const repeatable: readonly Role[] = ['client', 'time', 'duration', 'error']
 
 /** Fields that cannot change the verdict: clocks, machines, request numbers and debugging information. */
 const skipped =
-  /^(?:datetime|wall\w*|clockoffsets|node|host|hostname|server|concurrency|link|id|opid|operationid|requestid|seq|sequence|attempts|retries|source|meta|metadata|exception|stacktrace|trace|warnings|final|endprocess|modifiedtxn|\w*(?:debug|info|timing)|debug\w*)$/
+  /^(?:datetime|wall\w*|clockoffsets|node|host|hostname|server|concurrency|link|id|opid|operationid|requestid|seq|sequence|attempts|retries|source|meta|metadata|stacktrace|trace|warnings|final|endprocess|modifiedtxn|\w*(?:debug|info|timing)|debug\w*)$/
 
 export function isSkipped(name: string, options: ReadOptions): boolean {
   const { fields = {}, keyField } = options
