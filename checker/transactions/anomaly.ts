@@ -129,12 +129,12 @@ function overwritten({ changes }: Dependencies, steps: readonly Step[]): readonl
   })
 }
 
-/** The shortest paths without missed changes, for each transaction that they reach. */
+/** The shortest paths on which each transaction ends before the next one begins, for each one that they reach. */
 function pathsFrom(start: number, steps: readonly Step[]): ReadonlyMap<number, readonly Step[]> {
   const paths = new Map<number, readonly Step[]>([[start, []]])
   for (const [from, path] of paths) {
     for (const step of steps)
-      if (step.from === from && !isMissed(step) && !paths.has(step.to)) paths.set(step.to, [...path, step])
+      if (step.from === from && step.kind !== 'rw' && !paths.has(step.to)) paths.set(step.to, [...path, step])
   }
   return paths
 }

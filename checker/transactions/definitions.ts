@@ -115,7 +115,7 @@ function changesOf(transactions: readonly Pick<Transaction, 'input'>[]): readonl
 
 /**
  * Some transactions of a history, as if there had been no others. If a level allows the whole history, it also allows
- * these. A list loses the items that others appended. A read of a register says nothing if another transaction wrote the
+ * these. A list that is read loses the items that others appended. A read of a register says nothing if another transaction wrote the
  * same value. A read of a key with both writes and appends says nothing if another transaction changed it, unless it has
  * an item that was never written.
  */
@@ -134,11 +134,14 @@ export function withoutOthers(history: TxnHistory, members: readonly number[]): 
       if (!isMember.has(each)) ofKey?.foreign.add(value)
     }
   }
+  const read = new Set(
+    some.flatMap((each) => each.input.parts.filter(({ f }) => f === 'r' && responseOf(each)).map(({ key }) => key)),
+  )
   const reduced = some.map((each) => {
     const kept = each.input.parts.flatMap((part, place) => {
       const seen = responseOf(each)?.[place]
       const { functions, possible, foreign } = keys.get(part.key) ?? none()
-      if (part.f === 'append' && functions.size === 1 && foreign.has(part.value)) return []
+      if (part.f === 'append' && functions.size === 1 && foreign.has(part.value) && read.has(part.key)) return []
       if (part.f !== 'r' || seen === undefined || foreign.size === 0) return { part, seen }
       const items = itemsOf(seen)
       if (functions.size > 1) return { part, seen: items.every((item) => possible.has(item)) ? undefined : seen }

@@ -145,6 +145,11 @@ test.each([
     'T2 read x with the append of 2 by T1 but without the acknowledged append of 1 by T0, although T0 had ended before T1 began: lost append.',
   ],
   ['x+1 | x+2 | x:2,1', 'before the append of 1 by T0, although T0 had ended before T1 began: reordered appends.'],
+  ['y+1; @2 x+2; x: y+3 | @2 y+1 y:1', 'T2 cannot have appended to y before T3, because T3 read y without'],
+  [
+    'x: x=1 | y: x=2; x:1 y=3',
+    '(which must be later, since T0 read x without the write of 2 by T1 and changed x too): write skew.',
+  ],
   ['x=1; x=1 | x=2 | x:1', 'No order of T0, T1, T2 and T3 explains their reads under strict serializable.'],
 ])('%s is explained as: %s', (history, text) => {
   expect(explained({ transactions: historyOf(history), initial: null, failed: () => failed })?.text).toContain(text)
@@ -177,6 +182,11 @@ test.each([
 test('a short write skew does not hide a longer anomaly that breaks snapshot isolation', () => {
   const found = explainIsolation(historyOf('a: b+1; b: a+2; x+1; y+2; x:1 y:; x: y:2'), { promised: 'serializable' })
   expect(found).toMatchObject({ strongest: 'read-committed', broken: 'snapshot-isolation', kind: 'long fork' })
+})
+
+test('the shortest cycle of the whole history is shown', () => {
+  const found = explainIsolation(historyOf('x+1; y+2; x:1 y:; x: y:2 | z: z+3; z: z+4'))
+  expect(found).toMatchObject({ kind: 'lost update', operations: [{ id: 4 }, { id: 5 }] })
 })
 
 test('one old read in a long history of registers is explained truthfully', () => {

@@ -83,8 +83,8 @@ function simplerAnomaly(history: TxnHistory, arranger: Arranger, level: Isolatio
   const found = arranger.arrange(level, limits)
   if (found.verdict !== 'illegal') return []
   const anomaly = anomalyOf(history, level, found.proof())
-  const { kind, text } = describe(anomaly, history, level)
-  return kind === noOrder || anomaly.members.length > maxPlain
+  const { text, reasons } = describe(anomaly, history, level)
+  return reasons === undefined || anomaly.members.length > maxPlain
     ? []
     : [`Another anomaly breaks ${levelName(level)}.`, text]
 }

@@ -18,10 +18,10 @@ export function promisedIsolation(
   const level = kind.isolation(options, nodes)?.level
   const isolation = isolationLevels.find((known) => known === level)
   if (isolation !== undefined) return { isolation }
+  if (level !== undefined) throw unknownLevel(name, level)
   const settings = Object.entries(options).map(([option, value]) => `${option}=${value}`)
-  const promise = level === undefined ? 'no known isolation level' : `the unknown isolation level '${level}'`
   throw new UsageError({
-    given: `${name}${settings.length === 0 ? '' : ` with ${settings.join(', ')}`}, which promises ${promise}`,
+    given: `${name}${settings.length === 0 ? '' : ` with ${settings.join(', ')}`}, which promises no known isolation level`,
     expected: `settings that promise one of ${isolationLevels.join(', ')}, or the level to expect`,
     type: '--with isolation=read-committed',
   })
@@ -31,9 +31,12 @@ export function promisedIsolation(
 export function refuseUnknownLevels(kind: SystemKind, { name, nodes, options }: Plan['system']): void {
   const named = [kind.isolation?.(options, nodes)?.level ?? [], kind.isolationLevels ?? []].flat()
   const unknown = named.find((level) => !isolationLevels.some((known) => known === level))
-  if (unknown === undefined) return
-  throw new UsageError({
-    given: `${name}, which promises the unknown isolation level '${unknown}'`,
+  if (unknown !== undefined) throw unknownLevel(name, unknown)
+}
+
+function unknownLevel(name: string, level: string): UsageError {
+  return new UsageError({
+    given: `${name}, which promises the unknown isolation level '${level}'`,
     expected: `one of ${isolationLevels.join(', ')} in its field isolation`,
   })
 }

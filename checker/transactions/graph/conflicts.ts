@@ -69,7 +69,8 @@ export function* conflictsIn(
       const other = latest.get(key)
       if (other !== undefined && other.place > (begins[index] ?? place)) {
         const { writer } = other.change
-        yield { solutions: [[ww(writer, index)], [ww(index, writer)]], members: [writer, index] }
+        const others = irregular.get(key)?.changes.map((each) => each.writer) ?? []
+        yield { solutions: [[ww(writer, index)], [ww(index, writer)]], members: [writer, index, ...others] }
       }
       latest.set(key, { change, place })
       const ofKey = versions.get(key)

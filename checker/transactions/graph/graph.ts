@@ -26,7 +26,7 @@ export interface GraphOptions<D> {
 }
 
 /** How many links the search for the shortest cycle follows. It then returns the shortest one that it found. */
-const maxFollowed = 10_000_000
+const maxFollowed = 2_000_000
 const unsorted = -1
 /** The place of a point whose predecessors are being sorted. */
 const open = -2
@@ -114,7 +114,7 @@ export class Graph<D extends Dependency> {
     /** For each point, the start of the search that was there last, and the link through which it came. */
     const visitors = new Int32Array(this.#places.length).fill(-1)
     const onward = new Int32Array(this.#places.length)
-    for (const start of transactions.map((each) => 2 * each)) {
+    for (const start of new Set(transactions.map((each) => 2 * each))) {
       // No cycle has fewer than two transactions.
       if (shortest.length === 2 || (followed > maxFollowed && shortest.length > 0)) break
       const longest = shortest.length === 0 ? Number.POSITIVE_INFINITY : shortest.length - 1

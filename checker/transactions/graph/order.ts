@@ -137,8 +137,9 @@ export function sort<D extends Dependency>(
   const graph = new Graph<D>({ transactions: count, size, dependencies: dependencies.filter(isRespected(reads)), link })
   const { order, cycle } = graph.sort(spansOf(transactions).map(({ index }) => endOf(index, reads)))
   if (cycle.length === 0) return { order }
+  // The search for the shortest cycle may stop early, so it begins with the one that is known.
   const members = cycle.filter((point) => point % 2 === 0 && point < 2 * count).map((point) => point / 2)
-  return { order, cycle: () => graph.shortestCycle(members) }
+  return { order, cycle: () => graph.shortestCycle([...members, ...transactions.keys()]) }
 }
 
 function isRespected(reads: Rules['reads']): (dependency: Dependency) => boolean {

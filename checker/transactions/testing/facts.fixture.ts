@@ -258,8 +258,7 @@ class Facts {
         const steps = [...(path?.split(/ and (?=T)/) ?? []).map((each) => this.#edgeOf(each, [])), ...assumed]
         const reached = new Set([first])
         for (const each of reached)
-          for (const step of steps)
-            if (step.from === each && !['rw', 'update'].includes(step.kind)) reached.add(step.to)
+          for (const step of steps) if (step.from === each && step.kind !== 'rw') reached.add(step.to)
         return reached.has(to) && missed(to)
       },
       '(?: and changed K too)?, while T read the same and wrote V': (_, to = '', b = '') =>
