@@ -27,6 +27,8 @@ export interface History {
   readonly hasScopes: boolean
   /** Whether the model says which operations are read-only. */
   readonly knowsReads: boolean
+  /** Room for `afterMove`. */
+  readonly scratch: Item[]
 }
 
 const noScopes: readonly string[] = []
@@ -62,6 +64,7 @@ export function historyOf<S, I, O>(
     size: operations.length,
     hasScopes,
     knowsReads: model.readOnly !== undefined,
+    scratch: [],
   }
 }
 
@@ -117,26 +120,30 @@ export function firstConfiguration(history: History): Configuration {
  * and opens the operations called before the next return. Reads take effect at once if the state accepts them.
  */
 export function afterMove(
-  { machine, byCall, byReturn }: History,
+  { machine, byCall, byReturn, scratch }: History,
   before: Configuration,
   item: Item | undefined,
   state: number,
 ): Configuration {
   let { passed, called, trail } = before
   if (item !== undefined) trail = extended(trail, item)
-  const open: Item[] = []
+  // The list of open operations is built in `scratch` and then copied, because a list that grows reserves spare room.
+  let count = 0
   for (const each of before.open) {
     if (each === item) continue
     if (each.isReadOnly && machine.successor(state, each.class) === state) trail = extended(trail, each)
-    else open.push(each)
+    else scratch[count++] = each
   }
-  for (let due = byReturn[passed]; due !== undefined; due = byReturn[++passed]) {
-    for (let next = byCall[called]; next !== undefined && next.call <= due.return; next = byCall[++called]) {
+  for (; passed < byReturn.length; passed++) {
+    const due = byReturn[passed] as Item
+    for (; called < byCall.length && (byCall[called] as Item).call <= due.return; called++) {
+      const next = byCall[called] as Item
       if (next.isReadOnly && machine.successor(state, next.class) === state) trail = extended(trail, next)
-      else insert(open, next)
+      else insert(scratch, count++, next)
     }
-    if (open.includes(due)) break
+    if (isAmong(scratch, count, due)) break
   }
+  const open = scratch.slice(0, count)
   if (item?.return !== Number.POSITIVE_INFINITY) {
     return { passed, called, state, open, used: before.used, trail, stateBeforePending: refused }
   }
@@ -145,12 +152,17 @@ export function afterMove(
 }
 
 /** Keeps the list sorted by the middle of each interval, the best guess of when an operation took effect. */
-function insert(open: Item[], item: Item): void {
-  let place = open.length
+function insert(open: Item[], count: number, item: Item): void {
+  let place = count
   for (; place > 0; place--) {
     const other = open[place - 1] as Item
     if (other.call + other.return <= item.call + item.return) break
     open[place] = other
   }
   open[place] = item
+}
+
+function isAmong(open: readonly Item[], count: number, item: Item): boolean {
+  for (let place = 0; place < count; place++) if (open[place] === item) return true
+  return false
 }

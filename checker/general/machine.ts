@@ -31,6 +31,7 @@ export class Machine<S, I, O> {
   readonly #sets = new Numbering<readonly number[]>(isSameData)
   readonly #classes = new Numbering<OperationClass<I, O>>(isSameClass)
   readonly #isReadOnly: boolean[] = []
+  readonly #hasChanged: boolean[] = []
   /** Three words for each slot: a set, a class and their successor. A new step replaces the one in its slot. */
   #steps = new Int32Array(3 * 64).fill(refused)
   #slots = 64
@@ -49,12 +50,20 @@ export class Machine<S, I, O> {
 
   classOf({ input, output }: Operation<I, O>): number {
     const number = this.#classes.numberOf({ input, output }, mixed(hashOfData(input), hashOfData(output)))
-    this.#isReadOnly[number] ??= this.#model.readOnly?.(input, output) ?? false
+    if (number === this.#isReadOnly.length) {
+      this.#isReadOnly.push(this.#model.readOnly?.(input, output) ?? false)
+      this.#hasChanged.push(false)
+    }
     return number
   }
 
   isReadOnly(operationClass: number): boolean {
     return this.#isReadOnly[operationClass] === true
+  }
+
+  /** Whether a step of this class has changed a state so far. */
+  hasChanged(operationClass: number): boolean {
+    return this.#hasChanged[operationClass] === true
   }
 
   /** Whether the model says that neither these states nor any later ones accept an operation of this class. */
@@ -72,7 +81,7 @@ export class Machine<S, I, O> {
     const steps = this.#steps
     const at = 3 * (mixed(set, operationClass) & (this.#slots - 1))
     if (steps[at] === set && steps[at + 1] === operationClass) return steps[at + 2] ?? refused
-    const found = set % 2 === 0 ? this.#stepOfOne(set, operationClass) : this.#stepOfSeveral(set, operationClass)
+    const found = (set & 1) === 0 ? this.#stepOfOne(set, operationClass) : this.#stepOfSeveral(set, operationClass)
     steps[at] = set
     steps[at + 1] = operationClass
     steps[at + 2] = found
@@ -91,7 +100,9 @@ export class Machine<S, I, O> {
     if (next.length === 1 && next[0] === state) return set
     const found =
       next.length === 1 ? 2 * this.#numberOf(next[0] as S) : this.#setOf(next.map((each) => this.#numberOf(each)))
-    if (found === set || !this.isReadOnly(operationClass) || this.#context?.expired() === true) return found
+    if (found === set) return set
+    this.#hasChanged[operationClass] = true
+    if (!this.isReadOnly(operationClass) || this.#context?.expired() === true) return found
     throw new Error(`the model's readOnly is true for ${shown(input)}, but its step changes the state ${shown(state)}`)
   }
 
@@ -102,7 +113,7 @@ export class Machine<S, I, O> {
 
   #membersOf(set: number): readonly number[] {
     if (set === refused) return []
-    return set % 2 === 0 ? [set >> 1] : (this.#sets.values[set >> 1] ?? [])
+    return (set & 1) === 0 ? [set >> 1] : (this.#sets.values[set >> 1] ?? [])
   }
 
   /** The numbers of the states may be in any order and repeat. */

@@ -31,14 +31,15 @@ export interface Rules {
 /** Yields the configurations that follow one configuration. Each step of the model is made only when it is needed. */
 export class Moves {
   readonly from: Configuration
-  /** Used by the agenda. */
+  /** The walk keeps its priority here, and the number of pending operations that led somewhere. */
   priority = 0
-  /** The number of pending operations tried. */
   pendingTried = 0
   readonly #rules: Rules
   readonly #due: Item
   /** The scopes connected to the due operation; `undefined` if the model has none. */
   readonly #scopes: ReadonlySet<string> | undefined
+  /** The operation that `afterIdle` has tried. */
+  #idle: Item | undefined
   #nextOpen = 0
   #nextPending = 0
 
@@ -53,12 +54,20 @@ export class Moves {
     return this.#nextOpen < this.from.open.length
   }
 
-  /** The result of an open operation that leaves the state as it is. `afterOpen` yields it again. */
+  isDeadEnd(): boolean {
+    for (const item of this.from.open) if (this.#stateAfter(item) !== refused) return false
+    return this.#peekPending() === undefined
+  }
+
+  /** The result of an open operation that leaves the state as it is, and has so far always done so. */
   afterIdle(): Configuration | undefined {
     const { history } = this.#rules
     const { open, state } = this.from
     for (const item of open) {
-      if (this.#stateAfter(item) === state) return afterMove(history, this.from, item, state)
+      if (history.machine.hasChanged(item.class)) continue
+      if (this.#stateAfter(item) !== state) continue
+      this.#idle = item
+      return afterMove(history, this.from, item, state)
     }
     return undefined
   }
@@ -69,23 +78,23 @@ export class Moves {
     while (this.#nextOpen < open.length) {
       const item = open[this.#nextOpen++] as Item
       const state = this.#stateAfter(item)
-      if (state !== refused) return afterMove(this.#rules.history, this.from, item, state)
+      if (state === refused || item === this.#idle) continue
+      return afterMove(this.#rules.history, this.from, item, state)
     }
     return undefined
   }
 
   /** The result of the next move of a pending operation. */
   afterPending(): Configuration | undefined {
-    const item = this.peekPending()
+    const item = this.#peekPending()
     if (item === undefined) return undefined
     const { history } = this.#rules
     this.#nextPending++
-    this.pendingTried++
     return afterMove(history, this.from, item, history.machine.successor(this.from.state, item.class))
   }
 
   /** The pending operation that is tried next. */
-  peekPending(): Item | undefined {
+  #peekPending(): Item | undefined {
     const { pending, triesOldestFirst } = this.#rules
     const called = pending.calledAt(this.from.passed)
     pending.select(this.from.used)

@@ -123,8 +123,8 @@ const mutations: readonly Mutation[] = [
   {
     name: 'operations that touch at one timestamp are not concurrent',
     file: 'configuration.ts',
-    from: 'next.call <= due.return',
-    to: 'next.call < due.return',
+    from: '.call <= due.return',
+    to: '.call < due.return',
     testObject: registerObject,
   },
   {

@@ -52,7 +52,7 @@ const bytesPerOperation = 200
 /** The number of moves between two checks of the limits of time and memory. */
 const movesPerTurn = 1024
 /** The depth-first walk gets one turn after this many turns without progress. */
-const patience = 8
+const patience = 16
 
 export function search<S, I, O>(
   model: Model<S, I, O>,

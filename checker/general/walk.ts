@@ -9,8 +9,7 @@
  * limited discrepancy search (Harvey & Ginsberg 1995).
  */
 import { Agenda } from './agenda.ts'
-import { type Configuration, firstConfiguration, type History } from './configuration.ts'
-import { refused } from './machine.ts'
+import { type Configuration, firstConfiguration, type History, type Item } from './configuration.ts'
 import { Moves, type Rules } from './moves.ts'
 import { Pending } from './pending.ts'
 import { Visited } from './visited.ts'
@@ -18,13 +17,16 @@ import { Visited } from './visited.ts'
 /** `likely first` tries the latest pending operation first, as most take effect soon or never; `depth first` the oldest. */
 export type Strategy = 'likely first' | 'depth first'
 
+/** A return is worth this much. Priorities are integers, which need no memory of their own. */
+const scale = 64
+
 /** The costs of alternatives, in returns. They are tuned on the rows of the benchmark that have their own model. */
 const costs = {
-  nextOpen: 3,
+  nextOpen: 4 * scale,
   /** An operation that leaves the state as it is, such as a read, is hardly ever a wrong move. */
-  insteadOfIdle: 128,
+  insteadOfIdle: 128 * scale,
   /** The first pending operation costs this much, and the nth further one a share of 1/n. */
-  pending: 8,
+  pending: 8 * scale,
 } as const
 
 /** The approximate memory of a postponed configuration. */
@@ -41,6 +43,8 @@ export class Walk {
   /** The configuration to visit next, and the costs on the way to it. */
   #next: Configuration | undefined
   #cost = 0
+  /** If a pending operation led to it: the moves that this was one of. They are not on the agenda yet. */
+  #parent: Moves | undefined
 
   constructor(history: History, strategy: Strategy, maxBytes: number) {
     const pending = new Pending(history)
@@ -56,9 +60,9 @@ export class Walk {
   }
 
   /** Continues for at most this many moves, and until `explored` reaches `maxExplored`. */
-  run(moves: number, maxExplored: number): 'valid' | 'illegal' | 'unknown' {
-    const { byReturn, machine } = this.#rules.history
-    for (let left = moves; left > 0; left--) {
+  run(maxMoves: number, maxExplored: number): 'valid' | 'illegal' | 'unknown' {
+    const { byReturn } = this.#rules.history
+    for (let left = maxMoves; left > 0; left--) {
       const configuration = this.#next
       if (configuration === undefined) {
         const earlier = this.#agenda.take()
@@ -71,38 +75,48 @@ export class Walk {
       const due = byReturn[configuration.passed]
       if (due === undefined) return 'valid'
       if (this.explored >= maxExplored) return 'unknown'
-      this.#next = undefined
-      if (!this.#visited.add(configuration)) continue
-      this.explored++
-      if (machine.isLost(configuration.state, due.class)) continue
-      this.#next = this.#tryFirst(new Moves(this.#rules, configuration, due))
+      const moves = this.#expand(configuration, due)
+      const parent = this.#parent
+      this.#parent = undefined
+      if (moves === undefined) {
+        // Most pending operations lead to a dead end at once. The next one is then tried at no cost.
+        this.#next = parent && this.#tryNext(parent)
+        continue
+      }
+      if (parent !== undefined) this.#agenda.add(parent, (costs.pending / ++parent.pendingTried) | 0)
+      this.#next = this.#tryFirst(moves)
     }
     return 'unknown'
   }
 
+  /** Returns `undefined` if the configuration is covered or a dead end. */
+  #expand(configuration: Configuration, due: Item): Moves | undefined {
+    if (!this.#visited.add(configuration)) return undefined
+    this.explored++
+    if (this.#rules.history.machine.isLost(configuration.state, due.class)) return undefined
+    const moves = new Moves(this.#rules, configuration, due)
+    return this.#parent !== undefined && moves.isDeadEnd() ? undefined : moves
+  }
+
   #tryFirst(moves: Moves): Configuration | undefined {
-    moves.priority = moves.from.passed - this.#cost
+    moves.priority = scale * moves.from.passed - this.#cost
     const idle = this.#rules.history.knowsReads ? undefined : moves.afterIdle()
     if (idle === undefined) return this.#tryNext(moves)
     this.#agenda.add(moves, costs.insteadOfIdle)
     return idle
   }
 
-  /** Makes the next move, and puts the remaining ones on the agenda. */
+  /** Makes the next move, and keeps the remaining ones for later. */
   #tryNext(moves: Moves): Configuration | undefined {
-    this.#cost = moves.from.passed - moves.priority
+    this.#cost = scale * moves.from.passed - moves.priority
     if (!moves.hasOpen) {
       const next = moves.afterPending()
-      if (next !== undefined) this.#agenda.add(moves, costs.pending / moves.pendingTried)
+      if (next !== undefined) this.#parent = moves
       return next
     }
     const next = moves.afterOpen()
     if (moves.hasOpen) this.#agenda.add(moves, costs.nextOpen)
-    else if (this.#rules.pending.calledAt(moves.from.passed) > 0) {
-      // Most pending operations lead to a dead end, where all moves are detours. Dropping it now keeps the agenda small.
-      const isAfterPending = next === undefined && moves.from.stateBeforePending !== refused
-      if (!isAfterPending || moves.peekPending() !== undefined) this.#agenda.add(moves, costs.pending)
-    }
+    else if (this.#rules.pending.calledAt(moves.from.passed) > 0) this.#agenda.add(moves, costs.pending)
     return next
   }
 }
