@@ -14,13 +14,15 @@ export interface HistorySize {
 /** The main phase ends when the history reaches one of these. `docs/results.md` states them. */
 export const historyLimits: HistorySize = { bytes: 1_100_000_000, keys: 100_000, opsOnKey: 250_000 }
 
-/** The monitor of `--fail-fast` keeps most ops of short keys a second time. */
-export const monitoredLimits: HistorySize = { ...historyLimits, bytes: historyLimits.bytes / 2 }
+/** The limit if most ops are in memory twice: in the monitor of `--fail-fast`, or in the check of a single key. */
+const halfBytes = historyLimits.bytes / 2
+export const monitoredLimits: HistorySize = { ...historyLimits, bytes: halfBytes }
 
 /** Says which limit the history has reached; `undefined` if it may grow further. */
 export function limitReached({ bytes, keys, opsOnKey }: HistorySize, limits: HistorySize): string | undefined {
   const reached = (limit: string): string => `the history had reached its limit of ${limit}`
-  if (bytes >= limits.bytes) return reached(`${count(limits.bytes / 1e6)} MB`)
+  const maxBytes = keys === 1 ? Math.min(limits.bytes, halfBytes) : limits.bytes
+  if (bytes >= maxBytes) return reached(`${count(maxBytes / 1e6)} MB`)
   if (keys >= limits.keys) return reached(`${count(limits.keys)} keys`)
   return opsOnKey >= limits.opsOnKey ? reached(`${count(limits.opsOnKey)} ops on one key`) : undefined
 }

@@ -8,7 +8,8 @@ import { historyLimits, limitReached } from './history-limits.ts'
 
 test.each([
   [{ bytes: 1_099_999_999, keys: 99_999, opsOnKey: 249_999 }, undefined],
-  [{ bytes: 1_100_000_000, keys: 1, opsOnKey: 1 }, 'the history had reached its limit of 1,100 MB'],
+  [{ bytes: 550_000_000, keys: 1, opsOnKey: 1 }, 'the history had reached its limit of 550 MB'],
+  [{ bytes: 1_100_000_000, keys: 2, opsOnKey: 1 }, 'the history had reached its limit of 1,100 MB'],
   [{ bytes: 1, keys: 100_000, opsOnKey: 1 }, 'the history had reached its limit of 100,000 keys'],
   [{ bytes: 1, keys: 1, opsOnKey: 250_000 }, 'the history had reached its limit of 250,000 ops on one key'],
 ])('the limit that a history of %o has reached', (size, reason) => {
