@@ -12,7 +12,7 @@ import {
 } from '../../results/findings/findings.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
-import { readRun } from '../../results/store/load.ts'
+import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import { versionText } from '../../results/store/run.ts'
 import {
@@ -234,6 +234,6 @@ function earlier(listed: CampaignRun, campaign: string, system: string): Campaig
   }
   if (!isFailure(outcome)) return run
   if (signature !== undefined) return { ...run, signature: withOutcome(signature, outcome) }
-  const stored = dir !== undefined && existsSync(dir) ? readRun(dir).outcome : undefined
+  const stored = dir !== undefined && existsSync(dir) ? readWithoutHistory(dir).outcome : undefined
   return { ...run, signature: signatureOf(system, stored ?? run) }
 }

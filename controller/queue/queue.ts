@@ -8,7 +8,7 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import type PgBoss from 'pg-boss'
 import { UsageError } from '../../cluster/usage.ts'
 import { reasonOf, wrapStoreError } from '../../results/store/disk.ts'
-import { readRun } from '../../results/store/store.ts'
+import { readWithoutHistory } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { exactVersion } from '../run/environment.ts'
 
@@ -140,7 +140,7 @@ const workerName = randomBytes(2).toString('hex')
 
 /** Packs the files of a run except the data of the nodes, and the report, which can be written again. */
 export function packRun(dir: string): PackedRun {
-  const files = readRun(dir).files.map((file) => [file, readFileSync(join(dir, file), 'utf8')])
+  const files = readWithoutHistory(dir).files.map((file) => [file, readFileSync(join(dir, file), 'utf8')])
   const packed = gzipSync(JSON.stringify(Object.fromEntries(files))).toString('base64')
   return { name: `${basename(dir)}-${workerName}`, files: packed }
 }

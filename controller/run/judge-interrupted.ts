@@ -7,6 +7,7 @@ import { basename, join } from 'node:path'
 import { cleanRun } from '../../results/store/clean.ts'
 import { lockDirectory, reasonOf } from '../../results/store/disk.ts'
 import { type RunRow, readRow, readRows } from '../../results/store/list/run-list.ts'
+import type { Outcome } from '../../results/store/outcome.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { DamagedRunError, files, readRun, writeOutcome } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
@@ -31,18 +32,9 @@ export function judgeInterrupted(dir: string): boolean {
   if (unlock === undefined) return false
   try {
     cleanRun(dir) // The process that does this for a dead tester may have died with it.
-    const { plan, history, events, evidence: written } = readRun(dir)
-    if (history.length === 0) return false
-    // A killed controller leaves no evidence, but its faults count as planned.
-    const evidence = written.length > 0 ? written : plan.faults.map((planned) => ({ planned }))
-    const crashes = events.flatMap((event) =>
-      event.type === 'node-dead' && !event.wanted ? [`${event.node}: ${event.how}`] : [],
-    )
-    const result = { history, evidence, crashes, harness: [], nodes: [], unread: [], recovery: undefined }
-    const { model } = workloadNamed(plan.workload.name)
-    // Without evidence it is not known which faults were active, so the outcome does not say why.
-    const known = written.length > 0 ? events : []
-    writeOutcome(dir, judge(plan, model, { ...result, events: known, isInterrupted: true }))
+    const outcome = outcomeOfInterrupted(dir)
+    if (outcome === undefined) return false
+    writeOutcome(dir, outcome)
     writeReport(dir)
     return true
   } catch (error) {
@@ -51,6 +43,22 @@ export function judgeInterrupted(dir: string): boolean {
   } finally {
     unlock()
   }
+}
+
+/** `undefined` without operations. The history is freed when this returns, before the report reads it again. */
+function outcomeOfInterrupted(dir: string): Outcome | undefined {
+  const { plan, history, events, evidence: written } = readRun(dir)
+  if (history.length === 0) return undefined
+  // A killed controller leaves no evidence, but its faults count as planned.
+  const evidence = written.length > 0 ? written : plan.faults.map((planned) => ({ planned }))
+  const crashes = events.flatMap((event) =>
+    event.type === 'node-dead' && !event.wanted ? [`${event.node}: ${event.how}`] : [],
+  )
+  const result = { history, evidence, crashes, harness: [], nodes: [], unread: [], recovery: undefined }
+  const { model } = workloadNamed(plan.workload.name)
+  // Without evidence it is not known which faults were active, so the outcome does not say why.
+  const known = written.length > 0 ? events : []
+  return judge(plan, model, { ...result, events: known, isInterrupted: true })
 }
 
 /**
