@@ -4,6 +4,7 @@
  */
 
 import type { RecordedOperation } from '../formats/pairs.ts'
+import { groupBy } from '../group-by.ts'
 import {
   changesBetween,
   contradictsValue,
@@ -30,8 +31,13 @@ import {
 import type { Explanation } from './explain.ts'
 
 /** Two acknowledged compare-and-sets changed the same value, although the key had that value only once. */
-export const splitBrainCas: Anomaly = ({ history, key, initial, did }) => {
-  const swaps = history.filter(({ input, output }) => input.f === 'cas' && output?.swapped === true)
+export const splitBrainCas: Anomaly = ({ core, history, key, initial, did }) => {
+  const all = history.filter(({ input, output }) => input.f === 'cas' && output?.swapped === true)
+  const groups = groupBy(all, requiredValue)
+  const rivals = all.filter((each) => (groups.get(requiredValue(each))?.length ?? 0) > 1)
+  // Each pair takes a pass over the history. So if values repeat, only those up to the end of the core are compared.
+  const end = core.reduce((latest, { call }) => Math.max(latest, call), Number.NEGATIVE_INFINITY)
+  const swaps = rivals.length > maxExamined ? rivals.filter(({ call }) => call <= end).slice(-maxExamined) : rivals
   return firstPairInGroup(swaps, requiredValue, (a, b) => {
     const value = requiredValue(a)
     if (value === undefined || value !== requiredValue(b) || writtenValue(a) === value || writtenValue(b) === value)

@@ -473,3 +473,13 @@ test('clients are named by their client number, which does not change with their
     'c2 read the register=7 at 0.004 s, but no operation ever wrote that value: a phantom read.',
   )
 })
+
+test('a split-brain CAS is named after thousands of compare-and-sets whose values repeat', () => {
+  const operations = Array.from({ length: 3000 }, (_, id) => {
+    const from = Math.min(id, 2998) % 3
+    const input = { f: 'cas', value: [from, id === 2999 ? 7 : (from + 1) % 3] } as const
+    return { id, process: 0, input, output: { swapped: true }, call: 2 * id, return: 2 * id + 1, completedAt: id }
+  })
+  const { kind, operations: named } = explain(operations.slice(-2), { history: operations, initial: 0 })
+  expect([kind, named.map(({ id }) => id)]).toEqual(['split-brain CAS', [2998, 2999]])
+})
