@@ -266,6 +266,7 @@ function overwrittenSources(
   if (value === undefined || before === undefined) return undefined
   const writers = writersOf(value, history)
   const isOnlySource = (writer: RecordedOperation, observation: RecordedOperation) => {
+    if (writer.call > observation.return) return false
     const other = latestBefore(observation, history, contradicts)
     if (other === undefined && value === initial) return false
     const possible =
