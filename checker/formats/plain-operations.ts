@@ -73,7 +73,7 @@ type Group =
 interface Layout {
   /** Matches one record and the white space before it. */
   readonly record: RegExp
-  /** The numbers of its groups. Named groups would take twice the time. */
+  /** The numbers of its groups. Named groups would create an object for each record. */
   readonly groups: Readonly<Record<Group, number>>
 }
 
@@ -217,7 +217,7 @@ function scalarOf(text = 'null'): string | number | null {
   return text.startsWith('"') ? String(JSON.parse(text)) : numberIn(text)
 }
 
-/** Exact up to 15 digits, and several times faster than `Number`. */
+/** Exact up to 15 digits. Unlike `Number`, it needs no call into the runtime. */
 function numberIn(digits: string): number {
   let number = 0
   for (let at = 0; at < digits.length; at++) number = 10 * number + (digits.charCodeAt(at) - 0x30)
