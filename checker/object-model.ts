@@ -33,7 +33,7 @@ export class UnreadableOp extends Error {
   }
 }
 
-/** No level is stronger than one that follows it. `transactions/levels.ts` says what each one demands. */
+/** No level is stronger than one that follows it. `transactions/spec/levels.ts` says what each one demands. */
 export const isolationLevels = [
   'read-uncommitted',
   'read-committed',

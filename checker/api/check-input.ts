@@ -15,7 +15,7 @@ import { type Codec, type CoreExplanation, UnreadableOp } from '../object-model.
 import type { Operation } from '../operation.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 import type { PartitionResult } from '../result.ts'
-import { rules } from '../transactions/levels.ts'
+import { rules } from '../transactions/spec/levels.ts'
 import { UnknownModel } from './option-error.ts'
 
 export interface CheckInput<S, I, O, Op extends Operation<I, O>> {

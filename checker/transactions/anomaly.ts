@@ -6,8 +6,8 @@ import type { IsolationLevel } from '../object-model.ts'
 import { withoutOthers } from './definitions.ts'
 import type { Change, Dependencies, Dependency, WrongRead } from './graph/dependency.ts'
 import { Arranger, type Proof, sort } from './graph/order.ts'
-import { rules } from './levels.ts'
-import { sessionOf, type Transaction, type TxnHistory } from './transaction.ts'
+import { rules } from './spec/levels.ts'
+import { sessionOf, type Transaction, type TxnHistory } from './spec/transaction.ts'
 
 export interface Anomaly {
   readonly kind?: string

@@ -2,7 +2,7 @@
 import { groupBy } from '../group-by.ts'
 import { type Fields, isFields, type Json } from '../json.ts'
 import { type Codec, isItem, keyOf, throwUnexpected, throwUnknownFunction } from '../object-model.ts'
-import type { TxnInput, TxnOutput, TxnPart, TxnValue } from './transaction.ts'
+import type { TxnInput, TxnOutput, TxnPart, TxnValue } from './spec/transaction.ts'
 
 export const codec: Codec<TxnInput, TxnOutput> = {
   input(op) {

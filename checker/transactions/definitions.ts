@@ -7,7 +7,7 @@ import { groupBy } from '../group-by.ts'
 import type { Model } from '../model.ts'
 import type { IsolationLevel, Item } from '../object-model.ts'
 import { isPending, type Operation } from '../operation.ts'
-import { rules } from './levels.ts'
+import { rules } from './spec/levels.ts'
 import {
   commonLength,
   itemsOf,
@@ -19,7 +19,7 @@ import {
   type TxnOutput,
   type TxnPart,
   type TxnState,
-} from './transaction.ts'
+} from './spec/transaction.ts'
 
 /** A state, and the transaction that made it. The initial state has none. */
 interface Commit {

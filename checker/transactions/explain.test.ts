@@ -7,11 +7,11 @@ import { isIllegalByBruteForce } from '../explain/trial.ts'
 import { readHistory } from '../formats/index.ts'
 import { type IsolationLevel, isolationLevels } from '../object-model.ts'
 import { explainIsolation } from './explain.ts'
-import { implies } from './levels.ts'
+import { implies } from './spec/levels.ts'
+import type { TxnHistory } from './spec/transaction.ts'
 import { isAllowed } from './testing/brute-force.fixture.ts'
 import { checkSentences } from './testing/facts.fixture.ts'
 import { historyOf, modelOf, randomHistory, shapes, storeHistory } from './testing/histories.fixture.ts'
-import type { TxnHistory } from './transaction.ts'
 
 const rounds = Number(process.env.FAULTLINE_HISTORIES ?? caseCount(640))
 

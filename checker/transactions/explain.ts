@@ -4,9 +4,9 @@ import { type Arrow, type IsolationLevel, type Item, isolationLevels } from '../
 import { byCall } from '../operation.ts'
 import { anomalyOf } from './anomaly.ts'
 import { Arranger, type Proof } from './graph/order.ts'
-import { checkLevel, distinctLevels, implies } from './levels.ts'
 import { describe, levelName, listOf, noOrder } from './sentences.ts'
-import { checkResponse, type FailedTransaction, type Transaction, type TxnHistory } from './transaction.ts'
+import { checkLevel, distinctLevels, implies } from './spec/levels.ts'
+import { checkResponse, type FailedTransaction, type Transaction, type TxnHistory } from './spec/transaction.ts'
 
 export interface IsolationExplanation {
   /**

@@ -8,11 +8,11 @@ import { type IsolationLevel, isolationLevels } from '../object-model.ts'
 import { definitionOf } from './definitions.ts'
 import { explainIsolation } from './explain.ts'
 import { Arranger } from './graph/order.ts'
-import { distinctLevels, implies } from './levels.ts'
 import { transactions } from './model.ts'
+import { distinctLevels, implies } from './spec/levels.ts'
+import type { Transaction, TxnOutput } from './spec/transaction.ts'
 import { isAllowed } from './testing/brute-force.fixture.ts'
 import { historyOf, modelOf, randomHistory, shapes, storeHistory } from './testing/histories.fixture.ts'
-import type { Transaction, TxnOutput } from './transaction.ts'
 
 /** FAULTLINE_HISTORIES=20000 checks 100,000 histories in all, which takes some minutes. */
 const rounds = Number(process.env.FAULTLINE_HISTORIES ?? caseCount(480))

@@ -7,7 +7,7 @@ import { isPending } from '../operation.ts'
 import { type Decision, type Limits, type Procedure, refuseForMemory } from '../procedure.ts'
 import { endOf, type Point } from './graph/graph.ts'
 import { type Arranged, Arranger } from './graph/order.ts'
-import { distinctLevels, implies, rules } from './levels.ts'
+import { distinctLevels, implies, rules } from './spec/levels.ts'
 import {
   checkResponse,
   responseOf,
@@ -18,7 +18,7 @@ import {
   type TxnOutput,
   type TxnState,
   type TxnValue,
-} from './transaction.ts'
+} from './spec/transaction.ts'
 
 type Store = Model<TxnState, TxnInput, TxnOutput>
 

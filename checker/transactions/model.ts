@@ -8,7 +8,7 @@ import { codec } from './codec.ts'
 import { definitionOf, withoutOthers } from './definitions.ts'
 import { explainIsolation } from './explain.ts'
 import { isolationProcedure } from './isolation.ts'
-import { checkLevel } from './levels.ts'
+import { checkLevel } from './spec/levels.ts'
 import {
   isResponse,
   isSame,
@@ -19,7 +19,7 @@ import {
   type TxnState,
   type TxnValue,
   valueAfter,
-} from './transaction.ts'
+} from './spec/transaction.ts'
 
 export type { TxnInput, TxnOutput, TxnPart, TxnState, TxnValue }
 

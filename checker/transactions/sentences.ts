@@ -3,7 +3,7 @@ import type { IsolationLevel, Item } from '../object-model.ts'
 import { isPending } from '../operation.ts'
 import { type Anomaly, type Case, isTimed, isUnread, isUpdate, type Step } from './anomaly.ts'
 import type { Change, Read, WrongRead } from './graph/dependency.ts'
-import { isList, type Transaction, type TxnHistory, type TxnPart } from './transaction.ts'
+import { isList, type Transaction, type TxnHistory, type TxnPart } from './spec/transaction.ts'
 
 export interface Described {
   readonly kind: string

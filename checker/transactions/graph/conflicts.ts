@@ -3,8 +3,8 @@
  * or two overlapping transactions that change the same key. Each such conflict has solutions, which are further
  * dependencies. The given order contradicts all of them, and every order that the level allows has at least one.
  */
-import type { Rules } from '../levels.ts'
-import { isSame, responseOf, type TxnHistory, type TxnValue, valueAfter } from '../transaction.ts'
+import type { Rules } from '../spec/levels.ts'
+import { isSame, responseOf, type TxnHistory, type TxnValue, valueAfter } from '../spec/transaction.ts'
 import type { Change, Dependencies, Dependency, KeyHistory, RegisterRead } from './dependency.ts'
 import { endOf, type Point } from './graph.ts'
 

@@ -5,7 +5,7 @@
  */
 import { groupBy } from '../../group-by.ts'
 import type { Item } from '../../object-model.ts'
-import { itemsOf, responseOf, type TxnHistory } from '../transaction.ts'
+import { itemsOf, responseOf, type TxnHistory } from '../spec/transaction.ts'
 import { addMissed, type Change, type Dependencies, type KeyHistory, type Read } from './dependency.ts'
 import { addList } from './lists.ts'
 

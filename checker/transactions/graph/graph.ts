@@ -1,5 +1,5 @@
 /** Sorts the begins and ends of transactions by the dependencies between them, or finds a short cycle. */
-import type { Rules } from '../levels.ts'
+import type { Rules } from '../spec/levels.ts'
 import type { Dependency } from './dependency.ts'
 
 /** Transaction 3 begins at point 6. Even points above those of the transactions are junctions. */

@@ -7,7 +7,7 @@
  */
 import type { Item } from '../../object-model.ts'
 import { isPending } from '../../operation.ts'
-import { commonLength, type TxnHistory } from '../transaction.ts'
+import { commonLength, type TxnHistory } from '../spec/transaction.ts'
 import { addMissed, type Change, type Dependencies, type KeyHistory, type Read } from './dependency.ts'
 
 interface Append {

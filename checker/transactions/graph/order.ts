@@ -12,8 +12,8 @@
  */
 import { groupBy } from '../../group-by.ts'
 import type { IsolationLevel } from '../../object-model.ts'
-import { type Rules, rules } from '../levels.ts'
-import { sessionOf, type Transaction, type TxnHistory } from '../transaction.ts'
+import { type Rules, rules } from '../spec/levels.ts'
+import { sessionOf, type Transaction, type TxnHistory } from '../spec/transaction.ts'
 import { conflictsIn } from './conflicts.ts'
 import { dependenciesOf } from './dependencies.ts'
 import type { Dependencies, Dependency, WrongRead } from './dependency.ts'

@@ -3,7 +3,7 @@
  * the engine or with `definitions.ts`.
  */
 import type { IsolationLevel } from '../../object-model.ts'
-import type { Transaction, TxnHistory, TxnPart, TxnValue } from '../transaction.ts'
+import type { Transaction, TxnHistory, TxnPart, TxnValue } from '../spec/transaction.ts'
 
 /** `undefined` if the level is read uncommitted and the reads do not identify the changes of a list. */
 export function isAllowed(level: IsolationLevel, history: TxnHistory): boolean | undefined {

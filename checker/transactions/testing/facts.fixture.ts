@@ -3,7 +3,7 @@
  * nothing of how they were made.
  */
 import assert from 'node:assert'
-import type { Transaction, TxnHistory } from '../transaction.ts'
+import type { Transaction, TxnHistory } from '../spec/transaction.ts'
 import { changesOf, listOf } from './brute-force.fixture.ts'
 
 /** A clause that puts one transaction before another one. `lost` is a `ww` that rests on a missing append. */

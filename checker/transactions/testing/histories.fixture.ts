@@ -2,7 +2,7 @@
 import type { Chance } from '../../chances.fixture.ts'
 import type { IsolationLevel, Item } from '../../object-model.ts'
 import { transactions } from '../model.ts'
-import { type Transaction, type TxnHistory, type TxnPart, type TxnValue, valueAfter } from '../transaction.ts'
+import { type Transaction, type TxnHistory, type TxnPart, type TxnValue, valueAfter } from '../spec/transaction.ts'
 
 /**
  * Reads transactions that are separated by `;`, with parts such as `x+1` (append), `x=1` (write), `x:1,2` and `x:`

@@ -1,5 +1,5 @@
 /** What each isolation level demands, and which levels imply which. The names are those of Elle. */
-import { type IsolationLevel, isolationLevels } from '../object-model.ts'
+import { type IsolationLevel, isolationLevels } from '../../object-model.ts'
 
 /**
  * What a transaction may read, from weak to strong:

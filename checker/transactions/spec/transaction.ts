@@ -1,6 +1,6 @@
 /** Transactions, and the values that they read and change. */
-import { type Item, isItem } from '../object-model.ts'
-import { isPending, type Operation } from '../operation.ts'
+import { type Item, isItem } from '../../object-model.ts'
+import { isPending, type Operation } from '../../operation.ts'
 
 export type TxnPart =
   | { readonly f: 'r'; readonly key: string }
