@@ -35,6 +35,13 @@ export function adviseUnknown(partition: PartitionResult<AnyOperation>): Unknown
   const { key, operations, stuck, blocked, reason } = partition
   const returned = operations.filter((each) => !isPending(each))
   const passed = stuck && returned.filter((each) => each.return < stuck.return).length
+  if (reason?.startsWith('dirty reads')) {
+    // No search has run, so no budget helps.
+    const [why, change = ''] = reason.split(/; (?=[^;]*$)/)
+    const changes = [change, 'or check a stronger level']
+    const text = `Undecided${key === undefined ? '' : ` on key ${key}`}: ${why}. To get a verdict: ${changes.join('; ')}.`
+    return { key, passed, returns: returned.length, open: [], changes, text }
+  }
   const before = stuck === undefined ? operations : operations.filter((each) => each.call <= stuck.return)
   const pending = (blocked.length > 0 ? blocked : before).filter(isPending)
   const open = countsOf(pending)

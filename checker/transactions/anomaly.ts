@@ -164,13 +164,22 @@ function showsBoth({ witness, earlier, to }: Step, previous: Step): boolean {
 
 /** The names of Adya 1999, Berenson et al. 1995 and Elle for the cycles. */
 function kindOf(transactions: readonly Transaction[], cycle: readonly Step[]): string {
-  const hasTimes = cycle.some((step) => isTimed(step) || step.because?.some(isTimed))
+  const times = cycle.flatMap((step) => [step, ...(step.because ?? [])]).filter(isTimed)
+  const hasTimes = times.length > 0
   if (!cycle.some(isMissed)) {
     if (cycle.some(isUnread)) return 'lost append'
     if (cycle.some(({ kind }) => kind === 'wr')) return hasTimes ? 'read from the future' : 'circular information flow'
     return hasTimes ? 'reordered appends' : 'write cycle'
   }
-  if (hasTimes) return 'stale read'
+  // A read is stale if it missed a transaction that must have committed before the reader began.
+  if (cycle.some(isTimed) && cycle.filter(isMissed).length === 1) return 'stale read'
+  const shape = shapeOf(transactions, cycle)
+  if (!hasTimes) return shape
+  return `${shape} by ${times.some(({ kind }) => kind === 'time') ? 'real time' : 'session order'}`
+}
+
+/** The name of a cycle in which reads missed changes, by the number and the places of these reads. */
+function shapeOf(transactions: readonly Transaction[], cycle: readonly Step[]): string {
   const missed = cycle.filter(isMissed)
   const previous = (step: Step) => cycle.at(cycle.indexOf(step) - 1) ?? step
   const followsRead = (step: Step) => previous(step).kind === 'wr'
@@ -190,7 +199,7 @@ function kindOf(transactions: readonly Transaction[], cycle: readonly Step[]): s
  * is that of the other order.
  */
 function kindOfBoth(first: string, second: string): string | undefined {
-  const rank = (kind: string) => ['write skew', 'stale read'].indexOf(kind)
+  const rank = (kind: string) => (kind.includes(' by ') ? 2 : ['write skew', 'stale read'].indexOf(kind))
   if (rank(first) === rank(second)) return first === second ? first : undefined
   return rank(first) > rank(second) ? first : second
 }

@@ -51,7 +51,7 @@ function explained(history: TxnHistory, promised: IsolationLevel = 'strict-seria
   const [text = '', other] = found.text.split(/ Another anomaly breaks [^.]*\. /)
   if (other !== undefined) checkSentences(history, other, /: ([^:]*)\.$/.exec(other)?.[1] ?? '')
   checkSentences(history, text.slice(text.indexOf('. ') + 2), kind)
-  expect(levelsOf[kind], text).toContain(broken)
+  expect(kind.includes(' by ') ? timed : levelsOf[kind], text).toContain(broken)
   for (const [name] of text.matchAll(/T\d+(?!\d|, which)/g))
     expect(operations.map(({ id }) => `T${id}`)).toContain(name)
   for (const [place, { from, to, text: reason }] of arrows.entries()) {
@@ -150,6 +150,11 @@ test.each([
     'x: x=1 | y: x=2; x:1 y=3',
     '(which must be later, since T0 read x without the write of 2 by T1 and changed x too): write skew.',
   ],
+  // No read of these missed a transaction that had ended before the reader began.
+  ['x=0 y=0 | x=1; y=1; x:1 y:0; x:0 y:1', ': long fork by real time.'],
+  ['x=1 | x=2 y=3; x:1 y:3', ': read skew by real time.'],
+  ['@0 x=1 | @0 x=2 y=3; x:1 y:3', ': read skew by session order.'],
+  ['x=1; @1 x:1 | @1 x:', 'by T0, and T1 read x with the write of 1 by T0, although T1 had ended before T2 began'],
   ['x=1; x=1 | x=2 | x:1', 'No order of T0, T1, T2 and T3 explains their reads under strict serializable.'],
 ])('%s is explained as: %s', (history, text) => {
   expect(explained({ transactions: historyOf(history), initial: null, failed: () => failed })?.text).toContain(text)

@@ -44,6 +44,10 @@ export function listOf(words: readonly string[]): string {
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`
 }
 
+function allOf(clauses: readonly string[]): string {
+  return clauses.length < 2 ? clauses.join('') : `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1)}`
+}
+
 class CycleWords {
   readonly #transactions: readonly Transaction[]
   readonly #kind: string
@@ -56,8 +60,8 @@ class CycleWords {
   sentence({ assumed, cycle }: Case): string {
     const clauses = cycle.filter((step) => !step.isAssumed).map((step) => this.#clause(step))
     const last = clauses.pop()
-    const link = assumed === undefined && cycle.some(isTimed) ? 'although' : 'and'
-    const facts = clauses.length === 0 ? `${last}` : `${clauses.join(', ')}, ${link} ${last}`
+    const isContrast = assumed === undefined && cycle.some(isTimed) && clauses.length > 0
+    const facts = isContrast ? `${allOf(clauses)}, although ${last}` : allOf([...clauses, `${last}`])
     if (assumed?.change === undefined) return facts
     const { from, to, change } = assumed
     const verb = change.f === 'w' ? 'written' : 'appended to'

@@ -33,8 +33,10 @@ export function checkSentences(history: TxnHistory, text: string, kind: string):
   })
   const [first, second] = assumptions
   assert(sentences.length === 1 ? first === undefined : first?.from === second?.to && first?.to === second?.from)
-  const mildest = ['stale read', 'write skew'].find((each) => names.includes(each))
-  assert.equal(kind, mildest ?? (new Set(names).size === 1 ? names[0] : 'no order'))
+  const mildest = [/ by /, /^stale read$/, /^write skew$/, /./]
+    .map((pattern) => new Set(names.filter((name) => pattern.test(name))))
+    .find(({ size }) => size > 0)
+  assert.equal(kind, mildest?.size === 1 ? [...mildest][0] : 'no order')
 }
 
 /** `T`, `K`, `V` and `C` match a transaction, a key, a value and a change. */
@@ -195,7 +197,8 @@ class Facts {
     )
     const count = (...kinds: Edge['kind'][]) => cycle.filter(({ kind }) => kinds.includes(kind)).length
     const isTimed = clauses.includes('had ended')
-    if (count('rw', 'update') > 0 && isTimed) return 'stale read'
+    if (count('rw', 'update') === 1 && count('time') > 0) return 'stale read'
+    const by = isTimed ? ` by ${clauses.includes(' in process ') ? 'session order' : 'real time'}` : ''
     if (count('rw', 'update') === 0) {
       if (count('lost') > 0) return 'lost append'
       if (count('wr') > 0) return isTimed ? 'read from the future' : 'circular information flow'
@@ -204,13 +207,13 @@ class Facts {
     const before = (...kinds: Edge['kind'][]) =>
       cycle.flatMap(({ kind }, place) => (kinds.includes(kind) ? (cycle.at(place - 1)?.kind ?? []) : []))
     if (count('rw', 'update') === 1 && cycle.every(({ key }) => key === cycle[0]?.key)) {
-      if (before('rw', 'update').includes('wr')) return 'non-repeatable read'
-      return count('update') === 1 ? 'lost update' : 'false'
+      if (before('rw', 'update').includes('wr')) return `non-repeatable read${by}`
+      return count('update') === 1 ? `lost update${by}` : 'false'
     }
-    if (count('rw') === 0 && count('update') > 1) return 'lost update'
-    if (count('rw') < 2) return 'read skew'
-    if (before('rw').includes('rw')) return 'write skew'
-    return before('rw').every((kind) => kind === 'wr') ? 'long fork' : 'G-nonadjacent'
+    if (count('rw') === 0 && count('update') > 1) return `lost update${by}`
+    if (count('rw') < 2) return `read skew${by}`
+    if (before('rw').includes('rw')) return `write skew${by}`
+    return (before('rw').every((kind) => kind === 'wr') ? 'long fork' : 'G-nonadjacent') + by
   }
 
   #edgeOf(whole: string, assumed: readonly Edge[]): Edge {
