@@ -5,7 +5,7 @@ import { eventFor, modelsKnowing } from '../formats/functions.ts'
 import type { History, HistoryEvent } from '../formats/history.ts'
 import { expandDrains } from '../formats/order.ts'
 import { HistoryError, matched, operationsOf, pairs } from '../formats/pairs.ts'
-import { lacksInvocations, noInvocations, withInvocations } from '../formats/transactions.ts'
+import { asInstants, lacksInvocations, noInvocations, withInvocations } from '../formats/transactions.ts'
 import { isFields, type Json } from '../json.ts'
 import type { Model } from '../model.ts'
 import { ModelError } from '../model-error.ts'
@@ -91,9 +91,8 @@ export function objectCheckInput(
   const strict = (initial === undefined ? undefined : objects[name].withInitial?.(initial)) ?? objects[name]
   const isUntimed = lacksInvocations(given)
   if (isUntimed) refuseRealTime(name, isolation)
-  const events = expandDrains(
-    (isUntimed ? withInvocations(given) : given).map((each) => eventFor(strict.functions, each)),
-  )
+  const paired = isUntimed ? (name === 'transactions' ? withInvocations : asInstants)(given) : given
+  const events = expandDrains(paired.map((each) => eventFor(strict.functions, each)))
   const failed = () => failedIn(events, strict.codec)
   const model = (isolation && strict.withIsolation?.(isolation, failed)) ?? strict
   refuseOtherFunctions(name, model.functions, events)

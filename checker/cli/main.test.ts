@@ -290,6 +290,25 @@ test('a converted history keeps its verdict, with the options of the note, or is
   expect([...refused].sort()).toEqual(['counter', 'etcd', 'illegal-counted-twice.jsonl', 'versioned-kv'])
 })
 
+const touching = [
+  '{"client":1,"start":0,"end":10,"value":[["w","y",1]]}',
+  '{"client":1,"start":10,"end":20,"value":[["w","x",1]]}',
+  '{"client":1,"start":25,"end":30,"value":[["r","x",null]]}',
+].join('\n')
+const timedOut = '[0 :invoke :txn [[:w 1 1]]] [0 :info :txn nil] [0 :invoke :txn [[:w 2 1]]] [0 :ok :txn [[:w 2 1]]]'
+const aborted = '[0 :invoke :txn [[:w 1 1]]] [0 :fail :txn nil] [1 :invoke :txn [[:r 1 nil]]] [1 :ok :txn [[:r 1 1]]]'
+
+test.each([
+  ['touching transactions', 'jepsen', /^note: .* check the strong-session levels on the original history\n$/, touching],
+  ['touching transactions', 'faultline', /^$/, touching],
+  ['a client that goes on after a timeout', 'porcupine', /strong-session levels/, timedOut],
+  ['a failed transaction', 'porcupine', /^note: .* check read-uncommitted on the original history\n$/, aborted],
+  ['a failed transaction', 'jepsen', /^$/, aborted],
+  ['completions only', 'porcupine', /not converted: .* has only completions/, '[0 :ok :txn [[:w 1 1]]]'],
+])('converting %s to %s says %s', async (_, format, message, text) => {
+  expect((await run('--convert', format, file('source', text))).err).toMatch(message)
+})
+
 test('an incomplete last line is left out with a note, and its operation stays open', async () => {
   const text = readFileSync(join(fixtures, 'illegal-stale-read.jsonl'), 'utf8')
   const { code, out } = await run(file('torn.jsonl', text.slice(0, -9)))

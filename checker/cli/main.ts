@@ -126,13 +126,17 @@ function convert({ files, format, reading }: Arguments, convertTo: WriterName, o
     const { history } = historyAt(file, format, reading)
     const text = writers[convertTo](history)
     const { nilReadsMatchAnything = false } = reading
-    const options = optionsFor(history, () => readHistory(text, convertTo, { nilReadsMatchAnything }))
+    const reread = () => readHistory(text, convertTo, { nilReadsMatchAnything })
+    const options = optionsFor(history, reread)
     if (options === undefined) {
       const reason = `${convertTo} cannot express all answers, so the verdict could change`
       output.err(`${file}: not converted: ${reason}; try --convert faultline\n`)
       return usage
     }
     if (options.length > 0) output.err(`note: to check the converted history, type ${options.join(' ')}\n`)
+    if (history.model === 'transactions') {
+      for (const loss of readable(() => lossesOf(history, reread())) ?? []) output.err(`note: ${loss}\n`)
+    }
     output.out(text)
     return 0
   } catch (error) {
@@ -153,6 +157,19 @@ function optionsFor(history: History, read: () => History): readonly string[] | 
   return [
     ...(converted.model === model || isModelName(model) ? [] : [`--model ${model}`]),
     ...(converted.initial === initial ? [] : [`--initial ${JSON.stringify(initial)}`]),
+  ]
+}
+
+/** The isolation levels at which converted transactions can get another verdict. The default level is never among them. */
+function lossesOf(history: History, converted: History): readonly string[] {
+  const sessionsIn = (each: History) =>
+    new Set(checkInputOf(each, 'serializable').operations.map(({ process }) => process)).size
+  const hasFailures = ({ events }: History) => events.some(({ type }) => type === 'fail')
+  const sessions = 'some clients became several processes, so check the strong-session levels on the original history'
+  const failures = 'failed transactions were left out, so check read-uncommitted on the original history'
+  return [
+    ...(sessionsIn(history) === sessionsIn(converted) ? [] : [sessions]),
+    ...(hasFailures(history) === hasFailures(converted) ? [] : [failures]),
   ]
 }
 

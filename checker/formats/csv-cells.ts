@@ -21,6 +21,7 @@ export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
   const { columns, isPadded, fail } = table
   const toTime = timeReader(table)
   const areStrings = appendsStrings(table)
+  if (!areStrings) refuseTwoSpellings(table)
   const valueIn = (cell: string, role: Role | undefined, at: number): Json | Unreadable => {
     const text = cell.trim()
     if (isRounded(text)) fail(`${text} was rounded by a spreadsheet; save this column as text or with all digits`, at)
@@ -60,6 +61,22 @@ function appendsStrings({ rows, columns }: Table): boolean {
       ({ role, column }) => roles.includes(role) && rows.some(({ cells }) => pattern.test(cells[column] ?? '')),
     )
   return has(['f'], /^\s*:?append\s*$/i) && !has(valueRoles, /^\s*\[/)
+}
+
+/** A spreadsheet formats each cell by itself, so a written 1,000 and a read 1000 may be one number, or two strings. */
+function refuseTwoSpellings({ rows, columns, separator, fail }: Table): void {
+  const grouped = separator === ';' ? /^-?[1-9]\d{0,2}(?:[.,]\d{3})+$/ : /^-?[1-9]\d{0,2}(?:,\d{3})+$/
+  const places = columns.filter(({ role }) => valueRoles.includes(role)).map(({ column }) => column)
+  const valuesIn = ({ cells }: Row) => places.map((column) => cells[column]?.trim() ?? '')
+  const spelled = new Map<string, string>()
+  for (const row of rows) {
+    for (const text of valuesIn(row)) if (grouped.test(text)) spelled.set(text.replace(/[.,]/g, ''), text)
+  }
+  for (const row of spelled.size === 0 ? [] : rows) {
+    const plain = valuesIn(row).find((text) => spelled.has(text))
+    if (plain === undefined) continue
+    fail(`${plain} and ${spelled.get(plain)} may be the same value; save numbers without separated thousands`, row.at)
+  }
 }
 
 function isTimeRole(role: Role | undefined): boolean {

@@ -14,7 +14,7 @@ import type { History, HistoryEvent, ReadOptions } from './history.ts'
 import type { Draft } from './order.ts'
 import { type RepeatsContext, repeatingFunctions } from './repeats.ts'
 import { isIgnored, isSkipped, outcomeIn } from './roles.ts'
-import { lacksInvocations, noInvocations, withAnyValues, withWrites } from './transactions.ts'
+import { lacksInvocations, noInvocations, refuseJoinedLists, withAnyValues, withWrites } from './transactions.ts'
 
 /** An event as it was recorded. */
 export interface Op {
@@ -52,6 +52,7 @@ export function meaningOf(
   const seen = ops.find((op) => op.f === 'read' && op.type === 'ok' && seenIn(op) !== null)
   const model = impliedModel(functions, seen && seenIn(seen))
   const isStore = isModelName(model)
+  if (model === 'transactions') refuseJoinedLists(ops, fail)
   const nameOf = keyNames(fail)
   const repeats = isStore
     ? new Set<string>()
@@ -75,10 +76,12 @@ export function meaningOf(
     event.type = answer.done === false ? 'info' : endOf(answer, failHere)
     if (event.type !== 'ok') return
     // A read that matches any value says nothing.
-    if (model === 'counter' && f === 'read' && seen === null && options.nilReadsMatchAnything) event.type = 'fail'
+    const isNil = (model === 'counter' || model === 'bank') && f === 'read' && seen === null
+    if (isNil && options.nilReadsMatchAnything) event.type = 'fail'
     // The names of accounts must stay as they are.
     const output = isFields(seen) && !(f === 'read' && (isStore || model === 'bank')) ? withPlainNames(seen) : seen
-    event.output = repeats.has(f) ? null : f === 'read' ? { value: output } : output
+    const isAcknowledgement = model === 'counter' && f !== 'read' && /^:?ok$/i.test(String(seen))
+    event.output = repeats.has(f) || isAcknowledgement ? null : f === 'read' ? { value: output } : output
     if (model === 'transactions' && options.nilReadsMatchAnything) event.output = withAnyValues(output)
   }
   const events = ops.map((op) => {

@@ -6,9 +6,11 @@
  */
 
 import { isFields, type Json } from '../json.ts'
+import { isModelName } from '../models/index.ts'
+import { assumptionsOf, assumptionsOfFields } from './assumptions.ts'
 import { readTable } from './csv.ts'
 import { Fields, isCount, isNothing } from './fields.ts'
-import { isTxnFunction, remembered, takesNothing, withPlainNames } from './functions.ts'
+import { isStoreFunction, isTxnFunction, remembered, takesNothing, withPlainNames } from './functions.ts'
 import type { History, ReadOptions } from './history.ts'
 import { isTransaction, meaningOf, type Op } from './meaning.ts'
 import { normalized } from './normalize.ts'
@@ -20,12 +22,12 @@ import { hasParts } from './transactions.ts'
 import { refuseUnknownFields } from './unknown-fields.ts'
 
 export function readRecorded(text: Text, notation: Notation | 'csv', options: ReadOptions = {}): History {
-  const { ops, isLog, hasClients, isFirstExample, notes, fail } = opsIn(text, notation, options)
+  const { ops, isLog, isFirstExample, notes, fail } = opsIn(text, notation, options)
   const times = ops.map(({ time }) => time)
   const { events: drafts, ...facts } = meaningOf(ops, options, { isLog, notes, fail })
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, fail))
   expandDrains(events) // Refuses a drain that makes the history undecidable.
-  if (facts.model === 'transactions' && !hasClients) notes.push(noSessions)
+  if (notation === 'csv' && isModelName(facts.model)) refuseEmptyKeys(ops, fail)
   notes.push(...assumptionsOf(facts.model, drafts, options))
   return { ...facts, initial: isFirstExample ? 0 : facts.initial, events: normalized(events, notes), notes }
 }
@@ -41,27 +43,15 @@ function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
   const ops = isLog ? eventsIn(fields) : operationsIn(fields)
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
   const isFirstExample = read.records.some((record) => typeof fields.value(record, 'f') === 'boolean')
-  return { ops, isLog, hasClients: fields.has('client'), isFirstExample, notes: [...read.notes], fail: read.fail }
+  const notes = [...read.notes, ...assumptionsOfFields({ read, roles: found.roles, fields, ops, isLog })]
+  return { ops, isLog, isFirstExample, notes, fail: read.fail }
 }
 
-const noSessions = 'no operation names its client, so the order within sessions is not checked'
-
-/** What a verdict by this model assumes, although the history does not say it. */
-function assumptionsOf(model: string, events: readonly Draft[], { addsReturnSums }: ReadOptions): readonly string[] {
-  if (model === 'bank') {
-    return [
-      'any initial balances are accepted; --model bank checks that reads are linearizable, --model bank-total only that ' +
-        'all have the same total',
-    ]
-  }
-  if (model !== 'counter') return []
-  if (events.some(({ type, output }) => type === 'ok' && isFields(output) && output.value === null)) {
-    return ['a read of nil counts as a read of 0']
-  }
-  const areSums = events.every(({ f }) => f === 'add') && events.some(({ output }) => isCount(output))
-  return areSums && addsReturnSums === undefined
-    ? ['nothing reads this counter, so the answer of each add was taken for the sum']
-    : []
+/** A spreadsheet saves merged cells as empty ones, apart from the first. They are not a register without a name. */
+function refuseEmptyKeys(ops: readonly Op[], fail: Records['fail']): void {
+  const empty = ops.find(({ type, f, key }) => type === 'invoke' && key === null && isStoreFunction(f))
+  if (empty === undefined || ops.every(({ key }) => key === null)) return
+  fail('this row has no key, unlike other rows; fill in each cell, also where cells were merged', empty.at)
 }
 
 /** Transactions without times are read as a log of their completions. */
@@ -129,6 +119,8 @@ function operationsIn(fields: Fields): readonly Op[] {
   if (reads[0] !== undefined && !reads.some((read) => answerOf(read).some((each) => each !== undefined))) {
     fail('no read says what it returned; type --fields answer=NAME', reads[0].at)
   }
+  // If responses are recorded apart from requests, the nil of a read in a request is only a placeholder.
+  const hasResponses = records.some((record) => hasParts(fields.value(record, 'answer')))
   return records.flatMap((record): readonly Op[] => {
     const { at } = record
     const time = toTime(record, 'begin') ?? fields.missing(record, 'begin')
@@ -150,7 +142,7 @@ function operationsIn(fields: Fields): readonly Op[] {
     const isAnswered = fields.has('replaces') ? given !== undefined : end !== undefined || !isNothing(given)
     const type = outcomeIn(answer.outcome) ?? (isAnswered ? 'ok' : 'info')
     if (type === 'info' || type === 'invoke') return [invocation]
-    const seen = given === undefined && (takesNothing(f) || isTxn) ? argument : given
+    const seen = given === undefined && (takesNothing(f) || (isTxn && !hasResponses)) ? argument : given
     // Programs in Go also write the value that a read does not use, as 0.
     const isUnused = isNothing(argument) || (argument === 0 && !isNothing(seen))
     if (f === 'read' && !isUnused && JSON.stringify(argument) !== JSON.stringify(seen)) {

@@ -51,6 +51,29 @@ test.each([
   ['a version in a request', withField('version', 1, 2), 'a write that expects it needs a model'],
   ['a time of day', '{"op":"put","value":1,"start":"10:00:01","end":"10:00:02"}', 'is not a time'],
   ['a row for each part of a transaction', withField('txn_id', 1, 2), 'write each transaction as one operation'],
+  ['a row for each part, joined by xid', withField('xid', 1, 2), 'write each transaction as one operation'],
+  ['a date in month 13', '{"op":"put","value":1,"start":"2024-13-01 10:00:01","end":1}', 'is not a time'],
+  [
+    'a list that Clojure has shortened',
+    '[0 :invoke :txn [[:r 1 nil]]] [0 :ok :txn [[:r 1 [1 ...]]]]',
+    '*print-length*',
+  ],
+  [
+    'a list as a joined string',
+    '[0 :ok :txn [[:append 1 1] [:append 1 2]]] [0 :ok :txn [[:r 1 "1,2"]]]',
+    'record the list of its items',
+  ],
+  [
+    'a committed transaction without the response that others have',
+    '{"start":1,"end":2,"input":[["w","x",1]],"output":[["w","x",1]]}{"start":3,"end":4,"input":[["r","x",null]]}',
+    'txn needs a list of reads',
+  ],
+  [
+    'a table with merged keys',
+    'op,key,value,start,end\nwrite,a,1,1,2\nread,,1,3,4',
+    'line 3, column 1: this row has no key',
+  ],
+  ['a number in two formats', 'op,value,start,end\nwrite,"1,000",1,2\nread,1000,3,4', '1000 and 1,000 may be the same'],
   ['completions of a register', '[0 :ok :write 1] [1 :ok :read nil]', 'has only completions'],
   ['reads of a map', '[0 :invoke :read nil] [0 :ok :read {0 5, 1 5}]', 'choose its model with --model'],
   [

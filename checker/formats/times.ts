@@ -3,14 +3,14 @@ import type { Json } from '../json.ts'
 import { Unreadable } from './value-reader.ts'
 
 const decimal = /^(-?)(\d+)(?:\.(\d*))?$/
-const date = /^(\d{4}-\d\d-\d\d)[T _](\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:?\d\d)?$/
+const date = /^(\d{4}-\d\d-\d\d)[T _](\d\d:\d\d:\d\d)(?:[.,](\d+))? ?(?:Z|UTC|([+-]\d\d)(?::?(\d\d))?)?$/
 /** The largest int64, rounded to a double. It means that an operation never returned. */
 const endOfTime = 2 ** 63
 
 export function isTime(value: Json | Unreadable): boolean {
   if (typeof value === 'number') return true
   const text = textOf(value)
-  return date.test(text) || (text !== '' && !Number.isNaN(Number(text)))
+  return !Number.isNaN(secondsOf(text)) || (text !== '' && !Number.isNaN(Number(text)))
 }
 
 /** How many decimal places each unit is above a nanosecond. */
@@ -32,13 +32,19 @@ export function clockOf(places: number): (value: Json | Unreadable | undefined) 
     // Fast path for most histories.
     if (Number.isSafeInteger(value)) return BigInt(Number(value)) * unit
     const text = textOf(value)
-    const [, day, clock, fraction = '', zone = 'Z'] = date.exec(text) ?? []
-    if (day !== undefined) return toWhole(String(Date.parse(`${day}T${clock}${zone}`) / 1000), fraction, 9)
+    const seconds = secondsOf(text)
+    if (!Number.isNaN(seconds)) return BigInt(seconds) * 10n ** 9n + toWhole('0', date.exec(text)?.[3] ?? '', 9)
     if (Number(text) >= endOfTime && Number(text) !== Number.POSITIVE_INFINITY) return undefined
     if (!Number.isFinite(Number(text))) return null
     const [, , whole, part = ''] = decimal.exec(text) ?? decimal.exec(Number(text).toFixed(9)) ?? []
     return whole === undefined ? null : toWhole((text.startsWith('-') ? '-' : '') + whole, part, places)
   }
+}
+
+/** The whole seconds from 1970 to a date; NaN for other strings, and for dates such as one in month 13. */
+function secondsOf(text: string): number {
+  const [, day, clock, , hours = '+00', minutes = '00'] = date.exec(text) ?? []
+  return day === undefined ? Number.NaN : Date.parse(`${day}T${clock}${hours}:${minutes}`) / 1000
 }
 
 export type Time = bigint | undefined | null

@@ -42,12 +42,39 @@ export function withWrites(
   notes.push('some invocations do not say what their transaction writes, so that was taken from the completions')
   for (const [invocation, completion] of incomplete) {
     const request = requests.get(invocation) ?? invocation.value
-    if (completion?.type === 'fail') requests.set(invocation, partsIn(request).filter(isKnown))
-    else if (completion?.type !== 'ok' && lacksWrites(request)) {
+    if (completion?.type === 'fail') {
+      if (lacksWrites(request) && !notes.includes(unknownFailures)) notes.push(unknownFailures)
+      requests.set(invocation, partsIn(request).filter(isKnown))
+    } else if (completion?.type !== 'ok' && lacksWrites(request)) {
       fail('this transaction may have committed, but its writes are unknown; record them in its info', invocation.at)
     }
   }
   return ops.map((op) => (requests.has(op) ? { ...op, value: requests.get(op) ?? null } : op))
+}
+
+const unknownFailures =
+  'some failed transactions do not say what they wrote, so an aborted read of such a value counts as a garbage read'
+
+/**
+ * A store without lists can append with SQL's CONCAT. Fails if reads return such joined strings, because each of them
+ * would count as an item that was never appended.
+ */
+export function refuseJoinedLists(ops: readonly Op[], fail: (message: string, at: number) => never): void {
+  const appended = new Map<string, Set<string>>()
+  const strings: { readonly key: string; readonly value: string; readonly at: number }[] = []
+  for (const { type, value: parts, at } of ops) {
+    for (const { f, key, value } of partsIn(parts).flatMap((each) => partIn(each) ?? [])) {
+      if (f === 'append') appended.set(key, (appended.get(key) ?? new Set<string>()).add(String(value)))
+      if (f !== 'r' || type !== 'ok') continue
+      if (Array.isArray(value)) return
+      if (typeof value === 'string') strings.push({ key, value, at })
+    }
+  }
+  for (const { key, value, at } of strings) {
+    const items = appended.get(key)
+    if (items === undefined || items.has(value) || ![...items].some((item) => value.endsWith(item))) continue
+    fail(`the read of ${key} returned the joined string ${JSON.stringify(value)}; record the list of its items`, at)
+  }
 }
 
 /** The request with the values from the response; `undefined` if the response adds nothing. */
@@ -112,14 +139,24 @@ export function lacksInvocations(events: readonly Pick<HistoryEvent, 'type'>[]):
  */
 export function withInvocations(completions: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const lastEnd = new Map<number, number>()
-  const events = completions.flatMap((completion, place): readonly HistoryEvent[] => {
-    const { output: _, error: __, ...request } = completion
+  const inOrder = completions.toSorted((a, b) => a.timeUs - b.timeUs)
+  const events = inOrder.flatMap((completion, place): readonly HistoryEvent[] => {
     const [begin, end] = [(lastEnd.get(completion.process) ?? -1) + 1, 2 * place + 1]
     lastEnd.set(completion.process, end)
-    return [
-      { ...request, type: 'invoke', timeUs: begin },
-      { ...completion, timeUs: end },
-    ]
+    return pairOf(completion, begin, end)
   })
   return events.sort((a, b) => a.timeUs - b.timeUs)
+}
+
+/** Like `withInvocations`, for a model that ignores all order. Indexes serve as times, so explanations name events. */
+export function asInstants(completions: readonly HistoryEvent[]): readonly HistoryEvent[] {
+  return completions.flatMap((completion) => pairOf(completion, completion.index, completion.index))
+}
+
+function pairOf(completion: HistoryEvent, begin: number, end: number): readonly HistoryEvent[] {
+  const { output: _, error: __, ...request } = completion
+  return [
+    { ...request, type: 'invoke', timeUs: begin },
+    { ...completion, timeUs: end },
+  ]
 }

@@ -84,7 +84,7 @@ function problemOf({ name, written, cells }: Field, found: Roles): readonly [mes
     return [`${field} is not understood; ${advice}`, first.at]
   }
   if (
-    /^(?:txn?|transaction)(?:id)?$/.test(name) &&
+    /^(?:(?:txn?|trx|xact|trans(?:action)?)(?:id|no|nr|num|number)?|xid)$/.test(name) &&
     new Set(cells.map(textOf)).size < cells.length &&
     found.has('key')
   ) {

@@ -372,6 +372,7 @@ export class ValueReader {
       return exactNumber(word.replace(/[NM]$/, '')) ?? (word.endsWith('M') ? word : other())
     }
     if (!isEdn) return this.#refuse('a JSON value was expected here', start)
+    if (word === '...') return this.#refuse('Clojure has shortened this value; print it without *print-length*', start)
     return /^[+-]?\d/.test(word) && !ratio.test(word) ? this.#refuse(`${word} is not a number`, start) : word
   }
 

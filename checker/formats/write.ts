@@ -5,8 +5,8 @@ import { isModelName } from '../models/index.ts'
 import { isOpaque } from './answers.ts'
 import type { History, HistoryEvent } from './history.ts'
 import { encodeEvent, encodeHeader } from './jsonl.ts'
-import { inRealTime, matched } from './pairs.ts'
-import { withoutAnyValues } from './transactions.ts'
+import { HistoryError, inRealTime, matched } from './pairs.ts'
+import { lacksInvocations, noInvocations, withoutAnyValues } from './transactions.ts'
 
 /** The writers, by the name of their format. */
 export const writers = {
@@ -80,6 +80,7 @@ function toEdn(value: Json): string {
  * Porcupine has no way to mark them.
  */
 export function writePorcupine({ events, model }: History): string {
+  if (lacksInvocations(events)) throw new HistoryError(noInvocations, events[0]?.index ?? 0)
   const lines = matched(inRealTime(events)).flatMap(({ invocation, completion }) => {
     if (completion?.type === 'fail') return []
     const { process, f, key, value, timeUs } = invocation

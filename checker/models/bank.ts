@@ -229,24 +229,30 @@ function withoutZeros(balances: Balances): Balances {
   return Object.fromEntries(Object.entries(balances).filter(([, balance]) => balance !== 0))
 }
 
-function transferIn(value: Json | undefined): Transfer | undefined {
+export function transferIn(value: Json | undefined): Transfer | undefined {
   const fields = Object.entries(isFields(value) ? value : {})
   const { from, to, amount } = Object.fromEntries(
     fields.map(([name, each]) => [name.replace(/^:/, '').toLowerCase(), each]),
   )
   const isAccount = (name: Json | undefined) => typeof name === 'string' || typeof name === 'number'
   if (fields.length !== 3 || !isAccount(from) || !isAccount(to) || !isWhole(amount)) return undefined
-  return { from: String(from), to: String(to), amount }
+  return { from: accountNamed(from), to: accountNamed(to), amount }
 }
 
 /** Reads a map from accounts to balances, or the list of balances of older tests. */
-function balancesIn(output: Json): Balances | undefined {
+export function balancesIn(output: Json): Balances | undefined {
   if (typeof output !== 'object') return undefined
   const entries: readonly [string, Json][] = Object.entries(output ?? {})
   const known = entries.flatMap(([account, balance]) =>
-    balance === null || isWhole(balance) ? [[account, balance] as const] : [],
+    balance === null || isWhole(balance) ? [[accountNamed(account), balance] as const] : [],
   )
-  return known.length === entries.length ? Object.fromEntries(known) : undefined
+  const balances = Object.fromEntries(known)
+  return Object.keys(balances).length === entries.length ? balances : undefined
+}
+
+/** Clients that parse JSON turn the keys of a map into keywords, so `:0` in a read is the account 0 of a transfer. */
+function accountNamed(name: string | number): string {
+  return String(name).replace(/^:/, '')
 }
 
 function isWhole(value: Json | undefined): value is number {

@@ -1,0 +1,120 @@
+/** Notes about what a verdict assumes, although the history does not say it. */
+import { isFields } from '../json.ts'
+import { balancesIn, transferIn } from '../models/bank.ts'
+import { plural } from '../plural.ts'
+import { type Fields, isCount, isNothing } from './fields.ts'
+import { isTxnFunction, plainName } from './functions.ts'
+import type { HistoryEvent, ReadOptions } from './history.ts'
+import type { Op } from './meaning.ts'
+import type { RawRecord, Records } from './records.ts'
+import type { Roles } from './roles.ts'
+import { hasParts } from './transactions.ts'
+
+export interface ReadFields {
+  readonly read: Records
+  readonly roles: Roles
+  readonly fields: Fields
+  readonly ops: readonly Op[]
+  /** Whether the records are events. Otherwise they are whole operations. */
+  readonly isLog: boolean
+}
+
+/** The assumptions about clients and outcomes. */
+export function assumptionsOfFields(given: ReadFields): readonly string[] {
+  const { ops, isLog } = given
+  const hasTransactions = ops.some(({ f, value }) => isTxnFunction(f) || hasParts(value))
+  return [...(hasTransactions ? aboutSessions(given) : []), ...(isLog ? [] : aboutEmptyOutcomes(ops))]
+}
+
+/** The assumptions of a model. */
+export function assumptionsOf(
+  model: string,
+  events: readonly HistoryEvent[],
+  { addsReturnSums }: ReadOptions,
+): readonly string[] {
+  if (model === 'bank') return [anyBalances, ...aboutAccounts(events)]
+  if (model !== 'counter') return []
+  if (events.some(({ type, output }) => type === 'ok' && isFields(output) && output.value === null)) {
+    return ['a read of nil counts as a read of 0']
+  }
+  const areSums = events.every(({ f }) => f === 'add') && events.some(({ output }) => isCount(output))
+  return areSums && addsReturnSums === undefined
+    ? ['nothing reads this counter, so the answer of each add was taken for the sum']
+    : []
+}
+
+const anyBalances =
+  'any initial balances are accepted; --model bank checks that reads are linearizable, --model bank-total only that ' +
+  'all have the same total'
+
+function aboutAccounts(events: readonly HistoryEvent[]): readonly string[] {
+  const reads = events.flatMap(({ f, output }) => (f === 'read' && isFields(output) ? [output.value ?? null] : []))
+  if (reads.filter((read) => read !== null).length < 2) {
+    return ['fewer than two reads show balances, so no totals can be compared']
+  }
+  const shown = new Set(reads.flatMap((read) => Object.keys(balancesIn(read) ?? {})))
+  for (const { value } of events) {
+    const { from, to } = transferIn(value) ?? {}
+    const account = [from, to].find((each) => each !== undefined && !shown.has(each))
+    if (account === undefined) continue
+    const lists = reads.some(Array.isArray) ? '; a list of balances begins with account 0' : ''
+    return [`no read shows the account ${account} of a transfer, so it counts as empty${lists}`]
+  }
+  return []
+}
+
+function aboutSessions({ read, roles, fields, ops, isLog }: ReadFields): readonly string[] {
+  const client = roles.get('client')
+  if (client === undefined) return ['no operation names its client, so the order within sessions is not checked']
+  const notes = namesOfProcesses(read.records, client, fields)
+  const session = read.names.get('session')
+  if (session !== undefined && client !== 'session') {
+    const other = read.names.get(client)
+    notes.push(`sessions were taken from the field ${other}; for the other one, type --fields client=${session}`)
+  }
+  const touching = isLog ? 0 : countTouching(ops)
+  if (touching > 0) {
+    notes.push(
+      `${plural(touching, 'transaction')} began at the time when another one of the same client ended; such two count ` +
+        'as concurrent, also in a session. To check their order, record finer times, or events in their order',
+    )
+  }
+  return notes
+}
+
+const maxListed = 12
+
+/** Explanations name processes by their numbers. Clients whose names do not show these get a list. */
+function namesOfProcesses(records: readonly RawRecord[], client: string, fields: Fields): string[] {
+  const names = new Map(records.map((record) => [fields.process(record), record.fields[client]]))
+  const named = [...names].filter(([, name]) => typeof name === 'string')
+  if (named.every(([process, name]) => Number(/\d+$/.exec(String(name))?.[0]) === process)) return []
+  const some = named.slice(0, maxListed).map(([process, name]) => `${process} is ${name}`)
+  const more = named.length > maxListed ? ', and so on' : ''
+  return [`processes are numbered in the order in which clients appear: ${some.join(', ')}${more}`]
+}
+
+/** The completion of a whole operation follows its invocation. */
+function countTouching(ops: readonly Op[]): number {
+  const momentOf = ({ process, time }: Op) => `${process} ${time}`
+  const ends = new Map<string, number>()
+  for (const op of ops) if (op.type === 'ok') ends.set(momentOf(op), (ends.get(momentOf(op)) ?? 0) + 1)
+  return ops.filter((op, place) => {
+    const next = ops[place + 1]
+    const isInstant = next?.type === 'ok' && next.time === op.time
+    return op.type === 'invoke' && next?.type !== 'fail' && (ends.get(momentOf(op)) ?? 0) > Number(isInstant)
+  }).length
+}
+
+/** An empty status may mean a timeout, if other operations with the same function say ok. */
+function aboutEmptyOutcomes(ops: readonly Op[]): readonly string[] {
+  const saysOk = ({ answer: { outcome } }: Op) => typeof outcome === 'string' && plainName(outcome) === 'ok'
+  const functions = new Set(ops.filter(saysOk).map(({ f }) => f))
+  const { length } = ops.filter(
+    ({ type, f, answer, error }) => type === 'ok' && functions.has(f) && isNothing(answer.outcome) && !error,
+  )
+  if (length === 0) return []
+  return [
+    `an empty status was read as ok for ${plural(length, 'operation')} with an end; write timeout if it is unknown`,
+  ]
+}
