@@ -7,6 +7,7 @@ import { isLegal } from '../general/test-objects.fixture.ts'
 import type { Model } from '../model.ts'
 import type { Operation } from '../operation.ts'
 import { type BankInput, type BankOutput, bank, bankTotal } from './bank.ts'
+import { explainChange } from './bank-change.ts'
 
 interface Shape {
   readonly size: number
@@ -68,4 +69,34 @@ test('5,000 operations with timeouts are decided without the general search', ()
   const read = operations.findLastIndex(({ input }) => input.f === 'read')
   const damaged = operations.with(read, { ...operations[read]!, output: { 0: 39 } })
   expect(check(bank, damaged).partitions).toMatchObject([{ verdict: 'illegal', engine: 'totals' }])
+})
+
+test('a balance is called wrong only in an illegal history, and its operations are illegal alone', () => {
+  const below = chances(3)
+  let explained = 0
+  for (let round = 0; round < caseCount(400); round++) {
+    const operations = history(below, { size: 8, accounts: 3, timeouts: 5, wrongReads: 3 })
+    const found = explainChange(operations, operations, String)
+    if (found === undefined) continue
+    explained++
+    expect(isLegal(bank, operations), found.text).toBe(false)
+    expect(isLegal(bank, found.operations!), found.text).toBe(false)
+  }
+  expect(explained).toBeGreaterThan(caseCount(400) / 20)
+})
+
+test('a stale read is explained by the read before it', () => {
+  const at = (id: number) => ({ id, process: id, call: 2 * id, return: 2 * id + 1 })
+  const operations: Operation<BankInput, BankOutput>[] = [
+    { ...at(0), input: { f: 'read' }, output: { a: 9, b: 1 } },
+    { ...at(1), input: { f: 'transfer', from: 'a', to: 'b', amount: 2 }, output: null },
+    { ...at(2), input: { f: 'transfer', from: 'a', to: 'b', amount: 3 }, output: undefined, return: Infinity },
+    { ...at(3), input: { f: 'read' }, output: { a: 9, b: 1 } },
+  ]
+  expect(bank.explain?.(operations, (time) => `at ${time}`, { operations, failed: () => [] })).toMatchObject({
+    kind: 'wrong balance',
+    text: expect.stringMatching(
+      /^c3 read 9 in account a at 7, but it must have been at least 4 and at most 7. .* 9 at 1,/,
+    ),
+  })
 })

@@ -17,6 +17,7 @@ import {
 } from '../object-model.ts'
 import { byCall, isPending, type Operation } from '../operation.ts'
 import type { Decision, Procedure } from '../procedure.ts'
+import { balanceOf, explainChange } from './bank-change.ts'
 
 interface Transfer {
   readonly from: string
@@ -112,7 +113,10 @@ export const bank: ObjectModel<BankState, BankInput, BankOutput> = {
   },
   describeState: ({ isKnown, balances }) => (isKnown ? JSON.stringify(balances) : '?'),
   procedures: [wrongReads(true), guessedOrder()],
-  explain: (_core, at, { operations }) => explainReads(operations, at, true),
+  explain(core, at, { operations: history }) {
+    const found = explainReads(history, at, true) ?? explainChange(core, history, at)
+    return found && { proof: { model: bank, operations: found.operations ?? [] }, ...found }
+  },
 }
 
 /** Decides only illegal histories: those with a read that is wrong in any order. */
@@ -209,10 +213,6 @@ function oddAccount(balances: BankOutput | undefined, refusesDebts: boolean) {
 
 function totalOf(balances: BankOutput | undefined): number {
   return Object.values(balances ?? {}).reduce((sum: number, balance) => sum + (balance ?? 0), 0)
-}
-
-function balanceOf(balances: Balances, account: string): number {
-  return (Object.hasOwn(balances, account) ? balances[account] : 0) ?? 0
 }
 
 function after(balances: Balances, { from, to, amount }: Transfer): Balances {
