@@ -8,7 +8,7 @@ import type { Json } from '../json.ts'
 import { isModelName, isObjectName } from '../models/index.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 import type { History, HistoryEvent, ReadOptions } from './history.ts'
-import { FormatError, piecesIn, type Text } from './text.ts'
+import { FormatError, type Text } from './text.ts'
 import { ValueReader } from './value-reader.ts'
 
 /** The first line. It can have further fields, such as the seed, the plan and versions. */
@@ -96,7 +96,8 @@ export class Decoder {
 export function decode(text: Text): DecodedHistory {
   const decoder = new Decoder()
   const events: HistoryEvent[] = []
-  for (const piece of piecesIn(text)) for (const event of decoder.push(piece)) events.push(event)
+  for (const piece of typeof text === 'string' ? [text] : text)
+    for (const event of decoder.push(piece)) events.push(event)
   const end = decoder.end()
   events.push(...end.events)
   // `end` throws if there is no header.
@@ -114,8 +115,11 @@ export function readJsonl(text: Text, { otherModels = [] }: ReadOptions = {}): H
   return { events, model, initial: header.initial ?? null, notes, header }
 }
 
-/** A line without its checksum, and the checksum. Some programs convert all line breaks to CRLF. */
-const withSum = /^(.*),"sum":"([0-9a-f]{8})"\}\r?$/
+/**
+ * A line without its checksum, and the checksum. Some programs convert all line breaks to CRLF. Without the flag `s`, the
+ * dot would not match U+2028 and U+2029, which JSON does not escape.
+ */
+const withSum = /^(.*),"sum":"([0-9a-f]{8})"\}\r?$/s
 
 function encodeLine(value: object): string {
   const body = JSON.stringify(value)

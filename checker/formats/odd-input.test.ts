@@ -52,6 +52,15 @@ describe("faultline's own format", () => {
     expect(decode(changed.slice(0, -5)).notes).toEqual(['line 3 is incomplete and was left out'])
   })
 
+  test.each(['\u2028', '\u2029', '\u0085'])(
+    'may have %j in a value, also in a last line without line break',
+    (mark) => {
+      const event = { ...anEvent(3, 0, 'invoke', 'write', `a${mark}b`), index: 2 }
+      const text = ours + encodeEvent(event)
+      for (const each of [text, text.slice(0, -1)]) expect(readHistory(each).events[2]).toEqual(event)
+    },
+  )
+
   test.each(['9007199254740993', '1e999', '-1E+400', '1e-400'])(
     'may have no number that a double cannot represent: %s',
     (number) => {
