@@ -66,3 +66,14 @@ test('a history that is read line by line gives the same events or the same erro
     expect(read(text.split(/(?<=\n)/)), text).toEqual(read(text))
   }
 })
+
+const lines = ['{:process 0 :type :invoke :f :read}\n', '{:process 0 :type :ok :f :read :value 1}\n']
+
+test.for([
+  ['can be read only once', () => lines.values(), 'not an iterator'],
+  ['end within a line', () => lines.map((line) => line.trim()), 'must end with a line break'],
+  ['are bytes', () => lines.map(bytesOf) as unknown as Text, 'textOf decodes bytes'],
+] as const)('pieces that %s are refused', ([, pieces, message]) => {
+  expect(() => readHistory(pieces())).toThrow(message)
+  expect(() => readHistory(pieces(), 'jepsen')).toThrow(message)
+})

@@ -27,8 +27,22 @@ export class FormatError extends Error {
   }
 }
 
-export function piecesIn(text: Text): Iterable<string> {
-  return typeof text === 'string' ? [text] : text
+/** Throws a `TypeError` for pieces that break the rules of `Text`, since a reader would miss a part of them. */
+export function* piecesIn(text: Text): Iterable<string> {
+  if (typeof text === 'string') return yield text
+  if ('next' in text) {
+    throw new TypeError(
+      'the pieces of a history are read more than once; pass an array or an iterable, not an iterator',
+    )
+  }
+  let isWholeLine = true
+  for (const piece of text) {
+    if (typeof piece !== 'string') throw new TypeError('a history must be a string or strings; textOf decodes bytes')
+    if (piece === '') continue
+    if (!isWholeLine) throw new TypeError('each piece of a history except the last must end with a line break')
+    isWholeLine = piece.endsWith('\n')
+    yield piece
+  }
 }
 
 /** Returns the first characters of a text; fewer only if it is shorter. */
