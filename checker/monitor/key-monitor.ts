@@ -146,8 +146,11 @@ export class KeyMonitor<S, I, O> {
   }
 
   get #model(): Model<S, I, O> {
+    const { model, reductions } = this.#options
     const { init } = this.#residue
-    return { ...this.#options.model, init: () => init }
+    // A copy of an instance of a class needs its prototype, and still lacks its private fields.
+    if (reductions.length === 0) return model
+    return Object.setPrototypeOf({ ...model, init: () => init }, Object.getPrototypeOf(model))
   }
 
   #check(operations: readonly Operation<I, O>[], maxConfigurations: number): CheckResult<Operation<I, O>> {

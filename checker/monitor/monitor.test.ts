@@ -267,3 +267,19 @@ describe('events that contradict each other are an error', () => {
     expect(() => events.map((each) => monitor.observe(each))).toThrow(message)
   })
 })
+
+test.for([0, 1])('a model may be an instance of a class, with %i reductions', (length) => {
+  class Constant {
+    init(): number {
+      return 0
+    }
+    step(state: number, _input: string, output: number | undefined): readonly number[] {
+      return output === undefined || output === state ? [state] : []
+    }
+  }
+  const reductions = Array.from({ length }, () => () => undefined)
+  const monitor = new Monitor<number, string, number>(new Constant(), { reductions })
+  monitor.observe({ kind: 'call', id: 0, process: 0, input: 'get', time: 0 })
+  monitor.observe({ kind: 'return', id: 0, output: 3, time: 1 })
+  expect(monitor.end().verdict).toBe('illegal')
+})
