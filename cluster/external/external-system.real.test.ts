@@ -161,6 +161,24 @@ test.for(['127.0.0.1', '0.0.0.0', 'its own address'])(
   },
 )
 
+test.for(['127.0.0.1', '0.0.0.0', 'its own address'])(
+  'a node whose server listens at %s reaches it at the address that the other nodes use',
+  async (place, { skip }) => {
+    skip(whyNoHosts() !== undefined, whyNoHosts())
+    const asksItself = `const [host, port, shown] = process.argv.slice(1)
+      const server = http.createServer((_, response) => response.end()).listen(port, host)
+      await events.once(server, 'listening')
+      await fetch('http://' + shown)
+      process.exit()`
+    const start = ({ host, port, listen, shown }: DefinedNode): CommandLine => [
+      ...['sh', '-ec', '"$0" -e "$1" "$2" "$3" "$4"; shift 4; exec "$0" "$@"', process.execPath, asksItself],
+      ...[place === 'its own address' ? host : place, String(port.http), shown.http ?? '', script, listen.http ?? ''],
+    ]
+    const { system } = await started({ ...(store as SystemDefinition), start })
+    expect(await call(system, 'n1', { f: 'write', key: 'a', value: 1 })).toEqual({ type: 'ok', output: {} })
+  },
+)
+
 test("nodes reach a server that listens on the tester's machine", async () => {
   const seen: string[] = []
   const server = createServer(({ url = '' }, response) => response.end(String(seen.push(url))))

@@ -241,6 +241,7 @@ function translation(node: Place, nodes: readonly Place[], served: readonly stri
       ${places.length > 0 ? `ip daddr ${loopback} dnat to th dport map { ${places.join(', ')} }` : ''}
       ${served.length > 0 ? `ip daddr ${loopback} tcp dport { ${served.join(', ')} } dnat to ${bridgeOf(node)}` : ''}
     }
+    ${ownConnections(node)}
     chain sent { type nat hook postrouting priority 100; oifname eth0 ip saddr ${loopback} snat to ${node.host}; }
     chain in {
       type nat hook prerouting priority -100
@@ -254,6 +255,24 @@ function translation(node: Place, nodes: readonly Place[], served: readonly stri
       iifname eth0 ip saddr ${bridgeOf(node)} snat to ${loopback}
     }
   }`
+}
+
+/**
+ * The rules by which a node reaches its own server at its own address, if that listens only at 127.0.0.1. The kernel
+ * translates a local connection before its server is known, so these rules rewrite each packet. The origin that they
+ * give it marks the replies.
+ */
+function ownConnections({ host, port }: Place): string {
+  const ports = Object.values(port).join(', ')
+  if (ports === '') return ''
+  const isOwn = `iifname lo ip saddr ${host} ip daddr ${host} tcp dport { ${ports} }`
+  const origin = '127.0.0.253'
+  return `chain own {
+      type filter hook prerouting priority -300
+      ${isOwn} socket transparent 0 accept
+      ${isOwn} ip saddr set ${origin} ip daddr set ${loopback} accept
+      iifname lo ip daddr ${origin} ip saddr set ${host} ip daddr set ${host}
+    }`
 }
 
 /** A shell would write into the log of the node that its child was killed. */
