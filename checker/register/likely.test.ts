@@ -42,3 +42,12 @@ test('a chain of pending operations returns with the first observer of its resul
   expect(history.operations.map((each) => each.return)).toEqual([infinity, infinity, 5, 4])
   expect(likelyHistory(history)?.operations.map((each) => each.return)).toEqual([4, 4, 5, 4])
 })
+
+test('the search accepts no refusal that found the value it expected', () => {
+  const write = { ...nothing, puts: 1, call: 0, return: Number.POSITIVE_INFINITY }
+  const history = historyFrom([write, { ...nothing, meets: 1, refuses: 1, call: 1, return: 2 }], 0)
+  expect([searchRegister(history, limits).verdict, searchLikelyFirst(history, limits).verdict]).toEqual([
+    'illegal',
+    'illegal',
+  ])
+})

@@ -183,7 +183,7 @@ function advance(start: Configuration, { operations, byReturn }: SearchHistory):
 }
 
 function isSatisfied({ meets, refuses, puts }: SearchedOperation, state: number): boolean {
-  return puts === none && (meets === none ? refuses !== state : meets === state)
+  return puts === none && refuses !== state && (meets === none || meets === state)
 }
 
 function extended(before: Trail | undefined, operation: SearchedOperation, isHidden: boolean): Trail {
