@@ -1,7 +1,7 @@
 /**
  * Errors for options that do not fit the history. If they were ignored, a verdict would claim more than was checked.
  */
-import type { HistoryEvent } from '../formats/history.ts'
+import type { HistoryEvent } from '../formats/events/history.ts'
 import { isModelName, isObjectName, models, objects } from '../models/index.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 

@@ -3,10 +3,10 @@
  * stands behind them. `CHANGELOG.md` lists the names that are gone.
  */
 import { type CheckOptions, type CheckResult, check } from '../check/check.ts'
+import type { History, ReadOptions } from '../formats/events/history.ts'
+import { HistoryError, pairs } from '../formats/events/pairs.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
-import type { History, ReadOptions } from '../formats/history.ts'
-import { HistoryError, pairs } from '../formats/pairs.ts'
-import { FormatError } from '../formats/text.ts'
+import { FormatError } from '../formats/text/text.ts'
 import { type ModelName, modelNamed, withInitial } from '../models/index.ts'
 import type { Operation } from '../operation.ts'
 import type { KvInput, KvOutput, KvValue } from '../register/kv-operations.ts'

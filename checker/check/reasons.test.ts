@@ -1,8 +1,8 @@
 /** Each unknown verdict has a reason. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { pairs, type RecordedOperation } from '../formats/events/pairs.ts'
 import { histories } from '../formats/histories.fixture.ts'
-import { pairs, type RecordedOperation } from '../formats/pairs.ts'
 import type { Json } from '../json.ts'
 import { casRegister } from '../models/index.ts'
 import type { CheckResult } from '../result.ts'

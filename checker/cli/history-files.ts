@@ -3,9 +3,9 @@ import { closeSync, existsSync, fstatSync, openSync, readdirSync, readFileSync, 
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { piecesOf, type ReportFile, readEtcdReport } from '../formats/etcd-report.ts'
+import type { History, ReadOptions } from '../formats/events/history.ts'
 import { type FormatName, guessFormat, readHistory } from '../formats/guess.ts'
-import type { History, ReadOptions } from '../formats/history.ts'
-import { decodeChunks, FormatError, piecesIn, type Text } from '../formats/text.ts'
+import { decodeChunks, FormatError, piecesIn, type Text } from '../formats/text/text.ts'
 
 /** Names of the history in the folder of a run: faultline's, Jepsen's, and the plain text of Jepsen and Maelstrom. */
 const names = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log']

@@ -1,6 +1,6 @@
 /** Anomalies of values without a possible writer: never written, written only by failed operations, written later. */
 
-import type { RecordedOperation } from '../formats/pairs.ts'
+import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { observedValue, writtenValue } from '../register/kv-facts.ts'
 import {
   type Anomaly,

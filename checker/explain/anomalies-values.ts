@@ -3,7 +3,7 @@
  * replaced (`findContradiction`), and no operation in between can have written it again.
  */
 
-import type { RecordedOperation } from '../formats/pairs.ts'
+import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { groupBy } from '../group-by.ts'
 import {
   changesBetween,

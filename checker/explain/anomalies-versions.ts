@@ -1,6 +1,6 @@
 /** Anomalies that versions show: the version of a key counts its changes, so each version belongs to one state. */
 
-import type { RecordedOperation } from '../formats/pairs.ts'
+import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { observedValue, writtenValue } from '../register/kv-facts.ts'
 import { changes } from '../register/kv-operations.ts'
 import {

@@ -25,7 +25,7 @@
  * a guarantee.
  */
 
-import type { RecordedOperation } from '../formats/pairs.ts'
+import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { isPending } from '../operation.ts'
 import { observedValue, writtenValue } from '../register/kv-facts.ts'
 import type { KvValue } from '../register/kv-operations.ts'

@@ -1,7 +1,7 @@
 /** Compares the tests of weaker consistency with a search over all orders, and tests their sentences. */
 import { describe, expect, test } from 'vitest'
 import { check } from '../check/check.ts'
-import { pairs, type RecordedOperation } from '../formats/pairs.ts'
+import { pairs, type RecordedOperation } from '../formats/events/pairs.ts'
 import { anEvent, type Line, script } from '../formats/script.fixture.ts'
 import { appendKv, casRegister, type KvModel } from '../models/index.ts'
 import { requiredValue, writtenValue } from '../register/kv-facts.ts'

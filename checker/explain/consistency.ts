@@ -4,7 +4,7 @@
  * without an answer may take effect after the next operations of its session.
  */
 
-import type { RecordedOperation } from '../formats/pairs.ts'
+import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { groupBy } from '../group-by.ts'
 import type { KvModel } from '../models/kv.ts'
 import { byCall, isPending } from '../operation.ts'

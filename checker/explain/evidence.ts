@@ -1,6 +1,6 @@
 /** The facts that the anomalies are searched in, and the phrases of their sentences. */
 
-import type { RecordedOperation } from '../formats/pairs.ts'
+import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { groupBy } from '../group-by.ts'
 import type { Operation } from '../operation.ts'
 import { writtenValue } from '../register/kv-facts.ts'

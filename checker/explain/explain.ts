@@ -27,7 +27,7 @@
  * - **diverging reads**: two operations saw different values although nothing can have written either between them.
  */
 
-import type { RecordedOperation } from '../formats/pairs.ts'
+import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { byCall } from '../operation.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 import { doubleAppend, lostAppend, readOfFailedAppend, staleAppendRead } from './anomalies-appends.ts'

@@ -1,7 +1,7 @@
 /** The advice for a key that was not decided. */
 import { expect, test } from 'vitest'
 import { check } from '../check/check.ts'
-import { pairs, type RecordedOperation } from '../formats/pairs.ts'
+import { pairs, type RecordedOperation } from '../formats/events/pairs.ts'
 import { anEvent, type Line, script } from '../formats/script.fixture.ts'
 import { casRegister } from '../models/index.ts'
 import type { PartitionResult } from '../result.ts'

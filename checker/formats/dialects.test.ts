@@ -1,7 +1,7 @@
 /** Histories of other tools in all supported dialects: one legal and one illegal history for each. */
 import { describe, expect, test } from 'vitest'
+import type { ReadOptions } from './events/history.ts'
 import { readHistory } from './guess.ts'
-import type { ReadOptions } from './history.ts'
 import { verdictOf } from './verdict.fixture.ts'
 import { writers } from './write.ts'
 

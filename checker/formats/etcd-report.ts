@@ -7,10 +7,10 @@
 import { answerOf, isDefault, requestOf } from '../etcd/requests.ts'
 import { isFields, type Json, unknownFields } from '../json.ts'
 import { UnreadableOp } from '../object-model.ts'
-import type { History, ReadOptions } from './history.ts'
-import { type Draft, inOrder, type Timed } from './order.ts'
-import { FormatError, textOf } from './text.ts'
-import { ValueReader } from './value-reader.ts'
+import type { History, ReadOptions } from './events/history.ts'
+import { type Draft, inOrder, type Timed } from './events/order.ts'
+import { FormatError, textOf } from './text/text.ts'
+import { ValueReader } from './text/value-reader.ts'
 
 export interface ReportFile {
   /** The name in messages, such as `client-3/operations.json`. */

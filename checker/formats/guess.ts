@@ -1,13 +1,14 @@
 /** Guesses the format of a history from the beginning of its text, and reads it. */
-import { isTable } from './csv.ts'
+
 import { readEtcdOperations } from './etcd-report.ts'
-import type { History, ReadOptions } from './history.ts'
-import { readJsonl } from './jsonl.ts'
-import { isRefusal, withRefusals } from './normalize.ts'
+import type { History, ReadOptions } from './events/history.ts'
+import { readJsonl } from './events/jsonl.ts'
+import { isRefusal, withRefusals } from './events/normalize.ts'
 import { readPlainOperations } from './plain-operations.ts'
-import { readRecorded } from './recorded.ts'
-import { hasLoggedEvent } from './records.ts'
-import { startOf, type Text, wholeOf } from './text.ts'
+import { isTable } from './recorded/csv.ts'
+import { readRecorded } from './recorded/recorded.ts'
+import { hasLoggedEvent } from './recorded/records.ts'
+import { startOf, type Text, wholeOf } from './text/text.ts'
 
 type Reader = (text: Text, options?: ReadOptions) => History
 

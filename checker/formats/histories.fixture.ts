@@ -1,7 +1,7 @@
 /** Random consistent histories, for tests of formats. */
 import fc from 'fast-check'
 import type { Json } from '../json.ts'
-import type { HistoryEvent } from './history.ts'
+import type { HistoryEvent } from './events/history.ts'
 
 type Function = 'read' | 'write' | 'delete' | 'append' | 'cas'
 

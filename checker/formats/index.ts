@@ -1,16 +1,15 @@
 /** Reads and writes histories in faultline's own format and in those of Jepsen, Porcupine and etcd. */
 import { type Codec, UnreadableOp } from '../object-model.ts'
 import type { Operation } from '../operation.ts'
+import type { History, HistoryEvent, ReadOptions } from './events/history.ts'
+import { expandDrains } from './events/order.ts'
+import { operationsOf as decoded } from './events/pairs.ts'
 import { formats } from './guess.ts'
-import type { History, HistoryEvent, ReadOptions } from './history.ts'
-import { expandDrains } from './order.ts'
-import { operationsOf as decoded } from './pairs.ts'
 
 export type { Json } from '../json.ts'
 export { visible } from '../visible.ts'
-export { type FormatName, formats, guessFormat, readHistory } from './guess.ts'
-export type { History, HistoryEvent, ReadOptions } from './history.ts'
-export { type DecodedHistory, Decoder, decode, encodeEvent, encodeHeader, type Header } from './jsonl.ts'
+export type { History, HistoryEvent, ReadOptions } from './events/history.ts'
+export { type DecodedHistory, Decoder, decode, encodeEvent, encodeHeader, type Header } from './events/jsonl.ts'
 export {
   HistoryError,
   type Matched,
@@ -18,9 +17,10 @@ export {
   type Pairs,
   pairs,
   type RecordedOperation,
-} from './pairs.ts'
-export { FormatError, type Text, textOf } from './text.ts'
-export { readScalar } from './value-reader.ts'
+} from './events/pairs.ts'
+export { type FormatName, formats, guessFormat, readHistory } from './guess.ts'
+export { FormatError, type Text, textOf } from './text/text.ts'
+export { readScalar } from './text/value-reader.ts'
 export { type WriterName, writers } from './write.ts'
 
 /**
@@ -41,7 +41,7 @@ export function operationsOf<I, O>(events: readonly HistoryEvent[], codec: Codec
 // Names of earlier versions, so that programs written for them keep working.
 
 export { readEtcdOperations } from './etcd-report.ts'
-export { readJsonl } from './jsonl.ts'
+export { readJsonl } from './events/jsonl.ts'
 export { writeJepsen, writeJepsenJson, writeJsonl, writePorcupine } from './write.ts'
 
 export type JepsenOptions = ReadOptions

@@ -1,8 +1,8 @@
 /** Tests of Jepsen's histories: their notations, the meaning of ops, and mistakes that would change the verdict. */
 import { describe, expect, test } from 'vitest'
+import type { ReadOptions } from './events/history.ts'
+import { pairs } from './events/pairs.ts'
 import { readHistory } from './guess.ts'
-import type { ReadOptions } from './history.ts'
-import { pairs } from './pairs.ts'
 import { verdictOf } from './verdict.fixture.ts'
 
 const one = '{:process 0, :type :invoke, :f :write, :value 3}'

@@ -3,12 +3,12 @@ import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Json } from '../json.ts'
+import { crc32, decode, encodeEvent, encodeHeader } from './events/jsonl.ts'
+import { inOrder } from './events/order.ts'
+import { pairs } from './events/pairs.ts'
 import { readHistory } from './guess.ts'
-import { crc32, decode, encodeEvent, encodeHeader } from './jsonl.ts'
-import { inOrder } from './order.ts'
-import { pairs } from './pairs.ts'
 import { anEvent } from './script.fixture.ts'
-import { FormatError, textOf } from './text.ts'
+import { FormatError, textOf } from './text/text.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 const joined = (...parts: readonly (string | readonly number[])[]) =>

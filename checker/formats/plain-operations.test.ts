@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readPlainOperations } from './plain-operations.ts'
-import { readRecorded } from './recorded.ts'
+import { readRecorded } from './recorded/recorded.ts'
 
 const endOfTime = '9223372036854775807'
 const values = fc.constantFrom(0, 1, 2, '1', '2', 'ok', 'fail', ':a', 'x y')

@@ -9,11 +9,11 @@
  * other text it gives up, and `recorded.ts` reads the history from its start. A test compares the results of both.
  */
 import type { Json } from '../json.ts'
-import { impliedModel } from './functions.ts'
-import type { History, ReadOptions } from './history.ts'
-import { normalized } from './normalize.ts'
-import { type Draft, inOrderOfTime } from './order.ts'
-import { piecesIn, startOf, type Text } from './text.ts'
+import { impliedModel } from './events/functions.ts'
+import type { History, ReadOptions } from './events/history.ts'
+import { normalized } from './events/normalize.ts'
+import { type Draft, inOrderOfTime } from './events/order.ts'
+import { piecesIn, startOf, type Text } from './text/text.ts'
 
 /** Returns `undefined` if the history has another form, or if an option changes how its fields are read. */
 export function readPlainOperations(text: Text, options: ReadOptions): History | undefined {

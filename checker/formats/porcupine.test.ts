@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { pairs } from './events/pairs.ts'
 import { readHistory } from './guess.ts'
-import { pairs } from './pairs.ts'
 import { verdictOf } from './verdict.fixture.ts'
 
 const infinity = '9223372036854775807'

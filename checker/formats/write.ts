@@ -2,11 +2,11 @@
 
 import { type Fields, isFields, type Json } from '../json.ts'
 import { isModelName } from '../models/index.ts'
-import { isOpaque } from './answers.ts'
-import type { History, HistoryEvent } from './history.ts'
-import { encodeEvent, encodeHeader } from './jsonl.ts'
-import { HistoryError, inRealTime, matched } from './pairs.ts'
-import { lacksInvocations, noInvocations, withoutAnyValues } from './transactions.ts'
+import type { History, HistoryEvent } from './events/history.ts'
+import { encodeEvent, encodeHeader } from './events/jsonl.ts'
+import { HistoryError, inRealTime, matched } from './events/pairs.ts'
+import { isOpaque } from './recorded/answers.ts'
+import { lacksInvocations, noInvocations, withoutAnyValues } from './recorded/transactions.ts'
 
 /** The writers, by the name of their format. */
 export const writers = {

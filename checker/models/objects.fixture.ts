@@ -1,5 +1,5 @@
 /** Small histories of each object with their verdicts. */
-import type { HistoryEvent } from '../formats/history.ts'
+import type { HistoryEvent } from '../formats/events/history.ts'
 import type { Json } from '../json.ts'
 import type { ObjectName } from './objects.ts'
 

@@ -1,6 +1,6 @@
 /** Monitors a history as faultline's clients write it. */
-import type { HistoryEvent } from '../formats/history.ts'
-import { HistoryError, pairs } from '../formats/pairs.ts'
+import type { HistoryEvent } from '../formats/events/history.ts'
+import { HistoryError, pairs } from '../formats/events/pairs.ts'
 import { type KvModel, models } from '../models/index.ts'
 import type { KvInput, KvOutput, KvState } from '../register/kv-operations.ts'
 import type { Alarm } from './key-monitor.ts'

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { caseCount } from '../../scripts/case-count.ts'
 import { check } from '../check/check.ts'
-import type { RecordedOperation } from '../formats/pairs.ts'
+import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { appendKv, casRegister, type KvInput, type KvOutput, register } from '../models/index.ts'
 import { type ProofLine, proofOf, refusal, singleCopy } from './proof.ts'
 

@@ -1,6 +1,6 @@
 /** The names by which the functions of the models are known in recorded histories, and the models that have them. */
-import type { Fields, Json } from '../json.ts'
-import { models, objects } from '../models/index.ts'
+import type { Fields, Json } from '../../json.ts'
+import { models, objects } from '../../models/index.ts'
 import type { HistoryEvent } from './history.ts'
 import { HistoryError } from './pairs.ts'
 

@@ -1,6 +1,6 @@
 /** A history, as the readers of all formats return it, and the options for reading one. */
-import type { Json } from '../json.ts'
-import type { KvValue } from '../register/kv-operations.ts'
+import type { Json } from '../../json.ts'
+import type { KvValue } from '../../register/kv-operations.ts'
 import type { Header } from './jsonl.ts'
 
 export interface History {

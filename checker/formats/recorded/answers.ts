@@ -1,6 +1,6 @@
 /** What the answer of a key-value store says, in all the forms that clients record. */
-import { type Fields, isFields, type Json, unknownFields } from '../json.ts'
-import { plainName } from './functions.ts'
+import { type Fields, isFields, type Json, unknownFields } from '../../json.ts'
+import { plainName } from '../events/functions.ts'
 import { type AnswerRole, answerRoleOf, outcomeIn } from './roles.ts'
 
 /** The recorded answer to an operation. `value` is the returned value, or an object with fields of these roles. */

@@ -1,9 +1,9 @@
 /** Pairs invocations with completions, and converts events to operations. */
 
-import { type Fields, isFields, type Json } from '../json.ts'
-import { type Codec, UnreadableOp } from '../object-model.ts'
-import type { Operation } from '../operation.ts'
-import type { KvInput, KvOutput, KvValue } from '../register/kv-operations.ts'
+import { type Fields, isFields, type Json } from '../../json.ts'
+import { type Codec, UnreadableOp } from '../../object-model.ts'
+import type { Operation } from '../../operation.ts'
+import type { KvInput, KvOutput, KvValue } from '../../register/kv-operations.ts'
 import type { HistoryEvent } from './history.ts'
 
 /** An operation of a recorded history. Its id is the index of its invocation; times are in µs. */

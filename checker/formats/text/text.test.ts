@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { guessFormat, readHistory } from './guess.ts'
+import { guessFormat, readHistory } from '../guess.ts'
 import { decodeChunks, positionIn, type Text, textOf, wholeOf } from './text.ts'
 
 const bytesOf = (text: string) => new TextEncoder().encode(text)
@@ -45,7 +45,7 @@ test('a character has the same line and column in pieces as in one string', () =
   )
 })
 
-const fixtures = join(import.meta.dirname, '../fixtures')
+const fixtures = join(import.meta.dirname, '../../fixtures')
 const recorded = readdirSync(fixtures, { recursive: true, withFileTypes: true })
   .filter((entry) => entry.isFile() && /\.(?:jsonl?|edn|log|csv)$/.test(entry.name))
   .map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8'))

@@ -1,10 +1,10 @@
 /** Converts the cells of a table to values. A table has no types, and spreadsheets write numbers as their locale does. */
-import type { Json } from '../json.ts'
+import type { Json } from '../../json.ts'
+import { FormatError } from '../text/text.ts'
+import { Unreadable, ValueReader } from '../text/value-reader.ts'
 import type { Row } from './csv.ts'
 import type { RawRecord, Records } from './records.ts'
 import { type Role, timeRoles } from './roles.ts'
-import { FormatError } from './text.ts'
-import { Unreadable, ValueReader } from './value-reader.ts'
 
 export interface Table {
   readonly rows: readonly Row[]

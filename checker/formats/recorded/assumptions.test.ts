@@ -1,8 +1,8 @@
 /** A verdict that rests on an assumption about the file has a note that names it. */
 import { expect, test } from 'vitest'
-import { checkHistory } from '../cli/check-history.ts'
-import { readHistory } from './guess.ts'
-import { verdictOf } from './verdict.fixture.ts'
+import { checkHistory } from '../../cli/check-history.ts'
+import { readHistory } from '../guess.ts'
+import { verdictOf } from '../verdict.fixture.ts'
 
 const lines = (...records: readonly object[]) => records.map((each) => JSON.stringify(each)).join('\n')
 const txn = (client: number | string, start: number, end: number, more = {}) => ({

@@ -2,13 +2,22 @@
  * Reads a table as records: CSV (RFC 4180) as programs and spreadsheets save it, with commas, semicolons, tabs or bars.
  * The header names the fields, whose roles `roles.ts` finds as for any other notation.
  */
-import { plural } from '../plural.ts'
+import { plural } from '../../plural.ts'
+import { plainName } from '../events/functions.ts'
+import type { ReadOptions } from '../events/history.ts'
+import {
+  extended,
+  FormatError,
+  piecesIn,
+  positionIn,
+  startOf,
+  type Text,
+  wholeOf,
+  withLineFeeds,
+} from '../text/text.ts'
 import { cellValues } from './csv-cells.ts'
-import { plainName } from './functions.ts'
-import type { ReadOptions } from './history.ts'
 import { isNemesis, type RawRecord, type Records } from './records.ts'
 import { isSkipped, likelyRole } from './roles.ts'
-import { extended, FormatError, piecesIn, positionIn, startOf, type Text, wholeOf, withLineFeeds } from './text.ts'
 
 export interface Row {
   /** Offset in the text. */

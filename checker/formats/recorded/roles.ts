@@ -2,12 +2,12 @@
  * The roles of the fields in a recorded history, and the names by which each role is known. Capitals and punctuation in
  * names do not matter. A field without a known role can change what an operation means, so such a history is refused.
  */
-import type { Json } from '../json.ts'
-import { plainName, remembered } from './functions.ts'
-import type { HistoryEvent, ReadOptions } from './history.ts'
+import type { Json } from '../../json.ts'
+import { plainName, remembered } from '../events/functions.ts'
+import type { HistoryEvent, ReadOptions } from '../events/history.ts'
+import type { Unreadable } from '../text/value-reader.ts'
 import type { RawRecord, Records } from './records.ts'
 import { isTime, units } from './times.ts'
-import type { Unreadable } from './value-reader.ts'
 
 /** In the order in which fields are assigned. Each role takes the first name that is free and whose values fit. */
 const table = {

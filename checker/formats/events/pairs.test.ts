@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { type FormatName, guessFormat, readHistory } from './guess.ts'
+import { type FormatName, guessFormat, readHistory } from '../guess.ts'
+import { anEvent, type Line, script } from '../script.fixture.ts'
 import { encodeHeader } from './jsonl.ts'
 import { HistoryError, pairs } from './pairs.ts'
-import { anEvent, type Line, script } from './script.fixture.ts'
 
 test('events become operations: those without ok are pending, and failed ones are separate', () => {
   const { operations, failed } = pairs(

@@ -1,7 +1,7 @@
 /** Normalizes versions and values. Their meaning can only be detected from the whole history. */
 
-import { type Fields, isFields, type Json } from '../json.ts'
-import { partIn } from '../transactions/codec.ts'
+import { type Fields, isFields, type Json } from '../../json.ts'
+import { partIn } from '../../transactions/codec.ts'
 import { functionOf, isTxnFunction } from './functions.ts'
 import type { HistoryEvent } from './history.ts'
 

@@ -1,9 +1,9 @@
 /** Tables as programs and spreadsheets save them give the same history, or an error that names the cause. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { readHistory } from '../guess.ts'
+import { verdictOf } from '../verdict.fixture.ts'
 import { rowsIn } from './csv.ts'
-import { readHistory } from './guess.ts'
-import { verdictOf } from './verdict.fixture.ts'
 
 const rows = [
   'client,op,key,value,start,end',

@@ -1,6 +1,6 @@
 /** Finds the responses that say nothing, as they only repeat their argument: `:ok :enqueue 1` after `:invoke :enqueue 1`. */
-import { groupBy } from '../group-by.ts'
-import { functionOf, isTxnFunction, takesNothing } from './functions.ts'
+import { groupBy } from '../../group-by.ts'
+import { functionOf, isTxnFunction, takesNothing } from '../events/functions.ts'
 import type { Op } from './meaning.ts'
 
 export interface RepeatsContext {

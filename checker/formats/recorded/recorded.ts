@@ -5,19 +5,19 @@
  * `meaning.ts` what the values mean.
  */
 
-import { isFields, type Json } from '../json.ts'
-import { isModelName } from '../models/index.ts'
+import { isFields, type Json } from '../../json.ts'
+import { isModelName } from '../../models/index.ts'
+import { isStoreFunction, isTxnFunction, remembered, takesNothing, withPlainNames } from '../events/functions.ts'
+import type { History, ReadOptions } from '../events/history.ts'
+import { normalized } from '../events/normalize.ts'
+import { type Draft, expandDrains, inOrder, ofLog, type Timed } from '../events/order.ts'
+import type { Text } from '../text/text.ts'
 import { assumptionsOf, assumptionsOfFields } from './assumptions.ts'
 import { readTable } from './csv.ts'
 import { Fields, isCount, isNothing } from './fields.ts'
-import { isStoreFunction, isTxnFunction, remembered, takesNothing, withPlainNames } from './functions.ts'
-import type { History, ReadOptions } from './history.ts'
 import { isTransaction, meaningOf, type Op } from './meaning.ts'
-import { normalized } from './normalize.ts'
-import { type Draft, expandDrains, inOrder, ofLog, type Timed } from './order.ts'
 import { type Notation, type RawRecord, type Records, readRecords } from './records.ts'
 import { eventTypeIn, isSkipped, outcomeIn, rolesOf } from './roles.ts'
-import type { Text } from './text.ts'
 import { hasParts } from './transactions.ts'
 import { refuseUnknownFields } from './unknown-fields.ts'
 

@@ -1,7 +1,8 @@
 /** Reads the fields of records by their roles: functions, processes, times and the facts about a response. */
-import type { Json } from '../json.ts'
+import type { Json } from '../../json.ts'
+import { remembered, storeFunction } from '../events/functions.ts'
+import { Unreadable } from '../text/value-reader.ts'
 import type { Answer } from './answers.ts'
-import { remembered, storeFunction } from './functions.ts'
 import type { RawRecord, Records } from './records.ts'
 import {
   type AnswerRole,
@@ -14,7 +15,6 @@ import {
 } from './roles.ts'
 import { clockOf, isDate, showsUnit, textOf } from './times.ts'
 import { hasParts } from './transactions.ts'
-import { Unreadable } from './value-reader.ts'
 
 export class Fields {
   readonly records: readonly RawRecord[]

@@ -6,12 +6,19 @@
  * - an answer that only repeats the argument (`repeats.ts`)
  * - a transaction whose writes are known only at its end (`transactions.ts`)
  */
-import { isFields, type Json } from '../json.ts'
-import { isModelName } from '../models/index.ts'
+import { isFields, type Json } from '../../json.ts'
+import { isModelName } from '../../models/index.ts'
+import {
+  impliedModel,
+  isStoreFunction,
+  modelsKnowing,
+  plainName,
+  takesNothing,
+  withPlainNames,
+} from '../events/functions.ts'
+import type { History, HistoryEvent, ReadOptions } from '../events/history.ts'
+import type { Draft } from '../events/order.ts'
 import { type Answer, endingOf, endOf, isOpaque, isRepeated } from './answers.ts'
-import { impliedModel, isStoreFunction, modelsKnowing, plainName, takesNothing, withPlainNames } from './functions.ts'
-import type { History, HistoryEvent, ReadOptions } from './history.ts'
-import type { Draft } from './order.ts'
 import { type RepeatsContext, repeatingFunctions } from './repeats.ts'
 import { isIgnored, isSkipped, outcomeIn } from './roles.ts'
 import { lacksInvocations, noInvocations, refuseJoinedLists, withAnyValues, withWrites } from './transactions.ts'

@@ -1,8 +1,8 @@
 /** Completes the requests of transactions in histories that record them partly or not at all. */
-import type { Json } from '../json.ts'
-import { anyValue, inRequestOrder, isAnyValue, partIn } from '../transactions/codec.ts'
-import { isTxnFunction } from './functions.ts'
-import type { HistoryEvent } from './history.ts'
+import type { Json } from '../../json.ts'
+import { anyValue, inRequestOrder, isAnyValue, partIn } from '../../transactions/codec.ts'
+import { isTxnFunction } from '../events/functions.ts'
+import type { HistoryEvent } from '../events/history.ts'
 import type { Op } from './meaning.ts'
 
 /** Whether a value is a list of reads, writes and appends, in any spelling. */

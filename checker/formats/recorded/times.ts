@@ -1,6 +1,6 @@
 /** Reads times in any notation and unit, as whole nanoseconds. */
-import type { Json } from '../json.ts'
-import { Unreadable } from './value-reader.ts'
+import type { Json } from '../../json.ts'
+import { Unreadable } from '../text/value-reader.ts'
 
 const decimal = /^(-?)(\d+)(?:\.(\d*))?$/
 const date = /^(\d{4}-\d\d-\d\d)[T _](\d\d:\d\d:\d\d)(?:[.,](\d+))? ?(?:Z|UTC|([+-]\d\d)(?::?(\d\d))?)?$/

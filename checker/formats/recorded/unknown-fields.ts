@@ -2,12 +2,12 @@
  * Refuses a history with a field whose role is unknown, because the field can change what an operation means. Users type
  * what the message advises. So it never offers to ignore a field that seems to carry meaning.
  */
-import { type Json, unknownFields } from '../json.ts'
+import { type Json, unknownFields } from '../../json.ts'
+import { Unreadable } from '../text/value-reader.ts'
 import { unknownOutcome } from './answers.ts'
 import type { RawRecord, Records } from './records.ts'
 import { eventTypeIn, isTimeName, outcomeIn, type Roles, roles } from './roles.ts'
 import { isTime } from './times.ts'
-import { Unreadable } from './value-reader.ts'
 
 /** `unknown` has the plain names of the fields without a role. A field that is always empty says nothing. */
 export function refuseUnknownFields(read: Records, found: Roles, unknown: readonly string[]): void {

@@ -4,12 +4,12 @@
  * can be read alone, by a person or by `jq`, and a line that was cut off by a crash is detected.
  */
 
-import type { Json } from '../json.ts'
-import { isModelName, isObjectName } from '../models/index.ts'
-import type { KvValue } from '../register/kv-operations.ts'
+import type { Json } from '../../json.ts'
+import { isModelName, isObjectName } from '../../models/index.ts'
+import type { KvValue } from '../../register/kv-operations.ts'
+import { FormatError, type Text } from '../text/text.ts'
+import { ValueReader } from '../text/value-reader.ts'
 import type { History, HistoryEvent, ReadOptions } from './history.ts'
-import { FormatError, type Text } from './text.ts'
-import { ValueReader } from './value-reader.ts'
 
 /** The first line. It can have further fields, such as the seed, the plan and versions. */
 export interface Header {

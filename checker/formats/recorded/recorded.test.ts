@@ -2,13 +2,13 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { data, isAbsent, needsData, recordedCases, recordedFiles } from '../../scripts/recorded-data.ts'
-import { main } from '../cli/main.ts'
-import { longestPrefix } from '../explain/longest-prefix.ts'
-import { casRegister } from '../models/index.ts'
-import { guessFormat, readHistory } from './guess.ts'
-import { pairs } from './pairs.ts'
-import { verdictOf } from './verdict.fixture.ts'
+import { data, isAbsent, needsData, recordedCases, recordedFiles } from '../../../scripts/recorded-data.ts'
+import { main } from '../../cli/main.ts'
+import { longestPrefix } from '../../explain/longest-prefix.ts'
+import { casRegister } from '../../models/index.ts'
+import { pairs } from '../events/pairs.ts'
+import { guessFormat, readHistory } from '../guess.ts'
+import { verdictOf } from '../verdict.fixture.ts'
 
 const validLogs = ['002', '005', '007', '018', '025', '031', '038', '045', '048', '049']
 /** Index of the first completion that cannot be linearized. */
@@ -96,6 +96,6 @@ function wantedCases(): readonly string[] {
 }
 
 function fixtures(): string[] {
-  const path = join(import.meta.dirname, '../fixtures')
+  const path = join(import.meta.dirname, '../../fixtures')
   return readdirSync(path).flatMap((name) => (name.endsWith('.jsonl') ? [join(path, name)] : []))
 }
