@@ -79,8 +79,21 @@ function textIn(file: number): Text {
   const stored = isFile ? { [Symbol.iterator]: () => chunksIn(file, 0) } : [...chunksIn(file, null)]
   const [first] = stored
   const isCompressed = first?.[0] === 0x1f && first[1] === 0x8b
-  const chunks = isCompressed ? [...chunksOf(gunzipSync(Buffer.concat([...stored])))] : stored
+  const chunks = isCompressed ? [...chunksOf(unpacked(Buffer.concat([...stored])))] : stored
   return { [Symbol.iterator]: () => decodeChunks(chunks)[Symbol.iterator]() }
+}
+
+function unpacked(archive: Uint8Array): Uint8Array {
+  try {
+    return gunzipSync(archive)
+  } catch (cause) {
+    throw new FormatError(
+      `this gzip file cannot be unpacked: ${cause instanceof Error ? cause.message : cause}`,
+      1,
+      1,
+      { cause },
+    )
+  }
 }
 
 /** Reads from the offset `start`, or from the current position if that is `null`. */

@@ -374,7 +374,7 @@ test('a file can be compressed; an empty, truncated or binary file is an error, 
   expect((await run(packed)).code).toBe(0)
   writeFileSync(packed, gz.subarray(0, -9))
   const odd: readonly [path: string, message: RegExp][] = [
-    [packed, /not checked: unexpected end of file/],
+    [packed, /not checked: .* this gzip file cannot be unpacked: unexpected end of file/],
     [dir, /not checked: .* this folder has no history \(history\.jsonl, history\.edn, history\.txt, jepsen\.log\)/],
     [file('empty.edn', ''), /not checked: line 1, column 1: the file is empty/],
     [file('blank.edn', '\ufeff \n'), /not checked: line 1, column 1: the file is empty/],
