@@ -63,6 +63,7 @@ test('the error for a step that returns no list shows what it returned', () => {
   expect(String(wrong(undefined))).toContain(
     `the model's step on operation 4 (input "add", output 0) returned undefined; ${expected}`,
   )
+  expect(String(wrong(''))).toContain(`returned ""; ${expected}`)
   expect(String(wrong(true))).toContain(`returned true; ${expected}`)
   expect(String(wrong(Promise.resolve([1])))).toContain(`returned a promise; ${expected}`)
 })
@@ -96,4 +97,54 @@ test('long inputs are shortened in the message', () => {
   expect(() => check({ init: () => 0, step: boom }, long)).toThrow(
     /^the model's step on operation 0 \(input "x{199}…, output 1\) threw RangeError: boom$/,
   )
+})
+
+test('equal and hash are called as methods of the model', () => {
+  class Coin implements Counter {
+    readonly #sides = 2
+    init(): number {
+      return 0
+    }
+    step(count: number): readonly number[] {
+      return [count + 1, count + 2]
+    }
+    equal(a: number, b: number): boolean {
+      return a % this.#sides === b % this.#sides
+    }
+    hash(count: number): number {
+      return count % this.#sides
+    }
+  }
+  expect(check(new Coin(), history).verdict).toBe('valid')
+})
+
+function modifying<S>(init: () => S, modify: (state: S) => unknown): Model<S, string, number> {
+  return {
+    init,
+    step(state) {
+      modify(state)
+      return [state]
+    },
+  }
+}
+
+test('a step that modifies its state gets an error, not a verdict', () => {
+  const message = `the model's step modifies the given state for "add"`
+  const list = modifying(
+    (): number[] => [],
+    (items) => items.push(1),
+  )
+  const map = modifying(
+    () => new Map([['a', 0]]),
+    (entries) => entries.set('a', 1),
+  )
+  expect(() => check(list, history)).toThrow(message)
+  expect(() => check(map, history)).toThrow(message)
+})
+
+test('the error for a wrong readOnly shows a bigint, and explains why a copy is a change', () => {
+  const readOnly = () => true
+  expect(() => check({ init: () => 5n, step: (sum) => [sum + 1n], readOnly }, history)).toThrow(/changes the state 5$/)
+  const copying = { init: () => new Set(), step: (items: Set<unknown>) => [new Set(items)], readOnly }
+  expect(() => check(copying, history)).toThrow('unless the model has equal')
 })

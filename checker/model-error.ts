@@ -127,7 +127,7 @@ function short(value: unknown): string {
 }
 
 /** JSON where possible. A bigint and a value that contains itself have no JSON. */
-function textOf(value: unknown): string {
+export function textOf(value: unknown): string {
   try {
     return JSON.stringify(value) ?? String(value)
   } catch {

@@ -4,8 +4,9 @@ import type { Procedure } from './procedure.ts'
 
 /**
  * A sequential specification. Its functions must be pure: the search calls them in any order and caches their results.
- * States, inputs and outputs should be plain data. Two instances of a class count as different values, which is correct
- * but slow; for states, `equal` and `hash` can change that.
+ * States, inputs and outputs should be plain data without cycles. The order of an object's fields, fields named by symbols
+ * and the sign of zero are ignored. Two instances of a class count as different values, which is correct but slow. For
+ * states, `equal` and `hash` replace these rules.
  */
 export interface Model<S, I, O> extends ReleasedHints<I, O> {
   init(): S

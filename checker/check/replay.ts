@@ -3,9 +3,10 @@
  * that found it. It is one pass, which takes a fraction of a second for a million operations, so it is always done.
  */
 import { Numbering } from '../general/hash-index.ts'
+import { hashOfState } from '../general/machine.ts'
 import type { Model } from '../model.ts'
 import { isPending, type Operation } from '../operation.ts'
-import { hashOfData, isSameData } from '../plain-data.ts'
+import { isSameData } from '../plain-data.ts'
 
 /**
  * Returns the first problem of an order of operations, or `undefined` if it is a linearization: it respects the times,
@@ -66,8 +67,8 @@ function step<S, I, O>(model: Model<S, I, O>, states: readonly S[], { input, out
 }
 
 /** Removes duplicate states. Without this, a coin that is thrown thirty times would have a billion states. */
-function distinct<S, I, O>({ hash, equal }: Model<S, I, O>, states: readonly S[]): readonly S[] {
-  const found = new Numbering<S>(equal ?? isSameData)
-  for (const state of states) found.numberOf(state, hashOfData(equal === undefined ? state : hash?.(state)))
+function distinct<S, I, O>(model: Model<S, I, O>, states: readonly S[]): readonly S[] {
+  const found = new Numbering<S>(model.equal?.bind(model) ?? isSameData)
+  for (const state of states) found.numberOf(state, hashOfState(model, state))
   return found.values
 }

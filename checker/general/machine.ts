@@ -5,6 +5,7 @@
  * number: an even one for a single state, an odd one for several.
  */
 import type { Model, StepContext } from '../model.ts'
+import { textOf } from '../model-error.ts'
 import type { Operation } from '../operation.ts'
 import { hashOfData, isSameData, mixed } from '../plain-data.ts'
 import { Numbering } from './hash-index.ts'
@@ -21,6 +22,8 @@ interface OperationClass<I, O> {
 const bytesPerState = 400
 /** The cache of steps grows up to this many slots. A larger one no longer fits into the cache of the processor. */
 const maxSlots = 1 << 14
+/** The number of steps that are tested for modifying their argument. Testing all would slow down the search. */
+const testedSteps = 16
 
 export class Machine<S, I, O> {
   readonly initial: number
@@ -40,7 +43,7 @@ export class Machine<S, I, O> {
   constructor(model: Model<S, I, O>, context: StepContext | undefined) {
     this.#model = model
     this.#context = context
-    this.#states = new Numbering<S>(model.equal ?? isSameData)
+    this.#states = new Numbering<S>(model.equal?.bind(model) ?? isSameData)
     this.initial = 2 * this.#numberOf(model.init())
   }
 
@@ -95,7 +98,13 @@ export class Machine<S, I, O> {
   #stepOfOne(set: number, operationClass: number): number {
     const state = this.#states.values[set >> 1] as S
     const { input, output } = this.#classAt(operationClass)
+    const contents = this.#misses < testedSteps ? this.#hashOfContents(state) : undefined
     const next = this.#model.step(state, input, output, this.#context)
+    if (contents !== undefined && contents !== this.#hashOfContents(state)) {
+      throw new Error(`the model's step modifies the given state for ${textOf(input)}; it must return a changed copy`)
+    }
+    // `wrapModelErrors` then reports what the step returned.
+    if (typeof next === 'string') throw new TypeError("the model's step returned a string")
     if (next.length === 0) return refused
     if (next.length === 1 && next[0] === state) return set
     const found =
@@ -103,7 +112,13 @@ export class Machine<S, I, O> {
     if (found === set) return set
     this.#hasChanged[operationClass] = true
     if (!this.isReadOnly(operationClass) || this.#context?.expired() === true) return found
-    throw new Error(`the model's readOnly is true for ${shown(input)}, but its step changes the state ${shown(state)}`)
+    const mayBeCopy = this.#model.equal === undefined && textOf(next[0]) === textOf(state)
+    const advice = mayBeCopy
+      ? '; a copy of a Map, a Set or an instance of a class is a change, unless the model has equal'
+      : ''
+    throw new Error(
+      `the model's readOnly is true for ${textOf(input)}, but its step changes the state ${textOf(state)}${advice}`,
+    )
   }
 
   #stepOfSeveral(set: number, operationClass: number): number {
@@ -125,8 +140,11 @@ export class Machine<S, I, O> {
   }
 
   #numberOf(state: S): number {
-    const { equal, hash } = this.#model
-    return this.#states.numberOf(state, hashOfData(equal === undefined ? state : hash?.(state)))
+    return this.#states.numberOf(state, hashOfState(this.#model, state))
+  }
+
+  #hashOfContents(state: S): number {
+    return state instanceof Map || state instanceof Set ? hashOfData([...state]) : hashOfState(this.#model, state)
   }
 
   #classAt(operationClass: number): OperationClass<I, O> {
@@ -136,10 +154,11 @@ export class Machine<S, I, O> {
   }
 }
 
-function isSameClass(a: OperationClass<unknown, unknown>, b: OperationClass<unknown, unknown>): boolean {
-  return isSameData(a.input, b.input) && isSameData(a.output, b.output)
+/** A 32-bit integer that is equal for states that are the same by the model. */
+export function hashOfState<S, I, O>(model: Model<S, I, O>, state: S): number {
+  return hashOfData(model.equal === undefined ? state : model.hash?.(state))
 }
 
-function shown(value: unknown): string {
-  return JSON.stringify(value) ?? String(value)
+function isSameClass(a: OperationClass<unknown, unknown>, b: OperationClass<unknown, unknown>): boolean {
+  return isSameData(a.input, b.input) && isSameData(a.output, b.output)
 }

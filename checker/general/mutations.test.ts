@@ -94,8 +94,8 @@ const mutations: readonly Mutation[] = [
   {
     name: 'operations with equal inputs but different outputs count as equal',
     file: 'machine.ts',
-    from: 'const { input, output } = this.#classAt(operationClass)\n    const next',
-    to: 'const { input, output } = this.#classes.values.find((each) => isSameData(each.input, this.#classAt(operationClass).input))\n    const next',
+    from: 'const { input, output } = this.#classAt(operationClass)\n    const contents',
+    to: 'const { input, output } = this.#classes.values.find((each) => isSameData(each.input, this.#classAt(operationClass).input))\n    const contents',
     testObject: registerObject,
   },
   {
