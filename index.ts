@@ -1,5 +1,8 @@
 /** What a system definition imports from the package `faultline`. */
-export { type ClientProgram, program } from './cluster/external/client-program.ts'
+
+export { type ClusterDefinition, defineCluster } from './cluster/already-running/definition.ts'
+export { type ClientProgram, program } from './cluster/clients/client-program.ts'
+export { type HttpClient, HttpError, type HttpOptions, http } from './cluster/clients/http.ts'
 export {
   type CommandLine,
   type DefinedNode,
@@ -13,7 +16,5 @@ export {
   type StoredValue,
   SurelyFailed,
   type SystemDefinition,
-} from './cluster/external/definition.ts'
-export { type HttpClient, HttpError, type HttpOptions, http } from './cluster/external/http.ts'
-export { type ClusterDefinition, defineCluster } from './cluster/running/definition.ts'
+} from './cluster/definitions/definition.ts'
 export type { OptionSpec } from './cluster/settings.ts'

@@ -1,5 +1,5 @@
 /**
- * The environment of a node: its clock, disk, network and random numbers. A node uses nothing else. `real/` implements
+ * The environment of a node: its clock, disk, network and random numbers. A node uses nothing else. `local/` implements
  * it with sockets, files and timers, `sim/` with a virtual clock, network and disk; `env.suite.ts` tests both. Results
  * arrive by callback, never synchronously and never by promise, so that the order of events is explicit.
  */

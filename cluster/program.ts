@@ -1,5 +1,5 @@
 /**
- * The program that a node runs, such as the Raft key-value store. `real/` runs it in a child process behind HTTP,
+ * The program that a node runs, such as the Raft key-value store. `local/` runs it in a child process behind HTTP,
  * `sim/` in the simulator; both know it only by this interface.
  */
 import type { Env } from './env.ts'

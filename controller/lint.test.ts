@@ -23,7 +23,7 @@ const forbidden = [
   ['cluster/raft-kv/raft/a.ts', '../../checker/api/index.ts'],
   ['cluster/raft-kv/raft/b.ts', '../../workloads/op.ts'],
   ['cluster/b.ts', '../controller/run.ts'],
-  ['cluster/real/a.ts', '../raft-kv/raft/message.ts'],
+  ['cluster/local/a.ts', '../raft-kv/raft/message.ts'],
   ['cluster/systems/a.ts', '../raft-kv/node/programs.ts'],
   ['workloads/a.ts', '../nemesis/plan.ts'],
   ['workloads/b.ts', '../checker/api/index.ts'],

@@ -1,6 +1,6 @@
 /** A small store that is correct in several layouts, and has one bug for each kind of fault. */
 import { join } from 'node:path'
-import { type ClientProgram, programOperations } from '../../cluster/external/client-program.ts'
+import { type ClientProgram, programOperations } from '../../cluster/clients/client-program.ts'
 import { type DefinedNode, defineSystem, http } from '../../index.ts'
 import type { NodeConfig } from './store-node.ts'
 

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module'
-import { defineSystem, SurelyFailed } from '../external/definition.ts'
-import { externalSystem } from '../external/external-system.ts'
-import { http } from '../external/http.ts'
+import { http } from '../clients/http.ts'
+import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
+import { externalSystem } from '../third-party/external-system.ts'
 import { encode, etcd } from './etcd.ts'
 
 /** Finds the files of the package where npm has installed it. */

@@ -1,9 +1,9 @@
 /** Which errors of the built-in clients count as `fail`. All others leave an operation indeterminate. */
 import { MongoNetworkError, MongoServerError, MongoWriteConcernError } from 'mongodb'
 import { expect, test } from 'vitest'
-import { isSurelyFailed } from '../external/client-connection.ts'
-import { operationsOf } from '../external/maelstrom/operations.ts'
-import type { MaelstromClient } from '../external/maelstrom/router.ts'
+import { isSurelyFailed } from '../clients/client-connection.ts'
+import { operationsOf } from '../maelstrom/operations.ts'
+import type { MaelstromClient } from '../maelstrom/router.ts'
 import { classify } from './mongodb.ts'
 import { rollbackStates, transact } from './sql.ts'
 

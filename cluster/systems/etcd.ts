@@ -1,6 +1,6 @@
-import { defineSystem } from '../external/definition.ts'
-import { externalSystem } from '../external/external-system.ts'
-import { http } from '../external/http.ts'
+import { http } from '../clients/http.ts'
+import { defineSystem } from '../definitions/definition.ts'
+import { externalSystem } from '../third-party/external-system.ts'
 
 /** etcd 3 through its JSON gateway. With `reads=serializable` a node answers reads alone, so they may be stale. */
 export const etcd = defineSystem({

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, type TestContext, test } from 'vitest'
 import { DefinitionError } from '../definition-error.ts'
+import { call, start } from '../local/fixtures/run.ts'
 import type { Reply, Request } from '../operation.ts'
-import { realClock } from '../real/clock.ts'
-import { call, start } from '../real/fixtures/run.ts'
+import { realClock } from '../processes/clock.ts'
 import { readOptions } from '../settings.ts'
 import type { NodeId, System } from '../system.ts'
 import type { SystemKind } from '../system-kind.ts'
@@ -100,7 +100,7 @@ const queue: Exchange = {
   output: { value: 7 },
 }
 
-const linKv = join(import.meta.dirname, '../external/maelstrom/fixtures/lin-kv.js')
+const linKv = join(import.meta.dirname, '../maelstrom/fixtures/lin-kv.js')
 
 /** The smoke test of each system. Systems that start slowly have as few nodes as still replicate. */
 const smokeTests: Record<keyof typeof systems, { readonly setup?: Setup; readonly exchanges: readonly Exchange[] }> = {

@@ -1,5 +1,5 @@
 /** The systems under test, by name. A new system needs a file and a line here. */
-import { maelstromPrograms } from '../external/maelstrom/system.ts'
+import { maelstromPrograms } from '../maelstrom/system.ts'
 import type { SystemKind } from '../system-kind.ts'
 import { antietcdSystem } from './antietcd.ts'
 import { etcdSystem } from './etcd.ts'

@@ -1,7 +1,7 @@
-import { type DefinedNode, defineSystem } from '../external/definition.ts'
-import { externalSystem } from '../external/external-system.ts'
-import { findProgram } from '../external/programs.ts'
+import { type DefinedNode, defineSystem } from '../definitions/definition.ts'
+import { findProgram } from '../definitions/programs.ts'
 import type { PromisedIsolation } from '../system-kind.ts'
+import { externalSystem } from '../third-party/external-system.ts'
 import { asOrdinaryUser, rollbackStates, type SqlTransaction, sqlLevel, transact } from './sql.ts'
 
 /** Debian installs the server here, which is not on the `PATH` of ordinary users. */

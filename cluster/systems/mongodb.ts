@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClientSession, Collection, Document, MongoClient, ReadConcernLevel, WriteConcernSettings } from 'mongodb'
 import { DefinitionError } from '../definition-error.ts'
-import { type DefinedNode, defineSystem, SurelyFailed } from '../external/definition.ts'
-import { externalSystem } from '../external/external-system.ts'
+import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import type { TxnPart, Value } from '../operation.ts'
+import { externalSystem } from '../third-party/external-system.ts'
 
 interface Stored {
   readonly _id: string

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path'
-import { defineSystem, SurelyFailed } from '../external/definition.ts'
-import { externalSystem } from '../external/external-system.ts'
+import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
+import { externalSystem } from '../third-party/external-system.ts'
 import { isolationOption, postgresProgram, postgresql } from './postgresql.ts'
 import { asOrdinaryUser, type SqlTransaction, transact } from './sql.ts'
 

@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { type DefinedNode, defineSystem } from '../external/definition.ts'
-import { externalSystem } from '../external/external-system.ts'
-import { findProgram } from '../external/programs.ts'
+import { type DefinedNode, defineSystem } from '../definitions/definition.ts'
+import { findProgram } from '../definitions/programs.ts'
 import type { PromisedIsolation } from '../system-kind.ts'
+import { externalSystem } from '../third-party/external-system.ts'
 import { asOrdinaryUser, rollbackStates, type SqlTransaction, sqlLevel, transact } from './sql.ts'
 
 export const isolationOption = { summary: 'read committed, repeatable read or serializable', default: 'serializable' }

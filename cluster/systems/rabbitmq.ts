@@ -1,6 +1,6 @@
-import { defineSystem, SurelyFailed } from '../external/definition.ts'
-import { externalSystem } from '../external/external-system.ts'
-import { http } from '../external/http.ts'
+import { http } from '../clients/http.ts'
+import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
+import { externalSystem } from '../third-party/external-system.ts'
 import { asOrdinaryUser } from './sql.ts'
 
 /** RabbitMQ with quorum queues, through the HTTP interface of its management plugin. */

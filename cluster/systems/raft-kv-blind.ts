@@ -3,11 +3,11 @@
  * about. The nodes have their default options and write no traces, and a bug brings no settings with it.
  */
 import { fileURLToPath } from 'node:url'
-import { type DefinedNode, defineSystem, SurelyFailed } from '../external/definition.ts'
-import { externalSystem } from '../external/external-system.ts'
-import { type HttpBody, type HttpClient, HttpError, http } from '../external/http.ts'
-import type { NodePlace } from '../real/host.ts'
+import { type HttpBody, type HttpClient, HttpError, http } from '../clients/http.ts'
+import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
+import type { NodePlace } from '../local/host.ts'
 import type { SystemKind } from '../system-kind.ts'
+import { externalSystem } from '../third-party/external-system.ts'
 
 const entry = fileURLToPath(new URL('../raft-kv/node/standalone.ts', import.meta.url))
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { realClock } from '../real/clock.ts'
+import { realClock } from '../processes/clock.ts'
 import { raftKvSystem } from './raft-kv.ts'
 
 test('a system of processes audits the traces that its nodes have written', async () => {

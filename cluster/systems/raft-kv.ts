@@ -2,8 +2,9 @@
  * The systems of this project: our own Raft store, and two small ones that test the tester. Their code is loaded only
  * when one of them runs.
  */
+
+import { hiddenByTcp } from '../local/unsupported-faults.ts'
 import { raftKvOptions, staleReplicaOptions } from '../raft-kv/node/options.ts'
-import { hiddenByTcp } from '../real/unsupported-faults.ts'
 import type { SystemKind, UnsupportedFaults } from '../system-kind.ts'
 
 export { bugs } from '../raft-kv/bugs/index.ts'
@@ -80,7 +81,7 @@ function builtInSystem(
     operations: ['read', 'write', 'delete', 'append', 'cas', 'txn'],
     async real(setup) {
       const { auditTraces, childEntry } = await import('../raft-kv/index.ts')
-      const { realSystem } = await import('../real/program-runner.ts')
+      const { realSystem } = await import('../local/program-runner.ts')
       return realSystem({ ...setup, program, links, childEntry, audit: auditTraces })
     },
     simulatedLinks: links,

@@ -1,5 +1,5 @@
-import { defineSystem, SurelyFailed } from '../external/definition.ts'
-import { externalSystem } from '../external/external-system.ts'
+import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
+import { externalSystem } from '../third-party/external-system.ts'
 
 /**
  * Redis with one Sentinel per node. The Sentinels replace a master that does not answer. Masters acknowledge writes

@@ -1,5 +1,5 @@
 /** What the SQL databases have in common: their start by an ordinary user, their levels, and transactions over lists. */
-import { type CommandLine, type DefinedNode, SurelyFailed } from '../external/definition.ts'
+import { type CommandLine, type DefinedNode, SurelyFailed } from '../definitions/definition.ts'
 import type { TxnPart } from '../operation.ts'
 
 /** The servers refuse to run as root. In a user namespace, root has another number. */

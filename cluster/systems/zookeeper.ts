@@ -1,6 +1,6 @@
 import { connect as openSocket, type Socket } from 'node:net'
-import { type DefinedNode, defineSystem, SurelyFailed } from '../external/definition.ts'
-import { externalSystem } from '../external/external-system.ts'
+import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
+import { externalSystem } from '../third-party/external-system.ts'
 
 const jars = ['zookeeper', 'slf4j-simple'].map((name) => `/usr/share/java/${name}.jar`)
 

@@ -22,9 +22,9 @@ import {
   readCampaign,
   writeCampaignSummaries,
 } from '../../results/summaries/of-campaign.ts'
+import { storedSituations } from '../batch/finished-run.ts'
+import type { Mode, PlannedRun, PlannedRuns } from '../batch/planned-runs.ts'
 import { describeEnvironment } from '../run/environment.ts'
-import { storedSituations } from '../runs/finished-run.ts'
-import type { Mode, PlannedRun, PlannedRuns } from '../runs/planned-runs.ts'
 
 export interface ResultsOptions {
   /** The directory of the campaign, and that of the runs. */

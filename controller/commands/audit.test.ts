@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/usage.ts'
 import { createRun } from '../../results/store/store.ts'
-import { drawPlan } from '../run/draw-plan.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import { auditCommand } from './audit.ts'
 

@@ -6,10 +6,6 @@ import { UsageError } from '../../cluster/usage.ts'
 import { workloadsWith } from '../../nemesis/swarm.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { workloadsFor } from '../../workloads/index.ts'
-import { Campaign } from '../campaign/campaign.ts'
-import { inCampaign } from '../campaign/campaign-directory.ts'
-import { defaults, drawPlan, whyUnsupported } from '../run/draw-plan.ts'
-import { systemNamed } from '../run/system-named.ts'
 import {
   type CampaignDefinition,
   planCampaign,
@@ -17,7 +13,11 @@ import {
   realRuns,
   seedOfNow,
   writeDefinition,
-} from '../runs/planned-runs.ts'
+} from '../batch/planned-runs.ts'
+import { Campaign } from '../campaign/campaign.ts'
+import { inCampaign } from '../campaign/campaign-directory.ts'
+import { defaults, drawPlan, whyUnsupported } from '../plan/draw-plan.ts'
+import { systemNamed } from '../plan/system-named.ts'
 import { addCampaign, type CampaignOptions, nameList, planOptionsFrom, someNames, whole } from './options.ts'
 
 export interface CampaignCommandOptions extends Omit<CampaignOptions, 'faults'> {

@@ -5,9 +5,9 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import { afterAll, expect, test } from 'vitest'
 import { createRun } from '../../results/store/store.ts'
 import { workloadNamed, workloadOptions, type workloads } from '../../workloads/index.ts'
-import { drawPlan } from '../run/draw-plan.ts'
+import { judge } from '../judge/judge.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
 import { describeEnvironment } from '../run/environment.ts'
-import { judge } from '../run/judge.ts'
 import { check } from './check.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-check-'))

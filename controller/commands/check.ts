@@ -7,7 +7,7 @@ import { UsageError } from '../../cluster/usage.ts'
 import { isRunName, resolveRun } from '../../results/store/load.ts'
 import { defaultRoot, latest } from '../../results/store/run.ts'
 import { workloads } from '../../workloads/index.ts'
-import { checkRun } from '../run/check-run.ts'
+import { checkRun } from '../judge/check-run.ts'
 
 const helpOfRuns = `
 Runs of faultline

@@ -15,7 +15,7 @@ import { createRun } from '../../results/store/store.ts'
 import { olderNode } from '../../scripts/older-node.ts'
 import { workloads } from '../../workloads/index.ts'
 import { eventually, launch, processesOf, sharedProcess } from '../fixtures/launch.ts'
-import { defaults } from '../run/draw-plan.ts'
+import { defaults } from '../plan/draw-plan.ts'
 
 /** Tests of the command line. No command here starts a node. */
 const cwd = mkdtempSync(join(tmpdir(), 'faultline-cli-'))

@@ -3,8 +3,8 @@ import { randomInt } from 'node:crypto'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { storedOptions } from '../../cluster/secrets.ts'
 import { defaultRoot } from '../../results/store/store.ts'
-import { defaults, type PlanOptions } from '../run/draw-plan.ts'
-import { longestMs } from '../run/read-plan.ts'
+import { defaults, type PlanOptions } from '../plan/draw-plan.ts'
+import { longestMs } from '../plan/read-plan.ts'
 
 /** The settings of a run as they were typed. */
 export interface SetupOptions {

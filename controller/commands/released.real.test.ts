@@ -3,15 +3,15 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { realDisk } from '../../cluster/disk/disk.ts'
 // biome-ignore lint/style/noRestrictedImports: the test opens the files of a released node.
 import { type Recovered, Storage } from '../../cluster/raft-kv/node/storage.ts'
-import { realDisk } from '../../cluster/real/disk.ts'
 import { type Site, serving } from '../../results/serve/serving.fixture.ts'
 import { listRuns } from '../../results/store/load.ts'
+import { readDefinition, realRuns } from '../batch/planned-runs.ts'
 import { CampaignResults } from '../campaign/results.ts'
 import { sharedProcess } from '../fixtures/launch.ts'
 import { shapeOf } from '../fixtures/released/shape.ts'
-import { readDefinition, realRuns } from '../runs/planned-runs.ts'
 
 /**
  * Released versions wrote these archives: `runs`, `campaigns` and a node's data. Most logs, pages and files of nodes are

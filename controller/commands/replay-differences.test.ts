@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { LoadedRun } from '../../results/store/run.ts'
-import { drawPlan } from '../run/draw-plan.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { differences, inOtherWorld } from './replay.ts'
 

@@ -10,7 +10,7 @@ import type { LoadedRun } from '../../results/store/run.ts'
 import { createRun, readRun } from '../../results/store/store.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { killAll, launch, processesOf } from '../fixtures/launch.ts'
-import { drawPlan, type PlanOptions } from '../run/draw-plan.ts'
+import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
 import { repeatCommand } from '../run/environment.ts'
 
 /** Tests of `faultline replay` with runs on real processes. Only the first run is a real one, the others are written. */

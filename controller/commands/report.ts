@@ -3,8 +3,8 @@ import { resolveRun } from '../../results/store/load.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
+import { readJudged } from '../judge/judge-interrupted.ts'
 import { coloured } from '../run/display.ts'
-import { readJudged } from '../run/judge-interrupted.ts'
 
 export function reportCommand(): Command {
   return new Command('report')

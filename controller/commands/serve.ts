@@ -5,8 +5,8 @@ import pc from 'picocolors'
 import { UsageError } from '../../cluster/usage.ts'
 import { isLoopback, type Serving, serve } from '../../results/serve/server.ts'
 import { campaignsRootOf, defaultRoot } from '../../results/store/run.ts'
+import { judgeInterrupted } from '../judge/judge-interrupted.ts'
 import { interruptSignal } from '../run/interrupt.ts'
-import { judgeInterrupted } from '../run/judge-interrupted.ts'
 import { whole } from './options.ts'
 
 interface ServeCommandOptions {

@@ -8,10 +8,10 @@ import { readFindings, storeFindings } from '../../results/findings/store.ts'
 import { plural } from '../../results/report/figures.ts'
 import { isFailure } from '../../results/store/outcome.ts'
 import { defaultRoot, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
+import { keepingOthers, type Trials } from '../batch/try-plans.ts'
 import { realExample, simulatedExample } from '../findings/example.ts'
 import { showProgress } from '../run/display.ts'
 import { interruptSignal } from '../run/interrupt.ts'
-import { keepingOthers, type Trials } from '../runs/try-plans.ts'
 import { duration } from './options.ts'
 
 interface ShrinkOptions {

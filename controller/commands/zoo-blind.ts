@@ -4,8 +4,8 @@
  */
 import { plural } from '../../results/report/figures.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
-import { doRuns, doRunsHere } from '../runs/do-runs.ts'
-import { type PlannedRuns, realRuns, simulatedRuns } from '../runs/planned-runs.ts'
+import { doRuns, doRunsHere } from '../batch/do-runs.ts'
+import { type PlannedRuns, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
 
 export interface BlindOptions {
   /** The time that each bug gets: simulated, and on real processes. */

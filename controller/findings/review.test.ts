@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { Finding } from '../../results/findings/findings.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
+import { trialsWith } from '../batch/trials.fixture.ts'
 import { reviewFindings } from '../campaign/examples.ts'
-import { drawSimPlan } from '../run/vary-plan.ts'
-import { trialsWith } from '../runs/trials.fixture.ts'
+import { drawSimPlan } from '../plan/vary-plan.ts'
 
 const sighting = { campaign: 'tonight', status: 'not seen', hits: 0, runs: 9, groups: {}, bugs: {} } as const
 const plan = drawSimPlan({ isSwarm: false }, '1')

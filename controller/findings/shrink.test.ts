@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { Plan } from '../../nemesis/plan.ts'
-import { drawSimPlan } from '../run/vary-plan.ts'
-import { trialsWith } from '../runs/trials.fixture.ts'
-import type { Trials } from '../runs/try-plans.ts'
+import { trialsWith } from '../batch/trials.fixture.ts'
+import type { Trials } from '../batch/try-plans.ts'
+import { drawSimPlan } from '../plan/vary-plan.ts'
 import { simulatedRate } from './example.ts'
 import { shrink } from './shrink.ts'
 

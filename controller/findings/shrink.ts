@@ -3,9 +3,9 @@ import type { SystemKind } from '../../cluster/system-kind.ts'
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
 import { workloadNamed } from '../../workloads/index.ts'
-import { defaults } from '../run/draw-plan.ts'
-import { systemNamed } from '../run/system-named.ts'
-import { type Trials, tryPlans } from '../runs/try-plans.ts'
+import { type Trials, tryPlans } from '../batch/try-plans.ts'
+import { defaults } from '../plan/draw-plan.ts'
+import { systemNamed } from '../plan/system-named.ts'
 
 export interface Search {
   readonly trials: Trials

@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type PgBoss from 'pg-boss'
-import { RunError, type RunsOptions } from '../runs/do-runs.ts'
-import type { PlannedRun } from '../runs/planned-runs.ts'
+import { RunError, type RunsOptions } from '../batch/do-runs.ts'
+import type { PlannedRun } from '../batch/planned-runs.ts'
 import { type JobData, type Packed, pack, type Queue, receiveRun, unpack } from './queue.ts'
 import { type Result, work } from './work.ts'
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { simulatedRuns } from '../runs/planned-runs.ts'
+import { simulatedRuns } from '../batch/planned-runs.ts'
 import { distribute } from './distribute.ts'
 import { type PostgresServer, postgresPrograms, startPostgres } from './postgres.fixture.ts'
 import { type JobData, openQueue, pack, type Queue, unpack } from './queue.ts'

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type PgBoss from 'pg-boss'
 import { UsageError } from '../../cluster/usage.ts'
-import { doRuns, RunError, Threads } from '../runs/do-runs.ts'
-import type { FinishedRun } from '../runs/finished-run.ts'
-import type { PlannedRun } from '../runs/planned-runs.ts'
+import { doRuns, RunError, Threads } from '../batch/do-runs.ts'
+import type { FinishedRun } from '../batch/finished-run.ts'
+import type { PlannedRun } from '../batch/planned-runs.ts'
 import { type JobData, type PackedRun, pack, packRun, type Queue, unpack } from './queue.ts'
 
 export type Result =

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import type { kvWorkloads } from '../../workloads/index.ts'
-import { drawPlan, type PlanOptions } from './draw-plan.ts'
+import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
 import { type EndedRun, runReal } from './run.ts'
 
 /** Tests the tester on real processes: a correct system must always pass, and a wrong one must always fail. */

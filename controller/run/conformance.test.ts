@@ -4,8 +4,8 @@ import { systems } from '../../cluster/systems/index.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { kvWorkloads } from '../../workloads/index.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
 import { runSimulated } from '../simulate/simulate.ts'
-import { drawPlan } from './draw-plan.ts'
 
 /** Tests the tester in simulation: correct systems pass under all faults, and a wrong one always fails. */
 const workloadNames = Object.keys(kvWorkloads)

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { quoted } from '../../results/summaries/markdown.ts'
+import type { SimPlanOptions } from '../plan/vary-plan.ts'
 import { repeatCommand, repeatPlan, repeatSimulated, typedCommand } from './environment.ts'
-import type { SimPlanOptions } from './vary-plan.ts'
 
 const simulate = 'npx faultline simulate'
 

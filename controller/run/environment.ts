@@ -5,8 +5,8 @@ import { execaSync } from '../../cluster/lazy-packages.ts'
 import { masked, storedOption, storedOptions } from '../../cluster/secrets.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
-import type { PlanOptions } from './draw-plan.ts'
-import type { SimPlanOptions } from './vary-plan.ts'
+import type { PlanOptions } from '../plan/draw-plan.ts'
+import type { SimPlanOptions } from '../plan/vary-plan.ts'
 
 /** The version of faultline. */
 export const { version }: { readonly version: string } = JSON.parse(

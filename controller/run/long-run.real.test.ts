@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { readRun } from '../../results/store/load.ts'
-import { drawPlan } from './draw-plan.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
 import { historyLimits } from './history-limits.ts'
 import { runReal } from './run.ts'
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { opsAtMost, pageData } from '../../results/report/data.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import { operationsOf } from '../../results/store/operations.ts'
-import { decide } from './decide.ts'
+import { decide } from '../judge/decide.ts'
 import { historyLimits, limitReached } from './history-limits.ts'
 
 test.each([

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { launch } from '../fixtures/launch.ts'
-import { drawPlan } from './draw-plan.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
 import { runReal } from './run.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-runs-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-const programs = join(import.meta.dirname, '../../cluster/external/maelstrom/fixtures')
+const programs = join(import.meta.dirname, '../../cluster/maelstrom/fixtures')
 
 /** The last value is a part of the sentence about the anomaly; `undefined` for a correct program. */
 type Case = readonly [workload: string, program: string, fault: string, anomaly: string | undefined]

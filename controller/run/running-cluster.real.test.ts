@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
-import { isInstalled } from '../../cluster/external/check-definition.ts'
+import { isInstalled } from '../../cluster/definitions/check-definition.ts'
 
 const needed = ['etcd', 'ip', 'nft']
 const canMakeHosts = needed.every(isInstalled) && spawnSync('unshare', ['-Urnm', 'true']).status === 0

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { isInstalled } from '../../cluster/external/check-definition.ts'
-import { writeCertificate } from '../../cluster/external/fixtures/certificate.ts'
-import { freePorts } from '../../cluster/real/free-ports.ts'
+import { isInstalled } from '../../cluster/definitions/check-definition.ts'
+import { freePorts } from '../../cluster/network/free-ports.ts'
+import { writeCertificate } from '../../cluster/third-party/fixtures/certificate.ts'
 import { eventually } from '../fixtures/launch.ts'
 
-const store = join(import.meta.dirname, '../../cluster/external/fixtures/tls-store.ts')
+const store = join(import.meta.dirname, '../../cluster/third-party/fixtures/tls-store.ts')
 const launcher = join(import.meta.dirname, '../launch.js')
 /** Each secret of these tests contains this. */
 const mark = 'planted'

@@ -4,9 +4,9 @@ import { Scheduler } from '../../cluster/sim/scheduler.ts'
 import type { NodeStatus } from '../../cluster/system.ts'
 import { type Answer, type Call, type Script, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { workloadNamed } from '../../workloads/index.ts'
-import { drawPlan } from './draw-plan.ts'
-import { judge } from './judge.ts'
-import { Session, type SessionResult } from './session.ts'
+import { judge } from '../judge/judge.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
+import { Session, type SessionResult } from '../session/session.ts'
 
 interface Cluster extends Partial<Pick<Script, 'nodes' | 'status' | 'hasOneLeader'>> {
   readonly workload: string

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { drawPlan } from '../run/draw-plan.ts'
-import { judge } from '../run/judge.ts'
-import type { SessionResult } from '../run/session.ts'
-import { drawSimPlan } from '../run/vary-plan.ts'
+import { judge } from '../judge/judge.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
+import { drawSimPlan } from '../plan/vary-plan.ts'
+import type { SessionResult } from '../session/session.ts'
 import { runSimulated } from './simulate.ts'
 
 const buggy = drawSimPlan({ bug: 'leader-local-read', isSwarm: false, durationMs: 20_000 }, '1')

@@ -6,7 +6,7 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { failureOf } from '../../results/store/messages.ts'
 import { readRun } from '../../results/store/store.ts'
-import { drawPlan } from '../run/draw-plan.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 import { messagesNear, storeSimulated } from './store-simulated.ts'
 

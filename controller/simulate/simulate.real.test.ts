@@ -6,8 +6,8 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { readRun } from '../../results/store/store.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { eventually, launch, sharedProcess } from '../fixtures/launch.ts'
-import { drawPlan } from '../run/draw-plan.ts'
-import { drawSimPlan } from '../run/vary-plan.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
+import { drawSimPlan } from '../plan/vary-plan.ts'
 import { runSimulated } from './simulate.ts'
 
 /** Tests of `faultline simulate`, and of `faultline replay` with simulated runs. */

@@ -13,10 +13,10 @@ import { lookUp } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { workloadNamed } from '../../workloads/index.ts'
-import { watchedModel } from '../run/decide.ts'
-import { judge } from '../run/judge.ts'
-import { Session, type SessionResult } from '../run/session.ts'
-import { requireSimulated, systemNamed } from '../run/system-named.ts'
+import { watchedModel } from '../judge/decide.ts'
+import { judge } from '../judge/judge.ts'
+import { requireSimulated, systemNamed } from '../plan/system-named.ts'
+import { Session, type SessionResult } from '../session/session.ts'
 
 /** A simulated run in memory. `storeSimulated` writes its directory. */
 export interface SimulatedRun extends SessionResult {

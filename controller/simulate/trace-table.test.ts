@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Plan, planVersion } from '../../nemesis/plan.ts'
-import { drawPlan } from '../run/draw-plan.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
 import { traceTable } from './trace-table.ts'
 
 /** All options are given, so that the transcript does not change with the defaults. */

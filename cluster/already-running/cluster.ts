@@ -1,0 +1,64 @@
+/** Makes a system under test from the definition of a cluster that already runs. */
+
+import { forWorkload } from '../clients/client-connection.ts'
+import { operationNames } from '../definitions/check-definition.ts'
+import type { RealSetup, SystemKind } from '../system-kind.ts'
+import { programVersion } from '../third-party/external-system.ts'
+import { type ClusterDefinition, clusterNodes, commandFor, commandNames } from './definition.ts'
+import { shown } from './run-command.ts'
+
+const notStarted = 'the tester has not started the nodes, so it has no access to this'
+
+export function runningCluster(definition: ClusterDefinition): SystemKind {
+  const { defaults, leads, operations, options = {}, retries = false, summary = '' } = definition
+  const names = Object.keys(definition.nodes)
+  const count = names.length
+  const missing = (...needed: readonly (typeof commandNames)[number][]): string | undefined => {
+    const absent = needed.filter((name) => definition[name] === undefined)
+    return absent.length === 0 ? undefined : `the definition has no command \`${absent.join('` and `')}\``
+  }
+  return {
+    summary,
+    nodes: { default: count, min: count, max: count },
+    names,
+    warning: (given) => warningOf(definition, given),
+    options,
+    supportsBugs: false,
+    reportsLeaders: leads !== undefined,
+    ...(defaults && { defaults }),
+    ...(definition.vary && { vary: definition.vary }),
+    ...(definition.isolation && { isolation: definition.isolation }),
+    ...(definition.isolationLevels && { isolationLevels: definition.isolationLevels }),
+    operations: operationNames.filter((name) => operations[name] !== undefined),
+    retries,
+    withoutFaults: () => ({
+      kill: missing('kill', 'restart'),
+      pause: missing('pause', 'resume'),
+      partition: count === 1 ? 'a single node has no links to other nodes' : missing('cut', 'heal'),
+      ...{ power: notStarted, disk: notStarted, clock: notStarted, weather: notStarted, 'crash-point': notStarted },
+    }),
+    prepare: () => programVersion(definition),
+    async real({ workload, ...setup }) {
+      const { RunningSystem } = await import('./system.ts')
+      return new RunningSystem({ ...setup, definition: forWorkload(definition, workload) })
+    },
+  }
+}
+
+function warningOf(definition: ClusterDefinition, options: RealSetup['options']): string {
+  const nodes = clusterNodes(definition, options)
+  const [node, other = node] = nodes
+  const commands = commandNames.flatMap((name) => {
+    const command = definition[name]
+    return command === undefined
+      ? []
+      : [`  ${name.padEnd(8)} ${shown(commandFor(command, { ...node, other, start: 'START' }))}`]
+  })
+  return [
+    'faultline will write to these nodes, which it has not started, and read from them:',
+    ...nodes.map(({ address, id }) => `  ${id.padEnd(8)} ${address}`),
+    ...(commands.length === 0
+      ? ['It will not break them, as the definition has no commands for that.']
+      : [`It will break them, and repair them again, by these commands, shown for ${node?.id}:`, ...commands]),
+  ].join('\n')
+}

@@ -1,0 +1,71 @@
+/** Runs the commands of a user that break and repair the nodes of a running cluster. */
+import { spawn } from 'node:child_process'
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fillEnvironment } from '../placeholders.ts'
+import { orphanGuard } from '../processes/children.ts'
+import { readable } from '../processes/foreign-text.ts'
+import { processTree, signalTo } from '../processes/process-tree.ts'
+import { masked } from '../secrets.ts'
+import { UsageError } from '../usage.ts'
+
+/** Most containers and machines start within this time. */
+const defaultLimitMs = 20_000
+
+export interface Ended {
+  readonly isOk: boolean
+  /** The command, how it ended and, if it failed, the end of its output. */
+  readonly text: string
+  readonly output: string
+}
+
+/** A command that takes longer than `limitMs` is killed, with all that it has started. */
+export async function runCommand(
+  command: readonly string[],
+  directory: string,
+  limitMs = defaultLimitMs,
+): Promise<Ended> {
+  let filled: string[]
+  try {
+    filled = command.map(fillEnvironment)
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    return { isOk: false, text: `${shown(command)} was not run: ${error.message}`, output: '' }
+  }
+  const [file = '', ...words] = [...orphanGuard(), ...filled]
+  // Not a pipe: a server that the command leaves in the background would keep it open, and die when it is closed.
+  const outputDirectory = mkdtempSync(join(tmpdir(), 'faultline-command-'))
+  const path = join(outputDirectory, 'output')
+  const output = openSync(path, 'a')
+  try {
+    // In its own session, so that its processes can be found, and Ctrl-C does not interrupt it.
+    const child = spawn(file, words, { cwd: directory, detached: true, stdio: ['ignore', output, output] })
+    let isLate = false
+    const timer = setTimeout(() => {
+      isLate = true
+      for (const pid of processTree(child.pid === undefined ? [] : [child.pid])) signalTo(pid, 'SIGKILL')
+    }, limitMs)
+    const ended = await new Promise<number | string | Error>((resolve) => {
+      child.on('error', resolve)
+      child.on('exit', (code, signal) => resolve(signal ?? code ?? 0))
+    })
+    clearTimeout(timer)
+    const text = masked(readFileSync(path, 'utf8'))
+    const isOk = ended === 0
+    const how = isLate
+      ? `did not end within ${limitMs / 1000} s`
+      : `ended with ${typeof ended === 'number' ? `exit ${ended}` : ended}`
+    const why = isOk || text.trim() === '' ? '' : `: ${text.trim().slice(-500)}`
+    return { isOk, text: readable(`${shown(command)} ${how}${why}`), output: text }
+  } finally {
+    closeSync(output)
+    rmSync(outputDirectory, { recursive: true, force: true })
+  }
+}
+
+/** A command as one would type it. */
+export function shown(command: readonly string[]): string {
+  const typed = (word: string): string => (/^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)
+  return command.map(typed).join(' ')
+}

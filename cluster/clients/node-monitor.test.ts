@@ -1,0 +1,41 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { definedNodes } from '../definitions/nodes.ts'
+import type { ReportedEvent } from '../env.ts'
+import { realClock } from '../processes/clock.ts'
+import type { NodeStatus } from '../system.ts'
+import { followLog, NodeMonitor } from './node-monitor.ts'
+
+test('after a connection has failed, the next question about a node opens another one', async () => {
+  let connections = 0
+  const definition = {
+    nodes: 1,
+    ports: {},
+    start: () => ['true'],
+    async connect() {
+      if (++connections === 1) throw new Error('refused')
+    },
+    operations: { read: () => null, write: () => undefined },
+    applied: () => 7,
+  }
+  const [node] = definedNodes({ definition, directory: '/', ports: { n1: {} }, shared: {}, options: {} })
+  const monitor = new NodeMonitor(definition, [node!], realClock())
+  monitor.follow(node!, () => undefined)
+  const status = () => new Promise<NodeStatus | undefined>((done) => monitor.status(node!, 600_000, done))
+  expect(await status()).toBeUndefined()
+  expect(await status()).toMatchObject({ applied: 7 })
+})
+
+test('an event after a line of 50 MB is found at once', { timeout: 10_000 }, () => {
+  const directory = mkdtempSync(join(tmpdir(), 'faultline-log-'))
+  const path = join(directory, 'n1.log')
+  const events: ReportedEvent[] = []
+  const logEvents = { 'leader-elected': /leads term (?<term>\d+)/ }
+  const unfollow = followLog({ path, clock: realClock(), logEvents, trace: (event) => events.push(event) })
+  writeFileSync(path, `${'x'.repeat(50_000_000)}\nn1 leads term 7\n`)
+  unfollow()
+  expect(events).toEqual([{ type: 'role', role: 'leader', term: 7 }])
+  rmSync(directory, { recursive: true })
+})

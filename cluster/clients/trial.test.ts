@@ -1,0 +1,84 @@
+import { beforeEach, expect, test } from 'vitest'
+import type { Operations, SystemDefinition } from '../definitions/definition.ts'
+import { definedNodes } from '../definitions/nodes.ts'
+import { prepareSystem } from './trial.ts'
+
+const values = new Map<string, string | number>()
+beforeEach(() => values.clear())
+
+/** The operations of a correct store in memory. */
+const correct: Operations<unknown> = {
+  read: (_client, key) => values.get(key),
+  write: (_client, key, value) => values.set(key, value),
+  cas: (_client, key, from, to) => values.get(key) === from && values.set(key, to) !== undefined,
+}
+const nodes = definedNodes({ definition: { ports: {} }, directory: '/', ports: { n1: {} }, shared: {}, options: {} })
+
+function trial(operations: Partial<Operations<unknown>>, more: Partial<SystemDefinition> = {}): Promise<unknown> {
+  const definition = { ports: {}, start: () => [], connect: () => undefined, retries: true }
+  return prepareSystem({ ...definition, operations: { ...correct, ...operations }, ...more }, nodes)
+}
+
+test('a correct definition passes', async () => {
+  await trial({})
+})
+
+test('a system with a queue and a set is tried for the workload of the run', async () => {
+  const operations = { add: () => undefined, read: () => [0], enqueue: () => undefined, dequeue: () => 0 }
+  for (const workload of ['g-set', 'queue']) await trial(operations, { defaults: { workload } })
+})
+
+test('a group must be a string or a number', async () => {
+  await expect(trial({}, { leads: () => true, group: () => ({}) as never })).rejects.toThrow('group returned {}')
+})
+
+test.each<[string, Partial<Operations<unknown>>, RegExp]>([
+  [
+    'a value with another type',
+    { read: (_client, key) => values.get(key)?.toString() },
+    /read returned "1" \(a string\) after 1 \(a number\) was written/,
+  ],
+  [
+    'a changed value',
+    { read: (_client, key) => (values.has(key) ? `x${values.get(key)}` : null) },
+    /read returned "x1" after 1 was written/,
+  ],
+  [
+    'a value for an absent key',
+    { read: (_client, key) => values.get(key) ?? 0 },
+    /read returned 0 for a key that was never written/,
+  ],
+  [
+    'a compare-and-set that compares with another form of the value',
+    { cas: () => false },
+    /a read returned 1, but `cas` did not replace 1 by 2/,
+  ],
+  ['a transaction without its parts', { txn: () => 'ok' as never }, /txn returned "ok"; expected its parts/],
+  [
+    'a read that looks at the wrong place',
+    { read: () => null },
+    /1 was written, but 3 s later a read still finds nothing/,
+  ],
+])('%s is refused', async (_title, operations, message) => {
+  await expect(trial(operations)).rejects.toThrow(message)
+})
+
+test('a counter for all keys is refused, because the trial would change what a run then expects', async () => {
+  let sum = 0
+  const operations: Operations<unknown> = { read: () => sum, add: () => ++sum }
+  const counter = { operations, defaults: { workload: 'counter' } }
+  await expect(trial({}, counter)).rejects.toThrow('read returned 1 for a key that was never written')
+})
+
+test.each<[string, unknown, string]>([
+  ['g-set', 0, 'read returned 0, but the workload g-set needs a list. Is it `workload: counter` or'],
+  ['counter', [0, 1], 'read returned [0,1], but the workload counter needs a number'],
+  ['register', [1], 'read returned [1], but the workload register needs a text or a number'],
+])('with the workload %s, an answer in the form of another one is refused', async (workload, answer, message) => {
+  const operations: Operations<unknown> = { read: () => answer as number, write: () => 1, add: () => 1 }
+  await expect(trial(operations, { defaults: { workload } })).rejects.toThrow(message)
+})
+
+test('a node that says neither yes nor no about its leadership is refused', async () => {
+  await expect(trial({}, { leads: () => 'follower' as never })).rejects.toThrow('leads returned "follower", not true')
+})

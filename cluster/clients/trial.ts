@@ -1,0 +1,325 @@
+/**
+ * Tries each operation of a definition once, so that mistakes in it are found before the run begins, and finds clients
+ * that repeat a request by themselves.
+ */
+import { once } from 'node:events'
+import { type AddressInfo, connect as connectTo, createServer, type Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { DefinitionError } from '../definition-error.ts'
+import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
+import { clientPort, loopback, servingNodes } from '../definitions/nodes.ts'
+import type { Reply, Request } from '../operation.ts'
+import { realClock } from '../processes/clock.ts'
+import { ClientConnection, closeClient } from './client-connection.ts'
+import { proxiedHosts } from './http.ts'
+
+/** Workloads never use this item, and ignore it. Added to a counter, it changes nothing. */
+const trialItem = 0
+
+const limitMs = 15_000
+const callMs = 2_000
+/** A read must return a write to the same node within this time. */
+const visibleMs = 3_000
+
+/** Prepares the system for a run. All nodes must be ready. */
+export async function prepareSystem(definition: SystemDefinition, nodes: readonly DefinedNode[]): Promise<void> {
+  await definition.prepare?.(nodes)
+  await refuseRetries(definition, await tryOperations(definition, servingNodes(definition, nodes)))
+}
+
+/**
+ * Returns the first node that has completed all operations. Throws a `DefinitionError` if a read returns a value that was
+ * never written, and an error with the last answer if no node completes them in time.
+ */
+async function tryOperations(definition: SystemDefinition, nodes: readonly DefinedNode[]): Promise<DefinedNode> {
+  const endMs = performance.now() + limitMs
+  let lastError = 'no answer'
+  /** Nodes that ignored a value that was written before. If all nodes do, more attempts would not help. */
+  const missing = new Set<DefinedNode>()
+  for (let attempt = 0; performance.now() < endMs && missing.size < nodes.length; attempt++) {
+    const node = nodes[attempt % nodes.length]
+    if (node === undefined) throw new Error('the system has no nodes')
+    const failure = await attemptAt(definition, node, `faultline-trial-${attempt}`, () => missing.add(node))
+    if (failure === undefined) return node
+    lastError = `${node.id}: ${failure}`
+    await sleep(50)
+  }
+  throw new Error(`no node completed each operation once; the last error was at ${lastError}`)
+}
+
+/** Returns what went wrong, or `undefined`. Calls `onMissing` if an operation ignored a value that was written before. */
+async function attemptAt(
+  definition: SystemDefinition,
+  node: DefinedNode,
+  key: string,
+  onMissing: () => void,
+): Promise<string | undefined> {
+  let mistake: string | undefined
+  const onMistake = (what: string): void => {
+    mistake = what
+  }
+  const connection = new ClientConnection({ definition, node, clock: realClock(), onMistake })
+  const send = (request: Request): Promise<Reply> => new Promise((resolve) => connection.call(request, callMs, resolve))
+  try {
+    for (const { request, expected } of stepsFor(definition, key)) {
+      let reply = await send(request)
+      const endMs = performance.now() + visibleMs
+      const isMissing = (): boolean => expected !== undefined && !expected.includes(null) && isAbsent(reply)
+      // A replica may show a write late, but it must show it at some time.
+      while (isMissing() && performance.now() < endMs) {
+        await sleep(50)
+        reply = await send(request)
+      }
+      if (mistake !== undefined) throw new DefinitionError(mistake)
+      if (reply.type !== 'ok') return `${request.f}: ${reply.error}`
+      if (isMissing()) {
+        onMissing()
+        return (
+          `${JSON.stringify(expected?.[0])} was written, but ${visibleMs / 1000} s later a read still finds nothing. ` +
+          'Does `read` look at the right place of the answer?'
+        )
+      }
+      if ('swapped' in reply.output && !reply.output.swapped && definition.operations.write) {
+        onMissing()
+        return 'a read returned 1, but `cas` did not replace 1 by 2. Does it compare 1 with the value as it is stored?'
+      }
+      if (!('value' in reply.output) || expected === undefined) continue
+      const { value } = reply.output
+      // A set may contain other elements.
+      const found = [value].flat()
+      if (!expected.some((each) => found.some((one) => one === each)))
+        throw new DefinitionError(changedValue(value, expected[0]))
+    }
+    return await tryQuestions(definition, node)
+  } finally {
+    connection.close()
+  }
+}
+
+/** Later, an error of `leads`, `group` or `applied` would not be noticed, as a node under faults may not answer. */
+async function tryQuestions(definition: SystemDefinition, node: DefinedNode): Promise<string | undefined> {
+  const { applied, connect, group, leads } = definition
+  if (leads === undefined && applied === undefined) return undefined
+  const client = Promise.resolve(connect(node))
+  try {
+    const leadership: unknown = await leads?.(await client, node)
+    const isNumbered = typeof leadership === 'object' && leadership !== null && 'term' in leadership
+    if (!(isNumbered || typeof leadership === 'boolean' || leadership === undefined)) {
+      throw new DefinitionError(`leads returned ${JSON.stringify(leadership)}, not true, false or { term }`)
+    }
+    const shard: unknown = await group?.(await client, node)
+    if (group && shard === undefined) return 'group returned nothing'
+    if (group && typeof shard !== 'string' && typeof shard !== 'number') {
+      throw new DefinitionError(`group returned ${JSON.stringify(shard)}, not a string or a number`)
+    }
+    const count: unknown = await applied?.(await client, node)
+    if (applied && typeof count !== 'number') {
+      throw new DefinitionError(`applied returned ${JSON.stringify(count)}, not a number`)
+    }
+    return undefined
+  } catch (error) {
+    if (error instanceof DefinitionError) throw error
+    return `leads, group or applied: ${error instanceof Error ? error.message : String(error)}`
+  } finally {
+    closeClient(definition, client)
+  }
+}
+
+/** For the workload `append`, an absent key may also be read as an empty text; for a set, as an empty list. */
+function isAbsent(reply: Reply): boolean {
+  if (reply.type !== 'ok' || !('value' in reply.output)) return false
+  const { value } = reply.output
+  return value === null || value === '' || (Array.isArray(value) && value.length === 0)
+}
+
+function changedValue(read: unknown, written: unknown): string {
+  if (written === null) {
+    return (
+      `read returned ${JSON.stringify(read)} for a key that was never written. It must return null (in YAML: status 404 ` +
+      'or an answer without a value), and each run must begin with an empty store'
+    )
+  }
+  const isOtherType = String(read) === String(written)
+  const shown = (value: unknown): string => `${JSON.stringify(value)}${isOtherType ? ` (a ${typeof value})` : ''}`
+  const advice = isOtherType
+    ? 'Store JSON.stringify(value) and return JSON.parse(text); in YAML, write {value|json}, and read value|unjson'
+    : 'A read must return exactly what was written, or the checker would report an error of the system'
+  return `read returned ${shown(read)} after ${shown(written)} was written. ${advice}`
+}
+
+interface Step {
+  readonly request: Request
+  /**
+   * The values that a read may return, `null` for an absent key. A wrong system may return an old one: that is no mistake
+   * of the definition.
+   */
+  readonly expected?: readonly (string | number | null)[]
+}
+
+function stepsFor({ defaults, operations }: SystemDefinition, key: string): Step[] {
+  const { add, append, cas, delete: remove, enqueue, txn, write } = operations
+  const { workload = '' } = defaults ?? {}
+  const isStore = ['register', 'append'].includes(workload)
+  // A queue or set may be the only one of its system, so the trial must not change what a run then expects.
+  if (enqueue && ['queue', ''].includes(workload)) {
+    return [
+      { request: { f: 'enqueue', key, value: trialItem } },
+      { request: { f: 'dequeue', key }, expected: [trialItem] },
+    ]
+  }
+  if (add && workload === 'counter') {
+    return [
+      { request: { f: 'add', key, value: 1 } },
+      { request: { f: 'read', key }, expected: [1] },
+      { request: { f: 'read', key: `${key}-unused` }, expected: [null, 0] },
+    ]
+  }
+  if (add && !isStore) {
+    return [{ request: { f: 'add', key, value: trialItem } }, { request: { f: 'read', key }, expected: [trialItem] }]
+  }
+  return [
+    ...(write
+      ? [
+          { request: { f: 'read', key } as const, expected: append ? [null, ''] : [null] },
+          { request: { f: 'write', key, value: 1 } as const },
+        ]
+      : []),
+    { request: { f: 'read', key }, ...(write ? { expected: [1] } : {}) },
+    ...(cas ? [{ request: { f: 'cas', key, value: [1, 2] } as const }] : []),
+    ...(cas && write ? [{ request: { f: 'read', key } as const, expected: [1, 2] }] : []),
+    ...(txn ? [{ request: { f: 'txn', key, value: [['append', key, 1]] } as const }] : []),
+    ...(remove ? [{ request: { f: 'delete', key } as const }] : []),
+    ...(append
+      ? [
+          { request: { f: 'append', key: `${key}-text`, value: '1.2 ' } as const },
+          { request: { f: 'read', key: `${key}-text` } as const, expected: ['1.2 '] },
+        ]
+      : []),
+  ]
+}
+
+/** Time in which a client would repeat a request. */
+const repeatMs = 1500
+const retryKey = 'faultline-retry'
+const changes = [
+  { f: 'write', key: retryKey, value: 1 },
+  { f: 'add', key: retryKey, value: trialItem },
+  { f: 'enqueue', key: retryKey, value: trialItem },
+  { f: 'append', key: retryKey, value: '1.2 ' },
+  { f: 'cas', key: retryKey, value: [null, 1] },
+] as const
+
+/**
+ * Sends one change whose answer is lost, and throws a `DefinitionError` if the client repeats it. Such a write can take
+ * effect twice, the second time after other writes, which would look like an error of the system.
+ */
+async function refuseRetries(definition: SystemDefinition, node: DefinedNode): Promise<void> {
+  const { dequeue } = definition.operations
+  const change = changes.find(({ f }) => definition.operations[f] !== undefined)
+  if (change === undefined || definition.retries) return
+  const port = clientPort(definition)
+  const proxy = new LossyProxy(node.host, node.port[port] ?? 0)
+  const proxied = await proxy.open()
+  proxiedHosts.set(`${loopback}:${proxied}`, node.host)
+  const connection = new ClientConnection({
+    definition,
+    node: {
+      ...node,
+      host: loopback,
+      port: { ...node.port, [port]: proxied },
+      listen: { ...node.listen, [port]: `${loopback}:${proxied}` },
+      address: `${loopback}:${proxied}`,
+    },
+    clock: realClock(),
+    onMistake: () => undefined, // The trial of the operations reports mistakes.
+  })
+  const call = (request: Parameters<ClientConnection['call']>[0]): Promise<Reply> =>
+    new Promise((resolve) => connection.call(request, repeatMs, resolve))
+  try {
+    // Many clients connect only with their first request. This one makes them connect now, so that their greeting is not
+    // taken for the change.
+    const first = await call({ f: dequeue ? 'dequeue' : 'read', key: retryKey })
+    if (first.type !== 'ok') return
+    proxy.losesAnswers = true
+    const reply = await call(change)
+    const { repetitions } = proxy
+    if (repetitions > 0 || reply.type === 'ok') {
+      throw new DefinitionError(
+        `the client sent ${change.f === 'write' ? 'a write' : change.f} ${Math.max(repetitions, 1) + 1} times after its answer was lost` +
+          `${reply.type === 'ok' ? ', and reported success' : ''}. Switch off its retries, reconnections and offline queue, or write \`retries: true\` to test them as well`,
+      )
+    }
+  } finally {
+    connection.close()
+    proxy.close()
+    proxiedHosts.delete(`${loopback}:${proxied}`)
+  }
+}
+
+/** The first byte of a TLS connection. */
+const tlsHandshake = 0x16
+
+/**
+ * Passes requests on to a node. Once `losesAnswers` is set, it resets each connection instead of passing on an answer. It
+ * cannot read a repetition in TLS, so there it lets later connections work: a client that repeats then reports success.
+ */
+class LossyProxy {
+  losesAnswers = false
+  /** How often the first request without an answer was sent again. */
+  repetitions = 0
+  readonly #target: { readonly host: string; readonly port: number }
+  readonly #sockets = new Set<Socket>()
+  readonly #server = createServer((socket) => this.#accept(socket))
+  #request: Buffer | undefined
+  #hasLostTlsAnswer = false
+
+  constructor(host: string, port: number) {
+    this.#target = { host, port }
+  }
+
+  async open(): Promise<number> {
+    this.#server.listen(0, loopback)
+    await once(this.#server, 'listening')
+    return (this.#server.address() as AddressInfo).port // True for every server that listens on TCP.
+  }
+
+  close(): void {
+    this.#server.close()
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  #accept(client: Socket): void {
+    const node = connectTo(this.#target)
+    for (const [socket, other] of [
+      [client, node],
+      [node, client],
+    ] as const) {
+      this.#sockets.add(socket)
+      socket.on('error', () => undefined) // The event `close` follows.
+      socket.on('close', () => {
+        this.#sockets.delete(socket)
+        other.destroy()
+      })
+    }
+    const [isEarly, isAfterLoss] = [!this.losesAnswers, this.#hasLostTlsAnswer]
+    let isTls: boolean | undefined
+    client.on('data', (chunk: Buffer) => {
+      isTls ??= chunk[0] === tlsHandshake
+      if (this.losesAnswers) this.#see(chunk)
+      node.write(chunk)
+    })
+    node.on('data', (chunk: Buffer) => {
+      if (!this.losesAnswers || isAfterLoss) return void client.write(chunk)
+      this.#hasLostTlsAnswer ||= isEarly && isTls === true && this.#request !== undefined
+      client.resetAndDestroy()
+    })
+  }
+
+  /** A repetition consists of the same bytes, or contains the same key. */
+  #see(chunk: Buffer): void {
+    if (this.#request === undefined) this.#request = chunk
+    else if (chunk.equals(this.#request) || keyForms.some((form) => chunk.includes(form))) this.repetitions++
+  }
+}
+
+const keyForms = [retryKey, Buffer.from(retryKey).toString('base64')]

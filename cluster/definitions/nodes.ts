@@ -1,0 +1,90 @@
+/** Builds the view of a node that the functions of a definition get. */
+import { randomInt } from 'node:crypto'
+import { join } from 'node:path'
+import { DefinitionError } from '../definition-error.ts'
+import { freePorts } from '../network/free-ports.ts'
+import type { NodePorts, SharedPort } from '../network/links.ts'
+import type { NodeId } from '../system.ts'
+import type { DefinedNode, SystemDefinition } from './definition.ts'
+
+export const loopback = '127.0.0.1'
+
+/** Whether all nodes use the ports of the manual, each at an address of its own. Otherwise the tester chooses them. */
+export function hasNumbers({ ports }: Pick<SystemDefinition, 'ports'>): boolean {
+  return Object.values(ports).some((use) => typeof use === 'number')
+}
+
+/** Gives each port without a number one that is free. */
+export function assignPorts(definition: Pick<SystemDefinition, 'ports'>, nodes: readonly NodeId[]): NodePorts {
+  const uses = Object.entries(definition.ports)
+  const free = freePorts(nodes.length * uses.length)
+  const portsOf = () => uses.map(([name, use]) => [name, typeof use === 'number' ? use : free.pop()])
+  return Object.fromEntries(nodes.map((node) => [node, Object.fromEntries(portsOf())]))
+}
+
+/** The name of the port at which clients connect. */
+export function clientPort({ ports }: Pick<SystemDefinition, 'ports'>): string {
+  return Object.entries(ports).find(([, use]) => use !== 'peers')?.[0] ?? ''
+}
+
+/** The ports that need a proxy, because other nodes connect to them. */
+export function sharedPorts(definition: SystemDefinition, ports: NodePorts): SharedPort[] {
+  return Object.entries(ports).flatMap(([node, byName]) =>
+    Object.entries(byName)
+      .filter(([name]) => definition.ports[name] === 'peers' || definition.ports[name] === 'both')
+      .map(([name, target]) => ({ node, name, target })),
+  )
+}
+
+/** The nodes that clients send requests to. Throws a `DefinitionError` if there is none. */
+export function servingNodes(
+  { servesClients }: Pick<SystemDefinition, 'servesClients'>,
+  nodes: readonly DefinedNode[],
+): readonly DefinedNode[] {
+  const serving = nodes.filter((node) => servesClients?.(node) ?? servesClients === undefined)
+  if (serving.length > 0) return serving
+  throw new DefinitionError(`servesClients includes none of the nodes ${nodes.map(({ id }) => id).join(', ')}`)
+}
+
+export interface NodeViewOptions {
+  readonly definition: Pick<SystemDefinition, 'ports'>
+  readonly directory: string
+  readonly ports: NodePorts
+  /** The ports of the proxies. */
+  readonly shared: NodePorts
+  readonly options: DefinedNode['options']
+  /** Whether each node has a network of its own. Default: false. */
+  readonly areHosts?: boolean
+}
+
+export function definedNodes(given: NodeViewOptions): DefinedNode[] {
+  const { areHosts = false, definition, directory, ports, shared, options } = given
+  // All addresses that begin with 127 belong to every machine. But many programs listen only at the first one.
+  const subnet = areHosts || hasNumbers(definition) ? `127.${randomInt(1, 255)}.${randomInt(1, 255)}.` : undefined
+  const all: DefinedNode[] = []
+  for (const [id, port] of Object.entries(ports)) {
+    const shownPort = { ...port, ...shared[id] }
+    const host = subnet === undefined ? loopback : `${subnet}${all.length + 1}`
+    all.push({
+      id,
+      index: all.length,
+      dir: join(directory, id),
+      host,
+      port,
+      listen: addressesOf(host, port),
+      address: addressesOf(host, port)[clientPort(definition)] ?? '',
+      shownPort,
+      shown: addressesOf(host, shownPort),
+      all,
+      get others() {
+        return all.filter((node) => node.id !== id)
+      },
+      options,
+    })
+  }
+  return all
+}
+
+function addressesOf(host: string, ports: Readonly<Record<string, number>>): Record<string, string> {
+  return Object.fromEntries(Object.entries(ports).map(([name, port]) => [name, `${host}:${port}`]))
+}

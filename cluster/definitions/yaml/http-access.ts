@@ -1,0 +1,67 @@
+/** Reads how a definition in YAML reaches the HTTP servers of its nodes: the fields `url`, `ca`, `servername` and `headers`. */
+import { X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { unescape as unescapeUrl } from 'node:querystring'
+import type { HttpOptions } from '../../clients/http.ts'
+import { DefinitionError } from '../../definition-error.ts'
+import { fill, fillEnvironment } from '../../placeholders.ts'
+import { addSecret, isSecretName } from '../../secrets.ts'
+import type { DefinedNode } from '../definition.ts'
+import type { Fields } from '../fields.ts'
+
+export interface HttpAccess {
+  /** The scheme and address of a node: `https://127.0.0.1:21001`. */
+  origin(node: DefinedNode): string
+  options(node: DefinedNode): HttpOptions
+}
+
+/** `directory` is that of the definition. Throws a `DefinitionError` for a wrong field. */
+export function httpAccess(fields: Fields, directory: string): HttpAccess {
+  const url = fields.has('url') ? fields.text('url') : 'http://{address}'
+  const [, scheme, user] = /^(https?):\/\/(?:(.+)@)?\{address\}\/?$/.exec(url) ?? []
+  if (scheme === undefined) {
+    throw new DefinitionError(`url is '${url}'; expected 'https://{address}' or 'https://USER:PASSWORD@{address}'`)
+  }
+  // The addresses of a running cluster may have their own scheme.
+  const addresses = typeof fields.any('nodes') === 'object' ? fields.texts('nodes') : {}
+  const schemeOf = (id: string): string => /^(https?):\/\//.exec(addresses[id] ?? '')?.[1] ?? scheme
+  const ca = fields.has('ca') ? readCertificates(resolve(directory, fillEnvironment(fields.text('ca')))) : undefined
+  const { servername } = fields.optional('servername', (text) => text)
+  if ((ca ?? servername) !== undefined && !['', ...Object.keys(addresses)].some((id) => schemeOf(id) === 'https')) {
+    throw new DefinitionError("ca and servername are for TLS, but clients use http://; add url: 'https://{address}'")
+  }
+  const headers = Object.entries(fields.scalars('headers'))
+  for (const [name, value] of headers) {
+    // A token that is written out is masked too, if a node quotes it.
+    if (isSecretName(name) && !String(value).includes('{')) addSecret(String(value).replace(/^\w+ /, ''), 'PASSWORD')
+  }
+  return {
+    origin: (node) => `${schemeOf(node.id)}://${node.address}`,
+    options: (node) => ({
+      ...(ca === undefined ? {} : { ca }),
+      ...(servername === undefined ? {} : { servername: fill(servername, node) }),
+      headers: {
+        ...(user === undefined ? {} : { authorization: basicAuthentication(user, node) }),
+        ...Object.fromEntries(headers.map(([name, value]) => [name.toLowerCase(), fill(String(value), node)])),
+      },
+    }),
+  }
+}
+
+function basicAuthentication(user: string, node: DefinedNode): string {
+  const encoded = Buffer.from(fill(unescapeUrl(user), node)).toString('base64')
+  addSecret(encoded, 'PASSWORD')
+  return `Basic ${encoded}`
+}
+
+function readCertificates(path: string): string {
+  try {
+    const text = readFileSync(path, 'utf8')
+    new X509Certificate(text) // Node.js would ignore a file without certificates.
+    return text
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : String(cause)
+    throw new DefinitionError(`ca names ${path}; expected a file with certificates in PEM format (${why})`, { cause })
+  }
+}

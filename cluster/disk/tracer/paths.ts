@@ -1,0 +1,55 @@
+/** The paths to which `strace -P` limits a fault. */
+import { type FSWatcher, realpathSync, watch } from 'node:fs'
+import { join } from 'node:path'
+import { entriesIn, isPrivateFile, statsOf } from '../node-files.ts'
+
+/** Bounds the command line for a program that gives each file a new name. */
+const maxNewNames = 200
+/** The time in which a new `strace` can see a write to the known files, before more names replace it. */
+const collectMs = 200
+
+export class KnownPaths {
+  readonly #directory: string
+  /** The names that have appeared during `watch`. Temporary files are often gone before `strace` starts. */
+  readonly #seen = new Set<string>()
+  #watchers: FSWatcher[] = []
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(directory: string) {
+    this.#directory = directory
+  }
+
+  /** The options of `strace`. Links are left out, as it would also break the files to which they lead. */
+  options(): string[] {
+    const own = entriesIn(this.#directory).filter(({ stats }) => stats.isDirectory() || isPrivateFile(stats))
+    const top = realpathSync(this.#directory)
+    const gone = [...this.#seen].map((name) => join(top, name)).filter((path) => statsOf(path) === undefined)
+    return ['.', ...own.map(({ name }) => name), ...gone].flatMap((path) => ['-P', path])
+  }
+
+  /** Calls `onNew` once, soon after a file has appeared that `options` did not name. */
+  watch(onNew: () => void): void {
+    const entries = entriesIn(this.#directory)
+    const known = new Set(entries.map(({ name }) => name))
+    const folders = ['', ...entries.filter(({ stats }) => stats.isDirectory()).map(({ name }) => name)]
+    for (const folder of folders) {
+      const onChange = (kind: string, file: string | null): void => {
+        const name = join(folder, file ?? '')
+        if (this.#seen.has(name) || this.#seen.size >= maxNewNames || (known.has(name) && kind !== 'rename')) return
+        this.#seen.add(name)
+        if (!known.has(name)) this.#timer ??= setTimeout(onNew, collectMs)
+      }
+      try {
+        this.#watchers.push(watch(join(this.#directory, folder), onChange).on('error', () => undefined))
+      } catch {
+        // The folder is gone, or the machine allows no more watches. The files that exist now are still covered.
+      }
+    }
+  }
+
+  stopWatching(): void {
+    clearTimeout(this.#timer)
+    this.#timer = undefined
+    for (const watcher of this.#watchers.splice(0)) watcher.close()
+  }
+}

@@ -1,0 +1,66 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { expect, test } from 'vitest'
+import type { PowerLoss } from '../disk/damage.ts'
+import { realClock } from '../processes/clock.ts'
+import { NodeChild } from './node-child.ts'
+
+/** A running node whose process exits when it is killed, and whose power cuts finish on command. */
+function runningNode() {
+  const steps: string[] = []
+  let finish = (_: PowerLoss): void => undefined
+  const child = new NodeChild({
+    id: 'n1',
+    directory: '',
+    clock: realClock(),
+    machineRandom: undefined,
+    spawnInTurn: (spawn) => spawn(),
+    runner: {
+      start: (_node, _incarnation, events) => ({
+        signal: () => void setImmediate(events.exit, 'SIGKILL'),
+        pids: () => [],
+        isStopped: () => false,
+      }),
+    },
+    files: {
+      losePower: () =>
+        new Promise((resolve) => {
+          steps.push('cut')
+          finish = resolve
+        }),
+      damage: () => void steps.push('damage'),
+      repair: () => undefined,
+    },
+    emit: (event) => steps.push(event.type === 'node-dead' ? `dead, lost ${event.lostBytes}` : event.type),
+  })
+  child.start()
+  steps.length = 0
+  async function finishCut(lostBytes: number): Promise<void> {
+    await nextTurn()
+    finish({ lostBytes })
+    await nextTurn()
+  }
+  return { child, steps, finishCut }
+}
+
+test('power cuts and damage change the files one after another, and the node restarts after them', async () => {
+  const { child, finishCut, steps } = runningNode()
+  child.cutPower()
+  child.damage('flip')
+  child.cutPower()
+  child.start()
+  await finishCut(3)
+  expect(steps).toEqual(['cut', 'damage', 'cut'])
+  await finishCut(4)
+  expect(steps.slice(3)).toEqual(['dead, lost 7', 'node-started'])
+})
+
+test('a node that was dead before a power cut reports its loss, and restarts only after it', async () => {
+  const { child, finishCut, steps } = runningNode()
+  child.kill()
+  await nextTurn()
+  child.cutPower()
+  child.start()
+  expect(steps).toEqual(['dead, lost undefined', 'cut'])
+  await finishCut(3)
+  expect(steps.slice(2)).toEqual(['dead, lost 3', 'node-started'])
+})

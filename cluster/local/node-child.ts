@@ -1,0 +1,284 @@
+/** Controls the process of one node: starts, pauses and kills it, and restarts it with the data on its disk. */
+
+import type { PowerLoss, VulnerableFiles } from '../disk/damage.ts'
+import { type SyncWatcher, TracedDisk } from '../disk/tracer/traced-disk.ts'
+import type { Cancel, Clock, ReportedEvent } from '../env.ts'
+import type { Random } from '../random.ts'
+import type { NodeId } from '../system.ts'
+import { Machine, type MachineEvent } from './machine.ts'
+import type { NodeProcess, NodeRunner } from './node-runner.ts'
+
+/** A system event of this node, without its name and time. */
+export type NodeEvent =
+  | { readonly type: 'node-started' }
+  | { readonly type: 'node-ready' }
+  | ({ readonly type: 'node-dead'; readonly wanted: boolean; readonly how: string } & Partial<PowerLoss>)
+  | { readonly type: 'node-paused' }
+  | { readonly type: 'node-resumed' }
+  | MachineEvent
+  | { readonly type: 'disk-broken'; readonly how: 'flip' | 'truncate'; readonly where: string }
+  | { readonly type: 'trace'; readonly event: ReportedEvent }
+  | { readonly type: 'command-failed'; readonly what: string }
+  | { readonly type: 'harness'; readonly what: string }
+
+export interface NodeChildOptions {
+  /** Calls `spawn` when no other node is being started. */
+  spawnInTurn(spawn: () => void): void
+  readonly id: NodeId
+  /** Contains the node's data. */
+  readonly directory: string
+  readonly clock: Clock
+  readonly runner: Pick<NodeRunner, 'start'>
+  /** Exists if the node's process simulates the faults of its machine; decides which data a power cut loses. */
+  readonly machineRandom: Random | undefined
+  /** The files of the node. Absent for nodes of this project. */
+  readonly files?: VulnerableFiles | undefined
+  /** Exists if the tracer of disk faults and crash points also serves power cuts. */
+  readonly watcher?: SyncWatcher | undefined
+  emit(event: NodeEvent): void
+}
+
+/** Interval and number of the checks whether SIGSTOP or SIGCONT has taken effect. */
+const POLL_US = 2000
+const MAX_POLLS = 1000
+
+/** The methods return at once and may be repeated; events report their effects. */
+export class NodeChild {
+  readonly disk: TracedDisk | Machine
+  /** Exists for nodes of this project. */
+  readonly machine: Machine | undefined
+  /** Exists for all other nodes. */
+  readonly #traced: TracedDisk | undefined
+  readonly #files: VulnerableFiles | undefined
+  readonly #options: NodeChildOptions
+  #process: NodeProcess | undefined
+  #incarnation = 0
+  #isReady = false
+  #isKilled = false
+  #isRestartWanted = false
+  #hasLostPower = false
+  /** What the power cuts since the last start have removed. */
+  #loss: PowerLoss | undefined
+  /** Whether the node has started since its files were damaged. */
+  #damage: 'new' | 'accepted' | undefined
+  #isHealed = true
+  /** Steps that wait until the killed node is dead, or until a power cut has finished changing its files. */
+  readonly #whileDead: (() => void)[] = []
+  #isLosingPower = false
+  /** Exists from the exit of the processes until the waiting steps are done. */
+  #reportDeath: (() => void) | undefined
+  #isPaused = false
+  #stopPolling: Cancel = () => {}
+
+  constructor(options: NodeChildOptions) {
+    this.#options = options
+    const { clock, directory, emit, id, machineRandom: random } = options
+    this.machine =
+      random &&
+      new Machine({
+        clock,
+        directory,
+        emit,
+        random,
+        send: (faults) => this.#process?.setFaults?.(faults),
+      })
+    this.#files = options.files ?? this.machine
+    this.disk =
+      this.machine ??
+      new TracedDisk({
+        node: id,
+        directory,
+        emit,
+        watcher: options.watcher,
+        pids: () => this.#process?.pids() ?? [],
+        kill: () => this.#process?.signal('SIGKILL'),
+      })
+    this.#traced = this.disk instanceof TracedDisk ? this.disk : undefined
+  }
+
+  /** Whether a request can reach the node now or, if it is paused, later. */
+  get takesRequests(): boolean {
+    return this.#isReady && !this.#isKilled
+  }
+
+  /** Whether the node has no process. */
+  get isGone(): boolean {
+    return this.#process === undefined
+  }
+
+  /** Starts the node if it is dead, or restarts it as soon as a kill has taken effect. */
+  start(): void {
+    if (this.#process !== undefined && !this.#isKilled) return
+    this.#isRestartWanted = true
+    if (this.#process === undefined) this.#spawnInTurn()
+  }
+
+  kill(): void {
+    this.#isRestartWanted = false
+    if (this.#process === undefined || this.#isKilled) return
+    this.#isKilled = true
+    this.#stopPolling()
+    this.#process.signal('SIGKILL')
+  }
+
+  /** Kills the node, which may lose data that it has not synced, even if it was dead already. */
+  cutPower(): void {
+    this.kill()
+    this.#hasLostPower = true
+    this.#onceDead(() => void this.#losePower())
+  }
+
+  async #losePower(): Promise<void> {
+    const { emit, id } = this.#options
+    this.#isLosingPower = true
+    try {
+      const loss = await this.#files?.losePower()
+      if (loss) this.#loss = { ...this.#loss, ...loss, lostBytes: loss.lostBytes + (this.#loss?.lostBytes ?? 0) }
+    } catch (error) {
+      emit({ type: 'harness', what: `the power cut could not change the files of ${id}: ${String(error)}` })
+    }
+    if (this.#traced && this.#process === undefined) this.#reportPowerCut()
+    this.#isLosingPower = false
+    this.#continueWhileDead()
+  }
+
+  /** A third-party node that was dead already is reported dead again, with what the cut has taken since. */
+  #reportPowerCut(): void {
+    const loss = this.#loss
+    this.#loss = undefined
+    this.#options.emit({ type: 'node-dead', wanted: true, how: 'power cut', ...loss })
+  }
+
+  damage(how: 'flip' | 'truncate'): void {
+    this.#onceDead(() => {
+      if (this.#damage === 'new') {
+        const what = 'the node has not become ready since its files were damaged before'
+        return this.#options.emit({ type: 'command-failed', what })
+      }
+      const where = this.#files?.damage(how)
+      if (where === undefined) return
+      this.#damage = 'new'
+      this.#isHealed = false
+      this.#options.emit({ type: 'disk-broken', how, where })
+    })
+  }
+
+  heal(): void {
+    this.disk.heal()
+    this.#isHealed = true
+    if (this.#process === undefined) this.#onceDead(() => this.#repair())
+  }
+
+  /** A node that has started with damaged files has changed them since, so only one that refuses to start gets them back. */
+  #repair(): void {
+    if (this.#damage !== 'new' || !this.#isHealed) return
+    this.#files?.repair()
+    this.#damage = undefined
+  }
+
+  pause(): void {
+    this.#setPaused(true)
+  }
+
+  resume(): void {
+    this.#setPaused(false)
+  }
+
+  /** Waits for a kill to take effect, and for a power cut to finish. */
+  #onceDead(step: () => void): void {
+    if (this.#isLosingPower || (this.#process !== undefined && this.#isKilled)) this.#whileDead.push(step)
+    else step()
+  }
+
+  #continueWhileDead(): void {
+    while (!this.#isLosingPower && this.#whileDead.length > 0) this.#whileDead.shift()?.()
+    if (this.#isLosingPower) return
+    const report = this.#reportDeath
+    this.#reportDeath = undefined
+    report?.()
+    if (this.#isRestartWanted) this.#spawnInTurn()
+  }
+
+  #spawnInTurn(): void {
+    this.#options.spawnInTurn(() => {
+      if (this.#isRestartWanted && this.#process === undefined && !this.#isLosingPower) this.#spawn()
+    })
+  }
+
+  #spawn(): void {
+    const { emit, id, runner } = this.#options
+    const incarnation = ++this.#incarnation
+    this.#isReady = this.#isKilled = this.#isRestartWanted = this.#isPaused = this.#hasLostPower = false
+    this.#loss = undefined
+    try {
+      this.#process = runner.start(id, incarnation, {
+        ready: () => {
+          if (this.#isKilled || this.#process === undefined || this.#incarnation !== incarnation) return
+          this.#isReady = true
+          if (this.#damage) this.#damage = 'accepted'
+          this.#traced?.nodeReady()
+          emit({ type: 'node-ready' })
+        },
+        awaitsTracer: (proceed) => this.#traced?.whenTraced(proceed),
+        trace: (event) => emit({ type: 'trace', event }),
+        diskFault: (effect) => this.machine?.diskFault(effect),
+        harness: (what) => emit({ type: 'harness', what }),
+        exit: (how) => this.#onExit(how),
+      })
+    } catch (error) {
+      // The log file could not be opened: the disk may be full, or too many files are open.
+      return emit({ type: 'harness', what: `${id} could not be started: ${String(error)}` })
+    }
+    emit({ type: 'node-started' })
+    this.disk.nodeStarted()
+  }
+
+  #onExit(how: string): void {
+    this.#stopPolling()
+    this.#isReady = false
+    this.disk.nodeDied((hasFailed) => {
+      this.#reportDeath = () => this.#onDeath(how, hasFailed)
+      this.#continueWhileDead()
+    })
+  }
+
+  #onDeath(how: string, hasDiskFailed: boolean): void {
+    const { emit } = this.#options
+    this.#process = undefined
+    const crashPoint = how === 'SIGKILL' || this.#traced ? this.disk.crashPoint : undefined
+    const atCrashPoint = crashPoint?.name === undefined ? how : `crash point ${crashPoint.name}`
+    if (this.#isKilled && this.#traced && crashPoint?.name) {
+      emit({ type: 'node-dead', wanted: true, how: atCrashPoint })
+      if (this.#hasLostPower) this.#reportPowerCut()
+    } else if (this.#isKilled && this.#hasLostPower) this.#reportPowerCut()
+    else if (this.#isKilled) emit({ type: 'node-dead', wanted: true, how })
+    else if (crashPoint) {
+      // The node was told too late that it is no longer armed.
+      if (!crashPoint.isStillArmed) this.#isRestartWanted = true
+      emit({ type: 'node-dead', wanted: true, how: atCrashPoint })
+    } else if (hasDiskFailed || this.#damage) emit({ type: 'node-dead', wanted: true, how: `disk: ${how}` })
+    else emit({ type: 'node-dead', wanted: false, how })
+    if (!this.#isKilled) this.#onceDead(() => this.#repair())
+  }
+
+  #setPaused(isPaused: boolean): void {
+    const running = this.#process
+    if (running === undefined || this.#isKilled || this.#isPaused === isPaused) return
+    this.#isPaused = isPaused
+    running.signal(isPaused ? 'SIGSTOP' : 'SIGCONT')
+    this.#stopPolling()
+    this.#poll(running, MAX_POLLS)
+  }
+
+  /** Reports the pause or its end once the process has followed the signal. */
+  #poll(running: NodeProcess, pollsLeft: number): void {
+    const { clock, emit, id } = this.#options
+    const isPaused = this.#isPaused
+    // A process whose calls are delayed looks stopped nearly all the time.
+    const hasFollowed = (!isPaused && this.#traced?.isAttached) || running.isStopped() === isPaused
+    if (hasFollowed) return emit({ type: isPaused ? 'node-paused' : 'node-resumed' })
+    if (pollsLeft === 0)
+      return emit({ type: 'harness', what: `${id} did not react to ${isPaused ? 'SIGSTOP' : 'SIGCONT'}` })
+    this.#stopPolling = clock.after(POLL_US, () => this.#poll(running, pollsLeft - 1))
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * The interface for running the nodes of a system as processes: starts them and sends requests to them.
+ * `program-runner.ts` implements it for the programs of this project, `../third-party/` for any other program.
+ */
+
+import type { DiskEffect } from '../disk/disk.ts'
+import type { Clock, ReportedEvent } from '../env.ts'
+import type { EventWithoutTime } from '../events.ts'
+import type { LinkProxies, NodePorts } from '../network/links.ts'
+import type { Connection, NodeId, NodeMessage, NodeStatus } from '../system.ts'
+import type { MachineFaults } from './host.ts'
+
+/** Where the nodes of a system run. */
+export interface RunnerSite {
+  readonly nodes: readonly NodeId[]
+  /** Contains the directory of each node (`n1/`). */
+  readonly directory: string
+  readonly clock: Clock
+  /** Absent if the system does not need them. */
+  readonly proxies?: LinkProxies
+  /** The ports of the proxies. */
+  readonly ports: NodePorts
+  /** The log file of a node. */
+  log(node: NodeId): string
+  /** Reports a failure of the tester or its environment. */
+  harness(what: string): void
+  /** Reports an event of a runner's own `network`. */
+  emit(event: EventWithoutTime): void
+}
+
+/** The processes of one start of a node. */
+export interface NodeProcess {
+  signal(name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void
+  /** Its living processes. */
+  pids(): readonly number[]
+  /** Whether all its processes are stopped by SIGSTOP. */
+  isStopped(): boolean
+  /** Exists if the process simulates the faults of its machine. */
+  setFaults?(faults: MachineFaults): void
+}
+
+/** Callbacks for the processes of one start of a node. */
+export interface ProcessEvents {
+  /** Clients can connect. */
+  ready(): void
+  trace(event: ReportedEvent): void
+  /** A new process of the node waits until its tracer is attached, and `proceed` is called. */
+  awaitsTracer(proceed: () => void): void
+  /** The process has simulated a fault of its disk. */
+  diskFault(effect: DiskEffect): void
+  /** The tester or this machine failed. */
+  harness(what: string): void
+  /** Called once, when no process is left. `how`: `exit 70`, `SIGKILL`, or why the node could not be started. */
+  exit(how: string): void
+}
+
+export interface NodeRunner {
+  /** Exists if the runner itself carries the messages between nodes. It then breaks links in place of the proxies. */
+  readonly network?: Pick<LinkProxies, 'cut' | 'heal' | 'setWeather'> & { readonly messages?: readonly NodeMessage[] }
+  /** Called once, before the first node is started. */
+  open?(): Promise<void>
+  /** Starts a node. `incarnation` counts its starts from 1. Throws an error if its log cannot be opened. */
+  start(node: NodeId, incarnation: number, events: ProcessEvents): NodeProcess
+  /** Only called while the node can receive requests. */
+  connect(node: NodeId): Connection
+  status?(node: NodeId, timeoutMs: number, done: (status: NodeStatus | undefined) => void): void
+  /** See `System`. */
+  readonly servingNodes?: readonly NodeId[]
+  hasOneLeader?(): boolean
+  /** Called once, when all nodes are ready for the first time. After that, the system has started. */
+  prepare?(): Promise<void>
+  /** The client address of each node, as a URL. */
+  addresses(): Readonly<Record<NodeId, string>>
+  /** Closes all connections and ends everything that still waits. */
+  close(): void
+}

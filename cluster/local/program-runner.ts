@@ -1,0 +1,159 @@
+/** Runs nodes with the programs of this project. Each process reports its events on its standard output. */
+import { dirname, join } from 'node:path'
+import type { Agent } from 'undici'
+import type { Unreachable } from '../env.ts'
+import { undici } from '../lazy-packages.ts'
+import { freePorts } from '../network/free-ports.ts'
+import type { NodePorts } from '../network/links.ts'
+import { startChild } from '../processes/children.ts'
+import { traceSuffix } from '../program.ts'
+import { type ApiAnswer, type ApiRequest, fromApi, parseStatus, toApi } from '../program-api.ts'
+import { seededRandom } from '../random.ts'
+import { type Connection, type NodeId, type NodeStatus, replyToUnreachable, type System } from '../system.ts'
+import type { NodeProcess, NodeRunner, ProcessEvents, RunnerSite } from './node-runner.ts'
+import type { NodeConfig, NodeLine } from './run-child.ts'
+import { type ProcessSystemOptions, processSystem } from './system.ts'
+
+export interface ProgramRunnerOptions {
+  /** Name of the program, as known to `childEntry`. */
+  readonly program: string
+  /** The program's own options. */
+  readonly options: Readonly<Record<string, unknown>>
+  readonly seed: string
+  /** The script of a node's process, which calls `runChild`. */
+  readonly childEntry: string
+  /** The ports `client` and `peer` at which each node listens. */
+  readonly ports: NodePorts
+}
+
+const host = '127.0.0.1'
+
+/** How long an idle connection stays open. A new connection for each op would slow the machine down. */
+const keepAliveMs = 600_000
+
+export type RealSystemOptions = Omit<ProcessSystemOptions, 'createRunner' | 'machineRandom'> &
+  Omit<ProgramRunnerOptions, 'ports'>
+
+/** Creates a system of this project's nodes, which is not started yet. */
+export function realSystem(options: RealSystemOptions): System {
+  const { links, nodes, seed } = options
+  const free = freePorts(2 * nodes.length)
+  const ports = Object.fromEntries(
+    nodes.map((node, at) => [node, { client: free[2 * at] ?? 0, peer: free[2 * at + 1] ?? 0 }]),
+  )
+  const sharedPorts = nodes.flatMap((node) => {
+    const { client = 0, peer = 0 } = ports[node] ?? {}
+    if (links === 'clients') return [{ node, name: 'clients', target: client, from: 'clients' }]
+    return nodes.filter((from) => from !== node).map((from) => ({ node, name: from, target: peer, from }))
+  })
+  return processSystem({
+    ...options,
+    sharedPorts,
+    hasFrames: links === 'peers',
+    machineRandom: seededRandom(seed).fork('machines'),
+    createRunner: (site) => new ProgramRunner({ ...options, ports }, site),
+  })
+}
+
+export class ProgramRunner implements NodeRunner {
+  readonly #options: ProgramRunnerOptions
+  readonly #site: RunnerSite
+  readonly #agent: Agent
+
+  constructor(options: ProgramRunnerOptions, site: RunnerSite) {
+    this.#options = options
+    this.#site = site
+    this.#agent = new (undici().Agent)({
+      keepAliveTimeout: keepAliveMs,
+      keepAliveMaxTimeout: keepAliveMs,
+      // Each request has its own time limit.
+      headersTimeout: 0,
+      bodyTimeout: 0,
+    })
+  }
+
+  start(node: NodeId, incarnation: number, events: ProcessEvents): NodeProcess {
+    const child = startChild({
+      entry: this.#options.childEntry,
+      name: node,
+      log: this.#site.log(node),
+      onLine: (text) => {
+        const line: NodeLine = JSON.parse(text) // Written by `run-child.ts`.
+        if (line.event === 'ready') events.ready()
+        else if (line.event === 'disk') events.diskFault(line.effect)
+        else events.trace(line.trace)
+      },
+      onExit: (how) => events.exit(how),
+    })
+    child.write(JSON.stringify(this.#configFor(node, incarnation)))
+    return { ...child, setFaults: (faults) => child.write(JSON.stringify(faults)) }
+  }
+
+  connect(node: NodeId): Connection {
+    const closing = new AbortController()
+    return {
+      call: (request, timeoutMs, done) => {
+        if (closing.signal.aborted) return void setImmediate(done, replyToUnreachable('refused'))
+        // A time-out also closes the connection: the next op must not get a late answer.
+        const signal = AbortSignal.any([closing.signal, AbortSignal.timeout(timeoutMs)])
+        void this.#send(node, toApi(request), signal).then((answer) => {
+          done(typeof answer === 'string' ? replyToUnreachable(answer) : fromApi(request, answer))
+        })
+      },
+      close: () => closing.abort(),
+    }
+  }
+
+  status(node: NodeId, timeoutMs: number, done: (status: NodeStatus | undefined) => void): void {
+    void this.#send(node, { method: 'GET', path: '/status', body: undefined }, AbortSignal.timeout(timeoutMs)).then(
+      (answer) => done(typeof answer === 'string' ? undefined : parseStatus(node, answer)),
+    )
+  }
+
+  addresses(): Readonly<Record<NodeId, string>> {
+    const { nodes, ports } = this.#site
+    // The port of the proxy, if faults can cut the clients off.
+    const portOf = (node: NodeId): number | undefined => ports[node]?.clients ?? this.#options.ports[node]?.client
+    return Object.fromEntries(nodes.map((node) => [node, `http://${host}:${portOf(node)}`]))
+  }
+
+  /** Open requests end as `reset` soon after. */
+  close(): void {
+    void this.#agent.destroy()
+  }
+
+  #configFor(id: NodeId, incarnation: number): NodeConfig {
+    const { program, options, ports, seed } = this.#options
+    const { directory, log, nodes, ports: proxies } = this.#site
+    return {
+      program,
+      setup: { id, nodes, addresses: this.addresses(), options },
+      directory: join(directory, id),
+      clientListen: { host, port: ports[id]?.client ?? 0 },
+      peerListen: { host, port: ports[id]?.peer ?? 0 },
+      peers: Object.fromEntries(nodes.map((node) => [node, { host, port: proxies[node]?.[id] ?? 0 }])),
+      seed,
+      incarnation,
+      traceFile: join(dirname(log(id)), `${id}${traceSuffix}`),
+    }
+  }
+
+  /** Only a refused connection proves that the request was never sent. A request is never sent twice. */
+  async #send(node: NodeId, { method, path, body }: ApiRequest, signal: AbortSignal): Promise<ApiAnswer | Unreachable> {
+    const content = body !== undefined && {
+      body: JSON.stringify(body),
+      headers: { 'content-type': 'application/json' },
+    }
+    try {
+      const answer = await this.#agent.request({
+        ...{ origin: this.addresses()[node] ?? '', method, path, signal },
+        ...content,
+      })
+      // An incomplete answer counts as a missing one: neither shows whether the request took effect.
+      return { status: answer.statusCode, body: (await answer.body.json()) as ApiAnswer['body'] }
+    } catch (error) {
+      if (error instanceof Error && error.name === 'TimeoutError') return 'timeout'
+      return error instanceof Error && 'code' in error && error.code === 'ECONNREFUSED' ? 'refused' : 'reset'
+    }
+  }
+}

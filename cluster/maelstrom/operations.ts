@@ -1,0 +1,100 @@
+/**
+ * The requests of Maelstrom's workloads, as operations of a system definition.
+ * The workloads: https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md
+ */
+import { type Operations, type StoredValue, SurelyFailed } from '../definitions/definition.ts'
+import type { Body, MaelstromClient } from './router.ts'
+
+/** Error codes that prove that a request did not and will not take effect. All others leave it open. */
+const definiteCodes = [1, 10, 11, 12, 14, 20, 21, 22, 30]
+const keyDoesNotExist = 20
+const preconditionFailed = 22
+
+class ErrorReply extends Error {
+  readonly code: unknown
+  readonly isSurelyFailed: boolean
+
+  constructor({ code, text }: Body) {
+    super(`error ${code}: ${text}`)
+    this.code = code
+    this.isSurelyFailed = definiteCodes.some((definite) => definite === code)
+  }
+}
+
+/** The operations of each workload, by its name in faultline. A program usually serves only one of them. */
+export const operationsOf: Readonly<Record<string, () => Operations<MaelstromClient>>> = {
+  register: linKvOperations,
+  broadcast: () => ({
+    read: async (client) => elements((await call(client, 'read')).messages),
+    add: (client, _key, message) => call(client, 'broadcast', { message }),
+  }),
+  'g-set': () => ({
+    read: async (client) => elements((await call(client, 'read')).value),
+    add: (client, _key, element) => call(client, 'add', { element }),
+  }),
+  'pn-counter': () => ({
+    read: async (client) => (await call(client, 'read')).value as StoredValue,
+    add: (client, _key, delta) => call(client, 'add', { delta }),
+  }),
+  echo: () => ({ read: echo, echo }), // The trial before a run needs a read.
+}
+
+function elements(list: unknown): StoredValue {
+  if (Array.isArray(list)) return list
+  throw new Error(`the reply has ${JSON.stringify(list)} instead of a list`)
+}
+
+async function echo(client: MaelstromClient, text: string): Promise<StoredValue> {
+  return (await call(client, 'echo', { echo: text })).echo as StoredValue // `ClientConnection` checks the type.
+}
+
+function linKvOperations(): Operations<MaelstromClient> {
+  const numberOf = keyNumbers()
+  return {
+    async read(client, key) {
+      try {
+        const { value } = await call(client, 'read', { key: numberOf(key) })
+        return value as StoredValue // `ClientConnection` checks the type.
+      } catch (error) {
+        if (error instanceof ErrorReply && error.code === keyDoesNotExist) return null
+        throw error
+      }
+    },
+    write: (client, key, value) => call(client, 'write', { key: numberOf(key), value }),
+    async cas(client, key, from, to) {
+      if (from === null) throw new SurelyFailed('lin-kv has no compare-and-set that creates a key')
+      try {
+        await call(client, 'cas', { key: numberOf(key), from, to })
+        return true
+      } catch (error) {
+        if (error instanceof ErrorReply && (error.code === keyDoesNotExist || error.code === preconditionFailed)) {
+          return false
+        }
+        throw error
+      }
+    },
+  }
+}
+
+async function call(
+  client: MaelstromClient,
+  type: string,
+  fields: Readonly<Record<string, unknown>> = {},
+): Promise<Body> {
+  const reply = await client.request({ type, ...fields })
+  if (reply.type === 'error') throw new ErrorReply(reply)
+  if (reply.type !== `${type}_ok`) throw new Error(`the reply to ${type} has the type ${reply.type}`)
+  return reply
+}
+
+/** Keys of lin-kv are whole numbers. Those of the workloads keep their number (`k12`), all others get a high one. */
+function keyNumbers(): (key: string) => number {
+  const others = new Map<string, number>()
+  return (key) => {
+    const own = /^k(\d+)$/.exec(key)?.[1]
+    if (own !== undefined) return Number(own)
+    const number = others.get(key) ?? 1_000_000_000 + others.size
+    others.set(key, number)
+    return number
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * The network between Maelstrom nodes and clients: delivers each line that a node prints. A link is named by the process
+ * that printed the line, not by the message's `src`, because followers forward requests in the name of the client.
+ * No message is ever duplicated: a correct node would execute a forwarded request twice.
+ */
+import type { Clock } from '../env.ts'
+import type { EventWithoutTime } from '../events.ts'
+import { drawAction, type WeatherCounts } from '../faults/weather.ts'
+import { readable } from '../processes/foreign-text.ts'
+import type { Random } from '../random.ts'
+import type { Link, LinkWeather, NodeId, NodeMessage } from '../system.ts'
+import type { LineRouter } from '../third-party/external-process.ts'
+import { createServices, type Service } from './services.ts'
+
+export interface Body {
+  /** Messages between nodes may have none. */
+  readonly type?: string
+  readonly msg_id?: number
+  readonly in_reply_to?: number
+  readonly [field: string]: unknown
+}
+
+/** A client with its own id, which sends all its requests to one node. */
+export interface MaelstromClient {
+  /** Resolves with the reply, which may be an error. Never resolves if request or reply is lost. */
+  request(body: Body): Promise<Body>
+  close(): void
+}
+
+export interface RouterOptions {
+  readonly nodes: readonly NodeId[]
+  /** Writes a line to the log of a node. */
+  log(node: NodeId, text: string): void
+  emit(event: EventWithoutTime): void
+  readonly clock: Clock
+  /** Decides which messages the weather hits, and how old the answers of the services are. */
+  readonly random: Random
+}
+
+/** If there are more messages, the older half of them is forgotten. */
+const messagesAtMost = 200_000
+
+export class Router implements LineRouter {
+  /** The newest messages between nodes, in the order in which they were sent. */
+  readonly messages: Mutable<NodeMessage>[] = []
+  readonly #options: RouterOptions
+  readonly #services: ReadonlyMap<string, Service>
+  /** Writes a line to the standard input of a node that runs. */
+  readonly #inputs = new Map<NodeId, (line: string) => void>()
+  /** Receives the replies to each client. */
+  readonly #clients = new Map<string, (reply: Body) => void>()
+  #clientCount = 0
+  /** The number of lost messages of each link that is cut. */
+  readonly #lost = new Map<string, number>()
+  readonly #weather = new Map<string, { readonly weather: LinkWeather; readonly counts: Mutable<WeatherCounts> }>()
+  /** Nodes whose first wrong line was logged. */
+  readonly #warned = new Set<NodeId>()
+
+  constructor(options: RouterOptions) {
+    this.#options = options
+    this.#services = createServices(options.random.fork('services'))
+  }
+
+  attach(node: NodeId, input: (line: string) => void): void {
+    this.#inputs.set(node, input)
+  }
+
+  detach(node: NodeId): void {
+    this.#inputs.delete(node)
+  }
+
+  client(node: NodeId): MaelstromClient {
+    const id = `c${this.#clientCount++}`
+    let count = 0
+    return {
+      request: (body) =>
+        new Promise((resolve) => {
+          const msgId = ++count // From 1, as some programs treat 0 as absent.
+          this.#clients.set(id, (reply) => {
+            if (reply.in_reply_to === msgId) resolve(reply)
+          })
+          const message = { src: id, dest: node, body: { ...body, msg_id: msgId } }
+          this.#pass({ from: 'clients', to: node }, () => this.#inputs.get(node)?.(JSON.stringify(message)))
+        }),
+      close: () => void this.#clients.delete(id),
+    }
+  }
+
+  /** Delivers a line that the process of this node has printed. */
+  receive(from: NodeId, line: string): void {
+    const message = parse(line)
+    if (message === undefined) return this.#warn(from, `this line is not a message: ${line}`)
+    const { dest, body } = message
+    const service = this.#services.get(dest)
+    if (service !== undefined) {
+      // No fault reaches the services, as in Maelstrom.
+      const reply = { src: dest, dest: from, body: { ...service(body, from), in_reply_to: body.msg_id } }
+      this.#inputs.get(from)?.(JSON.stringify(reply))
+    } else if (this.#options.nodes.includes(dest)) {
+      const record = this.#record(from, dest, body)
+      const isSent = this.#pass({ from, to: dest }, () => {
+        record.receivedUs = this.#options.clock.monotonicUs()
+        this.#inputs.get(dest)?.(line)
+      })
+      if (!isSent) record.lost = 'dropped'
+    } else if (/^c\d+$/.test(dest)) {
+      // A client that was closed after a time-out no longer receives replies.
+      this.#pass({ from, to: 'clients' }, () => this.#clients.get(dest)?.(body))
+    } else {
+      this.#warn(from, `there is no node, client or service '${dest}': ${line}`)
+    }
+  }
+
+  cut(links: readonly Link[]): void {
+    for (const link of links) {
+      if (this.#lost.has(nameOf(link))) continue
+      this.#lost.set(nameOf(link), 0)
+      this.#options.emit({ type: 'link-cut', link })
+    }
+  }
+
+  heal(links: readonly Link[]): void {
+    for (const link of links) {
+      const held = this.#lost.get(nameOf(link))
+      if (held === undefined) continue
+      this.#lost.delete(nameOf(link))
+      this.#options.emit({ type: 'link-healed', link, held, destroyed: 0 })
+    }
+  }
+
+  /** Sets the weather on these links, or ends it if `weather` is absent. */
+  setWeather(links: readonly Link[], weather?: LinkWeather): void {
+    for (const link of links) {
+      const { counts = { dropped: 0, duplicated: 0, delayed: 0 } } = this.#weather.get(nameOf(link)) ?? {}
+      if (weather) this.#weather.set(nameOf(link), { weather, counts })
+      else if (this.#weather.delete(nameOf(link))) this.#options.emit({ type: 'link-weather', link, ...counts })
+    }
+  }
+
+  #record(from: NodeId, to: NodeId, { type = 'message', msg_id: _, in_reply_to: __, ...content }: Body) {
+    const text = readable(`${type} ${JSON.stringify(content)}`, 200)
+    const message: Mutable<NodeMessage> = { sentUs: this.#options.clock.monotonicUs(), from, to, type, text }
+    if (this.messages.push(message) > messagesAtMost) this.messages.splice(0, messagesAtMost / 2)
+    return message
+  }
+
+  /** Delivers a message and returns true, unless its link loses it. */
+  #pass(link: Link, deliver: () => void): boolean {
+    const lost = this.#lost.get(nameOf(link))
+    if (lost !== undefined) {
+      this.#lost.set(nameOf(link), lost + 1)
+      return false
+    }
+    const disturbed = this.#weather.get(nameOf(link))
+    if (disturbed === undefined) {
+      deliver()
+      return true
+    }
+    const { weather, counts } = disturbed
+    const action = drawAction(weather, this.#options.random)
+    switch (action.do) {
+      case 'pass':
+      case 'duplicate':
+        deliver()
+        return true
+      case 'drop':
+        counts.dropped++
+        return false
+      case 'delay':
+      case 'reorder':
+        counts.delayed++
+        this.#options.clock.after(action.ms * 1000, deliver)
+        return true
+      default:
+        return action satisfies never
+    }
+  }
+
+  #warn(node: NodeId, what: string): void {
+    if (this.#warned.has(node)) return
+    this.#warned.add(node)
+    this.#options.log(node, `on standard output, ${readable(what, 500)}\nFurther such lines are ignored.`)
+  }
+}
+
+type Mutable<Type> = { -readonly [Key in keyof Type]: Type[Key] }
+
+function parse(line: string): { readonly dest: string; readonly body: Body } | undefined {
+  try {
+    const message = JSON.parse(line)
+    return typeof message.dest === 'string' && typeof message.body === 'object' && message.body ? message : undefined
+  } catch {
+    return undefined
+  }
+}
+
+function nameOf({ from, to }: Link): string {
+  return `${from}>${to}`
+}

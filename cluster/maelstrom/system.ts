@@ -1,0 +1,67 @@
+/** Makes a system under test from programs that speak Maelstrom's protocol. */
+
+import { DefinitionError } from '../definition-error.ts'
+import { checkCommands } from '../definitions/check-definition.ts'
+import { words } from '../definitions/command-words.ts'
+import type { MaelstromDefinition } from '../definitions/definition.ts'
+import { usualSizes } from '../definitions/vary.ts'
+import { processSystem } from '../local/system.ts'
+import { unsupportedFaults } from '../local/unsupported-faults.ts'
+import type { SystemKind } from '../system-kind.ts'
+import { operationsOf } from './operations.ts'
+
+/** Programs may first be compiled, or start a virtual machine. */
+const startTimeoutMs = 60_000
+
+const forgets =
+  'a killed node would forget its data, as most programs for Maelstrom keep nothing on disk; if these do, add --set amnesia=false'
+
+export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
+  const { amnesia = true, nodes = 3, options = {}, workload = 'register' } = definition
+  const { summary = "programs that speak Maelstrom's protocol" } = definition
+  return {
+    summary,
+    nodes: { default: nodes, min: 1, max: 9 },
+    options: {
+      ...options,
+      amnesia: { summary: 'nodes keep nothing on disk, so they are never killed', default: amnesia },
+    },
+    supportsBugs: false,
+    reportsLeaders: false,
+    operations: ['read', 'write', 'cas', 'add', 'echo'],
+    workloads: Object.keys(operationsOf),
+    // Maelstrom sends only 5 requests per second in all, and many of its programs write each message to their log.
+    defaults: { workload, workloadOptions: { rate: 2 } },
+    vary: { ...(definition.nodes === undefined && { nodes: usualSizes }), ...definition.vary },
+    withoutFaults: ({ amnesia }) =>
+      unsupportedFaults({
+        'weather:duplicating': 'a correct node executes a forwarded request twice if its message is duplicated',
+        ...(amnesia === true ? { kill: forgets, disk: forgets } : {}),
+      }),
+    prepare(count, given) {
+      checkCommands({ ...definition, ports: {} }, given, count)
+      return undefined
+    },
+    async real({ options: given, ...setup }) {
+      const { maelstromRunner } = await import('./runner.ts')
+      return processSystem({
+        ...setup,
+        links: setup.nodes.length > 1 ? 'peers' : 'clients',
+        startTimeoutMs,
+        createRunner: (site) => maelstromRunner({ definition, options: given, workload, ...setup }, site),
+      })
+    },
+  }
+}
+
+/** Any program that speaks Maelstrom's protocol, with its command given on the command line. */
+export const maelstromPrograms = maelstromSystem({
+  protocol: 'maelstrom',
+  summary: "any program for Maelstrom, e.g. --set command='python3 raft.py'",
+  options: { command: { summary: 'starts one node; quotes keep words together', default: '' } },
+  start({ options }) {
+    const command = words(String(options.command))
+    if (command.length === 0) throw new DefinitionError("it needs a command, such as --set command='python3 raft.py'")
+    return command
+  },
+})

@@ -1,0 +1,153 @@
+/** A directed link that can be cut and have weather, and how it carries the bytes of its connections. */
+import type { Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { drawAction } from '../faults/weather.ts'
+import { lineSplitter } from '../processes/foreign-text.ts'
+import { seededRandom } from '../random.ts'
+import type { Link, LinkWeather } from '../system.ts'
+import { maxMessageLength } from './messages.ts'
+
+/**
+ * Maximum number of bytes of one connection that wait for the end of a delay or of a cut; further ones wait in the
+ * kernel. So a delay also limits the bandwidth, as in TCP.
+ */
+const maxWaitingBytes = 64 * 1024
+/** How much later the bytes of a lost packet arrive, by the number of its losses: TCP waits twice as long each time. */
+const repeatMs = [0, 200, 600]
+
+const random = seededRandom(Math.random())
+
+/** The state of one directed link, shared by all its connections. */
+export class ProxyLink {
+  readonly link: Link
+  /** Whether it carries the messages between nodes of this project, which the weather treats one by one. */
+  readonly hasFrames: boolean
+  /** Resolved unless the link is cut. */
+  healed: Promise<void> = Promise.resolve()
+  #heal: (() => void) | undefined
+  /** Since the last cut: messages or chunks of bytes that were held, and connections that the heal reset. */
+  held = 0
+  destroyed = 0
+  weather: LinkWeather | undefined
+  /** The effects of the weather since it began. */
+  effects = noEffects()
+
+  constructor(link: Link, hasFrames: boolean) {
+    this.link = link
+    this.hasFrames = hasFrames
+  }
+
+  get isCut(): boolean {
+    return this.#heal !== undefined
+  }
+
+  cut(): void {
+    this.held = 0
+    this.destroyed = 0
+    this.healed = new Promise((resolve) => {
+      this.#heal = resolve
+    })
+  }
+
+  heal(): void {
+    this.#heal?.()
+    this.#heal = undefined
+  }
+
+  /** Replaces the weather, or ends it. */
+  setWeather(weather: LinkWeather | undefined): void {
+    if (this.weather === undefined) this.effects = noEffects()
+    this.weather = weather
+  }
+}
+
+/** Counts messages. For links without frames, `delayed` counts bytes, and `resets` the connections that were reset. */
+function noEffects() {
+  return { dropped: 0, duplicated: 0, delayed: 0, resets: 0 }
+}
+
+/**
+ * Copies bytes from one socket to another. While the link is cut, it still reads, to count what is sent, but it passes
+ * on neither bytes nor the end of the connection. Without a sink the bytes are only counted.
+ */
+export function carry(link: ProxyLink, source: Socket, sink: Socket | undefined): void {
+  let waitingBytes = 0
+  let last = Promise.resolve()
+
+  const write = (chunk: Buffer): void => {
+    if (sink?.writable) sink.write(chunk)
+    if (sink && !sink.writableNeedDrain && waitingBytes < maxWaitingBytes) source.resume()
+    else source.pause()
+  }
+
+  /** The chunk follows the earlier ones after the delay, or once the link is healed. */
+  const add = (chunk: Buffer, delayMs = 0): void => {
+    waitingBytes += chunk.length
+    if (waitingBytes >= maxWaitingBytes) source.pause()
+    const delay = delayMs > 0 ? sleep(delayMs) : undefined
+    last = last
+      .then(() => delay)
+      .then(() => link.healed)
+      .then(() => {
+        waitingBytes -= chunk.length
+        write(chunk)
+      })
+  }
+
+  const takeBytes = (chunk: Buffer): void => {
+    const { effects, isCut, weather } = link
+    if (isCut) link.held++
+    const delayMs = weather === undefined || isCut ? 0 : delayIn(weather)
+    if (delayMs === 'reset') {
+      effects.resets++
+      source.resetAndDestroy()
+      sink?.resetAndDestroy()
+      return
+    }
+    if (delayMs > 0) effects.delayed += chunk.length
+    add(chunk, delayMs)
+  }
+
+  const takeLine = (line: string): void => {
+    const frame = Buffer.from(`${line}\n`)
+    const { effects, isCut, weather } = link
+    if (isCut) link.held++
+    if (isCut || weather === undefined) return add(frame)
+    const action = drawAction(weather, random)
+    if (action.do === 'drop') effects.dropped++
+    else if (action.do === 'duplicate') effects.duplicated++
+    else if (action.do !== 'pass') effects.delayed++
+    if (action.do === 'pass' || action.do === 'duplicate') add(frame)
+    if (action.do === 'delay') add(frame, action.ms)
+    // This frame does not wait for those before it.
+    if (action.do === 'reorder' || action.do === 'duplicate') {
+      void sleep(action.ms)
+        .then(() => link.healed)
+        .then(() => write(frame))
+    }
+  }
+
+  const finish = (end: () => void): void => {
+    last = last.then(() => link.healed).then(end)
+  }
+
+  source.on('data', link.hasFrames ? lineSplitter(takeLine, maxMessageLength) : takeBytes)
+  source.on('end', () => finish(() => sink?.end()))
+  source.on('close', (hadError) => {
+    // After a close without an error there is nothing to do: the end was passed on already, or the proxy itself
+    // destroyed the socket. After bytes that wait, a reset becomes a normal end, so that they still arrive.
+    if (hadError) finish(waitingBytes > 0 ? () => sink?.end() : () => sink?.resetAndDestroy())
+  })
+  sink?.on('drain', () => source.resume())
+}
+
+/**
+ * How much later a chunk of bytes arrives in this weather. `reset`: TCP gives its connection up. Programs do not notice
+ * duplicated and reordered packets, because TCP repairs both.
+ */
+function delayIn({ delayMs: [min, max], lossPercent }: LinkWeather): number | 'reset' {
+  let losses = 0
+  while (losses < repeatMs.length && Math.random() * 100 < lossPercent) losses++
+  const lateMs = repeatMs[losses]
+  return lateMs === undefined ? 'reset' : min + Math.random() * (max - min) + lateMs
+}

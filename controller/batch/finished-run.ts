@@ -1,0 +1,53 @@
+/** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
+import type { Plan } from '../../nemesis/plan.ts'
+import { type CampaignRun, signatureOf } from '../../results/findings/findings.ts'
+import { type RunSituations, situationsOf } from '../../results/situations/of-run.ts'
+import { DamagedRunError, readRun } from '../../results/store/load.ts'
+import { explanationOf, isFailure, type Outcome } from '../../results/store/outcome.ts'
+import { systemNamed } from '../plan/system-named.ts'
+import { runSimulated } from '../simulate/simulate.ts'
+import type { PlannedRun } from './planned-runs.ts'
+
+export interface FinishedRun {
+  readonly run: CampaignRun
+  readonly plan: Plan
+  readonly outcome: Outcome
+}
+
+export function simulate(planned: PlannedRun): FinishedRun {
+  const { plan } = planned
+  const run = runSimulated(plan)
+  const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
+  return finishedRun(planned, run.outcome, { seconds: run.seconds, situations })
+}
+
+/** Counts the situations of a stored real run. There are none if its files are removed, or damaged as on a full disk. */
+export function storedSituations(dir: string): { readonly situations?: RunSituations } {
+  try {
+    const run = readRun(dir)
+    return { situations: situationsOf({ ...run, mode: 'real', kind: systemNamed(run.plan.system.name) }) }
+  } catch (error) {
+    if (error instanceof DamagedRunError) return {}
+    throw error
+  }
+}
+
+export function finishedRun(
+  { id, mode, group, plan, repeat }: PlannedRun,
+  outcome: Outcome,
+  more: Pick<CampaignRun, 'seconds' | 'dir' | 'systemVersion' | 'situations'>,
+): FinishedRun {
+  const { name, bug } = plan.system
+  const run: CampaignRun = {
+    id,
+    mode,
+    group,
+    outcome: outcome.outcome,
+    cause: explanationOf(outcome),
+    ...(isFailure(outcome.outcome) ? { signature: signatureOf(name, outcome) } : {}),
+    ...(bug === undefined ? {} : { bug }),
+    ...more,
+    ...(repeat === undefined ? {} : { repeat }),
+  }
+  return { run, plan, outcome }
+}

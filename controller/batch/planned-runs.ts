@@ -1,0 +1,184 @@
+/** The planned runs of a campaign: new seeds without end, or workloads × fault sets × seeds on real processes. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { UsageError } from '../../cluster/usage.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import { wrapStoreError } from '../../results/store/disk.ts'
+import type { Outcome } from '../../results/store/outcome.ts'
+import { isFields } from '../../results/store/run.ts'
+import { defaults, drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
+import { systemNamed } from '../plan/system-named.ts'
+import { drawSimPlan, longestTimeoutMs, planOf, type SimPlanOptions } from '../plan/vary-plan.ts'
+import { repeatCommand, repeatSimulated } from '../run/environment.ts'
+
+export type Mode = 'real' | 'sim'
+
+/** One run, ready to be done on any machine. */
+export interface PlannedRun {
+  /** Unique in the campaign, with the seed at the end: `register partition+kill 3`, `seed 7`. */
+  readonly id: string
+  readonly mode: Mode
+  /** Runs of one group differ only in their seeds. */
+  readonly group: string
+  readonly plan: Plan
+  /** The command that repeats the run; absent if it is not a part of the campaign's plan. */
+  readonly repeat?: string
+}
+
+/** Runs in order. Their plans are drawn when they are needed, as there may be millions of them. */
+export interface PlannedRuns {
+  readonly mode: Mode
+  readonly system: string
+  /** The known bugs of the nodes. */
+  readonly bug: string | undefined
+  /** `Infinity` if only the time ends the campaign. */
+  readonly count: number
+  idAt(index: number): string
+  planned(id: string): Required<PlannedRun>
+  /** Lets a finished run change the plans of later ones. */
+  learn?(plan: Plan, outcome: Pick<Outcome, 'outcome' | 'counts'>): void
+}
+
+export function simulatedRuns(options: SimPlanOptions, firstSeed: number, count: number): PlannedRuns {
+  return {
+    mode: 'sim',
+    system: options.system ?? defaults.system,
+    bug: options.bug,
+    count,
+    idAt: (index) => `seed ${firstSeed + index}`,
+    planned(id) {
+      const seed = id.slice('seed '.length)
+      const plan = drawSimPlan(options, seed)
+      return { id, mode: 'sim', group: plan.workload.name, plan, repeat: repeatSimulated(options, seed) }
+    },
+  }
+}
+
+/** The content of `campaign.json`. */
+export interface CampaignDefinition {
+  readonly campaign: 1
+  readonly runs: readonly { readonly id: string; readonly asked: PlanOptions }[]
+  /** Present if the campaign has no list of runs, but draws a varied plan for each seed until its time is over. */
+  readonly open?: OpenCampaign
+}
+
+export interface OpenCampaign extends Pick<CampaignMatrix, 'common'> {
+  readonly firstSeed: number
+  /** The time that `--resume` takes if it is given no `--for`. */
+  readonly forMs?: number | undefined
+  /** The runs take these in turn. Default: drawn. */
+  readonly workloads?: CampaignMatrix['workloads'] | undefined
+  readonly faultSets?: CampaignMatrix['faultSets'] | undefined
+}
+
+export interface CampaignMatrix {
+  readonly workloads: readonly string[]
+  readonly faultSets: readonly (readonly string[])[]
+  readonly seeds: readonly string[]
+  /** The other options, which are the same for all runs. */
+  readonly common: Omit<PlanOptions, 'workload' | 'faults' | 'seed'>
+}
+
+/** Plans all combinations. The seed changes last, so that a campaign with little time still runs each combination once. */
+export function planCampaign({ workloads, faultSets, seeds, common }: CampaignMatrix): CampaignDefinition {
+  const runs = seeds.flatMap((seed) =>
+    workloads.flatMap((workload) =>
+      faultSets.map((faults) => ({
+        id: `${workload} ${faults.join('+') || 'none'} ${seed}`,
+        asked: { ...common, workload, faults, seed },
+      })),
+    ),
+  )
+  return { campaign: 1, runs }
+}
+
+export function realRuns({ open, runs }: CampaignDefinition): PlannedRuns {
+  if (open !== undefined) return openRuns(open)
+  const options = new Map(runs.map(({ id, asked }) => [id, asked]))
+  const [first] = options.values()
+  return {
+    mode: 'real',
+    system: first?.system ?? defaults.system,
+    bug: first?.bug,
+    count: runs.length,
+    idAt: (index) => runs[index]?.id ?? '',
+    planned(id) {
+      const asked = options.get(id)
+      if (asked === undefined) throw new Error(`the campaign has no run ${id}`)
+      const group = id.slice(0, id.lastIndexOf(' '))
+      return { id, mode: 'real', group, plan: drawPlan(asked), repeat: repeatCommand(asked) }
+    },
+  }
+}
+
+function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCampaign): PlannedRuns {
+  /** The longest drawn timeout that the system did not meet. */
+  let unmetMs = 0
+  return {
+    mode: 'real',
+    system: common.system ?? defaults.system,
+    bug: common.bug,
+    count: Number.POSITIVE_INFINITY,
+    idAt: (index) => `run ${firstSeed + index}`,
+    planned(id) {
+      const seed = id.slice('run '.length)
+      const index = Number(seed) - firstSeed
+      const faults = faultSets[index % faultSets.length]
+      const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
+      const named = { ...(faults && { faults }), ...(workload && { workload }) }
+      const open = { ...common, ...named, seed, isVaried: true, hasScenarios: true }
+      const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
+      const plan = planOf(asked)
+      return { id, mode: 'real', group: plan.workload.name, plan, repeat: repeatCommand(asked) }
+    },
+    learn({ opTimeoutMs }, { counts, outcome }) {
+      const { defaults: usual } = systemNamed(common.system ?? defaults.system)
+      const isDrawn = (common.opTimeoutMs ?? usual?.opTimeoutMs) === undefined && opTimeoutMs < longestTimeoutMs
+      if (isDrawn && outcome === 'vacuous' && counts.info > counts.ok) unmetMs = Math.max(unmetMs, opTimeoutMs)
+    },
+  }
+}
+
+/** `20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
+export function seedOfNow(): number {
+  const now = new Date()
+  return (
+    Number(now.toISOString().slice(0, 10).replaceAll('-', '')) * 1e6 + Math.floor((now.getTime() % 86_400_000) / 100)
+  )
+}
+
+const definitionFile = 'campaign.json'
+
+export function writeDefinition(dir: string, definition: CampaignDefinition): void {
+  const file = join(dir, definitionFile)
+  wrapStoreError(file, () => writeFileSync(file, `${JSON.stringify(definition, undefined, 2)}\n`))
+}
+
+/** Throws a `UsageError` if the directory contains no campaign on real processes, or a damaged one. */
+export function readDefinition(dir: string): CampaignDefinition {
+  const file = join(dir, definitionFile)
+  if (!existsSync(file)) {
+    throw new UsageError({
+      given: `--resume ${dir}, which has no ${definitionFile}`,
+      expected: 'the directory of a campaign',
+      type: '--resume results/campaigns/NAME',
+    })
+  }
+  const wrong = (what: string, cause?: unknown): UsageError =>
+    new UsageError(
+      { given: `${file}: ${what}`, expected: 'a campaign of version 1', type: 'npx faultline campaign --help' },
+      { cause },
+    )
+  let definition: unknown
+  try {
+    definition = JSON.parse(readFileSync(file, 'utf8'))
+  } catch (cause) {
+    throw wrong(cause instanceof Error ? cause.message : String(cause), cause)
+  }
+  if (!isDefinition(definition)) throw wrong('it is damaged or has another version')
+  return definition
+}
+
+function isDefinition(value: unknown): value is CampaignDefinition {
+  return isFields(value) && value.campaign === 1 && Array.isArray(value.runs)
+}

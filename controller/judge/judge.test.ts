@@ -1,0 +1,376 @@
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import { describe, expect, test } from 'vitest'
+import type { NodeStatus } from '../../cluster/system.ts'
+import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
+import type { OutcomeName } from '../../results/store/outcome.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
+import type { SessionResult } from '../session/session.ts'
+import { type Conditions, judge } from './judge.ts'
+
+const plan = drawPlan({ seed: '1', nodes: 3 })
+const calm: Conditions = { lagMs: 4.4 }
+const lagNote = expect.stringContaining("the tester's event loop ran up to 4 ms late")
+
+const events = served(60)
+const back: Recovery = { servedMs: 40, caughtUpMs: 90, behind: [], boundMs: 15_000 }
+const effective = evidence('kill', { beganUs: 2_000_000, effect: 'n1 died' })
+const missed = evidence('pause', { beganUs: 4_000_000 })
+const skipped = evidence('partition', { skipped: "the system has no control 'links'" })
+
+const notServed: Recovery = {
+  behind: ['no node answered; last error: n1: time-out'],
+  boundMs: 15_000,
+}
+const brokenInvariant: NonNullable<Conditions['audited']> = {
+  invariant: {
+    ...{ name: 'election-safety', node: 'n2', term: 1, timeUs: 5 },
+    sentence: 'n1 and n2 both became leader of term 1',
+  },
+}
+const notCaughtUp: Recovery = { servedMs: 40, behind: ['n2: applied 3 of 9'], boundMs: 15_000 }
+
+test('a run without problems is valid, and its cause describes what was proved', () => {
+  const status: NodeStatus = {
+    node: 'n1',
+    role: 'leader',
+    term: 2,
+    leader: 'n1',
+    commit: 9,
+    applied: 9,
+    counters: {},
+  }
+  const { checker, ...outcome } = judge(plan, 'cas-register', left({ nodes: [status] }), calm)
+  expect(outcome).toEqual({
+    outcome: 'valid',
+    verdict: 'valid',
+    cause:
+      '60 answered ops on 6 keys of raft-kv (3 nodes), under 1 fault that took effect: each key behaved as a single copy, in an order that respects real time',
+    counts: { ok: 60, fail: 0, info: 0, keys: 6 },
+    recovery: back,
+    nodes: [status],
+    faults: { planned: 1, begun: 1, tookEffect: 1 },
+    notes: [lagNote],
+  })
+  expect(checker.partitions).toBe(6)
+})
+
+test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditions>?]>([
+  ['a stale read', 'illegal', 'k0', { history: stale() }],
+  ['no node served', 'stuck', '15 s after the last fault: no node answered', { recovery: notServed }],
+  [
+    'a node that has not caught up',
+    'stuck',
+    'some nodes had not caught up: n2: applied 3 of 9',
+    { recovery: notCaughtUp },
+  ],
+  ['a broken invariant', 'invariant', 'n1 and n2 both became leader of term 1', {}, { audited: brokenInvariant }],
+  ['a node that crashed', 'node-crash', 'that the tester had not killed (n3: exit 70)', { crashes: ['n3: exit 70'] }],
+  [
+    'link proxies that died',
+    'harness',
+    'the link proxies died: exit 1',
+    { harness: ['the link proxies died: exit 1'] },
+  ],
+  [
+    'two open ops of one process',
+    'harness',
+    'the history contradicts itself',
+    { history: [...events, invoke(0, 'k0', -1), invoke(0, 'k0', -2)] },
+  ],
+  [
+    'a checker without a budget',
+    'unknown',
+    'gave up after',
+    { history: served(60, 10) },
+    { limits: { maxConfigurations: 0 } },
+  ],
+  [
+    'a fault without effect',
+    'vacuous',
+    'the fault pause had no effect: there is no evidence that it took effect',
+    { evidence: [effective, missed] },
+  ],
+  ['a fault without a control', 'vacuous', "had no effect: the system has no control 'links'", { evidence: [skipped] }],
+  ['keys that could not be read', 'stuck', '2 keys could not be read (k1, k2)', { unread: ['k1', 'k2'] }],
+  ['a run with only 49 ops', 'vacuous', 'only 49 of 49 ops were answered', { history: served(49) }],
+  [
+    'a run with one answer in 25 ops',
+    'vacuous',
+    'only 60 of 1500 ops were answered',
+    { history: [...served(60), ...refused(1440)] },
+  ],
+  [
+    'a system that was down under faults',
+    'vacuous',
+    'it answered in only 1 of 20 seconds',
+    { evidence: [evidence('kill', { beganUs: 500_000, endedUs: 19_900_000, effect: 'n1 died' })] },
+  ],
+  [
+    'Ctrl-C in the main phase',
+    'vacuous',
+    'interrupted before the recovery',
+    { isInterrupted: true, recovery: undefined },
+  ],
+  ['Ctrl-C in the final phase', 'vacuous', 'interrupted before its last reads', { isInterrupted: true }],
+])('%s: %s', (_title, outcome, cause, result, conditions = {}) => {
+  const judged = judge(plan, 'cas-register', left(result), { ...calm, ...conditions })
+  expect([judged.outcome, judged.cause]).toEqual([outcome, expect.stringContaining(cause)])
+  expect(judged.notes).toHaveLength(1)
+})
+
+test.each<[OutcomeName, Partial<SessionResult>]>([
+  ['stuck', { recovery: notServed }],
+  ['invariant', { isInterrupted: true }],
+])('a broken invariant comes after what clients saw, and before doubts: %s', (outcome, result) => {
+  const judged = judge(plan, 'cas-register', left(result), { ...calm, audited: brokenInvariant })
+  expect(judged).toMatchObject({ outcome, ...brokenInvariant })
+  expect([judged.cause, ...judged.notes].join()).toContain('n1 and n2 both became leader of term 1')
+})
+
+test.each<[OutcomeName, Partial<SessionResult>]>([
+  ['valid', {}],
+  ['illegal', { history: stale() }],
+])('if the tester ran late, the outcome has a note and stays %s', (outcome, result) => {
+  const judged = judge(plan, 'cas-register', left(result), { lagMs: 1250 })
+  expect(judged.outcome).toBe(outcome)
+  expect(judged.notes).toEqual([expect.stringContaining('1250 ms late')])
+})
+
+test('a node that never answered is named, as the definition may be wrong', () => {
+  const history = [...events, ...refused(1)].map((event) => ({ ...event, node: event.error ? 'n3' : 'n1' }))
+  const refusal = { ...history.at(-1)!, error: 'status 404' }
+  const notes = (last: HistoryEvent) =>
+    judge(plan, 'cas-register', left({ history: [...history.slice(0, -1), last] }), calm).notes
+  expect(notes(refusal)).toEqual([
+    'no op at n3 succeeded; the last error was: status 404. Is the address of n3 right?',
+    lagNote,
+  ])
+  expect(notes({ ...refusal, error: 'not_leader' })).toEqual([lagNote])
+})
+
+describe('a node that never came back is not valid', () => {
+  const started = [{ timeUs: 1, node: 'n2', type: 'node-started' }] as const
+  const flipped = [{ timeUs: 1, node: 'n2', type: 'disk-broken', how: 'flip' }] as const
+  test.each<[string, boolean, Recovery, SessionResult['events'], string]>([
+    ['the tester restarted it', false, back, started, 'stuck: 15 s after the last fault, n2 had not come back'],
+    ['the tester damaged its files', false, back, flipped, 'vacuous: 15 s after the last fault, n2 had not come back'],
+    ['`restart` started nothing', true, back, started, 'harness: n2 accepted no connection after the restart'],
+    ['it was needed for a majority', true, notServed, started, 'harness: n2 accepted no connection'],
+    ['it stays frozen', true, back, [], 'harness: 15 s after the last fault, n2 had not come back. Do the commands'],
+    ['all nodes run, and none serves', true, notServed, [], 'stuck: 15 s after the last fault: no node answered'],
+  ])('%s', (_title, isByCommand, recovery, events, expected) => {
+    const absent = { nodes: ['n2'], isByCommand }
+    const { outcome, cause } = judge(plan, 'cas-register', left({ events, recovery: { ...recovery, absent } }))
+    expect(`${outcome}: ${cause}`).toContain(expected)
+  })
+})
+
+test('one refuted fault makes a run vacuous, and unconfirmed ones do if they are all of their kind', () => {
+  const judged = (...all: FaultEvidence[]) => judge(plan, 'cas-register', left({ evidence: all }))
+  const unconfirmed = evidence('partition', { unconfirmed: 'nothing changed' })
+  expect(judged(effective, evidence('kill', { refuted: 'n2 responded' }))).toMatchObject({
+    outcome: 'vacuous',
+    cause: 'the fault kill was refuted: n2 responded',
+  })
+  expect(judged(unconfirmed)).toMatchObject({
+    outcome: 'vacuous',
+    cause: 'the fault partition is unconfirmed: nothing changed',
+  })
+  expect(judged(unconfirmed, evidence('partition', { effect: 'writes stopped' }))).toMatchObject({
+    outcome: 'valid',
+    cause: expect.stringContaining('under 1 fault that took effect'),
+    notes: ['1 fault had no observable effect, and may not have happened'],
+  })
+})
+
+test('if a fault was left out, the outcome has a note and stays valid', () => {
+  const judged = judge({ ...plan, leftOut: { kill: 'nodes keep no data' } }, 'cas-register', left({}), calm)
+  expect([judged.outcome, judged.notes[0]]).toEqual(['valid', 'the fault kill was left out: nodes keep no data'])
+})
+
+test('the outcome says so if the same node led all the time under faults', () => {
+  const { notes, outcome } = judge(plan, 'cas-register', left({ onlyLeader: 'n2' }), calm)
+  expect([outcome, notes[0]]).toEqual(['valid', expect.stringContaining('no other node than n2 ever led')])
+  expect(judge(plan, 'cas-register', left({ onlyLeader: 'n2', evidence: [] }), calm).notes).toHaveLength(1)
+})
+
+test('a run is valid if each kind of fault took effect at least once', () => {
+  const judged = judge(
+    plan,
+    'cas-register',
+    left({ evidence: [missed, effective, evidence('pause', { effect: 'n2 froze', beganUs: 1 })] }),
+    calm,
+  )
+  expect([judged.outcome, judged.faults]).toEqual(['valid', { planned: 3, begun: 3, tookEffect: 2 }])
+})
+
+describe('if a run has several problems', () => {
+  const wrongs: [OutcomeName, Partial<SessionResult>, Partial<Conditions>][] = [
+    ['illegal', { history: stale() }, {}],
+    ['node-crash', { crashes: ['n1: exit 70'] }, {}],
+    ['harness', { harness: ['a proxy died'] }, {}],
+    ['stuck', { recovery: notCaughtUp }, {}],
+    ['unknown', { history: served(60, 10) }, { limits: { maxConfigurations: 0 } }],
+    ['vacuous', { evidence: [missed] }, {}],
+  ]
+
+  test.each(wrongs.slice(0, -1).map(([name], at) => [name, at] as const))(
+    '%s is the outcome, and less severe problems are notes',
+    (name, at) => {
+      // A history is illegal or undecided, never both.
+      const below = wrongs.slice(at).filter(([other]) => name !== 'illegal' || other !== 'unknown')
+      const result = Object.assign({}, ...below.map(([, wrong]) => wrong))
+      const conditions = Object.assign({}, calm, ...below.map(([, , condition]) => condition))
+      const judged = judge(plan, 'cas-register', left(result), conditions)
+      const lesser = judged.notes.slice(0, -1).map((note) => /^also (\S+): /.exec(note)?.[1] ?? 'vacuous')
+      expect([judged.outcome, ...lesser]).toEqual(below.map(([other]) => other))
+      expect(judged.notes.at(-1)).toEqual(lagNote)
+    },
+  )
+})
+
+test('an interrupted run with an anomaly is illegal', () => {
+  const judged = judge(plan, 'cas-register', left({ history: stale(), isInterrupted: true, recovery: undefined }), calm)
+  expect(judged.outcome).toBe('illegal')
+  expect(judged.notes[0]).toContain('the run was interrupted')
+  expect(judged.anomaly).toMatchObject({ key: 'k0', confirmed: true })
+})
+
+test('an anomaly has a class, a sentence, a core, and the weaker models that the key satisfies', () => {
+  const { anomaly, cause } = judge(plan, 'cas-register', left({ history: stale() }), calm)
+  expect(anomaly).toMatchObject({
+    class: 'stale read',
+    sentence:
+      'c0 read k0=1 at 0.121 s, but k0=9 was acknowledged to c0 at 0.019 s, before that read began, and nothing wrote 1 again: a stale read.',
+    confirmed: true,
+    weaker: {
+      sequential: 'no',
+      text: 'The key is not even sequentially consistent: it breaks read your writes; it keeps monotonic reads, monotonic writes and writes follow reads.',
+    },
+  })
+  expect(cause).toBe(anomaly?.sentence)
+  expect(anomaly?.core.map(({ text }) => text)).toEqual(expect.arrayContaining([expect.stringContaining('9')]))
+  expect(anomaly?.proof?.at(-1)).toMatchObject({ kind: 'refused' })
+})
+
+test('an outcome says what was known about the nodes only if the events of the system are known', () => {
+  const result = left({ history: stale().map((event) => ({ ...event, node: 'n1' })), evidence: [] })
+  const events = [{ timeUs: 0, type: 'node-ready', node: 'n2' }] as const
+  expect(judge(plan, 'cas-register', { ...result, events }, calm).why).toBe('The run had no faults.')
+  expect(judge(plan, 'cas-register', result, calm).why).toBeUndefined()
+})
+
+test('the nodes of the operations are explained that the sentence is about', () => {
+  const op = (node: string, f: string, value: number | null): Omit<HistoryEvent, 'index' | 'timeUs'>[] => [
+    { process: 0, node, type: 'invoke', f, key: 'k9', ...(f === 'write' ? { value } : {}) },
+    { process: 0, node, type: 'ok', f, key: 'k9', output: f === 'read' ? { value } : {} },
+  ]
+  const lost = [op('n1', 'delete', null), op('n2', 'write', 5), op('n3', 'read', null), op('n3', 'read', null)].flat()
+  const events = [
+    { timeUs: 0, type: 'node-ready', node: 'n1' },
+    { timeUs: 1500, type: 'node-paused', node: 'n1' },
+  ] as const
+  const { anomaly, why } = judge(plan, 'cas-register', left({ history: stamped(lost), events }), calm)
+  expect(anomaly).toMatchObject({ class: 'lost acknowledged write', mentioned: [1, 2] })
+  expect(anomaly?.core.map(({ f }) => f)).toEqual(['delete', 'write', 'read'])
+  expect(why).toBe('No fault had begun yet.')
+})
+
+test('an anomaly with a name is preferred to one that has none', () => {
+  const cas = { process: 1, f: 'cas', key: 'k9', value: [null, 1] }
+  const refused = [{ ...cas, type: 'invoke' } as const, { ...cas, type: 'ok', output: { swapped: false } } as const]
+  const judged = (history: HistoryEvent[]) => judge(plan, 'cas-register', left({ history: stamped(history) }), calm)
+  expect(judged([...served(60), ...stamped(refused)]).anomaly).toMatchObject({ key: 'k9', class: 'no order' })
+  expect(judged([...stale(), ...stamped(refused)]).anomaly).toMatchObject({ key: 'k0', class: 'stale read' })
+})
+
+test('a key that lost an append is named rather than one with a stale read, after the size of the damage', () => {
+  const ops: [f: string, key: string, value: string][] = [
+    ...[1, 2, 3].map((at): [string, string, string] => ['append', 'k1', `${at} `]),
+    ['append', 'k0', '1 '],
+    ...['', '1 ', '1 '].map((value): [string, string, string] => ['read', 'k0', value]),
+    ...['2 3 ', '2 3 '].map((value): [string, string, string] => ['read', 'k1', value]),
+  ]
+  const history = ops.flatMap(([f, key, value]): Omit<HistoryEvent, 'index' | 'timeUs'>[] => {
+    const op = { process: 0, f, key, ...(f === 'append' ? { value } : {}) }
+    return [
+      { ...op, type: 'invoke' },
+      { ...op, type: 'ok', output: f === 'read' ? { value } : {} },
+    ]
+  })
+  const { anomaly, cause } = judge(plan, 'append-kv', left({ history: stamped(history) }), calm)
+  expect(anomaly).toMatchObject({ key: 'k1', class: 'lost acknowledged write', confirmed: true })
+  expect(cause).toBe(`25 % of the acknowledged appends (1 of 4) are missing in the final reads: ${anomaly?.sentence}`)
+})
+
+test.each([{ maxConfigurations: 0 }, { timeLimitMs: 0 }])(
+  'an undecided history (%o) is unknown, with advice for each key',
+  (limits) => {
+    const { outcome, undecided, cause } = judge(plan, 'cas-register', left({ history: served(60, 10) }), {
+      ...calm,
+      limits,
+    })
+    expect(outcome).toBe('unknown')
+    expect(undecided?.map(({ key }) => key)).toEqual(['k0', 'k1', 'k2'])
+    expect(cause).toContain('. Undecided on key k0: ')
+  },
+)
+
+/** Returns a result without problems, except for the given fields. */
+function left(wrong: Partial<SessionResult>): SessionResult {
+  return {
+    history: events,
+    events: [],
+    evidence: [effective],
+    recovery: back,
+    nodes: [],
+    crashes: [],
+    unread: [],
+    harness: [],
+    isInterrupted: false,
+    ...wrong,
+  }
+}
+
+/** Returns `ops` acknowledged writes, ten for each key. `abreast` of them are concurrent. */
+function served(ops: number, abreast = 1): HistoryEvent[] {
+  const list: Omit<HistoryEvent, 'index' | 'timeUs'>[] = []
+  for (let first = 0; first < ops; first += abreast) {
+    const group = Array.from({ length: Math.min(abreast, ops - first) }, (_none, at) => first + at)
+    for (const op of group) list.push(invoke(op % abreast, `k${Math.floor(op / 10)}`, op))
+    for (const op of group)
+      list.push({ process: op % abreast, type: 'ok', f: 'write', key: `k${Math.floor(op / 10)}`, output: {} })
+  }
+  return stamped(list)
+}
+
+/** Returns a history in which a read returns an overwritten value. */
+function stale(): HistoryEvent[] {
+  const read = { process: 0, f: 'read', key: 'k0' } as const
+  const again = [
+    { ...read, type: 'invoke' },
+    { ...read, type: 'ok', output: { value: 1 } },
+  ] as const
+  return stamped([...served(60), ...again])
+}
+
+function refused(ops: number): HistoryEvent[] {
+  return stamped(
+    Array.from({ length: ops }, () => [
+      invoke(0, 'k0', -1),
+      { process: 0, type: 'fail', f: 'write', key: 'k0', error: 'not_leader' } as const,
+    ]).flat(),
+  )
+}
+
+function invoke(process: number, key: string, value: number): HistoryEvent {
+  return { index: 0, timeUs: 0, process, type: 'invoke', f: 'write', key, value }
+}
+
+function stamped(list: readonly Omit<HistoryEvent, 'index' | 'timeUs'>[]): HistoryEvent[] {
+  return list.map((event, index) => ({ ...event, index, timeUs: index * 1000 }))
+}
+
+function evidence(fault: string, what: Partial<FaultEvidence>): FaultEvidence {
+  return { planned: { id: 'f1', fault, target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 100 }, ...what }
+}

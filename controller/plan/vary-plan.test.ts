@@ -1,0 +1,192 @@
+import { createHash } from 'node:crypto'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { signatureOf } from '../../results/findings/findings.ts'
+import { realRuns } from '../batch/planned-runs.ts'
+import { campaignFrom } from '../commands/campaign.ts'
+import { shrink } from '../findings/shrink.ts'
+import { runSimulated } from '../simulate/simulate.ts'
+import type { PlanOptions } from './draw-plan.ts'
+import { readPlan } from './read-plan.ts'
+import { drawSimPlan, planOf } from './vary-plan.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'faultline-vary-'))
+afterAll(() => rmSync(root, { recursive: true }))
+
+let files = 0
+function written(text: string, extension: string): string {
+  const path = join(root, `${++files}.${extension}`)
+  writeFileSync(path, text)
+  return path
+}
+
+const yaml = (more = '') =>
+  written(
+    `ports: { http: both }
+start: 'true'
+options: { snapshots: 1000 }
+operations:
+  read: { request: 'GET /{key}' }
+  write: { request: 'PUT /{key}' }
+  append: { request: 'POST /{key}' }
+${more}`,
+    'yaml',
+  )
+
+const plansOf = (options: Omit<PlanOptions, 'seed'>): Plan[] =>
+  Array.from({ length: 60 }, (_none, seed) =>
+    planOf({ ...options, seed: `${seed}`, isVaried: true, hasScenarios: true }),
+  )
+const valuesOf = (plans: readonly Plan[], of: (plan: Plan) => unknown) => [...new Set(plans.flatMap(of))].sort()
+const kindsOf = (plan: Plan) => faultsOf(plan).map(({ fault }) => fault)
+
+test('each run draws what the definition leaves open, and some runs have no scenarios', () => {
+  const plans = plansOf({ system: yaml('vary: { options: { snapshots: [10, 1000] } }') })
+  expect(valuesOf(plans, ({ system }) => system.nodes)).toEqual([3, 5])
+  expect(valuesOf(plans, ({ system }) => system.options.snapshots)).toEqual([10, 1000])
+  expect(valuesOf(plans, ({ workload }) => workload.name)).toEqual(['append', 'register'])
+  expect(valuesOf(plans, ({ workload }) => workload.options.keys)).toHaveLength(3)
+  expect(valuesOf(plans, ({ opTimeoutMs }) => opTimeoutMs)).toHaveLength(3)
+  expect(valuesOf(plans, kindsOf)).toEqual(expect.arrayContaining(['kill', 'partition', 'pause', 'weather']))
+  expect(valuesOf(plans, ({ scenarios }) => scenarios === undefined)).toEqual([false, true])
+})
+
+test('a program for Maelstrom is varied like any other', () => {
+  const system = written(`protocol: maelstrom\nstart: 'true'\nvary: { faults: [pause] }`, 'yaml')
+  const plans = plansOf({ system })
+  expect([valuesOf(plans, ({ system }) => system.nodes), valuesOf(plans, kindsOf)]).toEqual([[3, 5], ['pause']])
+})
+
+test('with `kill:leader`, scenarios kill no follower', () => {
+  const plans = plansOf({ system: yaml(), nodes: 5, faults: ['partition', 'kill:leader'] })
+  const killed = plans
+    .flatMap(({ scenarios }) => scenarios?.list ?? [])
+    .flatMap(({ steps }) =>
+      steps
+        .filter((chosen) => chosen.step === 'choose')
+        .filter(({ as }) => steps.some((step) => step.step === 'begin' && step.fault === 'kill' && step.on === as)),
+    )
+  expect(new Set(killed.map(({ role, count }) => `${count} ${role}`))).toEqual(new Set(['1 leader']))
+})
+
+test('a varied plan says which faults the system does not support', () => {
+  const [plan] = plansOf({ system: yaml('vary: { faults: [partition, pause] }'), nodes: 1 })
+  expect(plan?.leftOut).toEqual({ partition: 'a single node has no links to other nodes' })
+})
+
+test('what the definition or the user names is never drawn', () => {
+  const system = yaml('nodes: 4\nworkload: append\nvary: { options: { snapshots: [10] }, faults: [kill] }')
+  const given = { opTimeoutMs: 77, systemOptions: { snapshots: 5 }, workloadOptions: { keys: 2 } }
+  const settings = ({ opTimeoutMs, system, workload }: Plan) =>
+    [system.nodes, workload.name, opTimeoutMs, system.options.snapshots, workload.options.keys].join()
+  const plans = plansOf({ system, ...given })
+  expect([valuesOf(plans, settings), valuesOf(plans, kindsOf)]).toEqual([['4,append,77,5,2'], ['kill']])
+  const paused = plansOf({ system, faults: ['pause'] })
+  expect([valuesOf(paused, kindsOf), valuesOf(paused, ({ sweep }) => sweep)]).toEqual([['pause'], [false]])
+})
+
+test.each([
+  ['vary: { option: {} }', "did you mean 'options'"],
+  ['vary: { options: { snapshot: [1] } }', "did you mean 'snapshots'"],
+  ['vary: { options: { snapshots: 10 } }', 'expected a list of values'],
+  ['vary: { options: { snapshots: [many] } }', 'snapshots=many'],
+  ['vary: { timeLimitS: [0] }', 'expected seconds above 0'],
+  ['vary: { timeLimitS: [.inf] }', 'expected seconds above 0'],
+  ['vary: { workloadOptions: { key: [2] } }', "workload option 'key'"],
+  ['vary: { nodes: [] }', 'vary.nodes is empty'],
+  ['vary: { faults: [sharks] }', 'sharks'],
+  ['vary: { nodes: [1], faults: [partition] }', 'a single node has no links'],
+])('`%s` is refused before the first run', (text, message) => {
+  expect(() => campaignFrom({ ...typed, system: yaml(text), for: 1000 })).toThrow(message)
+})
+
+const typed = { root, set: {}, with: {}, firstSeed: 7 }
+
+test('a campaign for a time has no end, and its repeat commands name what was drawn', () => {
+  const runs = realRuns(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }))
+  const planned = Array.from({ length: 30 }, (_none, at) => runs.planned(runs.idAt(at)))
+  expect(runs.count).toBe(Infinity)
+  expect(planned[1]?.repeat).toBe('npx faultline run --system zookeeper --vary --scenarios --seed 8')
+  expect(
+    valuesOf(
+      planned.map(({ plan }) => plan),
+      kindsOf,
+    ),
+  ).toEqual(['kill', 'pause'])
+})
+
+test('a campaign for a time stores that time, so that it also ends when it is resumed', () => {
+  expect(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }).open?.forMs).toBe(1000)
+})
+
+test('a campaign that names its seeds runs exactly those, by default with the faults of the definition', () => {
+  const ids = (more: object) => campaignFrom({ ...typed, system: 'zookeeper', ...more }).runs.map(({ id }) => id)
+  expect(ids({ seeds: 2, faults: [['kill']], for: 1000 })).toEqual(['g-set kill 7', 'g-set kill 8'])
+  expect(ids({ seeds: 1 })).toEqual(['g-set pause 7', 'g-set kill 7', 'g-set pause+kill 7'])
+})
+
+test('a campaign for a system that supports no fault runs without faults', () => {
+  const system = written(
+    `nodes: { a: '127.0.0.1:1' }\noperations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}' } }`,
+    'yaml',
+  )
+  expect(campaignFrom({ ...typed, system, seeds: 1 }).runs.map(({ id }) => id)).toEqual(['register none 7'])
+})
+
+test('seeds without scenarios give the plans of version 0.1.0', () => {
+  const plans = Array.from({ length: 50 }, (_none, seed) => drawSimPlan({ isSwarm: true }, `${seed}`))
+  const parts = plans.map(({ system, workload, clients, durationMs, opTimeoutMs, faults, sweep, world }) => {
+    return [system, workload, clients, durationMs, opTimeoutMs, faults, sweep, world]
+  })
+  expect(createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 16)).toBe('efa107c29cabc777')
+})
+
+const blind = (bug: string, seed: number) =>
+  drawSimPlan({ system: 'raft-kv-blind', systemOptions: { bug }, isSwarm: true, hasScenarios: true }, `${seed}`)
+
+test('the plans of a black box do not depend on its bug', () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const [{ system: _one, ...one }, { system: _other, ...other }] = [blind('double-vote', seed), blind('', seed)]
+    expect(one).toEqual(other)
+  }
+})
+
+test('a finding of scenarios repeats exactly from its stored plan, and shrinks to one scenario', async () => {
+  const drawn = blind('leader-local-read', 3)
+  const [single, sleeper] = ['single', 'sleeper'].map(
+    (name) => drawn.scenarios!.list.find((each) => each.name === name)!,
+  )
+  const plan = { ...drawn, durationMs: 8000, scenarios: { ...drawn.scenarios!, list: [sleeper!, single!] } }
+  const run = runSimulated(plan, { hashes: true })
+  expect([run.outcome.outcome, run.outcome.invariant]).toEqual(['illegal', undefined])
+  expect(runSimulated(readPlan(written(JSON.stringify(plan), 'json')), { hashes: true }).digest).toBe(run.digest)
+  const stop = new AbortController()
+  const signature = signatureOf(plan.system.name, run.outcome)
+  const smallest = await shrink(plan, signature, {
+    trials: { mode: 'sim', root, signal: stop.signal },
+    forMs: Infinity,
+    onSmaller: ({ scenarios }) => scenarios?.list.length === 1 && stop.abort(),
+  })
+  expect(smallest.scenarios?.list).toHaveLength(1)
+  expect(signatureOf(plan.system.name, runSimulated(smallest).outcome)).toBe(signature)
+})
+
+test.each([
+  [{ step: 'dance' }, 'step 1: step is not one of choose, begin'],
+  [{ step: 'wait', failovers: -1 }, 'failovers is not a number'],
+  [{ step: 'failover', outside: ['old'] }, 'that an earlier step has chosen'],
+  [{ step: 'begin', as: 'a', fault: 'kill' }, 'target has no pick'],
+  [{ step: 'begin', as: 'a', fault: 'kill', target: { pick: 'these', draw: 0 } }, "target 'these' of kill"],
+  [{ step: 'begin', as: 'a', fault: 'sharks', target: { pick: 'all', draw: 0 } }, 'sharks'],
+  [{ step: 'end', fault: 'cut' }, "no earlier step has begun a fault as 'cut'"],
+  [Array(2).fill({ step: 'begin', as: 'a', fault: 'kill', target: { pick: 'all', draw: 0 } }), "a fault as 'a' too"],
+])('a plan with the steps %j is refused', (step, message) => {
+  const plan = {
+    ...blind('', 1),
+    scenarios: { failoverMs: 1000, list: [{ id: 's1', name: 'own', steps: [step].flat() }] },
+  }
+  expect(() => readPlan(written(JSON.stringify(plan), 'json'))).toThrow(message)
+})
