@@ -1,6 +1,15 @@
 /** The sequential specification of an object: how it behaves when operations are executed one at a time. */
+
 import type { Operation } from './operation.ts'
-import type { Procedure } from './procedure.ts'
+import type { Decision, Limits } from './procedure.ts'
+
+/** A faster way to decide histories of models with a certain structure, tried before the general search. */
+export interface Procedure<S, I, O> {
+  /** Appears in the result as `engine`: `versions`, `register search`, `unique items` … */
+  readonly name: string
+  /** Returns `undefined` if it cannot decide this kind of operations. That must not depend on the limits. */
+  decide(model: Model<S, I, O>, operations: readonly Operation<I, O>[], limits: Limits): Decision | undefined
+}
 
 /**
  * A sequential specification. Its functions must be pure: the search calls them in any order and caches their results.

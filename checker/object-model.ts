@@ -1,8 +1,7 @@
 /** Types and helpers for the models of objects such as queues and locks, and for reading their recorded operations. */
 import type { Json } from './json.ts'
-import type { Model } from './model.ts'
+import type { Model, Procedure } from './model.ts'
 import type { Operation } from './operation.ts'
-import type { Procedure } from './procedure.ts'
 
 /** An item of a collection. `null` is not an item, because it means an answer without an item. */
 export type Item = string | number | boolean

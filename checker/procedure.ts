@@ -1,6 +1,4 @@
-/** The interface of all decision procedures. A procedure decides whether the operations of one partition are legal. */
-import type { Model } from './model.ts'
-import type { Operation } from './operation.ts'
+/** The limits and the result of a procedure, which decides whether the operations of one partition are legal. */
 
 /** How much work a decision may take. Budgets count configurations, so that a verdict repeats on any machine. */
 export interface Limits {
@@ -43,14 +41,6 @@ export interface Decision {
   readonly explored: number
   /** If unknown: the reason, as text for users. */
   readonly reason?: string
-}
-
-/** A faster way to decide histories of models with a certain structure, tried before the general search. */
-export interface Procedure<S, I, O> {
-  /** Appears in the result as `engine`: `versions`, `register search`, `unique items` … */
-  readonly name: string
-  /** Returns `undefined` if it cannot decide this kind of operations. That must not depend on the limits. */
-  decide(model: Model<S, I, O>, operations: readonly Operation<I, O>[], limits: Limits): Decision | undefined
 }
 
 /** Returns an unknown decision if the tables of a procedure, with `bytesEach` per operation, need too much memory. */

@@ -3,8 +3,9 @@
  * it with sockets, files and timers, `sim/` with a virtual clock, network and disk; `env.suite.ts` tests both. Results
  * arrive by callback, never synchronously and never by promise, so that the order of events is explicit.
  */
+
+import type { NodeId } from './operation.ts'
 import type { Random } from './random.ts'
-import type { NodeId } from './system.ts'
 
 /** Cancels a timer. Calling it again, or after the timer has run, does nothing. */
 export type Cancel = () => void

@@ -1,5 +1,7 @@
 /** The operations of clients and their replies, the same for every system under test. */
-import type { NodeId } from './system.ts'
+
+/** Name of a node, such as `n1`. */
+export type NodeId = string
 
 /** A stored value; `null` stands for an absent key. */
 export type Value = string | number | null

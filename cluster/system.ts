@@ -3,10 +3,9 @@
  * all implement it.
  */
 import type { ReportedEvent, Unreachable } from './env.ts'
-import type { Reply, Request } from './operation.ts'
+import type { NodeId, Reply, Request } from './operation.ts'
 
-/** Name of a node, such as `n1`. */
-export type NodeId = string
+export type { NodeId }
 
 /** One end of a directed link: a node, or all clients together. */
 export type Endpoint = NodeId | 'clients'

@@ -78,18 +78,33 @@ test.each(['workloads', 'nemesis'])('code in %s uses time and randomness only th
   expect(leaks(folder)).toEqual([])
 })
 
-test.each(['checker', 'cluster', 'controller', 'nemesis', 'results', 'workloads'])(
-  'no two folders of %s import each other',
-  (top) => {
-    const sources = filesIn(top).filter((file) => !file.endsWith('.fixture.ts'))
-    const pairs = sources.flatMap((file) => {
+const tops = ['checker', 'cluster', 'controller', 'nemesis', 'results', 'workloads']
+
+test.each(tops)('no two folders of %s import each other', (top) => {
+  const pairs = [...importsIn(top)].flatMap(([file, imported]) => imported.map((to) => [dirname(file), dirname(to)]))
+  const known = new Set(pairs.map(([from, to]) => `${from} ${to}`))
+  expect(pairs.filter(([from, to]) => from !== to && known.has(`${to} ${from}`))).toEqual([])
+})
+
+test.each(tops)('the files of %s have no import cycle, not even of types', (top) => {
+  const left = importsIn(top)
+  // Removes the files that import no remaining file. Only cycles and their importers stay.
+  for (let size = -1; size !== left.size; ) {
+    size = left.size
+    for (const [file, imported] of left) if (!imported.some((to) => left.has(to))) left.delete(file)
+  }
+  expect([...left.keys()]).toEqual([])
+})
+
+function importsIn(top: string): Map<string, string[]> {
+  const sources = filesIn(top).filter((file) => !file.endsWith('.fixture.ts'))
+  return new Map(
+    sources.map((file) => {
       const imported = readFileSync(join(root, file), 'utf8').matchAll(/ from '(\.[^']+)'/g)
-      return [...imported].map(([, path = '']) => [dirname(file), dirname(join(dirname(file), path))] as const)
-    })
-    const known = new Set(pairs.map(([from, to]) => `${from} ${to}`))
-    expect(pairs.filter(([from, to]) => from !== to && known.has(`${to} ${from}`))).toEqual([])
-  },
-)
+      return [file, [...imported].map(([, path = '']) => join(dirname(file), path))]
+    }),
+  )
+}
 
 /** Checks files in a temporary project. Returns each file that breaks a rule, with the name of the rule. */
 function lint(files: readonly (readonly [file: string, code: string])[]): Set<string> {

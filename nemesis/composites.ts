@@ -4,8 +4,9 @@
  * node have the same draw.
  */
 import { type Random, weighted } from '../cluster/random.ts'
-import type { PlannedFault, Target } from './plan.ts'
+import type { PlannedFault } from './plan.ts'
 import type { faults } from './registry.ts'
+import type { Target } from './target.ts'
 
 /** One fault of a composite. */
 export type Part = Omit<PlannedFault, 'id' | 'composite'>

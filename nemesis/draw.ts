@@ -2,8 +2,9 @@
 import type { Random } from '../cluster/random.ts'
 import { compositesOf, type Part } from './composites.ts'
 import { drawTarget } from './fault.ts'
-import type { PlannedFault, Target, Trigger } from './plan.ts'
+import type { PlannedFault, Trigger } from './plan.ts'
 import { parseFault } from './registry.ts'
+import type { Target } from './target.ts'
 
 export interface DrawFaultsOptions {
   /** The chosen faults, as `NAME` or `NAME:TARGET`. Throws a `UsageError` for an unknown one. */

@@ -4,7 +4,8 @@
  */
 import { type Random, seededRandom, weighted } from '../cluster/random.ts'
 import type { ClockError, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from '../cluster/system.ts'
-import type { Place, ResolvedTarget, Target } from './plan.ts'
+import type { ResolvedTarget } from './plan.ts'
+import type { Place, Target } from './target.ts'
 
 /** The state of the system when a fault begins. A symbolic target is resolved against it. */
 export interface ClusterView {

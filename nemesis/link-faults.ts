@@ -2,7 +2,8 @@
 import { seededRandom } from '../cluster/random.ts'
 import type { Link, LinkWeather, NodeId } from '../cluster/system.ts'
 import { type ClusterView, type Fault, knownPick, leaderOf, namedNodes, placeOf, shuffled } from './fault.ts'
-import type { Place, ResolvedTarget, Target } from './plan.ts'
+import type { ResolvedTarget } from './plan.ts'
+import type { Place, Target } from './target.ts'
 
 /**
  * Most bugs need one of two situations: an isolated leader that does not know that it was replaced and serves stale

@@ -2,7 +2,8 @@
 import { seededRandom } from '../cluster/random.ts'
 import type { ClockError, CrashPoint, NodeId, SystemEvent } from '../cluster/system.ts'
 import { type Fault, knownPick, resolveAt, resolveNodes } from './fault.ts'
-import type { FaultEvidence, Place, Target } from './plan.ts'
+import type { FaultEvidence } from './plan.ts'
+import type { Place, Target } from './target.ts'
 
 export const kill: Fault = {
   summary: 'kill nodes with SIGKILL, then restart them with the data on their disks',

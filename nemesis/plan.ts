@@ -4,6 +4,7 @@
  */
 import type { Link, NodeId } from '../cluster/system.ts'
 import type { Scenarios } from './scenario.ts'
+import type { Target } from './target.ts'
 
 export const planVersion = 1
 
@@ -94,28 +95,6 @@ export interface World {
   readonly encodesMessages?: boolean
   /** Probability that a node is killed at a crash point, each time that it passes one. Default: 0. */
   readonly crashPoints?: number
-}
-
-/** The nodes that a fault can hit if its pick says only what happens to them. */
-export const places = ['leader', 'one', 'minority', 'all'] as const
-
-export type Place = (typeof places)[number]
-
-/** The symbolic target of a fault. It becomes nodes and links only when the fault begins. */
-export interface Target {
-  /** The nodes to hit or the kind of damage: `leader`, `halves`, `slow` … `Fault.picks` lists the possible values. */
-  readonly pick: string
-  /** The nodes to hit, for faults whose pick says only what happens to them: the leader, or other nodes. */
-  readonly at?: Place
-  /**
-   * A random number, drawn with the plan. It decides which nodes `one`, `minority` or `halves` are, and how strong the
-   * fault is. Equal numbers choose the same node in every fault.
-   */
-  readonly draw: number
-  /** Node names for the pick `these`, used by scenarios and in plans written by hand. */
-  readonly nodes?: readonly NodeId[]
-  /** The nodes from which a partition separates `nodes`. Default: all others. */
-  readonly from?: readonly NodeId[]
 }
 
 /** The nodes and links that a target stood for in a run. */

@@ -4,9 +4,9 @@
  */
 import type { Random } from '../cluster/random.ts'
 import { drawTarget } from './fault.ts'
-import type { Place, Target } from './plan.ts'
 import { parseFault } from './registry.ts'
 import type { Label, Scenarios, Step } from './scenario.ts'
+import type { Place, Target } from './target.ts'
 
 export interface DrawScenariosOptions {
   /** The faults that may be used, as `NAME` or `NAME:TARGET`. */

@@ -5,7 +5,9 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Request } from '../cluster/operation.ts'
 import type { Random } from '../cluster/random.ts'
-import type { WorkloadOptions } from './workload.ts'
+
+/** All options of a workload by name. Defaults are filled in, and types were checked against the workload's `options`. */
+export type WorkloadOptions = Readonly<Record<string, number | string | boolean>>
 
 /** Op k of client c depends only on (seed, c, k). The expected value of `cas-seen` is filled in when the op is sent. */
 export interface DrawnOp {

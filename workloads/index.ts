@@ -3,11 +3,12 @@ import type { Request } from '../cluster/operation.ts'
 import { seededRandom } from '../cluster/random.ts'
 import { readOptions } from '../cluster/settings.ts'
 import { lookUp, UsageError } from '../cluster/usage.ts'
+import type { WorkloadOptions } from './generator.ts'
 import { append, counter, register } from './kv.ts'
 import { broadcast, echo, gSet, pnCounter } from './objects.ts'
 import { queue } from './queue.ts'
 import { transactions } from './transactions.ts'
-import type { Guarantee, Workload, WorkloadOptions } from './workload.ts'
+import type { Guarantee, Workload } from './workload.ts'
 
 /** The workloads for key-value stores, which are checked for linearizability. */
 export const kvWorkloads = { register, append } satisfies Record<string, Workload>

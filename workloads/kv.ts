@@ -13,8 +13,9 @@ import {
   type OpId,
   steadyOps,
   untilOk,
+  type WorkloadOptions,
 } from './generator.ts'
-import { modelGuarantee, numberOf, resultOf, type Workload, type WorkloadOptions } from './workload.ts'
+import { modelGuarantee, numberOf, resultOf, type Workload } from './workload.ts'
 
 /** Options that all workloads over keys have in common. */
 export const keyOptions = {

@@ -1,15 +1,8 @@
 /** A queue, to which clients add unique items, and from which they take them. After the faults, they empty it. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
-import { drawOps, type Generator, rate, steadyOps } from './generator.ts'
+import { drawOps, type Generator, rate, steadyOps, type WorkloadOptions } from './generator.ts'
 import { drawOperation, keyOptions, uniqueValue, weightOf } from './kv.ts'
-import {
-  type Guarantee,
-  resultOf,
-  type Violation,
-  violationOf,
-  type Workload,
-  type WorkloadOptions,
-} from './workload.ts'
+import { type Guarantee, resultOf, type Violation, violationOf, type Workload } from './workload.ts'
 
 const key = 'queue'
 /** The trial before the run, and that after the faults, use this item. */

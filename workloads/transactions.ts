@@ -8,17 +8,9 @@ import type { Matched } from 'porcupine-ts/formats'
 import type { TxnPart } from '../cluster/operation.ts'
 import type { Random } from '../cluster/random.ts'
 import { lookUp } from '../cluster/usage.ts'
-import { type DrawnOp, type OpId, steadyOps, untilOk } from './generator.ts'
+import { type DrawnOp, type OpId, steadyOps, untilOk, type WorkloadOptions } from './generator.ts'
 import { drawKey, drawReadDestination, keyOptions, uniqueValue } from './kv.ts'
-import {
-  type Guarantee,
-  modelGuarantee,
-  numberOf,
-  resultOf,
-  type Violation,
-  type Workload,
-  type WorkloadOptions,
-} from './workload.ts'
+import { type Guarantee, modelGuarantee, numberOf, resultOf, type Violation, type Workload } from './workload.ts'
 
 /** All keys belong to one store. */
 const store = 'store'

@@ -8,10 +8,7 @@ import type { Request } from '../cluster/operation.ts'
 import type { Random } from '../cluster/random.ts'
 import type { OptionSpec } from '../cluster/settings.ts'
 import { batchesOf, eventsOf } from './batches.ts'
-import type { Generator } from './generator.ts'
-
-/** All options of a workload by name. Defaults are filled in, and types were checked against the workload's `options`. */
-export type WorkloadOptions = Readonly<Record<string, number | string | boolean>>
+import type { Generator, WorkloadOptions } from './generator.ts'
 
 /** Returns the value of a number option. */
 export function numberOf(options: WorkloadOptions, name: string): number {

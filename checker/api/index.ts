@@ -9,22 +9,18 @@ export {
 } from '../check/check.ts'
 export type { CallOrReturn, SequencedOperation } from '../check/events.ts'
 export type { Progress } from '../check/watch.ts'
-export {
-  type Answer,
-  type Guarantees,
-  type WeakerConsistency,
-  type WeakerConsistencyOptions,
-  weakerConsistency,
-} from '../explain/consistency.ts'
-export { type AnomalyKind, type ExplainContext, type Explanation, explain } from '../explain/explain.ts'
+export { type WeakerConsistency, type WeakerConsistencyOptions, weakerConsistency } from '../explain/consistency.ts'
+export type { Answer, Guarantees } from '../explain/consistency-sessions.ts'
+export type { AnomalyKind, Explanation } from '../explain/evidence.ts'
+export { type ExplainContext, explain } from '../explain/explain.ts'
 export { type LongestPrefix, longestPrefix } from '../explain/longest-prefix.ts'
 export { type Minimized, type MinimizeOptions, minimize } from '../explain/minimize.ts'
 export { adviseUnknown, type UnknownAdvice } from '../explain/unknown.ts'
-export type { Model, Move, Shrinking, Simplified, Start, StepContext } from '../model.ts'
+export type { Model, Move, Procedure, Shrinking, Simplified, Start, StepContext } from '../model.ts'
 export { ModelError } from '../model-error.ts'
 export { type Arrow, type IsolationLevel, isolationLevels } from '../object-model.ts'
 export { isPending, type Operation } from '../operation.ts'
-export type { Decision, Limits, Procedure } from '../procedure.ts'
+export type { Decision, Limits } from '../procedure.ts'
 export { explainIsolation, type IsolationContext, type IsolationExplanation } from '../transactions/explain.ts'
 export { check } from './check.ts'
 export { type CheckInput, type CustomModel, checkInputOf, kvCheckInput } from './check-input.ts'

@@ -1,9 +1,9 @@
 /** The operations of one key and the latest decision about them. */
 
 import { defaultBytes, Search } from '../general/search.ts'
-import type { Model } from '../model.ts'
+import type { Model, Procedure } from '../model.ts'
 import type { Operation } from '../operation.ts'
-import { budgetExhausted, type Decision, type Limits, type Procedure } from '../procedure.ts'
+import { budgetExhausted, type Decision, type Limits } from '../procedure.ts'
 import type { PartitionResult, Verdict } from '../result.ts'
 import { replayIndexes } from './replay.ts'
 import type { Watch } from './watch.ts'

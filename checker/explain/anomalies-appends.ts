@@ -1,6 +1,7 @@
 /** Anomalies of append-only texts: each read shows which appends took effect before it. */
 
 import type { RecordedOperation } from '../formats/events/pairs.ts'
+import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,
   actionWithoutVersion,
@@ -16,7 +17,6 @@ import {
   stateOf,
   textOf,
 } from './evidence.ts'
-import type { Explanation } from './explain.ts'
 
 /** A value contains a text twice that was appended only once. */
 export const doubleAppend: Anomaly = ({ core, history, key, at }) =>

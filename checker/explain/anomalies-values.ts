@@ -15,6 +15,7 @@ import {
   writtenValue,
 } from '../register/kv-facts.ts'
 import type { KvValue } from '../register/kv-operations.ts'
+import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,
   type Evidence,
@@ -28,7 +29,6 @@ import {
   stateOf,
   writersOf,
 } from './evidence.ts'
-import type { Explanation } from './explain.ts'
 
 /** Two acknowledged compare-and-sets changed the same value, although the key had that value only once. */
 export const splitBrainCas: Anomaly = ({ core, history, key, initial, did }) => {

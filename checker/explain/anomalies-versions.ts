@@ -3,6 +3,7 @@
 import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { observedValue, writtenValue } from '../register/kv-facts.ts'
 import { changes } from '../register/kv-operations.ts'
+import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,
   actionWithoutVersion,
@@ -17,7 +18,6 @@ import {
   versionOf,
   writersOf,
 } from './evidence.ts'
-import type { Explanation } from './explain.ts'
 
 /** A version is higher than the number of changes requested until then, so a change was applied twice. */
 export const tooManyVersions: Anomaly = ({ core, history, failed, key, did }) =>

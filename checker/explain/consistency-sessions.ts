@@ -29,7 +29,27 @@ import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { isPending } from '../operation.ts'
 import { observedValue, writtenValue } from '../register/kv-facts.ts'
 import type { KvValue } from '../register/kv-operations.ts'
-import type { Answer, Guarantees, Session } from './consistency.ts'
+
+/** `unknown`: a budget ran out, or the guarantee is not defined for these operations. */
+export type Answer = 'yes' | 'no' | 'unknown'
+
+export interface Guarantees {
+  /** A session never reads a value older than its own writes. */
+  readonly readYourWrites: Answer
+  /** A session never reads a value older than one it has already read. */
+  readonly monotonicReads: Answer
+  /** The changes of a session take effect in the order of the session. */
+  readonly monotonicWrites: Answer
+  /** The changes of a session take effect after the changes that the session had seen. */
+  readonly writesFollowReads: Answer
+}
+
+/** The operations of one session in their order. Pending ones are separate, as later operations may overtake them. */
+export interface Session {
+  readonly answered: readonly RecordedOperation[]
+  /** `after` is the number of operations in `answered` that came before the pending one. */
+  readonly pending: readonly { readonly operation: RecordedOperation; readonly after: number }[]
+}
 
 /** An operation that changed the key, or the initial value, which comes before all changes. */
 type Change = RecordedOperation | 'initial'

@@ -7,7 +7,8 @@ import { appendKv, casRegister, type KvModel } from '../models/index.ts'
 import { requiredValue, writtenValue } from '../register/kv-facts.ts'
 import type { KvState, KvValue } from '../register/kv-operations.ts'
 import { plain, randomHistory, type Shape } from '../register/register-histories.fixture.ts'
-import { type Answer, type Guarantees, type Session, sessionsOf, weakerConsistency } from './consistency.ts'
+import { sessionsOf, weakerConsistency } from './consistency.ts'
+import type { Answer, Guarantees, Session } from './consistency-sessions.ts'
 
 /** Tries all interleavings. A pending operation may come anywhere after the earlier operations of its session. */
 function hasOrder(model: KvModel, sessions: readonly Session[], state: KvState = model.init()): boolean {

@@ -6,25 +6,10 @@
 
 import type { RecordedOperation } from '../formats/events/pairs.ts'
 import { groupBy } from '../group-by.ts'
-import type { KvModel } from '../models/kv.ts'
 import { byCall, isPending } from '../operation.ts'
 import { requiredValue, writtenValue } from '../register/kv-facts.ts'
-import type { KvState, KvValue } from '../register/kv-operations.ts'
-import { sessionGuarantees } from './consistency-sessions.ts'
-
-/** `unknown`: a budget ran out, or the guarantee is not defined for these operations. */
-export type Answer = 'yes' | 'no' | 'unknown'
-
-export interface Guarantees {
-  /** A session never reads a value older than its own writes. */
-  readonly readYourWrites: Answer
-  /** A session never reads a value older than one it has already read. */
-  readonly monotonicReads: Answer
-  /** The changes of a session take effect in the order of the session. */
-  readonly monotonicWrites: Answer
-  /** The changes of a session take effect after the changes that the session had seen. */
-  readonly writesFollowReads: Answer
-}
+import type { KvModel, KvState, KvValue } from '../register/kv-operations.ts'
+import { type Answer, type Guarantees, type Session, sessionGuarantees } from './consistency-sessions.ts'
 
 export interface WeakerConsistency {
   /** Whether a legal order exists that keeps the order of each session and ignores the times. */
@@ -76,13 +61,6 @@ function hasPhantomRead(operations: readonly RecordedOperation[], initial: KvVal
     const seen = isPending(each) ? undefined : requiredValue(each)
     return seen !== undefined && !written.has(seen)
   })
-}
-
-/** The operations of one session in their order. Pending ones are separate, as later operations may overtake them. */
-export interface Session {
-  readonly answered: readonly RecordedOperation[]
-  /** `after` is the number of operations in `answered` that came before the pending one. */
-  readonly pending: readonly { readonly operation: RecordedOperation; readonly after: number }[]
 }
 
 export function sessionsOf(operations: readonly RecordedOperation[]): readonly Session[] {

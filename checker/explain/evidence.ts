@@ -5,7 +5,29 @@ import { groupBy } from '../group-by.ts'
 import type { Operation } from '../operation.ts'
 import { writtenValue } from '../register/kv-facts.ts'
 import type { KvValue } from '../register/kv-operations.ts'
-import type { AnomalyKind, Explanation } from './explain.ts'
+
+/** Worst first. `no order`: the history is illegal, but shows no anomaly with a name. */
+export type AnomalyKind =
+  | 'phantom'
+  | 'value of a failed write'
+  | 'read from the future'
+  | 'double apply'
+  | 'split-brain CAS'
+  | 'split brain'
+  | 'lost acknowledged write'
+  | 'lost update'
+  | 'stale read'
+  | 'non-monotonic read'
+  | 'diverging reads'
+  | 'no order'
+
+export interface Explanation {
+  readonly kind: AnomalyKind
+  /** The sentence for users. Times are in seconds since the run began. */
+  readonly text: string
+  /** The operations that the sentence mentions. */
+  readonly operations: readonly RecordedOperation[]
+}
 
 /** Searches for one kind of anomaly. Returns `undefined` unless the history certainly shows it. */
 export type Anomaly = (evidence: Evidence) => Explanation | undefined

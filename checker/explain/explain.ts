@@ -57,33 +57,11 @@ import {
   actionOf,
   actionWithoutVersion,
   type Evidence,
+  type Explanation,
   firstOf,
   nameOf,
   timeFormatOf,
 } from './evidence.ts'
-
-/** Worst first. `no order`: the history is illegal, but shows no anomaly with a name. */
-export type AnomalyKind =
-  | 'phantom'
-  | 'value of a failed write'
-  | 'read from the future'
-  | 'double apply'
-  | 'split-brain CAS'
-  | 'split brain'
-  | 'lost acknowledged write'
-  | 'lost update'
-  | 'stale read'
-  | 'non-monotonic read'
-  | 'diverging reads'
-  | 'no order'
-
-export interface Explanation {
-  readonly kind: AnomalyKind
-  /** The sentence for users. Times are in seconds since the run began. */
-  readonly text: string
-  /** The operations that the sentence mentions. */
-  readonly operations: readonly RecordedOperation[]
-}
 
 export interface ExplainContext {
   /** All operations of the core's key, as recorded. They show which values were written again. By default the core. */

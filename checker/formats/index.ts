@@ -8,8 +8,8 @@ import { formats } from './guess.ts'
 
 export type { Json } from '../json.ts'
 export { visible } from '../visible.ts'
-export type { History, HistoryEvent, ReadOptions } from './events/history.ts'
-export { type DecodedHistory, Decoder, decode, encodeEvent, encodeHeader, type Header } from './events/jsonl.ts'
+export type { Header, History, HistoryEvent, ReadOptions } from './events/history.ts'
+export { type DecodedHistory, Decoder, decode, encodeEvent, encodeHeader } from './events/jsonl.ts'
 export {
   HistoryError,
   type Matched,

@@ -6,8 +6,9 @@ import { check } from '../check/check.ts'
 import { isLegal } from '../general/test-objects.fixture.ts'
 import type { Model } from '../model.ts'
 import type { Operation } from '../operation.ts'
-import { type BankInput, type BankOutput, bank, bankTotal } from './bank.ts'
+import { bank, bankTotal } from './bank.ts'
 import { explainChange } from './bank-change.ts'
+import type { BankInput, BankOutput } from './bank-operations.ts'
 
 interface Shape {
   readonly size: number

@@ -5,6 +5,7 @@
 import { type BankRead, type BankTransfer, guessOrder } from '../collections/bank-order.ts'
 import { groupBy } from '../group-by.ts'
 import { isFields, type Json } from '../json.ts'
+import type { Procedure } from '../model.ts'
 import {
   answerText,
   type Codec,
@@ -16,25 +17,9 @@ import {
   throwUnknownFunction,
 } from '../object-model.ts'
 import { byCall, isPending, type Operation } from '../operation.ts'
-import type { Decision, Procedure } from '../procedure.ts'
+import type { Decision } from '../procedure.ts'
 import { balanceOf, explainChange } from './bank-change.ts'
-
-interface Transfer {
-  readonly from: string
-  readonly to: string
-  readonly amount: number
-}
-
-export type BankInput =
-  | ({ readonly f: 'transfer'; readonly key?: string } & Transfer)
-  /** `isLater`: the read began after another one had ended. Only `simplify` sets it. */
-  | { readonly f: 'read'; readonly key?: string; readonly isLater?: boolean }
-
-/** The balance of each account; `null` if a read found the account without a balance. */
-export type Balances = Readonly<Record<string, number | null>>
-
-/** `null` for a transfer. */
-export type BankOutput = Balances | null
+import type { Balances, BankInput, BankOutput, Transfer } from './bank-operations.ts'
 
 export interface BankState {
   /** Whether a read has shown the balances. Before that, any balances are possible. */

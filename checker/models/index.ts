@@ -1,9 +1,11 @@
 /** The built-in models, by name. */
-import { appendKv, casRegister, type KvModel, register } from './kv.ts'
+
+import type { KvModel } from '../register/kv-operations.ts'
+import { appendKv, casRegister, register } from './kv.ts'
 
 export { type Codec, type Item, type ObjectModel, type RecordedOp, UnreadableOp } from '../object-model.ts'
-export type { KvInput, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
-export { appendKv, casRegister, type KvModel, kvModel, register, withInitial } from './kv.ts'
+export type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
+export { appendKv, casRegister, kvModel, register, withInitial } from './kv.ts'
 export { isObjectName, type ObjectName, objects } from './objects.ts'
 export {
   type WholeKvInput,

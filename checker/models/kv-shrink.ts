@@ -13,8 +13,7 @@ import {
   requiredValue,
   writtenValue,
 } from '../register/kv-facts.ts'
-import type { KvInput, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
-import type { KvModel } from './kv.ts'
+import type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
 
 type KvOperation = Operation<KvInput, KvOutput>
 type KvMove = Move<KvInput, KvOutput>

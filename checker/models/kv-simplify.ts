@@ -5,8 +5,7 @@
  */
 import type { Simplified } from '../model.ts'
 import type { Operation } from '../operation.ts'
-import type { KvInput, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
-import type { KvModel } from './kv.ts'
+import type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
 
 type KvOperation = Operation<KvInput, KvOutput>
 

@@ -2,11 +2,17 @@
  * The model of one key of a key-value store, with reads, writes, deletes, appends and compare-and-sets. `register`,
  * `cas-register` and `append-kv` are this model with some of these functions.
  */
-import type { Model } from '../model.ts'
+import type { Procedure } from '../model.ts'
 import type { Operation } from '../operation.ts'
-import type { Procedure } from '../procedure.ts'
 import { appends } from '../register/appends.ts'
-import { changes, type KvInput, type KvOutput, type KvState, type KvValue } from '../register/kv-operations.ts'
+import {
+  changes,
+  type KvInput,
+  type KvModel,
+  type KvOutput,
+  type KvState,
+  type KvValue,
+} from '../register/kv-operations.ts'
 import { registerSearch } from '../register/search.ts'
 import { versions } from '../register/versions.ts'
 import { relaxedKv, removableGroups } from './kv-core.ts'
@@ -14,11 +20,6 @@ import { shrinkingKv } from './kv-shrink.ts'
 import { simplifyKv } from './kv-simplify.ts'
 
 const refused: readonly KvState[] = []
-
-export interface KvModel extends Model<KvState, KvInput, KvOutput> {
-  /** The functions of this model. Other functions are an error. */
-  readonly functions: readonly KvInput['f'][]
-}
 
 /** Creates a model with these functions. Keys are absent at first. */
 export function kvModel(functions: readonly KvInput['f'][]): KvModel {

@@ -1,8 +1,7 @@
 /** The model of a whole key-value store as one object, for operations that touch several keys at once. */
 import { groupBy } from '../group-by.ts'
 import type { Model } from '../model.ts'
-import type { KvInput, KvOutput, KvState } from '../register/kv-operations.ts'
-import type { KvModel } from './kv.ts'
+import type { KvInput, KvModel, KvOutput, KvState } from '../register/kv-operations.ts'
 
 /** One operation on a key, or several at one moment. */
 export type WholeKvInput = KvInput | { readonly f: 'txn'; readonly value: readonly KvInput[] }

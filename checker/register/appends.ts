@@ -18,8 +18,10 @@
  *   - In a linearization of the register, no read and no compare-and-set can take effect between a write of the value
  *     that is never read and the next write of a root. So it does not matter which text the appends in between produce.
  */
+
+import type { Procedure } from '../model.ts'
 import { isPending, type Operation } from '../operation.ts'
-import { type Procedure, refuseForMemory } from '../procedure.ts'
+import { refuseForMemory } from '../procedure.ts'
 import { writtenValue } from './kv-facts.ts'
 import type { KvInput, KvOutput, KvState, KvValue } from './kv-operations.ts'
 import { type Effect, none, nothing, withPositions } from './operations.ts'

@@ -1,4 +1,10 @@
 /** The operations and the state of one key of a key-value store. */
+import type { Model } from '../model.ts'
+
+export interface KvModel extends Model<KvState, KvInput, KvOutput> {
+  /** The functions of this model. Other functions are an error. */
+  readonly functions: readonly KvInput['f'][]
+}
 
 /** A stored value; `null` means that the key is absent. */
 export type KvValue = string | number | boolean | null

@@ -65,7 +65,9 @@
  *
  * `search-moves.test.ts` compares the rules with brute force, configuration by configuration.
  */
-import { budgetExhausted, type Decision, type Limits, type Procedure, refuseForMemory } from '../procedure.ts'
+
+import type { Procedure } from '../model.ts'
+import { budgetExhausted, type Decision, type Limits, refuseForMemory } from '../procedure.ts'
 import { orderOfBlocks } from './block-order.ts'
 import { blocksOf } from './blocks.ts'
 import type { KvInput, KvOutput, KvState } from './kv-operations.ts'

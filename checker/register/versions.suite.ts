@@ -6,9 +6,8 @@
 import { type Chance, chances } from '../chances.fixture.ts'
 import { replay } from '../check/check.ts'
 import { kvModel } from '../models/index.ts'
-import type { KvModel } from '../models/kv.ts'
 import { isPending, type Operation } from '../operation.ts'
-import type { KvInput, KvOutput, KvState, KvValue } from './kv-operations.ts'
+import type { KvInput, KvModel, KvOutput, KvState, KvValue } from './kv-operations.ts'
 
 export type KvOperation = Operation<KvInput, KvOutput>
 export interface HistoryShape {

@@ -13,9 +13,9 @@
  * The replay proves that a history is valid. If no change is left for a missing version, the history is illegal, unless
  * there had been a choice between different changes. Then the history is left to the general search.
  */
-import type { Model } from '../model.ts'
+import type { Model, Procedure } from '../model.ts'
 import { isPending, type Operation } from '../operation.ts'
-import { type Decision, type Limits, type Procedure, refuseForMemory } from '../procedure.ts'
+import { type Decision, type Limits, refuseForMemory } from '../procedure.ts'
 import { contradictionInOrder, type Place, sortByVersion } from '../version-order.ts'
 import { textOf } from './appends.ts'
 import { requiredValue, writtenValue } from './kv-facts.ts'

@@ -1,10 +1,10 @@
 /** Decides whether an isolation level allows a history of transactions, and proves it by an order or by a contradiction. */
 import { replayIndexes } from '../check/replay.ts'
 import { search } from '../general/search.ts'
-import type { Model } from '../model.ts'
+import type { Model, Procedure } from '../model.ts'
 import type { IsolationLevel } from '../object-model.ts'
 import { isPending } from '../operation.ts'
-import { type Decision, type Limits, type Procedure, refuseForMemory } from '../procedure.ts'
+import { type Decision, type Limits, refuseForMemory } from '../procedure.ts'
 import { endOf, type Point } from './graph/graph.ts'
 import { type Arranged, Arranger } from './graph/order.ts'
 import { distinctLevels, implies, rules } from './spec/levels.ts'

@@ -1,11 +1,24 @@
 /** Builds the view of a node that the functions of a definition get. */
 import { randomInt } from 'node:crypto'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { DefinitionError } from '../definition-error.ts'
 import { freePorts } from '../network/free-ports.ts'
 import type { NodePorts, SharedPort } from '../network/links.ts'
 import type { NodeId } from '../system.ts'
 import type { DefinedNode, SystemDefinition } from './definition.ts'
+
+/** Creates the directory of a node, and the files of its definition that are not there yet. Returns their names. */
+export function prepareDirectory(definition: SystemDefinition, node: DefinedNode): string[] {
+  mkdirSync(node.dir, { recursive: true })
+  const missing = Object.entries(definition.files?.(node) ?? {}).filter(([name]) => !existsSync(join(node.dir, name)))
+  for (const [name, text] of missing) {
+    const path = join(node.dir, name)
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, text)
+  }
+  return missing.map(([name]) => name)
+}
 
 export const loopback = '127.0.0.1'
 

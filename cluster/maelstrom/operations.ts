@@ -3,7 +3,8 @@
  * The workloads: https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md
  */
 import { type Operations, type StoredValue, SurelyFailed } from '../definitions/definition.ts'
-import type { Body, MaelstromClient } from './router.ts'
+import type { MaelstromClient } from './router.ts'
+import type { Body } from './services.ts'
 
 /** Error codes that prove that a request did not and will not take effect. All others leave it open. */
 const definiteCodes = [1, 10, 11, 12, 14, 20, 21, 22, 30]

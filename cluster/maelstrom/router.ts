@@ -10,15 +10,7 @@ import { readable } from '../processes/foreign-text.ts'
 import type { Random } from '../random.ts'
 import type { Link, LinkWeather, NodeId, NodeMessage } from '../system.ts'
 import type { LineRouter } from '../third-party/external-process.ts'
-import { createServices, type Service } from './services.ts'
-
-export interface Body {
-  /** Messages between nodes may have none. */
-  readonly type?: string
-  readonly msg_id?: number
-  readonly in_reply_to?: number
-  readonly [field: string]: unknown
-}
+import { type Body, createServices, type Service } from './services.ts'
 
 /** A client with its own id, which sends all its requests to one node. */
 export interface MaelstromClient {

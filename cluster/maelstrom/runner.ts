@@ -7,7 +7,8 @@ import { seededRandom } from '../random.ts'
 import type { NodeId } from '../system.ts'
 import { ExternalRunner } from '../third-party/external-runner.ts'
 import { operationsOf } from './operations.ts'
-import { type Body, Router } from './router.ts'
+import { Router } from './router.ts'
+import type { Body } from './services.ts'
 
 export interface MaelstromOptions {
   readonly definition: MaelstromDefinition

@@ -4,7 +4,14 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Random } from '../random.ts'
-import type { Body } from './router.ts'
+
+export interface Body {
+  /** Messages between nodes may have none. */
+  readonly type?: string
+  readonly msg_id?: number
+  readonly in_reply_to?: number
+  readonly [field: string]: unknown
+}
 
 /** Executes the request of a node and returns the body of the reply. */
 export type Service = (request: Body, node: string) => Body

@@ -7,7 +7,7 @@ import type { Env, NetworkListener, ReportedEvent, Unreachable } from '../env.ts
 import { MachineClock } from '../faults/clock.ts'
 import type { NodeProgram, NodeSetup, RunningNode } from '../program.ts'
 import type { ApiAnswer, ApiRequest } from '../program-api.ts'
-import type { RaftEvent } from '../raft-kv/audit/trace.ts'
+import type { RaftEvent } from '../raft-kv/audit/events.ts'
 import type { Message } from '../raft-kv/raft/message.ts'
 import type { Random } from '../random.ts'
 import type { CrashPoint, NodeId } from '../system.ts'

@@ -4,13 +4,8 @@ import { existsSync, rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { faultsOf } from '../../nemesis/plan.ts'
 import { causeOf, findingNamed } from '../../results/findings/causes.ts'
-import {
-  type Example,
-  type Finding,
-  passesToExclude,
-  type Sighting,
-  withSighting,
-} from '../../results/findings/findings.ts'
+import type { Example, Finding, Sighting } from '../../results/findings/finding.ts'
+import { passesToExclude, withSighting } from '../../results/findings/findings.ts'
 import { storeFindings } from '../../results/findings/store.ts'
 import { reasonOf } from '../../results/store/disk.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'

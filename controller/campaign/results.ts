@@ -3,13 +3,8 @@
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
-import {
-  type CampaignRun,
-  type Finding,
-  findingsOf,
-  isExplained,
-  signatureOf,
-} from '../../results/findings/findings.ts'
+import type { Finding } from '../../results/findings/finding.ts'
+import { type CampaignRun, findingsOf, isExplained, signatureOf } from '../../results/findings/findings.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'

@@ -1,7 +1,8 @@
 /** Turns a failed run into the example of a finding: a small plan that fails in the same way, and how often it does. */
 import { basename } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
-import { type Example, type Rate, signatureOf } from '../../results/findings/findings.ts'
+import type { Example, Rate } from '../../results/findings/finding.ts'
+import { signatureOf } from '../../results/findings/findings.ts'
 import { explanationOf, type Outcome } from '../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { type Trials, type Tried, type TryOptions, tryPlans } from '../batch/try-plans.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Finding } from '../../results/findings/findings.ts'
+import type { Finding } from '../../results/findings/finding.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { trialsWith } from '../batch/trials.fixture.ts'
 import { reviewFindings } from '../campaign/examples.ts'

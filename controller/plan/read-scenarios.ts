@@ -1,6 +1,6 @@
 /** Checks the form of the scenarios in a plan that was stored or written by hand. */
 import type { Step } from '../../nemesis/scenario.ts'
-import { isFields } from '../../results/store/run.ts'
+import { isFields } from '../../results/store/fields.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

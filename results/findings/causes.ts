@@ -3,7 +3,7 @@
  * so these runs have different signatures. Their finding has the signature with the worst outcome, and all of them name it.
  */
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
-import type { Finding, FindingStatus, KnownIssue, Sighting } from './findings.ts'
+import type { Finding, FindingStatus, KnownIssue, Sighting } from './finding.ts'
 
 export const worstFirst: readonly OutcomeName[] = ['illegal', 'invariant', 'node-crash', 'harness', 'stuck', 'unknown']
 

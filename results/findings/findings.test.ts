@@ -4,15 +4,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { illegalRun, stuckRun } from '../store/examples.fixture.ts'
 import type { OutcomeName } from '../store/outcome.ts'
-import {
-  type Finding,
-  type FindingStatus,
-  findingsOf,
-  isExplained,
-  knownIssue,
-  signatureOf,
-  withSighting,
-} from './findings.ts'
+import type { Finding, FindingStatus } from './finding.ts'
+import { findingsOf, isExplained, knownIssue, signatureOf, withSighting } from './findings.ts'
 import { isOpen, rowOf } from './rows.ts'
 import { readFindings, storeFindings } from './store.ts'
 

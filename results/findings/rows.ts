@@ -5,7 +5,8 @@ import { faultsOf } from '../../nemesis/plan.ts'
 import { count, plural } from '../report/figures.ts'
 import { visible } from '../report/html.ts'
 import type { OutcomeName } from '../store/outcome.ts'
-import { type Finding, type FindingStatus, type Rate, type Sighting, unexplainedBy } from './findings.ts'
+import type { Finding, FindingStatus, Rate, Sighting } from './finding.ts'
+import { unexplainedBy } from './findings.ts'
 
 /** A finding as its last campaign saw it. */
 export interface FindingRow extends Sighting {

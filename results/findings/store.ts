@@ -3,10 +3,11 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../../cluster/usage.ts'
 import { lockDirectory } from '../store/disk.ts'
-import { isFields } from '../store/run.ts'
+import { isFields } from '../store/fields.ts'
 import { writeAtomically } from '../store/store.ts'
 import { causeOf, isWorse, oneForEachCause } from './causes.ts'
-import { type Finding, knownIssue, type Sighting } from './findings.ts'
+import type { Finding, Sighting } from './finding.ts'
+import { knownIssue } from './findings.ts'
 
 const findingsFile = 'findings.json'
 const version = 1

@@ -1,7 +1,8 @@
 /** The picture of an anomaly: its operations, what a single copy would hold, and what happened to the nodes meanwhile. */
 import { corePicture, type Row } from 'porcupine-ts/visualize'
+import type { ShownOperation } from '../store/operations.ts'
 import { actorOf } from '../store/operations.ts'
-import type { Anomaly, ShownOperation } from '../store/outcome.ts'
+import type { Anomaly } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { leaderships } from '../store/statistics.ts'
 import { bandsOf } from './data.ts'

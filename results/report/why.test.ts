@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { SystemEvent } from '../../cluster/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
-import type { ShownOperation } from '../store/outcome.ts'
+import type { ShownOperation } from '../store/operations.ts'
 import { commonIn, type Situation, whyOf } from './why.ts'
 
 const started = ['n1', 'n2', 'n3'].map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))

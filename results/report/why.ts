@@ -4,7 +4,8 @@
  */
 import type { BrokenInvariant, SystemEvent } from '../../cluster/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
-import type { Outcome, ShownOperation } from '../store/outcome.ts'
+import type { ShownOperation } from '../store/operations.ts'
+import type { Outcome } from '../store/outcome.ts'
 import { type Leadership, leaderships } from '../store/statistics.ts'
 import { count, duration, moment } from './figures.ts'
 import { statesOf } from './lane-states.ts'

@@ -1,6 +1,7 @@
 /** What the web interface opens on: the findings of all campaigns that someone has to look at. */
 import { join } from 'node:path'
-import { byImportance, type Finding, type Sighting } from '../findings/findings.ts'
+import type { Finding, Sighting } from '../findings/finding.ts'
+import { byImportance } from '../findings/findings.ts'
 import { exampleText, type FindingRow, rowOf, seenText, statusText } from '../findings/rows.ts'
 import { readFindings } from '../findings/store.ts'
 import { count, plural } from '../report/figures.ts'

@@ -5,7 +5,8 @@
 import { closeSync, lstatSync, openSync, readSync, statSync } from 'node:fs'
 import type { ServerResponse } from 'node:http'
 import { join } from 'node:path'
-import { files, isFields } from '../store/run.ts'
+import { isFields } from '../store/fields.ts'
+import { files } from '../store/run.ts'
 
 export interface LiveState {
   /** Whether the run has an outcome. */

@@ -7,13 +7,13 @@ import type { SystemEvent } from '../../cluster/system.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { type FaultEvidence, type Plan, planVersion } from '../../nemesis/plan.ts'
 import { reasonOf } from './disk.ts'
+import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
 import { operationsOf } from './operations.ts'
 import { isOutcome } from './outcome.ts'
 import {
   type Environment,
   files,
-  isFields,
   type LoadedRun,
   latest,
   type RunWithoutHistory,

@@ -4,7 +4,20 @@
  * show when the system was unavailable.
  */
 import { HistoryError, type HistoryEvent, type Json, type Matched, matched } from 'porcupine-ts/formats'
-import type { ShownOperation } from './outcome.ts'
+
+/** An operation as shown in a report; times in µs since the start of the run. */
+export interface ShownOperation {
+  readonly process: number
+  readonly client?: number
+  readonly node?: string
+  readonly f: string
+  readonly key?: string
+  /** Request and answer as text, such as `cas 3 → 4: found 7 (version 12)`. */
+  readonly text: string
+  readonly callUs: number
+  /** Absent if it never returned. It may then have taken effect at any later time. */
+  readonly returnUs?: number
+}
 
 /** The ops of a history in order of invocation. None if its events contradict each other, which the checker reports. */
 export function operationsOf(history: readonly HistoryEvent[]): readonly Matched[] {

@@ -4,7 +4,8 @@ import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
 import type { AuditResult, NodeStatus } from '../../cluster/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
-import { isFields } from './run.ts'
+import { isFields } from './fields.ts'
+import type { ShownOperation } from './operations.ts'
 import type { Counts, FaultCounts } from './statistics.ts'
 
 /** Only `valid` is a pass. The signs are there so that no reader has to rely on colour. */
@@ -39,20 +40,6 @@ export function lookOf(outcome: OutcomeName | undefined): { sign: string; tone: 
 /** Whether an outcome is a finding. A vacuous run only proves little. */
 export function isFailure(outcome: OutcomeName): boolean {
   return outcome !== 'valid' && outcome !== 'vacuous'
-}
-
-/** An operation as shown in a report; times in µs since the start of the run. */
-export interface ShownOperation {
-  readonly process: number
-  readonly client?: number
-  readonly node?: string
-  readonly f: string
-  readonly key?: string
-  /** Request and answer as text, such as `cas 3 → 4: found 7 (version 12)`. */
-  readonly text: string
-  readonly callUs: number
-  /** Absent if it never returned. It may then have taken effect at any later time. */
-  readonly returnUs?: number
 }
 
 export interface Anomaly {

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { Header, HistoryEvent, Matched } from 'porcupine-ts/formats'
 import type { SystemEvent } from '../../cluster/system.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
+import { type Fields, isFields } from './fields.ts'
 import type { StoredMessage } from './messages.ts'
 import type { Outcome } from './outcome.ts'
 
@@ -92,8 +93,6 @@ export const files = {
 /** Name of the link to the newest run. */
 export const latest = 'latest'
 
-type Fields = Readonly<Record<string, unknown>>
-
 /**
  * What an earlier version of faultline wrote is translated when the file is read, so that all other code knows only
  * today's shape. For each file, these are the steps from version 0, which did not say its version, to the current one.
@@ -129,8 +128,4 @@ function renamed(value: unknown, before: string, now: string): unknown {
   if (!isFields(value) || !(before in value)) return value
   const { [before]: content, ...others } = value
   return { ...others, [now]: content }
-}
-
-export function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -1,7 +1,18 @@
 /** A history, as the readers of all formats return it, and the options for reading one. */
 import type { Json } from '../../json.ts'
 import type { KvValue } from '../../register/kv-operations.ts'
-import type { Header } from './jsonl.ts'
+
+/** The first line. It can have further fields, such as the seed, the plan and versions. */
+export interface Header {
+  /** The version of the format. */
+  readonly 'faultline-history': 1
+  readonly workload: string
+  /** A key of `models` or `objects`. */
+  readonly model: string
+  /** The initial value of every key. If missing, keys are absent at first. */
+  readonly initial?: KvValue
+  readonly [field: string]: Json | undefined
+}
 
 export interface History {
   readonly events: readonly HistoryEvent[]

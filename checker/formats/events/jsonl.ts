@@ -4,24 +4,10 @@
  * can be read alone, by a person or by `jq`, and a line that was cut off by a crash is detected.
  */
 
-import type { Json } from '../../json.ts'
 import { isModelName, isObjectName } from '../../models/index.ts'
-import type { KvValue } from '../../register/kv-operations.ts'
 import { FormatError, type Text } from '../text/text.ts'
 import { ValueReader } from '../text/value-reader.ts'
-import type { History, HistoryEvent, ReadOptions } from './history.ts'
-
-/** The first line. It can have further fields, such as the seed, the plan and versions. */
-export interface Header {
-  /** The version of the format. */
-  readonly 'faultline-history': 1
-  readonly workload: string
-  /** A key of `models` or `objects`. */
-  readonly model: string
-  /** The initial value of every key. If missing, keys are absent at first. */
-  readonly initial?: KvValue
-  readonly [field: string]: Json | undefined
-}
+import type { Header, History, HistoryEvent, ReadOptions } from './history.ts'
 
 /** Return one line, including the line break. */
 export const encodeHeader: (header: Header) => string = encodeLine

@@ -1,7 +1,26 @@
 /** What the answer of a key-value store says, in all the forms that clients record. */
 import { type Fields, isFields, type Json, unknownFields } from '../../json.ts'
 import { plainName } from '../events/functions.ts'
+import type { HistoryEvent } from '../events/history.ts'
 import { type AnswerRole, answerRoleOf, outcomeIn } from './roles.ts'
+
+/** An event as it was recorded. */
+export interface Op {
+  readonly type: HistoryEvent['type']
+  readonly process: number
+  readonly f: string
+  readonly error: string | undefined
+  /** Offset in the text. */
+  readonly at: number
+  readonly index: number
+  /** In nanoseconds. */
+  readonly time: bigint | undefined
+  readonly key: Json
+  /** The argument of an invocation, the answer of a completion. */
+  readonly value: Json
+  /** Further facts about the answer. */
+  readonly answer: Answer
+}
 
 /** The recorded answer to an operation. `value` is the returned value, or an object with fields of these roles. */
 export type Answer = { readonly [role in AnswerRole | 'value']?: Json | undefined }

@@ -2,9 +2,14 @@
 import type { Json } from '../../json.ts'
 import { FormatError } from '../text/text.ts'
 import { Unreadable, ValueReader } from '../text/value-reader.ts'
-import type { Row } from './csv.ts'
 import type { RawRecord, Records } from './records.ts'
 import { type Role, timeRoles } from './roles.ts'
+
+export interface Row {
+  /** Offset in the text. */
+  readonly at: number
+  readonly cells: readonly string[]
+}
 
 export interface Table {
   readonly rows: readonly Row[]

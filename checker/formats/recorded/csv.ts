@@ -15,15 +15,9 @@ import {
   wholeOf,
   withLineFeeds,
 } from '../text/text.ts'
-import { cellValues } from './csv-cells.ts'
+import { cellValues, type Row } from './csv-cells.ts'
 import { isNemesis, type RawRecord, type Records } from './records.ts'
 import { isSkipped, likelyRole } from './roles.ts'
-
-export interface Row {
-  /** Offset in the text. */
-  readonly at: number
-  readonly cells: readonly string[]
-}
 
 interface Header extends Row {
   readonly separator: string

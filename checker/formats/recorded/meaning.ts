@@ -16,30 +16,12 @@ import {
   takesNothing,
   withPlainNames,
 } from '../events/functions.ts'
-import type { History, HistoryEvent, ReadOptions } from '../events/history.ts'
+import type { History, ReadOptions } from '../events/history.ts'
 import type { Draft } from '../events/order.ts'
-import { type Answer, endingOf, endOf, isOpaque, isRepeated } from './answers.ts'
+import { endingOf, endOf, isOpaque, isRepeated, type Op } from './answers.ts'
 import { type RepeatsContext, repeatingFunctions } from './repeats.ts'
 import { isIgnored, isSkipped, outcomeIn } from './roles.ts'
 import { lacksInvocations, noInvocations, refuseJoinedLists, withAnyValues, withWrites } from './transactions.ts'
-
-/** An event as it was recorded. */
-export interface Op {
-  readonly type: HistoryEvent['type']
-  readonly process: number
-  readonly f: string
-  readonly error: string | undefined
-  /** Offset in the text. */
-  readonly at: number
-  readonly index: number
-  /** In nanoseconds. */
-  readonly time: bigint | undefined
-  readonly key: Json
-  /** The argument of an invocation, the answer of a completion. */
-  readonly value: Json
-  /** Further facts about the answer. */
-  readonly answer: Answer
-}
 
 type Fail = (message: string, at: number) => never
 

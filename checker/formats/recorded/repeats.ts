@@ -1,7 +1,7 @@
 /** Finds the responses that say nothing, as they only repeat their argument: `:ok :enqueue 1` after `:invoke :enqueue 1`. */
 import { groupBy } from '../../group-by.ts'
 import { functionOf, isTxnFunction, takesNothing } from '../events/functions.ts'
-import type { Op } from './meaning.ts'
+import type { Op } from './answers.ts'
 
 export interface RepeatsContext {
   /** Whether the ops are in the order in which they happened. Otherwise their times show that order. */

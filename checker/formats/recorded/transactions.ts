@@ -3,7 +3,7 @@ import type { Json } from '../../json.ts'
 import { anyValue, inRequestOrder, isAnyValue, partIn } from '../../transactions/codec.ts'
 import { isTxnFunction } from '../events/functions.ts'
 import type { HistoryEvent } from '../events/history.ts'
-import type { Op } from './meaning.ts'
+import type { Op } from './answers.ts'
 
 /** Whether a value is a list of reads, writes and appends, in any spelling. */
 export function hasParts(value: Json | undefined): boolean {

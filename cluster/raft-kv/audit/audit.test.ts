@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import type { AuditResult, Reading } from '../../system.ts'
 import type { NodeId } from '../raft/message.ts'
 import { Audit } from './audit.ts'
+import type { RaftEvent, TermRuns } from './events.ts'
 import { type InvariantName, invariants } from './invariants.ts'
-import type { RaftEvent, TermRuns } from './trace.ts'
 
 type Step = readonly [node: NodeId, event: RaftEvent]
 

@@ -4,9 +4,9 @@
  */
 import type { AuditResult, BrokenInvariant } from '../../system.ts'
 import { AuditedCluster } from './cluster.ts'
+import type { TracedEvent } from './events.ts'
 import { electedWithoutMajority, type InvariantName, invariants } from './invariants.ts'
 import { Readings } from './readings.ts'
-import type { TracedEvent } from './trace.ts'
 import { mergedTraces } from './trace.ts'
 
 const checks = Object.entries(invariants) as [InvariantName, (typeof invariants)[InvariantName]][]

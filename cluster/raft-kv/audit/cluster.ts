@@ -1,7 +1,7 @@
 /** What the audit knows of a cluster. Only the order of events within each node matters, not between nodes. */
 import type { NodeId } from '../raft/message.ts'
+import type { RaftEvent } from './events.ts'
 import { TermLog } from './term-log.ts'
-import type { RaftEvent } from './trace.ts'
 
 export interface AuditedNode {
   readonly id: NodeId

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../raft/message.ts'
 import { type AuditedCluster, type AuditedNode, commandsIn, type Election } from './cluster.ts'
-import type { RaftEvent } from './trace.ts'
+import type { RaftEvent } from './events.ts'
 
 /** How an event breaks an invariant. */
 export interface Break {

@@ -4,7 +4,7 @@
  * the logs of the nodes contain.
  */
 import type { NodeId } from '../raft/message.ts'
-import type { RaftEvent, TracedEvent } from './trace.ts'
+import type { RaftEvent, TracedEvent } from './events.ts'
 
 /** What earlier lines of the same log have told. */
 interface Known {

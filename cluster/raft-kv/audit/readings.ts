@@ -6,8 +6,8 @@
 import type { QuotedLine, Reading } from '../../system.ts'
 import type { NodeId } from '../raft/message.ts'
 import type { AuditedCluster, AuditedNode, Election } from './cluster.ts'
+import type { TracedEvent } from './events.ts'
 import { electedWithoutMajority } from './invariants.ts'
-import type { TracedEvent } from './trace.ts'
 
 interface Refusal {
   readonly traced: TracedEvent

@@ -1,6 +1,6 @@
 /** The terms of a log's entries. Entries of the same term follow each other, so only the first of each run is stored. */
 import type { LogPosition } from '../raft/message.ts'
-import type { TermRuns } from './trace.ts'
+import type { TermRuns } from './events.ts'
 
 interface Run {
   readonly from: number

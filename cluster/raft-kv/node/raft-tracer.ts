@@ -4,7 +4,7 @@
  */
 import { crc32 } from 'node:zlib'
 import type { Env } from '../../env.ts'
-import type { RaftEvent, TermRuns } from '../audit/trace.ts'
+import type { RaftEvent, TermRuns } from '../audit/events.ts'
 import { isAboutNextTerm } from '../raft/election.ts'
 import { maxApplied } from '../raft/log.ts'
 import type { Entry, HardState, LogPosition, Message, NodeId } from '../raft/message.ts'
