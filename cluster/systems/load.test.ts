@@ -19,3 +19,16 @@ test.each([
   const node = { id: 'n1', index: 0, dir: directory, ...ports, all: [], others: [], options: {} }
   expect('start' in loaded && loaded.start(node)).toEqual(words.map((word) => word.replace('DIR', directory)))
 })
+
+test.each([
+  ['store.YAML', '\n'],
+  ['store.yaml', '\r\n'],
+  ['store.Yml', '\r'],
+])('%s with the line ending %j loads', (name, ending) => {
+  const directory = mkdtempSync(join(tmpdir(), 'faultline-load-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const lines = ['nodes: 2', 'ports: { http: both }', 'start: store', 'operations:']
+  const operations = ["  read: { request: 'GET /{key}' }", "  write: { request: 'PUT /{key}', body: '{value}' }"]
+  writeFileSync(join(directory, name), [...lines, ...operations, ''].join(ending))
+  expect(loadDefinition(join(directory, name))).toMatchObject({ nodes: 2, operations: { write: expect.any(Function) } })
+})

@@ -16,15 +16,15 @@ const dataExtensions = ['.yaml', '.yml', '.json']
 
 /** Whether a name means a file, and not one of the built-in systems. */
 export function isDefinitionFile(name: string): boolean {
-  return name.includes('/') || [...codeExtensions, ...dataExtensions].includes(extname(name))
+  return name.includes('/') || [...codeExtensions, ...dataExtensions].includes(extname(name).toLowerCase())
 }
 
 /** Throws a `DefinitionError` that says what is wrong. */
 export function loadDefinition(name: string): SystemDefinition | MaelstromDefinition | ClusterDefinition {
   const path = resolve(name)
   if (!existsSync(path)) throw new DefinitionError(`there is no file ${path}`)
-  const isData = dataExtensions.includes(extname(path))
-  const text = isData ? readFileSync(path, 'utf8') : ''
+  const isData = dataExtensions.includes(extname(path).toLowerCase())
+  const text = isData ? readFileSync(path, 'utf8').replace(/\r\n?/g, '\n') : ''
   const directory = dirname(path)
   const definition = isData
     ? (maelstromTemplate(text) ?? clusterTemplate(text, directory) ?? templateDefinition(text, directory))
