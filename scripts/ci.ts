@@ -1,0 +1,58 @@
+/** The steps behind `.ci/run`. All of them run, also after a failure. The last line of the output has the counts. */
+import { existsSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { $, which } from 'zx'
+
+/** Debian's packages, by a program that each one contains. Tests that need a missing one are skipped, and say so. */
+const packages = {
+  chromium: 'chromium',
+  etcd: 'etcd-server',
+  'redis-server': 'redis-server',
+  'nats-server': 'nats-server',
+  strace: 'strace',
+  ip: 'iproute2',
+  nft: 'nftables',
+  pg_ctlcluster: 'postgresql',
+  mariadbd: 'mariadb-server',
+  '/usr/share/zookeeper/bin/zkServer.sh': 'zookeeper',
+}
+
+const sh = $({ nothrow: true, stdio: 'inherit' })
+
+await installPackages()
+await installMongodb()
+rmSync('.cache', { recursive: true, force: true })
+const checked = await sh`npm run check`
+const started = await sh`npm start -- --quiet`
+// The correct nodes under all faults, and three known bugs, three runs of each; two runs at a time.
+const zoo = await Promise.all(
+  [
+    ['none', 'vote-no-log-check'],
+    ['leader-local-read', 'rpc-failure-counts-as-vote'],
+  ].map((bugs) => sh`node controller/launch.js zoo --simulated 0 --runs 3 --at-least 2 ${bugs}`),
+)
+const summary = await sh`npm run --silent summary`
+// Exit code 2 says that the run proves little, as a fault had no effect; 1 is a finding, and 3 a failure of the tester.
+const steps = [checked, ...(started.exitCode === 2 ? [] : [started]), ...zoo, summary]
+process.exitCode = steps.every(({ ok }) => ok) ? 0 : 1
+
+async function installPackages(): Promise<void> {
+  const missing = Object.entries(packages).flatMap(([program, name]) => (isInstalled(program) ? [] : name))
+  if (missing.length > 0) await sh`apt-get update -qq && apt-get install -qqy --no-install-recommends ${missing}`
+}
+
+/** Debian has no MongoDB. Only its server goes on PATH, as the environment also has its own openssl and other tools. */
+async function installMongodb(): Promise<void> {
+  if (isInstalled('mongod') || !isInstalled('micromamba')) return
+  const folder = join(tmpdir(), 'faultline-mongodb')
+  const server = join(folder, 'env/bin/mongod')
+  if (!existsSync(server)) await sh`micromamba create -qy -p ${folder}/env --override-channels -c conda-forge mongodb`
+  if (!existsSync(server)) return
+  await sh`ln -sf ${server} ${folder}/mongod`
+  process.env.PATH += delimiter + folder
+}
+
+function isInstalled(program: string): boolean {
+  return which.sync(program, { nothrow: true }) !== null
+}
