@@ -15,7 +15,7 @@ import { isAllowed } from './testing/brute-force.fixture.ts'
 import { historyOf, modelOf, randomHistory, shapes, storeHistory } from './testing/histories.fixture.ts'
 
 /** FAULTLINE_HISTORIES=20000 checks 100,000 histories in all, which takes some minutes. */
-const rounds = Number(process.env.FAULTLINE_HISTORIES ?? caseCount(480))
+const rounds = Number(process.env.FAULTLINE_HISTORIES ?? caseCount(1600))
 
 const verdictOf = (level: IsolationLevel, history: readonly Transaction[], maxConfigurations = 5_000_000) =>
   check(transactions.withIsolation!(level), history, { maxConfigurations }).verdict
