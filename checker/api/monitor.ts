@@ -1,4 +1,4 @@
-/** Checks a history while it grows: raises an alarm as soon as it is illegal, and finally reports what was verified. */
+/** Checks a history while it grows. Raises an alarm as soon as it is illegal, and gives a verdict at the end. */
 export { type HistoryAlarm, HistoryMonitor, kvReductions } from '../monitor/history-monitor.ts'
 export type { Alarm, KeyReport, OperationEvent, OperationEvent as Happening } from '../monitor/key-monitor.ts'
 export { Monitor, type MonitorOptions, type MonitorReport } from '../monitor/monitor.ts'

@@ -17,7 +17,7 @@ import { Visited } from './visited.ts'
 /** `likely first` tries the latest pending operation first, as most take effect soon or never; `depth first` the oldest. */
 export type Strategy = 'likely first' | 'depth first'
 
-/** A return is worth this much. Priorities are integers, which need no memory of their own. */
+/** The priority that one passed return adds. It keeps priorities integers, which V8 stores without allocating. */
 const scale = 64
 
 /** The costs of alternatives, in returns. They are tuned on the rows of the benchmark that have their own model. */

@@ -43,7 +43,7 @@ type AnyModel = ObjectModel<unknown, unknown, unknown>
 type Explain = NonNullable<AnyModel['explain']>
 
 export interface BuiltInModel extends AnyModel {
-  /** Without a context, it explains the core as a history of its own, and returns only the sentence. */
+  /** Without the third argument, it treats the core as the whole history and returns only the sentence. */
   readonly explain?: ((core: Parameters<Explain>[0], at: Parameters<Explain>[1]) => string | undefined) & Explain
 }
 

@@ -53,7 +53,7 @@ export const versionedKv: ObjectModel<VersionedState, VersionedInput, VersionedO
     if (input.f === 'get') return output?.f === 'get' && output.version < state.version
     return output?.f === 'put' && output.result === 'applied' && input.version < state.version
   },
-  // From an unknown state, a get changes what is known.
+  // A get replaces an unknown state with the one that it saw, so it is not read-only here.
   shrinking: () => ({
     anyStart: () => [{ ...versionedKv, init: () => undefined, readOnly: () => false }],
     moves: () => [],

@@ -59,7 +59,7 @@ export function decide(
   try {
     const batches = batchesOf(recorded)
     for (const batch of batches) {
-      // Events that contradict each other have no operations, and the checker says what is wrong with them.
+      // A single batch gets the raw events, so that the checker can report events that cannot be paired.
       const input = kvCheckInput(model, null, batches.length === 1 ? events : eventsOf(batch))
       const { partitions, explored } = check(input.model, input.operations, limits)
       checker.configurations += explored

@@ -88,7 +88,7 @@ function eventsIn(fields: Fields): readonly Op[] {
       f,
       key: fields.value(record, 'key') ?? null,
       value: (type === 'invoke' ? argumentOf(fields, record, f) : (fields.value(record, 'answer') ?? value)) ?? null,
-      // An event that says ok has done what was asked, unless its answer says otherwise.
+      // A compare-and-set that ends with ok has swapped, unless a field of its response says otherwise.
       answer: f === 'cas' ? { done: true, ...answer } : answer,
       error: isError ? value.slice(1) : fields.error(record),
     }

@@ -1,5 +1,5 @@
 /**
- * Finds what is wrong with an order that respects all known dependencies: a read that would have returned something else,
+ * Finds the conflicts in an order that respects all known dependencies: a read that would have returned another value,
  * or two overlapping transactions that change the same key. Each such conflict has solutions, which are further
  * dependencies. The given order contradicts all of them, and every order that the level allows has at least one.
  */

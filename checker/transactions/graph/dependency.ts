@@ -79,7 +79,7 @@ export interface RegisterRead {
   readonly writes: readonly Change[]
 }
 
-/** What is known about a history. `dependenciesOf` fills it key by key. */
+/** The dependencies that a history proves. `dependenciesOf` fills it key by key. */
 export interface Dependencies {
   readonly wrong: WrongRead[]
   /** Two reads of a register by one transaction that differ. Read committed allows this. */
