@@ -1,8 +1,8 @@
 /** Runs the commands of a user that break and repair the nodes of a running cluster. */
-import { spawn } from 'node:child_process'
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { execa } from 'execa'
 import { fillEnvironment } from '../placeholders.ts'
 import { orphanGuard } from '../processes/children.ts'
 import { readable } from '../processes/foreign-text.ts'
@@ -40,24 +40,21 @@ export async function runCommand(
   const output = openSync(path, 'a')
   try {
     // In its own session, so that its processes can be found, and Ctrl-C does not interrupt it.
-    const child = spawn(file, words, { cwd: directory, detached: true, stdio: ['ignore', output, output] })
+    const stdio = ['ignore', output as 9, output as 9] as const // execa's types allow only low descriptors.
+    const child = execa(file, words, { cwd: directory, detached: true, reject: false, stdio })
+    // execa's `timeout` would kill the command first, and its children in other sessions could no longer be found.
     let isLate = false
     const timer = setTimeout(() => {
       isLate = true
       for (const pid of processTree(child.pid === undefined ? [] : [child.pid])) signalTo(pid, 'SIGKILL')
     }, limitMs)
-    const ended = await new Promise<number | string | Error>((resolve) => {
-      child.on('error', resolve)
-      child.on('exit', (code, signal) => resolve(signal ?? code ?? 0))
-    })
+    const { exitCode, failed, originalMessage, signal } = await child
     clearTimeout(timer)
     const text = masked(readFileSync(path, 'utf8'))
-    const isOk = ended === 0
-    const how = isLate
-      ? `did not end within ${limitMs / 1000} s`
-      : `ended with ${typeof ended === 'number' ? `exit ${ended}` : ended}`
-    const why = isOk || text.trim() === '' ? '' : `: ${text.trim().slice(-500)}`
-    return { isOk, text: readable(`${shown(command)} ${how}${why}`), output: text }
+    const ended = signal ?? (exitCode === undefined ? `an error: ${originalMessage}` : `exit ${exitCode}`)
+    const how = isLate ? `did not end within ${limitMs / 1000} s` : `ended with ${ended}`
+    const why = failed && text.trim() !== '' ? `: ${text.trim().slice(-500)}` : ''
+    return { isOk: !failed, text: readable(`${shown(command)} ${how}${why}`), output: text }
   } finally {
     closeSync(output)
     rmSync(outputDirectory, { recursive: true, force: true })

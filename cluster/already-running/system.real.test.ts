@@ -193,3 +193,16 @@ test('a command that hangs is killed with all that it has started', async () => 
   expect(isOk).toBe(false)
   expect(text).toBe("sh -c 'echo begun; sleep 1000 & wait' did not end within 0.3 s: begun")
 })
+
+test.for([
+  ['succeeds', ['true'], true, 'true ended with exit 0'],
+  ['fails', ['sh', '-c', 'echo why >&2; exit 3'], false, "sh -c 'echo why >&2; exit 3' ended with exit 3: why"],
+  ['is killed', ['sh', '-c', 'kill $$'], false, "sh -c 'kill $$' ended with SIGTERM"],
+] as const)('a command that %s is described', async ([, command, isOk, text]) => {
+  expect(await runCommand(command, directory)).toMatchObject({ isOk, text })
+})
+
+test('a command whose directory is missing fails', async () => {
+  const { isOk, text } = await runCommand(['true'], join(directory, 'missing'))
+  expect([isOk, text]).toEqual([false, expect.stringMatching(/^true ended with an error: .*ENOENT/s)])
+})
