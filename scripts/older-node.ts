@@ -1,7 +1,7 @@
 /** Finds an older Node.js, for tests of the launcher and of the packed checker. */
-import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { $ } from 'zx'
 
 /** Returns the path of a Node.js in PATH that cannot run TypeScript directly. */
 export function olderNode(): string | undefined {
@@ -12,5 +12,5 @@ export function olderNode(): string | undefined {
 }
 
 function majorOf(node: string): number {
-  return Number(/^v(\d+)/.exec(execFileSync(node, ['--version'], { encoding: 'utf8' }))?.[1])
+  return Number(/^v(\d+)/.exec($.sync`${node} --version`.stdout)?.[1])
 }

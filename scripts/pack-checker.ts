@@ -6,7 +6,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { execa } from 'execa'
+import { $ } from 'zx'
 import { compile, compiled } from './compile.ts'
 
 const source = join(import.meta.dirname, '..', 'checker')
@@ -25,9 +25,9 @@ export async function packChecker(directory: string): Promise<string> {
     for (const file of ['README.md', 'LICENSE', 'CHANGELOG.md']) cpSync(join(source, file), join(stage, file))
     writeFileSync(join(stage, 'package.json'), `${JSON.stringify(packedManifest(), undefined, 2)}\n`)
     mkdirSync(directory, { recursive: true })
-    const pack = ['pack', '--silent', '--ignore-scripts', '--pack-destination', resolve(directory)]
-    const { stdout } = await execa('npm', pack, { cwd: stage })
-    return join(resolve(directory), stdout.trim())
+    const destination = resolve(directory)
+    const { stdout } = await $({ cwd: stage })`npm pack --silent --ignore-scripts --pack-destination ${destination}`
+    return join(destination, stdout.trim())
   } finally {
     rmSync(stage, { recursive: true, force: true })
   }

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { join, resolve } from 'node:path'
-import { execa } from 'execa'
+import { $ } from 'zx'
 import { packChecker } from '../pack-checker.ts'
 import type { Job } from './rows.ts'
 
@@ -14,7 +14,7 @@ export interface Contender {
 
 /** The checker of this clone, packed as for the registry. */
 export async function thisChecker(scratch: string): Promise<Contender> {
-  await execa('tar', ['-xzf', await packChecker(scratch), '-C', scratch])
+  await $`tar -xzf ${await packChecker(scratch)} -C ${scratch}`
   return packageIn(join(scratch, 'package'), { name: 'porcupine-ts', scratch })
 }
 
@@ -41,7 +41,7 @@ export async function porcupineIn(checkout: string, { go, scratch }: { go: strin
   const module = 'github.com/anishathalye/porcupine'
   const replace = `replace ${module} => ${JSON.stringify(resolve(checkout))}`
   writeFileSync(join(folder, 'go.mod'), `module bench\ngo 1.19\nrequire ${module} v0.0.0\n${replace}\n`)
-  await execa(go, ['build', '-o', 'main', '.'], { cwd: folder, env: { GOPROXY: 'off', CGO_ENABLED: '0' } })
+  await $({ cwd: folder })`GOPROXY=off CGO_ENABLED=0 ${go} build -o main .`
   const commandOf = ({ porcupine }: Job) => porcupine && [join(folder, 'main'), ...porcupine]
   return { name: 'Porcupine', commandOf } satisfies Contender
 }
@@ -61,17 +61,18 @@ export interface Limits {
   readonly megabytes: number
 }
 
-/** Runs a command under GNU time. The kernel ends it at a limit. */
+const tried = $({ nothrow: true, quiet: true })
+
+/** Runs a command under GNU time. `command` avoids the shell's own `time`. The kernel ends it at a limit. */
 export async function measure(command: readonly string[], limits: Limits, scratch: string): Promise<Measurement> {
   const report = join(scratch, 'usage')
   const limited = `ulimit -c 0 && ulimit -t ${limits.seconds} && ulimit -d ${1024 * limits.megabytes} && exec "$@"`
-  const words = ['-q', '-o', report, '-f', '%U %S %M', 'sh', '-c', limited, 'sh', ...command]
-  const { stdout, stderr, exitCode } = await execa('time', words, { reject: false })
+  const timed = ['sh', '-c', limited, 'sh', ...command]
+  const { stdout, stderr, exitCode } = await tried`command time -q -o ${report} -f '%U %S %M' ${timed}`
   const [user = 0, system = 0, kilobytes = 0] = readFileSync(report, 'utf8').split(' ').map(Number)
-  return { seconds: user + system, peakMegabytes: kilobytes / 1024, stdout, stderr, exitCode }
+  return { seconds: user + system, peakMegabytes: kilobytes / 1024, stdout, stderr, exitCode: exitCode ?? undefined }
 }
 
 export async function hasGnuTime(): Promise<boolean> {
-  const { stdout, stderr } = await execa('time', ['--version'], { reject: false })
-  return `${stdout}${stderr}`.includes('GNU')
+  return (await tried`command time --version`).stdall.includes('GNU')
 }
