@@ -5,7 +5,7 @@
 import type { Cancel } from '../cluster/env.ts'
 import type { Reply, Request } from '../cluster/operation.ts'
 import { type NodeId, servingNodesOf } from '../cluster/system.ts'
-import { workloadNamed } from '../workloads/index.ts'
+import type { Workload } from '../workloads/workload.ts'
 import type { Plan, Recovery } from './plan.ts'
 import { changeOf, checkRecovery, probeKey, type RecoveryOptions } from './recovery.ts'
 
@@ -40,10 +40,10 @@ const retryUs = 100_000
 
 /** The requests that show whether a system with these operations serves the workload of a plan. */
 export function probesOf(
-  { opTimeoutMs, workload }: Plan,
+  { opTimeoutMs }: Plan,
+  { probe, readsEveryNode }: Workload,
   operations: readonly Request['f'][],
 ): Omit<BaselineOptions, 'system' | 'clock' | 'done'> {
-  const { probe, readsEveryNode } = workloadNamed(workload.name)
   return { probe, operations, read: readsEveryNode ? probe : undefined, timeoutMs: Math.max(1000, opTimeoutMs) }
 }
 

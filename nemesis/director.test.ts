@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../cluster/random.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
+import { faults as known } from './registry.ts'
 import type { Step } from './scenario.ts'
 import { drawScenarios, scenarios } from './scenarios.ts'
 import { Schedule } from './schedule.ts'
@@ -31,6 +32,7 @@ function played({ failoverMs, saysWhoLeads = true, forwards = false }: Cluster, 
   const system = new ScriptedSystem({ nodes, scheduler: clock })
   const list = [{ id: 's1', name: 'test', steps }]
   const schedule = new Schedule({
+    known,
     faults: [],
     scenarios: { failoverMs: 1000, durationMs, list },
     system,

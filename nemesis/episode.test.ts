@@ -79,7 +79,7 @@ function play(episode: Episode): Result {
   })
   const shared = { system, clock, clients: 5, opTimeoutMs: 500, history, leaders }
   const planned = drawFaults({ faults: faultNames, random: random.fork('nemesis'), durationMs, nodes, composites })
-  const schedule = new Schedule({ faults: planned, system, clock, startUs })
+  const schedule = new Schedule({ known: faults, faults: planned, system, clock, startUs })
   const main = interpret({
     ...shared,
     random: random.fork('main'),

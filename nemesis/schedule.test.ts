@@ -21,7 +21,7 @@ function run(faults: readonly PlannedFault[], script: Partial<Script> = {}) {
   const scheduler = new Scheduler()
   scheduler.runUntil(1_000_000)
   const system = new ScriptedSystem({ nodes: ['n1'], scheduler, ...script })
-  const schedule = new Schedule({ faults, system, clock: scheduler, startUs: 1_000_000 })
+  const schedule = new Schedule({ known: registry, faults, system, clock: scheduler, startUs: 1_000_000 })
   const at = (ms: number) => scheduler.runUntil(1_000_000 + ms * 1000)
   return { system, schedule, at }
 }
@@ -49,7 +49,13 @@ test('a cut took effect even if its links are healed seconds after its end', () 
   const system = new ScriptedSystem({ nodes: ['n1', 'n2'], scheduler: clock })
   const links = system.controls.links!
   Object.assign(system.controls, { links: { ...links, heal: (cut: never) => clock.after(3e6, () => links.heal(cut)) } })
-  const schedule = new Schedule({ faults: [planned('f1', 'partition', 100, 50, target)], system, clock, startUs: 0 })
+  const schedule = new Schedule({
+    known: registry,
+    faults: [planned('f1', 'partition', 100, 50, target)],
+    system,
+    clock,
+    startUs: 0,
+  })
   clock.runUntil(10e6)
   expect(schedule.evidence()[0]?.effect).toContain('2 of 2 cut links')
 })
@@ -62,7 +68,13 @@ test('slow commands shorten neither a fault, nor the calm time after it, nor the
     observed: ({ fromUs, untilUs }) => ({ result: 'confirmed', text: `from ${fromUs / 1000} to ${untilUs / 1000}` }),
   }
   const faults = [planned('f1', 'kill', 100, 1800), planned('f2', 'kill', 2400, 100)]
-  const schedule = new Schedule({ faults, system: Object.assign(system, { commands }), clock, startUs: 0 })
+  const schedule = new Schedule({
+    known: registry,
+    faults,
+    system: Object.assign(system, { commands }),
+    clock,
+    startUs: 0,
+  })
   let endUs = 0
   schedule.after(3_000_000, () => {
     endUs = clock.monotonicUs()

@@ -5,16 +5,18 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../cluster/env.ts'
 import type { Link, NodeId, System, SystemEvent } from '../cluster/system.ts'
+import { lookUp } from '../cluster/usage.ts'
 import { Director } from './director.ts'
 import type { Action, Fault } from './fault.ts'
 import type { FaultEvidence, PlannedFault, ResolvedTarget, Trigger, TriggerEvent } from './plan.ts'
 import { PlanClock } from './plan-clock.ts'
-import { faultNamed } from './registry.ts'
 import type { Scenarios } from './scenario.ts'
 import { type BegunFault, SharedControls } from './shared-controls.ts'
 
 export interface ScheduleOptions {
   readonly faults: readonly PlannedFault[]
+  /** The faults that the plan may name. */
+  readonly known: Readonly<Record<string, Fault>>
   /** With the length of the main phase. */
   readonly scenarios?: (Scenarios & { readonly durationMs: number }) | undefined
   readonly system: System
@@ -180,7 +182,7 @@ export class Schedule {
   }
 
   #entry(planned: PlannedFault): Entry {
-    const fault = faultNamed(planned.fault)
+    const fault = lookUp('fault', this.#options.known, planned.fault, '--faults')
     const action = fault.action(planned.target)
     const entry: Entry = { planned, fault, action, state: 'planned', counted: 0, cancel: () => {} }
     if (!this.#shared.supports(action)) skip(entry, `the system has no control '${action.control}'`)

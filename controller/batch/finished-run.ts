@@ -4,7 +4,7 @@ import { type CampaignRun, signatureOf } from '../../results/findings/findings.t
 import { type RunSituations, situationsOf } from '../../results/situations/of-run.ts'
 import { DamagedRunError, readRun } from '../../results/store/load.ts'
 import { explanationOf, isFailure, type Outcome } from '../../results/store/outcome.ts'
-import { systemNamed } from '../plan/system-named.ts'
+import { systemNamed } from '../plan/parts.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import type { PlannedRun } from './planned-runs.ts'
 

@@ -7,7 +7,7 @@ import { wrapStoreError } from '../../results/store/disk.ts'
 import { isFields } from '../../results/store/fields.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { defaults, drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
-import { systemNamed } from '../plan/system-named.ts'
+import { systemNamed } from '../plan/parts.ts'
 import { drawSimPlan, longestTimeoutMs, planOf, type SimPlanOptions } from '../plan/vary-plan.ts'
 import { repeatCommand, repeatSimulated } from '../run/environment.ts'
 

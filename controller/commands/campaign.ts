@@ -17,7 +17,7 @@ import {
 import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
 import { defaults, drawPlan, whyUnsupported } from '../plan/draw-plan.ts'
-import { systemNamed } from '../plan/system-named.ts'
+import { systemNamed } from '../plan/parts.ts'
 import { addCampaign, type CampaignOptions, nameList, planOptionsFrom, someNames, whole } from './options.ts'
 
 export interface CampaignCommandOptions extends Omit<CampaignOptions, 'faults'> {

@@ -23,10 +23,9 @@ import { nodeNames } from '../../nemesis/plan.ts'
 import { plural } from '../../results/report/figures.ts'
 import { cleanDirectory } from '../../results/store/clean.ts'
 import { outcomes } from '../../results/store/outcome.ts'
-import { workloadNamed } from '../../workloads/index.ts'
 import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
 import { refuseUnknownLevels } from '../plan/expected-isolation.ts'
-import { asUsage, systemNamed } from '../plan/system-named.ts'
+import { asUsage, partsOf } from '../plan/parts.ts'
 import { requireConsent } from '../run/consent.ts'
 import { repeatCommand } from '../run/environment.ts'
 import { above0, addYes, planOptionsFrom, type SetupOptions, setOption, whole } from './options.ts'
@@ -63,9 +62,9 @@ export function checkSystemCommand(): Command {
 }
 
 async function checkSystem(name: string, options: SetupOptions & { readonly yes: boolean }): Promise<number> {
-  const kind = systemNamed(name)
   const { seed, ...given } = { ...planOptionsFrom({ ...options, with: {} }), system: name }
   const plan = drawPlan({ seed, ...given })
+  const { system: kind, workload } = partsOf(plan)
   const { nodes: count, options: values } = plan.system
   refuseUnknownLevels(kind, plan.system)
   const version = asUsage(name, () => kind.prepare?.(count, values))
@@ -96,12 +95,12 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       return outcomes.harness.exitCode
     }
     const took = `${((performance.now() - startMs) / 1000).toFixed(1)} s`
-    const { weights } = workloadNamed(plan.workload.name)
+    const { weights } = workload
     const tried = kind.operations.filter((name) => name in weights)
     const known = changes.filter(({ f }) => tried.includes(f))
     say(true, `${plural(count, 'node')} started, and ${tried.join(', ')} worked, after ${took}`)
     if (!kind.retries) say(true, 'a request whose answer was lost was not sent again')
-    const probes = { system, clock, ...probesOf(plan, kind.operations) }
+    const probes = { system, clock, ...probesOf(plan, workload, kind.operations) }
     if (!tellBaseline(await new Promise((done) => measureBaseline({ ...probes, done }))))
       return outcomes.harness.exitCode
     if (kind.warning !== undefined) await askEach(system, tried.includes('read') ? [aRead, ...known] : known)

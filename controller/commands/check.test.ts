@@ -35,7 +35,7 @@ function stored(workload: string, rows: readonly Row[], { options = {}, isInterr
   for (const event of history) writer.add(event)
   writer.close()
   const none = { events: [], evidence: [], nodes: [], unread: [], crashes: [], harness: [] }
-  const outcome = judge(plan, model, { ...none, history, recovery: undefined, isInterrupted })
+  const outcome = judge(plan, workloadNamed(workload), { ...none, history, recovery: undefined, isInterrupted })
   run.writeOutcome(outcome)
   return { dir: run.dir, verdict: outcome.verdict }
 }

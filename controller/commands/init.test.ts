@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
-import { systemNamed } from '../plan/system-named.ts'
+import { systemNamed } from '../plan/parts.ts'
 import { initCommand } from './init.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'faultline-init-'))

@@ -9,7 +9,7 @@ import { workloadsOf } from '../../results/findings/findings.ts'
 import { readFindings, storeIssue } from '../../results/findings/store.ts'
 import { defaultRoot, readRun, resolveRun } from '../../results/store/store.ts'
 import { issueText } from '../../results/summaries/issue.ts'
-import { systemNamed } from '../plan/system-named.ts'
+import { systemNamed } from '../plan/parts.ts'
 import { safeJson } from './safe-output.ts'
 
 export function issueCommand(): Command {

@@ -14,7 +14,7 @@ import { defaultRoot, readRun, readWithoutHistory, resolveRun } from '../../resu
 import { doRuns } from '../batch/do-runs.ts'
 import { type Trials, tryPlans } from '../batch/try-plans.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
-import { asUsage, requireSimulated, systemNamed } from '../plan/system-named.ts'
+import { asUsage, requireSimulated, systemNamed } from '../plan/parts.ts'
 import { showProgress } from '../run/display.ts'
 import { interruptSignal } from '../run/interrupt.ts'
 import { runSimulated } from '../simulate/simulate.ts'

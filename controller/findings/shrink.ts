@@ -1,11 +1,9 @@
 /** Makes the plan of a failed run small, as long as it still fails in the same way. */
-import type { SystemKind } from '../../cluster/system-kind.ts'
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
-import { workloadNamed } from '../../workloads/index.ts'
 import { type Trials, tryPlans } from '../batch/try-plans.ts'
 import { defaults } from '../plan/draw-plan.ts'
-import { systemNamed } from '../plan/system-named.ts'
+import { partsOf } from '../plan/parts.ts'
 
 export interface Search {
   readonly trials: Trials
@@ -230,12 +228,12 @@ function withWorkload(plan: Plan, name: string, value: number | string | boolean
 
 /** Sets all options of the system to their defaults, then one at a time, and the same for the workload. */
 function usualOptions(plan: Plan): Plan[] {
-  const kind: SystemKind = systemNamed(plan.system.name)
-  const system = changesTo(plan.system.options, kind.options).map((options) => ({
+  const parts = partsOf(plan)
+  const system = changesTo(plan.system.options, parts.system.options).map((options) => ({
     ...plan,
     system: { ...plan.system, options },
   }))
-  const { keys: _keys, rate: _rate, ...others } = workloadNamed(plan.workload.name).options
+  const { keys: _keys, rate: _rate, ...others } = parts.workload.options
   const workload = changesTo(plan.workload.options, others).map((options) => ({
     ...plan,
     workload: { ...plan.workload, options },

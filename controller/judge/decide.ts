@@ -18,7 +18,7 @@ import { describeValue, operationsOf, shownOperation } from '../../results/store
 import type { Anomaly, Outcome } from '../../results/store/outcome.ts'
 import { countsOf, lostAppends } from '../../results/store/statistics.ts'
 import { batchesOf, eventsOf } from '../../workloads/batches.ts'
-import { workloadNamed } from '../../workloads/index.ts'
+import type { Workload } from '../../workloads/workload.ts'
 import { type Guarantee, resultOf } from '../../workloads/workload.ts'
 
 /** If the checker has not decided a batch of keys within these limits, its verdict is `unknown`. */
@@ -35,8 +35,7 @@ export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'check
 type RunInput = ReturnType<typeof kvCheckInput>
 
 /** Returns the model that a session checks its history against during the run. */
-export function watchedModel(plan: Plan): KvModel {
-  const { guarantee, model } = workloadNamed(plan.workload.name)
+export function watchedModel(plan: Plan, { guarantee, model }: Workload): KvModel {
   if (guarantee === undefined) return lookUp('model', models, model)
   throw new UsageError({
     given: `--fail-fast with the workload '${plan.workload.name}'`,

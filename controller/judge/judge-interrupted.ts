@@ -55,10 +55,10 @@ function outcomeOfInterrupted(dir: string): Outcome | undefined {
     event.type === 'node-dead' && !event.wanted ? [`${event.node}: ${event.how}`] : [],
   )
   const result = { history, evidence, crashes, harness: [], nodes: [], unread: [], recovery: undefined }
-  const { model } = workloadNamed(plan.workload.name)
+  const workload = workloadNamed(plan.workload.name)
   // Without evidence it is not known which faults were active, so the outcome does not say why.
   const known = written.length > 0 ? events : []
-  return judge(plan, model, { ...result, events: known, isInterrupted: true })
+  return judge(plan, workload, { ...result, events: known, isInterrupted: true })
 }
 
 /**

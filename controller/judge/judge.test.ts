@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { NodeStatus } from '../../cluster/system.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
+import { workloads } from '../../workloads/index.ts'
 import { drawPlan } from '../plan/draw-plan.ts'
 import type { SessionResult } from '../session/session.ts'
 import { type Conditions, judge } from './judge.ts'
@@ -39,7 +40,7 @@ test('a run without problems is valid, and its cause describes what was proved',
     applied: 9,
     counters: {},
   }
-  const { checker, ...outcome } = judge(plan, 'cas-register', left({ nodes: [status] }), calm)
+  const { checker, ...outcome } = judge(plan, workloads.register, left({ nodes: [status] }), calm)
   expect(outcome).toEqual({
     outcome: 'valid',
     verdict: 'valid',
@@ -113,7 +114,7 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
   ],
   ['Ctrl-C in the final phase', 'vacuous', 'interrupted before its last reads', { isInterrupted: true }],
 ])('%s: %s', (_title, outcome, cause, result, conditions = {}) => {
-  const judged = judge(plan, 'cas-register', left(result), { ...calm, ...conditions })
+  const judged = judge(plan, workloads.register, left(result), { ...calm, ...conditions })
   expect([judged.outcome, judged.cause]).toEqual([outcome, expect.stringContaining(cause)])
   expect(judged.notes).toHaveLength(1)
 })
@@ -122,7 +123,7 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
   ['stuck', { recovery: notServed }],
   ['invariant', { isInterrupted: true }],
 ])('a broken invariant comes after what clients saw, and before doubts: %s', (outcome, result) => {
-  const judged = judge(plan, 'cas-register', left(result), { ...calm, audited: brokenInvariant })
+  const judged = judge(plan, workloads.register, left(result), { ...calm, audited: brokenInvariant })
   expect(judged).toMatchObject({ outcome, ...brokenInvariant })
   expect([judged.cause, ...judged.notes].join()).toContain('n1 and n2 both became leader of term 1')
 })
@@ -131,7 +132,7 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
   ['valid', {}],
   ['illegal', { history: stale() }],
 ])('if the tester ran late, the outcome has a note and stays %s', (outcome, result) => {
-  const judged = judge(plan, 'cas-register', left(result), { lagMs: 1250 })
+  const judged = judge(plan, workloads.register, left(result), { lagMs: 1250 })
   expect(judged.outcome).toBe(outcome)
   expect(judged.notes).toEqual([expect.stringContaining('1250 ms late')])
 })
@@ -140,7 +141,7 @@ test('a node that never answered is named, as the definition may be wrong', () =
   const history = [...events, ...refused(1)].map((event) => ({ ...event, node: event.error ? 'n3' : 'n1' }))
   const refusal = { ...history.at(-1)!, error: 'status 404' }
   const notes = (last: HistoryEvent) =>
-    judge(plan, 'cas-register', left({ history: [...history.slice(0, -1), last] }), calm).notes
+    judge(plan, workloads.register, left({ history: [...history.slice(0, -1), last] }), calm).notes
   expect(notes(refusal)).toEqual([
     'no op at n3 succeeded; the last error was: status 404. Is the address of n3 right?',
     lagNote,
@@ -160,13 +161,13 @@ describe('a node that never came back is not valid', () => {
     ['all nodes run, and none serves', true, notServed, [], 'stuck: 15 s after the last fault: no node answered'],
   ])('%s', (_title, isByCommand, recovery, events, expected) => {
     const absent = { nodes: ['n2'], isByCommand }
-    const { outcome, cause } = judge(plan, 'cas-register', left({ events, recovery: { ...recovery, absent } }))
+    const { outcome, cause } = judge(plan, workloads.register, left({ events, recovery: { ...recovery, absent } }))
     expect(`${outcome}: ${cause}`).toContain(expected)
   })
 })
 
 test('one refuted fault makes a run vacuous, and unconfirmed ones do if they are all of their kind', () => {
-  const judged = (...all: FaultEvidence[]) => judge(plan, 'cas-register', left({ evidence: all }))
+  const judged = (...all: FaultEvidence[]) => judge(plan, workloads.register, left({ evidence: all }))
   const unconfirmed = evidence('partition', { unconfirmed: 'nothing changed' })
   expect(judged(effective, evidence('kill', { refuted: 'n2 responded' }))).toMatchObject({
     outcome: 'vacuous',
@@ -184,20 +185,20 @@ test('one refuted fault makes a run vacuous, and unconfirmed ones do if they are
 })
 
 test('if a fault was left out, the outcome has a note and stays valid', () => {
-  const judged = judge({ ...plan, leftOut: { kill: 'nodes keep no data' } }, 'cas-register', left({}), calm)
+  const judged = judge({ ...plan, leftOut: { kill: 'nodes keep no data' } }, workloads.register, left({}), calm)
   expect([judged.outcome, judged.notes[0]]).toEqual(['valid', 'the fault kill was left out: nodes keep no data'])
 })
 
 test('the outcome says so if the same node led all the time under faults', () => {
-  const { notes, outcome } = judge(plan, 'cas-register', left({ onlyLeader: 'n2' }), calm)
+  const { notes, outcome } = judge(plan, workloads.register, left({ onlyLeader: 'n2' }), calm)
   expect([outcome, notes[0]]).toEqual(['valid', expect.stringContaining('no other node than n2 ever led')])
-  expect(judge(plan, 'cas-register', left({ onlyLeader: 'n2', evidence: [] }), calm).notes).toHaveLength(1)
+  expect(judge(plan, workloads.register, left({ onlyLeader: 'n2', evidence: [] }), calm).notes).toHaveLength(1)
 })
 
 test('a run is valid if each kind of fault took effect at least once', () => {
   const judged = judge(
     plan,
-    'cas-register',
+    workloads.register,
     left({ evidence: [missed, effective, evidence('pause', { effect: 'n2 froze', beganUs: 1 })] }),
     calm,
   )
@@ -221,7 +222,7 @@ describe('if a run has several problems', () => {
       const below = wrongs.slice(at).filter(([other]) => name !== 'illegal' || other !== 'unknown')
       const result = Object.assign({}, ...below.map(([, wrong]) => wrong))
       const conditions = Object.assign({}, calm, ...below.map(([, , condition]) => condition))
-      const judged = judge(plan, 'cas-register', left(result), conditions)
+      const judged = judge(plan, workloads.register, left(result), conditions)
       const lesser = judged.notes.slice(0, -1).map((note) => /^also (\S+): /.exec(note)?.[1] ?? 'vacuous')
       expect([judged.outcome, ...lesser]).toEqual(below.map(([other]) => other))
       expect(judged.notes.at(-1)).toEqual(lagNote)
@@ -230,14 +231,19 @@ describe('if a run has several problems', () => {
 })
 
 test('an interrupted run with an anomaly is illegal', () => {
-  const judged = judge(plan, 'cas-register', left({ history: stale(), isInterrupted: true, recovery: undefined }), calm)
+  const judged = judge(
+    plan,
+    workloads.register,
+    left({ history: stale(), isInterrupted: true, recovery: undefined }),
+    calm,
+  )
   expect(judged.outcome).toBe('illegal')
   expect(judged.notes[0]).toContain('the run was interrupted')
   expect(judged.anomaly).toMatchObject({ key: 'k0', confirmed: true })
 })
 
 test('an anomaly has a class, a sentence, a core, and the weaker models that the key satisfies', () => {
-  const { anomaly, cause } = judge(plan, 'cas-register', left({ history: stale() }), calm)
+  const { anomaly, cause } = judge(plan, workloads.register, left({ history: stale() }), calm)
   expect(anomaly).toMatchObject({
     class: 'stale read',
     sentence:
@@ -256,8 +262,8 @@ test('an anomaly has a class, a sentence, a core, and the weaker models that the
 test('an outcome says what was known about the nodes only if the events of the system are known', () => {
   const result = left({ history: stale().map((event) => ({ ...event, node: 'n1' })), evidence: [] })
   const events = [{ timeUs: 0, type: 'node-ready', node: 'n2' }] as const
-  expect(judge(plan, 'cas-register', { ...result, events }, calm).why).toBe('The run had no faults.')
-  expect(judge(plan, 'cas-register', result, calm).why).toBeUndefined()
+  expect(judge(plan, workloads.register, { ...result, events }, calm).why).toBe('The run had no faults.')
+  expect(judge(plan, workloads.register, result, calm).why).toBeUndefined()
 })
 
 test('the nodes of the operations are explained that the sentence is about', () => {
@@ -270,7 +276,7 @@ test('the nodes of the operations are explained that the sentence is about', () 
     { timeUs: 0, type: 'node-ready', node: 'n1' },
     { timeUs: 1500, type: 'node-paused', node: 'n1' },
   ] as const
-  const { anomaly, why } = judge(plan, 'cas-register', left({ history: stamped(lost), events }), calm)
+  const { anomaly, why } = judge(plan, workloads.register, left({ history: stamped(lost), events }), calm)
   expect(anomaly).toMatchObject({ class: 'lost acknowledged write', mentioned: [1, 2] })
   expect(anomaly?.core.map(({ f }) => f)).toEqual(['delete', 'write', 'read'])
   expect(why).toBe('No fault had begun yet.')
@@ -279,7 +285,7 @@ test('the nodes of the operations are explained that the sentence is about', () 
 test('an anomaly with a name is preferred to one that has none', () => {
   const cas = { process: 1, f: 'cas', key: 'k9', value: [null, 1] }
   const refused = [{ ...cas, type: 'invoke' } as const, { ...cas, type: 'ok', output: { swapped: false } } as const]
-  const judged = (history: HistoryEvent[]) => judge(plan, 'cas-register', left({ history: stamped(history) }), calm)
+  const judged = (history: HistoryEvent[]) => judge(plan, workloads.register, left({ history: stamped(history) }), calm)
   expect(judged([...served(60), ...stamped(refused)]).anomaly).toMatchObject({ key: 'k9', class: 'no order' })
   expect(judged([...stale(), ...stamped(refused)]).anomaly).toMatchObject({ key: 'k0', class: 'stale read' })
 })
@@ -298,7 +304,7 @@ test('a key that lost an append is named rather than one with a stale read, afte
       { ...op, type: 'ok', output: f === 'read' ? { value } : {} },
     ]
   })
-  const { anomaly, cause } = judge(plan, 'append-kv', left({ history: stamped(history) }), calm)
+  const { anomaly, cause } = judge(plan, workloads.append, left({ history: stamped(history) }), calm)
   expect(anomaly).toMatchObject({ key: 'k1', class: 'lost acknowledged write', confirmed: true })
   expect(cause).toBe(`25 % of the acknowledged appends (1 of 4) are missing in the final reads: ${anomaly?.sentence}`)
 })
@@ -306,7 +312,7 @@ test('a key that lost an append is named rather than one with a stale read, afte
 test.each([{ maxConfigurations: 0 }, { timeLimitMs: 0 }])(
   'an undecided history (%o) is unknown, with advice for each key',
   (limits) => {
-    const { outcome, undecided, cause } = judge(plan, 'cas-register', left({ history: served(60, 10) }), {
+    const { outcome, undecided, cause } = judge(plan, workloads.register, left({ history: served(60, 10) }), {
       ...calm,
       limits,
     })

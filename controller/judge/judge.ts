@@ -10,8 +10,7 @@ import { type Explanation, whyOf } from '../../results/report/why.ts'
 import { operationsOf } from '../../results/store/operations.ts'
 import type { Outcome, OutcomeName } from '../../results/store/outcome.ts'
 import { faultCounts, lostAppends } from '../../results/store/statistics.ts'
-import { guaranteeOf } from '../../workloads/index.ts'
-import type { Guarantee } from '../../workloads/workload.ts'
+import type { Guarantee, Workload } from '../../workloads/workload.ts'
 import type { SessionResult } from '../session/session.ts'
 import { decide, decideGuarantee, type Verdict } from './decide.ts'
 
@@ -42,9 +41,10 @@ export interface Conditions {
   readonly limits?: CheckOptions
 }
 
-export function judge(plan: Plan, model: string, result: SessionResult, conditions: Conditions = {}): Outcome {
+export function judge(plan: Plan, workload: Workload, result: SessionResult, conditions: Conditions = {}): Outcome {
   const { lagMs, audited = {}, kept = '', limits } = conditions
-  const guarantee = guaranteeOf(plan.workload.name, plan.workload.options)
+  const { model, guarantee: own } = workload
+  const guarantee = typeof own === 'function' ? own(plan.workload.options) : own
   const recorded = operationsOf(result.history)
   const { problem, ...verdict } =
     guarantee === undefined

@@ -5,7 +5,7 @@ import { UsageError } from '../../cluster/usage.ts'
 import { faults as allFaults } from '../../nemesis/registry.ts'
 import { workloads } from '../../workloads/index.ts'
 import { drawPlan, type PlanOptions, refuseUnsupported } from './draw-plan.ts'
-import { requireLinux } from './system-named.ts'
+import { requireLinux } from './parts.ts'
 
 test('a fault for which the main phase is too short is refused', () => {
   expect(() => drawPlan({ seed: '1', faults: ['kill'], durationMs: 2_000 })).toThrow('too short for kill')

@@ -13,7 +13,7 @@ import { faults, parseFault } from '../../nemesis/registry.ts'
 import { drawScenarios } from '../../nemesis/scenarios.ts'
 import { optionsFor, workloadNamed, workloadOptions, workloadsFor } from '../../workloads/index.ts'
 import { promisedIsolation } from './expected-isolation.ts'
-import { requireLinux, systemNamed } from './system-named.ts'
+import { requireLinux, systemNamed } from './parts.ts'
 
 /** All options but the seed have defaults. */
 export interface PlanOptions {

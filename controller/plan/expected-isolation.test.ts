@@ -7,8 +7,8 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { checkSystemCommand } from '../commands/check-system.ts'
 import { drawPlan, type PlanOptions } from './draw-plan.ts'
 import { isolationNotes } from './expected-isolation.ts'
+import { systemNamed } from './parts.ts'
 import { readPlan } from './read-plan.ts'
-import { systemNamed } from './system-named.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'faultline-isolation-'))
 afterAll(() => rmSync(directory, { recursive: true }))

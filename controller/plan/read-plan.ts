@@ -7,8 +7,8 @@ import { faultNamed } from '../../nemesis/registry.ts'
 import { places } from '../../nemesis/target.ts'
 import { isFields } from '../../results/store/fields.ts'
 import { drawPlan, refuseUnsupported } from './draw-plan.ts'
+import { systemNamed } from './parts.ts'
 import { scenariosProblem } from './read-scenarios.ts'
-import { systemNamed } from './system-named.ts'
 
 /** Throws a `UsageError` for an invalid plan. Missing options get the values of the bug or defaults. */
 export function readPlan(file: string): Plan {

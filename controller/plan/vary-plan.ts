@@ -22,7 +22,7 @@ import {
 } from '../../nemesis/swarm.ts'
 import { kvWorkloads, workloadNamed, workloads, workloadsFor } from '../../workloads/index.ts'
 import { defaults, drawPlan, leftOutOf, type PlanOptions, refuseUnsupported, whyUnsupported } from './draw-plan.ts'
-import { requireSimulated, systemNamed } from './system-named.ts'
+import { requireSimulated, systemNamed } from './parts.ts'
 
 /** The options of a simulated run or campaign. */
 export interface SimPlanOptions extends Omit<PlanOptions, 'seed' | 'isVaried'> {

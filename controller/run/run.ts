@@ -19,11 +19,10 @@ import { brokeAt, type Failure, isNear, nearest, type StoredMessage } from '../.
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { createRun, maskedOutcome, runName, StoreError } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
-import { workloadNamed } from '../../workloads/index.ts'
 import { watchedModel } from '../judge/decide.ts'
 import { judge } from '../judge/judge.ts'
 import { isolationNotes } from '../plan/expected-isolation.ts'
-import { asUsage, requireLinux, systemNamed } from '../plan/system-named.ts'
+import { asUsage, type Parts, partsOf, requireLinux } from '../plan/parts.ts'
 import { Session, type SessionResult } from '../session/session.ts'
 import { requireConsent } from './consent.ts'
 import { type Display, type RunPhase, showRun } from './display.ts'
@@ -31,6 +30,8 @@ import { describeEnvironment, repeatPlan, version } from './environment.ts'
 import { type HistorySize, historyLimits, limitHeapGrowth, limitReached, monitoredLimits } from './history-limits.ts'
 
 export interface RunOptions {
+  /** Default: those that the plan names. */
+  readonly parts?: Parts
   /** The directory in which the directory of the run is created. */
   readonly root: string
   /** The command that runs the plan again. Default: one that reads the stored plan. */
@@ -69,9 +70,9 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   requireLinux()
   // The plan of a stored run may contain a password.
   const plan = { ...given, system: { ...given.system, options: storedOptions(given.system.options) } }
-  const kind: SystemKind = systemNamed(plan.system.name)
-  const workload = workloadNamed(plan.workload.name)
-  const failFast = options.failFast === true ? { failFast: watchedModel(plan) } : {}
+  const parts = options.parts ?? partsOf(plan)
+  const { system: kind, workload } = parts
+  const failFast = options.failFast === true ? { failFast: watchedModel(plan, workload) } : {}
   const systemOptions = { ...plan.system.options, ...(plan.system.bug === undefined ? {} : { bug: plan.system.bug }) }
   const systemVersion = asUsage(plan.system.name, () =>
     kind.prepare?.(
@@ -142,6 +143,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     const seen = await new Promise<SessionResult>((resolve) => {
       const session: Session = new Session({
         plan,
+        parts,
         system,
         clock,
         onHistory: (event) => {
@@ -181,7 +183,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     const uncleaned = isLeftUp ? cleanDirectory(stored.logs) : await stop()
     if (!isLeftUp) freeUnusedSpace(stored.nodes)
     display?.enter('check')
-    const judgement = judge(plan, workload.model, result, {
+    const judgement = judge(plan, workload, result, {
       lagMs,
       audited: system.audited?.(startUs) ?? {},
       kept: `; what they had on disk is in ${basename(stored.nodes)}/, their logs are in ${basename(stored.logs)}/`,

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import type { Request } from '../../cluster/operation.ts'
 import { Scheduler } from '../../cluster/sim/scheduler.ts'
 import type { NodeStatus } from '../../cluster/system.ts'
+import { faults } from '../../nemesis/registry.ts'
 import { type Answer, type Call, type Script, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
@@ -60,18 +61,19 @@ function run(describe: (isLate: () => boolean) => Cluster) {
     }
   }
   const drawn = drawPlan({ seed: '1', faults: [], durationMs: 5000, ...(latencyMs && { opTimeoutMs: latencyMs / 2 }) })
-  const { model, options } = workloadNamed(workload)
+  const { options } = workloadNamed(workload)
   const defaults = Object.fromEntries(Object.entries(options).map(([name, spec]) => [name, spec.default]))
   const plan = { ...drawn, workload: { name: workload, options: defaults } }
   let result: SessionResult | undefined
   new Session({
+    parts: { workload: workloadNamed(workload), faults },
     ...{ plan, system, clock: scheduler, thirdParty: { operations } },
     ...{ onHistory: () => undefined, onSystem: () => undefined },
     onPhase: (phase) => (isLate ||= phase === 'recover'),
     done: (ended) => (result = ended),
   }).start()
   while (result === undefined && scheduler.step());
-  return { ...judge(plan, model, result!), asked: new Set(system.calls.map(({ node }) => node)) }
+  return { ...judge(plan, workloadNamed(workload), result!), asked: new Set(system.calls.map(({ node }) => node)) }
 }
 
 const refusal: Answer = { type: 'fail', error: 'not primary' }

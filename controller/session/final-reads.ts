@@ -7,13 +7,14 @@ import { type System, servingNodesOf } from '../../cluster/system.ts'
 import { type Baseline, probesOf, refusingCount } from '../../nemesis/baseline.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { type Generator, inBatches, keysPerBatch } from '../../workloads/generator.ts'
-import { workloadNamed } from '../../workloads/index.ts'
 import { readReplicas } from '../../workloads/replicas.ts'
 import type { Workload } from '../../workloads/workload.ts'
+import type { Parts } from '../plan/parts.ts'
 import type { Clients } from './clients.ts'
 
 export interface FinalReadsOptions {
   readonly plan: Plan
+  readonly parts: Pick<Parts, 'workload' | 'faults'>
   readonly system: System
   readonly clock: Clock
   /** Read every key at every node at the end. Not in simulations, since those of earlier versions must repeat exactly. */
@@ -45,7 +46,7 @@ export class FinalReads {
   constructor(options: FinalReadsOptions, clients: Clients, isInterrupted: () => boolean) {
     this.#options = options
     this.#clients = clients
-    this.#workload = workloadNamed(options.plan.workload.name)
+    this.#workload = options.parts.workload
     this.#isInterrupted = isInterrupted
   }
 
@@ -108,7 +109,7 @@ export class FinalReads {
   /** Campaigns draw timeouts that a healthy system may not meet. Like the probes, the final reads wait longer. */
   #timeoutMs(): number | undefined {
     const { plan, thirdParty } = this.#options
-    return thirdParty && probesOf(plan, thirdParty.operations).timeoutMs
+    return thirdParty && probesOf(plan, this.#workload, thirdParty.operations).timeoutMs
   }
 
   /**

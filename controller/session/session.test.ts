@@ -8,10 +8,10 @@ import { SimSystem } from '../../cluster/sim/system.ts'
 import type { Controls, System, SystemEvent } from '../../cluster/system.ts'
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
 import { keysPerBatch } from '../../workloads/generator.ts'
-import { workloadOptions } from '../../workloads/index.ts'
+import { workloadOptions, workloads } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
 import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
-import { requireSimulated } from '../plan/system-named.ts'
+import { partsOf, requireSimulated } from '../plan/parts.ts'
 import { finalMs } from './final-reads.ts'
 import { type Phase, Session, type SessionResult } from './session.ts'
 
@@ -33,7 +33,7 @@ test('a shortened run heals its faults, recovers, reads all keys and is valid', 
   const result = run.end()
   expect(run.phases).toEqual(['start', 'main', 'recover', 'final', 'over'])
   expect(run.clock.monotonicUs()).toBeLessThan(15_000_000)
-  const { outcome, notes } = judge(run.plan, 'cas-register', result)
+  const { outcome, notes } = judge(run.plan, workloads.register, result)
   expect(outcome).toBe('valid')
   expect(notes[0]).toMatch(/^the clients stopped after 4 of 60 s, because the history was full/)
 })
@@ -46,7 +46,7 @@ test('the final reads of a run with thousands of keys take as long as a healthy 
     { delayUs: 20_000 },
   )
   const result = run.end()
-  const { outcome, counts } = judge(run.plan, 'cas-register', result)
+  const { outcome, counts } = judge(run.plan, workloads.register, result)
   expect(counts.keys).toBeGreaterThan(keysPerBatch)
   expect(result.history.at(-1)?.timeUs).toBeGreaterThan((25_000 + 2 * finalMs) * 1000)
   expect(counts.ok).toBe(3 * counts.keys)
@@ -274,7 +274,7 @@ describe('after the faults, every key is read at every node', () => {
       { system },
       { program: replicas(answerOfLast) },
     )
-    const judged = judge(run.plan, 'cas-register', run.end())
+    const judged = judge(run.plan, workloads.register, run.end())
     expect([judged.outcome, judged.anomaly?.class]).toEqual([outcome, kind])
     if (kind === 'replicas that differ') expect(judged.cause).toMatch(/k1 .*n1 says \d+, n2 says \d+, n3 says absent/)
   })
@@ -354,6 +354,7 @@ function began(
   const events: SystemEvent[] = []
   const results: SessionResult[] = []
   const session = new Session({
+    parts: partsOf(plan),
     plan,
     system,
     clock,
@@ -397,5 +398,5 @@ function openOps({ history }: SessionResult): number {
 }
 
 function judgeOf(plan: Plan, result: SessionResult): string {
-  return judge(plan, 'cas-register', result).outcome
+  return judge(plan, workloads.register, result).outcome
 }

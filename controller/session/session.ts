@@ -15,7 +15,6 @@ import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline
 import type { FaultEvidence, PlannedFault, Recovery } from '../../nemesis/plan.ts'
 import { isAcknowledgedWrite, Schedule, triggerEventOf } from '../../nemesis/schedule.ts'
 import { History } from '../../workloads/history.ts'
-import { workloadNamed } from '../../workloads/index.ts'
 import type { Workload } from '../../workloads/workload.ts'
 import { Clients } from './clients.ts'
 import { FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
@@ -89,9 +88,9 @@ export class Session {
   #unsubscribe: () => void
 
   constructor(options: SessionOptions) {
-    const { plan, system, clock } = options
+    const { system, clock } = options
     this.#options = options
-    this.#workload = workloadNamed(plan.workload.name)
+    this.#workload = options.parts.workload
     this.#startUs = clock.monotonicUs()
     this.#monitor = options.failFast === undefined ? undefined : new HistoryMonitor(options.failFast)
     this.#unsubscribe = system.subscribe((event) => this.#onSystemEvent(event))
@@ -126,7 +125,12 @@ export class Session {
         this.#baseline = baseline
         this.#main()
       }
-      this.#cancelTimer = measureBaseline({ system, clock, ...probesOf(plan, thirdParty.operations), done })
+      this.#cancelTimer = measureBaseline({
+        system,
+        clock,
+        ...probesOf(plan, this.#workload, thirdParty.operations),
+        done,
+      })
     })
   }
 
@@ -189,7 +193,14 @@ export class Session {
     this.#clients = clients
     this.#finalReads = reads
     const scenarios = plan.scenarios && { ...plan.scenarios, durationMs: plan.durationMs }
-    this.#schedule = new Schedule({ faults: plan.faults, scenarios, system, clock, startUs })
+    this.#schedule = new Schedule({
+      faults: plan.faults,
+      known: this.#options.parts.faults,
+      scenarios,
+      system,
+      clock,
+      startUs,
+    })
     const generator = this.#workload.generator(plan.workload.options, seededRandom(plan.seed).fork('workload'))
     clients.run({ generator }, () => this.#recover(reads))
     this.#cancelTimer = this.#schedule.after(plan.durationMs * 1000, () => this.#endMain())
@@ -279,7 +290,7 @@ export class Session {
   #awaitRecovery(done: (recovery: Recovery) => void): void {
     const { plan, system, clock, thirdParty } = this.#options
     if (this.#phase !== 'recover') this.#enter('recover')
-    const probes = thirdParty ? probesOf(plan, thirdParty.operations) : { probe: this.#workload.probe }
+    const probes = thirdParty ? probesOf(plan, this.#workload, thirdParty.operations) : { probe: this.#workload.probe }
     this.#cancelTimer = system.hasOpenFaults?.()
       ? clock.after(watchMs * 1000, () => this.#awaitRecovery(done))
       : checkFullRecovery({ system, clock, boundMs: plan.recoveryMs, ...probes, baseline: this.#baseline, done })

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { workloads } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
 import { drawPlan } from '../plan/draw-plan.ts'
 import { drawSimPlan } from '../plan/vary-plan.ts'
@@ -63,7 +64,7 @@ test('an alarm during a run whose history is valid after all is a failure of the
     init: { value: null, version: 0 },
     operations: [],
   }
-  expect(judge(plan, 'register', { ...quiet, frozen: { alarm, timeUs: 1_200_000 } })).toMatchObject({
+  expect(judge(plan, workloads.register, { ...quiet, frozen: { alarm, timeUs: 1_200_000 } })).toMatchObject({
     outcome: 'harness',
     cause: 'the monitor reported a violation on key k1 at 1.000 s, but the history is linearizable',
   })

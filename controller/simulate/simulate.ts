@@ -12,10 +12,9 @@ import type { System, SystemEvent } from '../../cluster/system.ts'
 import { lookUp } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
-import { workloadNamed } from '../../workloads/index.ts'
 import { watchedModel } from '../judge/decide.ts'
 import { judge } from '../judge/judge.ts'
-import { requireSimulated, systemNamed } from '../plan/system-named.ts'
+import { partsOf, requireSimulated } from '../plan/parts.ts'
 import { Session, type SessionResult } from '../session/session.ts'
 
 /** A simulated run in memory. `storeSimulated` writes its directory. */
@@ -49,7 +48,8 @@ export interface SimulateOptions {
 /** Runs a plan to its end. Equal plans give equal runs, to the last event. */
 export function runSimulated(plan: Plan, options: SimulateOptions = {}): SimulatedRun {
   const { onTrace, onMessage, onSystem, hashes = false, failFast = false } = options
-  const { model } = workloadNamed(plan.workload.name)
+  const parts = partsOf(plan)
+  const { system: kind, workload } = parts
   const links = requireSimulated(plan.system.name)
   const hash = hashes ? createHash('sha256') : undefined
   const traced = (timeUs: number, node: string, what: string): void => {
@@ -60,7 +60,6 @@ export function runSimulated(plan: Plan, options: SimulateOptions = {}): Simulat
   const { encodesMessages, crashPoints, seed: worldSeed } = plan.world ?? {}
   const { bug, options: systemOptions, nodes } = plan.system
   const random = seededRandom(worldSeed ?? plan.seed).fork('world')
-  const kind = systemNamed(plan.system.name)
   const { blackBoxOf } = kind
   const simulated = new SimSystem({
     program: lookUp<NodeProgram>('program', programs, blackBoxOf ?? plan.system.name),
@@ -81,6 +80,7 @@ export function runSimulated(plan: Plan, options: SimulateOptions = {}): Simulat
   let startUs: number | undefined
   const session = new Session({
     plan,
+    parts,
     system,
     clock: scheduler,
     ...(blackBoxOf && { thirdParty: kind, comparesReplicas: true }),
@@ -89,7 +89,7 @@ export function runSimulated(plan: Plan, options: SimulateOptions = {}): Simulat
     onPhase: (phase) => {
       if (phase === 'main') startUs = scheduler.monotonicUs()
     },
-    ...(failFast ? { failFast: watchedModel(plan) } : {}),
+    ...(failFast ? { failFast: watchedModel(plan, workload) } : {}),
     done: (ended) => {
       result = ended
     },
@@ -101,7 +101,7 @@ export function runSimulated(plan: Plan, options: SimulateOptions = {}): Simulat
   }
   return {
     ...result,
-    outcome: judge(plan, model, result, { audited: system.audited?.(startUs) ?? {} }),
+    outcome: judge(plan, workload, result, { audited: system.audited?.(startUs) ?? {} }),
     seconds: scheduler.monotonicUs() / 1e6,
     steps: scheduler.events,
     startUs: startUs ?? 0,

@@ -7,7 +7,7 @@ import { brokeAt, type Failure, isNear, nearest, type StoredMessage } from '../.
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { createRun, runName, writeAtomically } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
-import { workloadNamed } from '../../workloads/index.ts'
+import { partsOf } from '../plan/parts.ts'
 import { describeEnvironment, repeatPlan, version } from '../run/environment.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 
@@ -28,7 +28,7 @@ export function storeSimulated(
     environment,
     repeat: (dir) => repeat ?? repeatPlan('sim', `${dir}/plan.json`),
   })
-  const { model } = workloadNamed(plan.workload.name)
+  const { model } = partsOf(plan).workload
   const history = stored.historyWriter({ workload: plan.workload.name, model, seed: plan.seed, version })
   for (const event of run.history) history.add(event)
   history.close()

@@ -1,4 +1,4 @@
-/** Looks up the system under test that the user named: a built-in one, or a definition in a file. */
+/** Resolves the names in a plan to the system, workload and faults of a run. The later stages look nothing up by name. */
 import { existsSync } from 'node:fs'
 import { runningCluster } from '../../cluster/already-running/cluster.ts'
 import { isCluster } from '../../cluster/already-running/definition.ts'
@@ -9,6 +9,23 @@ import { systems } from '../../cluster/systems/index.ts'
 import { isDefinitionFile, loadDefinition, withSecrets } from '../../cluster/systems/load.ts'
 import { externalSystem } from '../../cluster/third-party/external-system.ts'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
+import type { Fault } from '../../nemesis/fault.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import { faults } from '../../nemesis/registry.ts'
+import { workloadNamed } from '../../workloads/index.ts'
+import type { Workload } from '../../workloads/workload.ts'
+
+export interface Parts {
+  readonly system: SystemKind
+  readonly workload: Workload
+  /** All faults that the plan may name. */
+  readonly faults: Readonly<Record<string, Fault>>
+}
+
+/** Throws a `UsageError` for an unknown name or a file with a mistake. */
+export function partsOf(plan: Pick<Plan, 'system' | 'workload'>): Parts {
+  return { system: systemNamed(plan.system.name), workload: workloadNamed(plan.workload.name), faults }
+}
 
 const loaded = new Map<string, SystemKind>()
 
