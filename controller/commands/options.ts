@@ -2,9 +2,9 @@
 import { randomInt } from 'node:crypto'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { storedOptions } from '../../cluster/secrets.ts'
+import { longestMs } from '../../nemesis/plan-schema.ts'
 import { defaultRoot } from '../../results/store/store.ts'
 import { defaults, type PlanOptions } from '../plan/draw-plan.ts'
-import { longestMs } from '../plan/read-plan.ts'
 
 /** The settings of a run as they were typed. */
 export interface SetupOptions {

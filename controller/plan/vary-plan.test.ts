@@ -175,10 +175,10 @@ test('a finding of scenarios repeats exactly from its stored plan, and shrinks t
 })
 
 test.each([
-  [{ step: 'dance' }, 'step 1: step is not one of choose, begin'],
-  [{ step: 'wait', failovers: -1 }, 'failovers is not a number'],
+  [{ step: 'dance' }, 'steps[0].step is "dance"; expected one of choose, begin'],
+  [{ step: 'wait', failovers: -1 }, 'steps[0].failovers is -1; expected a number of at least 0'],
   [{ step: 'failover', outside: ['old'] }, 'that an earlier step has chosen'],
-  [{ step: 'begin', as: 'a', fault: 'kill' }, 'target has no pick'],
+  [{ step: 'begin', as: 'a', fault: 'kill' }, 'steps[0].target is missing; expected an object'],
   [{ step: 'begin', as: 'a', fault: 'kill', target: { pick: 'these', draw: 0 } }, "target 'these' of kill"],
   [{ step: 'begin', as: 'a', fault: 'sharks', target: { pick: 'all', draw: 0 } }, 'sharks'],
   [{ step: 'end', fault: 'cut' }, "no earlier step has begun a fault as 'cut'"],

@@ -5,7 +5,8 @@ import { type DecodedHistory, decode, FormatError } from 'porcupine-ts/formats'
 import { fileLines, filePieces } from '../../cluster/file-pieces.ts'
 import type { SystemEvent } from '../../cluster/system.ts'
 import { UsageError } from '../../cluster/usage.ts'
-import { type FaultEvidence, type Plan, planVersion } from '../../nemesis/plan.ts'
+import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { isPlan } from '../../nemesis/plan-schema.ts'
 import { reasonOf } from './disk.ts'
 import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
@@ -215,20 +216,6 @@ function parsed(text: string): unknown {
   } catch {
     return undefined // Callers check the shape of the value, so they reject `undefined`.
   }
-}
-
-function isPlan(value: unknown): value is Plan {
-  return (
-    isFields(value) &&
-    value.plan === planVersion &&
-    typeof value.seed === 'string' &&
-    isFields(value.system) &&
-    typeof value.system.name === 'string' &&
-    isFields(value.workload) &&
-    typeof value.workload.name === 'string' &&
-    Array.isArray(value.faults) &&
-    value.faults.every((fault: unknown) => isFields(fault) && typeof fault.fault === 'string')
-  )
 }
 
 function isEnvironment(value: unknown): value is Environment {

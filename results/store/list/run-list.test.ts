@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:
 import { basename, join } from 'node:path'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { exampleEnvironment } from '../examples.fixture.ts'
+import { exampleEnvironment, examplePlan } from '../examples.fixture.ts'
 import { findRow, listed, type RunFilter, type RunRow, readRows } from './run-list.ts'
 import { freshRoot, makeDirectory, makeRun, type RunFields } from './runs.fixture.ts'
 
@@ -145,7 +145,7 @@ test('a search finds the runs whose texts contain all of its words', () => {
 })
 
 describe('a directory is listed as damaged', () => {
-  const plan = JSON.stringify({ plan: 1, seed: '1', system: { name: 'a' }, workload: { name: 'b' }, faults: [] })
+  const plan = JSON.stringify(examplePlan)
   const environment = JSON.stringify(exampleEnvironment)
   const whole = { 'plan.json': plan, 'environment.json': environment }
   test.each([
