@@ -8,13 +8,16 @@ import { summaryReporter } from './scripts/summary-reporter.ts'
 const clusters = [
   'calibration/*.real.test.ts',
   'cluster/{external,real,running,systems}/**/*.real.test.ts',
-  'controller/{campaign,run}/*.real.test.ts',
+  'controller/{campaign,library,run}/*.real.test.ts',
   'controller/commands/replay.real.test.ts',
 ]
 
 const common = {
   // As in `tsconfig.json`. The package's own exports are compiled files, which may be old.
-  alias: { faultline: join(import.meta.dirname, 'index.ts') },
+  alias: [
+    { find: /^faultline$/, replacement: join(import.meta.dirname, 'index.ts') },
+    { find: /^faultline\/(\w+)$/, replacement: join(import.meta.dirname, 'controller/library/$1.ts') },
+  ],
   tags: [
     {
       name: 'slow',
@@ -45,7 +48,7 @@ export default defineConfig({
           name: 'others',
           sequence: { groupOrder: 0 },
           include: ['**/*.test.ts'],
-          exclude: ['**/node_modules/**', 'results/runs/**', ...clusters],
+          exclude: ['**/node_modules/**', 'results/runs/**', 'examples/**', ...clusters],
         },
       },
       {

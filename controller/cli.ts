@@ -7,12 +7,14 @@ import { outcomes } from '../results/store/outcome.ts'
 import { DamagedRunError, StoreError } from '../results/store/store.ts'
 import { commands } from './commands/index.ts'
 import { usageOf } from './commands/parse-error.ts'
+import { allowUserModules } from './plan/user-modules.ts'
 import { version } from './run/environment.ts'
 import './commands/safe-output.ts'
-import './commands/user-modules.ts'
 
 const exitUsage = 254
 const exitCrash = 255
+
+allowUserModules()
 
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   // A closed output pipe, as with `| head`, must not change the exit code.

@@ -4,10 +4,12 @@
  * npm calls this script to compile faultline into `dist/` after `npm ci`, before `npm pack`, and when it installs
  * faultline from git. porcupine-ts is part of the bundle.
  */
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import assert from 'node:assert/strict'
+import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { execa } from 'execa'
 import type { Plugin } from 'vite'
+import { entryPoints } from '../controller/plan/user-modules.ts'
 import { gitState, packedGitState } from '../controller/run/environment.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -92,6 +94,8 @@ async function declare({ source, exports, dist }: PackageCode): Promise<void> {
       rewriteRelativeImportExtensions: true,
       rootDir: source,
       outDir: dist,
+      // Through `node_modules`, the checker would count as a library and get no declarations.
+      paths: Object.fromEntries([...checkerFiles].map(([name, file]) => [name, [join(root, file)]])),
       typeRoots: [join(root, 'node_modules/@types')],
     },
     include: [],
@@ -103,9 +107,30 @@ async function declare({ source, exports, dist }: PackageCode): Promise<void> {
   rmSync(configFile)
 }
 
+/** The source file behind each import of porcupine-ts. */
+const checkerFiles = new Map(
+  Object.entries<string>(JSON.parse(readFileSync(join(root, 'checker/package.json'), 'utf8')).exports).map(
+    ([name, file]) => [join('porcupine-ts', name), join('checker', file)],
+  ),
+)
+
+/** Users of faultline do not install porcupine-ts, so declarations must import the copy in `dist`. */
+function importOwnChecker(dist: string): void {
+  for (const file of globSync(join(dist, '**/*.d.ts'))) {
+    const text = readFileSync(file, 'utf8').replace(/(?<=(?:from |import\()['"])porcupine-ts[^'"]*/g, (name) => {
+      const source = checkerFiles.get(name) ?? assert.fail(`${file} imports ${name}`)
+      return `./${relative(dirname(file), join(dist, compiled(source)))}`
+    })
+    writeFileSync(file, text)
+  }
+}
+
 // A clone that was installed with `--omit=dev` runs from its sources, and cannot be packed.
 if (import.meta.main && existsSync(join(root, 'node_modules', 'vite'))) {
-  await compile({ source: root, exports: ['index.ts'], commands: ['controller/cli.ts'], dist: join(root, 'dist') })
+  const dist = join(root, 'dist')
+  const exports = Object.values(entryPoints).map((file) => `${file}.ts`)
+  await compile({ source: root, exports, commands: ['controller/cli.ts'], dist })
+  importOwnChecker(dist)
   const git = gitState()
   if (git !== undefined) writeFileSync(packedGitState, JSON.stringify(git))
 }

@@ -7,6 +7,7 @@ import type { DefinedNode } from '../definitions/definition.ts'
 import type { Clock } from '../env.ts'
 import type { EventWithoutTime } from '../events.ts'
 import { type Controls, type Link, type NodeId, peerLinks } from '../system.ts'
+import { warn } from '../warnings.ts'
 import { type ClusterDefinition, commandFor } from './definition.ts'
 import { type Outage, settleUs } from './observe.ts'
 import { endFault, endLeftFaults, type OpenFault, watchForEnd, writeDown } from './open-faults.ts'
@@ -101,7 +102,7 @@ export class CommandControls {
     }
     for (const { outage } of this.#open.values()) this.#repair(outage)
     await finished()
-    for (const name of this.#open.keys()) console.error(`${name} has not ended. Try again: npx faultline heal`)
+    for (const name of this.#open.keys()) warn(`${name} has not ended. Try again: npx faultline heal`)
   }
 
   whenFinished(done: () => void): void {

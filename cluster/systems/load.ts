@@ -29,6 +29,14 @@ export function loadDefinition(name: string): SystemDefinition | MaelstromDefini
   const definition = isData
     ? (maelstromTemplate(text) ?? clusterTemplate(text, directory) ?? templateDefinition(text, directory))
     : defaultExportOf(path)
+  return readDefinition(definition, directory)
+}
+
+/** Checks a definition whose files are in `directory`. Throws a `DefinitionError` that says what is wrong. */
+export function readDefinition(
+  definition: unknown,
+  directory: string,
+): SystemDefinition | MaelstromDefinition | ClusterDefinition {
   if (isCluster(definition)) {
     checkCluster(definition)
     return { directory, ...definition }
@@ -84,7 +92,7 @@ function withFilesOf(directory: string, definition: SystemDefinition): SystemDef
   }
 }
 
-function defaultExportOf(path: string): unknown {
+export function defaultExportOf(path: string): unknown {
   let loaded: unknown
   try {
     // Unlike `import`, this returns at once, so a system can be looked up like a built-in one.

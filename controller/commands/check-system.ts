@@ -70,7 +70,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
   const version = asUsage(name, () => kind.prepare?.(count, values))
   say(true, `the definition is complete${version === undefined ? '' : `; ${version}`}`)
   if (kind.network) say(true, kind.network([]))
-  await requireConsent(name, kind.warning?.(values), options.yes)
+  await requireConsent(name, kind.warning?.(values), { isGiven: options.yes, mayAsk: true })
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
   const directory = join(logDirectory, 'nodes')
   const nodes = nodeNames(plan.system)

@@ -8,13 +8,26 @@ import { fillEnvironment } from '../../cluster/placeholders.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
 
-/** `isGiven`: the user has typed `--yes`. Other nodes or commands need a new answer. */
-export async function requireConsent(name: string, warning: string | undefined, isGiven = false): Promise<void> {
+export interface Consent {
+  /** The user has typed `--yes`. */
+  readonly isGiven: boolean
+  /** False for a program that calls faultline: its terminal is not ours. */
+  readonly mayAsk: boolean
+}
+
+/** Other nodes or commands need a new answer. */
+export async function requireConsent(name: string, warning: string | undefined, consent: Consent): Promise<void> {
   if (warning === undefined) return
   const file = join(stateDirectory('agreed'), fingerprintOf(warning))
   if (existsSync(file)) return
-  console.error(warning)
-  if (!isGiven && !(await saysYes())) {
+  if (consent.mayAsk) console.error(warning)
+  else if (!consent.isGiven)
+    throw new UsageError({
+      given: `a cluster that already runs:\n${warning}\n`,
+      expected: 'your consent',
+      type: '--yes',
+    })
+  if (!consent.isGiven && !(await saysYes())) {
     throw new UsageError({
       given: 'no answer yet to whether faultline may do this',
       expected: 'y at the question, or --yes',

@@ -81,7 +81,10 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
       faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`),
     ),
   )
-  await requireConsent(plan.system.name, kind.warning?.(systemOptions), options.mayTouch)
+  await requireConsent(plan.system.name, kind.warning?.(systemOptions), {
+    isGiven: options.mayTouch === true,
+    mayAsk: true,
+  })
   const { repeat, limits = options.failFast ? monitoredLimits : historyLimits } = options
   const environment = {
     ...describeEnvironment('real', repeat),
