@@ -1,5 +1,6 @@
 /** A kind of system under test: its options, and how its nodes are created. */
 import type { Clock } from './env.ts'
+import type { Fault } from './faults/fault.ts'
 import type { Request } from './operation.ts'
 import type { OptionSpec, RunSettings, Variations } from './settings.ts'
 import type { NodeId, System } from './system.ts'
@@ -49,6 +50,8 @@ export interface SystemKind {
   readonly operations: readonly Request['f'][]
   /** The only workloads that it serves. Default: all that its operations allow. */
   readonly workloads?: readonly string[]
+  /** The faults of its definition. */
+  readonly faults?: readonly Fault[]
   /** Its clients may repeat a request by themselves. Default: false. */
   readonly retries?: boolean
   /** The settings of its runs, where they differ from those of other systems. */

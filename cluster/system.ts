@@ -2,6 +2,7 @@
  * The interface between the tester and a system under test. Real child processes, simulated nodes and foreign systems
  * all implement it.
  */
+import type { DefinedNode } from './definitions/defined-node.ts'
 import type { ReportedEvent, Unreachable } from './env.ts'
 import type { NodeId, Reply, Request } from './operation.ts'
 
@@ -268,6 +269,18 @@ export interface FaultCommands {
   observed(fault: CommandedFault): Observation | undefined
 }
 
+/** How the faults of users reach the nodes. */
+export interface NodeAccess {
+  readonly nodes: readonly DefinedNode[]
+  /** Opens a client of the system's definition. */
+  open(node: DefinedNode): { readonly client: Promise<unknown>; close(): void }
+  /**
+   * Exists if the nodes outlive the tester. Must be called before a fault begins, with the command that ends it. The
+   * returned function must be called when it has ended.
+   */
+  record?(what: string, end?: { readonly command: readonly string[]; readonly directory: string }): () => void
+}
+
 export interface System {
   readonly nodes: readonly NodeId[]
   /** The nodes that clients send requests to, known once the system has started. Default: all. */
@@ -275,6 +288,8 @@ export interface System {
   /** The links that a fault may cut, in a fixed order. */
   readonly links: readonly Link[]
   readonly controls: Partial<Controls>
+  /** Known once the system has started. Absent in simulation. */
+  readonly access?: NodeAccess | undefined
   /** Starts all nodes. Calls `done` when all are ready. */
   start(done: (error?: Error) => void): void
   /** Stops all nodes and frees all resources, then calls `done`. May be called at any time and more than once. */

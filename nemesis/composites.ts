@@ -3,10 +3,11 @@
  * their seeds keep their plans. In a plan, a composite is a list of ordinary planned faults. Parts that must hit the same
  * node have the same draw.
  */
+
+import type { Target } from '../cluster/faults/target.ts'
 import { type Random, weighted } from '../cluster/random.ts'
 import type { PlannedFault } from './plan.ts'
 import type { faults } from './registry.ts'
-import type { Target } from './target.ts'
 
 /** One fault of a composite. */
 export type Part = Omit<PlannedFault, 'id' | 'composite'>

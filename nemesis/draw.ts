@@ -1,10 +1,11 @@
 /** Draws the faults of a plan from the seed. Each chosen fault occurs; some overlap, and some wait for an event. */
+
+import { drawTarget } from '../cluster/faults/fault.ts'
+import type { Target } from '../cluster/faults/target.ts'
 import type { Random } from '../cluster/random.ts'
 import { compositesOf, type Part } from './composites.ts'
-import { drawTarget } from './fault.ts'
 import type { PlannedFault, Trigger } from './plan.ts'
 import { parseFault } from './registry.ts'
-import type { Target } from './target.ts'
 
 export interface DrawFaultsOptions {
   /** The chosen faults, as `NAME` or `NAME:TARGET`. Throws a `UsageError` for an unknown one. */

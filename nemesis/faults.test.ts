@@ -1,14 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { type ClusterView, type ControlFault, drawTarget } from '../cluster/faults/fault.ts'
 import { seededRandom } from '../cluster/random.ts'
 import type { SystemEvent } from '../cluster/system.ts'
-import { type ClusterView, drawTarget, type Fault } from './fault.ts'
 import { weatherOf } from './link-faults.ts'
 import { clockErrorOf, effectsText, sparedNotes } from './node-faults.ts'
 import type { FaultEvidence, ResolvedTarget } from './plan.ts'
 import { faults } from './registry.ts'
 
-const registry: readonly [string, Fault][] = Object.entries(faults)
+const registry: readonly [string, ControlFault][] = Object.entries(faults)
 const nodes = ['n1', 'n2', 'n3']
 const links = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })))
 const view: ClusterView = { nodes, links, leader: 'n2' }

@@ -1,9 +1,10 @@
 /** The faults of links: cut links, and links that lose, duplicate, reorder and delay frames. */
+import { defineFault } from '../cluster/faults/define-fault.ts'
+import { type ClusterView, knownPick, leaderOf, namedNodes, placeOf, shuffled } from '../cluster/faults/fault.ts'
+import type { Place, Target } from '../cluster/faults/target.ts'
 import { seededRandom } from '../cluster/random.ts'
 import type { Link, LinkWeather, NodeId } from '../cluster/system.ts'
-import { type ClusterView, type Fault, knownPick, leaderOf, namedNodes, placeOf, shuffled } from './fault.ts'
 import type { ResolvedTarget } from './plan.ts'
-import type { Place, Target } from './target.ts'
 
 /**
  * Most bugs need one of two situations: an isolated leader that does not know that it was replaced and serves stale
@@ -19,7 +20,8 @@ const cutPicks = {
 }
 
 /** A cut link holds the data sent over it. The sender gets no error, as in a real network. */
-export const partition: Fault = {
+export const partition = defineFault({
+  name: 'partition',
   summary: 'cut links between nodes, one-way or both ways, then heal them',
   picks: cutPicks,
   resolve: resolveCut,
@@ -33,7 +35,7 @@ export const partition: Fault = {
     const destroyed = healed.reduce((sum, event) => sum + event.destroyed, 0)
     return `${countLinks(healed)} of ${links.length} cut links stopped ${held} frames and destroyed ${destroyed} connections`
   },
-}
+})
 
 /**
  * `crawling` is so slow that elections overlap. `foul` loses, duplicates, reorders and delays frames at once.
@@ -43,7 +45,8 @@ const weatherPicks = { foul: 30, slow: 20, crawling: 8, duplicating: 18, reorder
 
 const weatherPlaces: readonly Place[] = ['leader', 'all']
 
-export const weather: Fault = {
+export const weather = defineFault({
+  name: 'weather',
   summary: 'lose, duplicate, reorder and delay messages between all nodes, or only those from and to the leader',
   picks: weatherPicks,
   places: weatherPlaces,
@@ -65,7 +68,7 @@ export const weather: Fault = {
       ? `${hit} ${sum('delayed')} bytes were delayed, and ${sum('resets')} connections were reset`
       : `${hit} ${sum('dropped')} frames were lost, ${sum('duplicated')} were duplicated, ${sum('delayed')} were delayed or reordered`
   },
-}
+})
 
 function includes(links: readonly Link[], { from, to }: Link): boolean {
   return links.some((link) => link.from === from && link.to === to)

@@ -1,20 +1,23 @@
 /** The faults of nodes and their machines: processes, power, clocks and disks. */
+import { defineFault } from '../cluster/faults/define-fault.ts'
+import { knownPick, resolveAt, resolveNodes } from '../cluster/faults/fault.ts'
+import type { Place, Target } from '../cluster/faults/target.ts'
 import { seededRandom } from '../cluster/random.ts'
 import type { ClockError, CrashPoint, NodeId, SystemEvent } from '../cluster/system.ts'
-import { type Fault, knownPick, resolveAt, resolveNodes } from './fault.ts'
 import type { FaultEvidence } from './plan.ts'
-import type { Place, Target } from './target.ts'
 
-export const kill: Fault = {
+export const kill = defineFault({
+  name: 'kill',
   summary: 'kill nodes with SIGKILL, then restart them with the data on their disks',
   picks: { leader: 50, one: 15, minority: 10, majority: 10, all: 15 },
   resolve: resolveNodes,
   action: () => ({ control: 'crash' }),
   effect: ({ nodes }, events) => proofOf(nodes, deathsIn(events), 'died'),
-}
+})
 
 /** A frozen node keeps its connections and still believes that it leads, but runs no code. */
-export const pause: Fault = {
+export const pause = defineFault({
+  name: 'pause',
   summary: 'freeze nodes with SIGSTOP, then let them continue',
   picks: { leader: 55, one: 20, minority: 15, majority: 5, all: 5 },
   resolve: resolveNodes,
@@ -23,9 +26,10 @@ export const pause: Fault = {
     const frozen = events.filter((event) => event.type === 'node-paused')
     return proofOf(nodes, frozen, 'froze')
   },
-}
+})
 
-export const power: Fault = {
+export const power = defineFault({
+  name: 'power',
   summary: 'cut the power of nodes, which may lose unsynced writes, then restart them',
   // A lost write is noticed only if a majority of nodes has lost it, so most power cuts hit several nodes at once.
   picks: { all: 25, majority: 25, leader: 25, minority: 10, one: 8, follower: 7 },
@@ -43,7 +47,7 @@ export const power: Fault = {
     const spared = cuts.flatMap(({ node, spared }) => (spared === undefined ? [] : `${node} ${keptAnyway} ${spared}`))
     return [died, ...(cuts.length > 0 && lost.length === 0 ? [nothingFound] : lost), ...spared].join('; ')
   },
-}
+})
 
 const nothingFound = 'the cut found no unsynced data'
 const keptAnyway = 'kept, whether synced or not,'
@@ -90,7 +94,8 @@ const tracedCrashPoints = { 'before-write': 45, 'before-sync': 30, 'after-sync':
 const leaderOrOne: readonly Place[] = ['leader', 'one']
 
 /** A kill at a random time rarely hits such a moment. */
-export const crashPoint: Fault = {
+export const crashPoint = defineFault({
+  name: 'crash-point',
   summary: 'kill a node right before or after it writes, syncs, renames, sends or takes a snapshot, then restart it',
   picks: crashPoints,
   picksWithout: (without) =>
@@ -109,12 +114,13 @@ export const crashPoint: Fault = {
     const dead = deathsIn(events).filter(({ how }) => how === `crash point ${pick}`)
     return proofOf(nodes, dead, `died at ${pick}`)
   },
-}
+})
 
 /** `fast` and `slow` change the rate of all clocks of a node, including its timers; `ahead` and `back` its wall clock. */
 const clockPicks = { slow: 40, fast: 30, back: 15, ahead: 15 }
 
-export const clock: Fault = {
+export const clock = defineFault({
+  name: 'clock',
   summary: "make a node's clock run fast or slow, or its wall clock jump ahead or back, then correct it",
   picks: clockPicks,
   places: leaderOrOne,
@@ -133,7 +139,7 @@ export const clock: Fault = {
     const hit = nodes.filter((node) => set.some((event) => event.node === node))
     return hit.length === 0 ? undefined : `the clock of ${hit.join(', ')} was wrong`
   },
-}
+})
 
 /** The clock error that a target stands for. */
 export function clockErrorOf({ pick, draw }: Target): ClockError {
@@ -162,7 +168,8 @@ const diskPicks = { slow: 35, error: 25, full: 20, flip: 20, truncate: 0 }
 const diskPlaces: readonly Place[] = ['leader', 'one', 'leader', 'minority']
 
 /** A node may die of a broken disk. At the end, the disk is repaired, flipped bits included, and the node restarts. */
-export const disk: Fault = {
+export const disk = defineFault({
+  name: 'disk',
   summary: 'make disks slow, full or failing, or flip a bit, then repair them and restart the nodes that died',
   picks: diskPicks,
   places: diskPlaces,
@@ -199,7 +206,7 @@ export const disk: Fault = {
     })
     return proofs.length === 0 ? undefined : proofs.join('; ')
   },
-}
+})
 
 function latencyUs({ draw }: Target): number {
   return seededRandom(draw).fork('disk').between(2, 120) * 1000

@@ -1,9 +1,9 @@
 /** Checks plans that were stored or written by hand. The names of systems, workloads and faults are looked up later. */
 import * as v from 'valibot'
+import { places } from '../cluster/faults/target.ts'
 import { isObject, object, oneOf, problemOf, record, wholeAbove0 } from '../cluster/schema.ts'
 import { type Plan, planVersion, type TriggerEvent } from './plan.ts'
 import type { PlannedScenario, Step } from './scenario.ts'
-import { places } from './target.ts'
 
 /** Upper bound on all times in a plan. Without it, a simulated run could take forever. */
 export const longestMs = 7 * 24 * 3600 * 1000

@@ -2,9 +2,12 @@
  * The plan, and the evidence for each of its faults: versioned plain data. A plan fully describes a run, on real
  * processes or in simulation.
  */
-import type { Link, NodeId } from '../cluster/system.ts'
+
+import type { ResolvedTarget, Target } from '../cluster/faults/target.ts'
+import type { NodeId } from '../cluster/system.ts'
 import type { Scenarios } from './scenario.ts'
-import type { Target } from './target.ts'
+
+export type { ResolvedTarget }
 
 export const planVersion = 1
 
@@ -28,7 +31,7 @@ export interface PlannedFault {
   readonly id: string
   /** The name of the scenario or composite that the fault is a part of. */
   readonly composite?: string
-  /** A name in the registry of faults. */
+  /** The name of a built-in fault, or of one of the user's. */
   readonly fault: string
   readonly target: Target
   readonly begin: Trigger
@@ -95,14 +98,6 @@ export interface World {
   readonly encodesMessages?: boolean
   /** Probability that a node is killed at a crash point, each time that it passes one. Default: 0. */
   readonly crashPoints?: number
-}
-
-/** The nodes and links that a target stood for in a run. */
-export interface ResolvedTarget {
-  readonly nodes: readonly NodeId[]
-  readonly links: readonly Link[]
-  /** For the report: `n3 (the leader) from all other nodes`. */
-  readonly text: string
 }
 
 /** What became of a planned fault. */

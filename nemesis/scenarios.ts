@@ -2,11 +2,12 @@
  * Draws the scenarios of a plan. Each one leads a replicated system into a situation that independent faults rarely
  * reach. They know nothing about a particular system or bug.
  */
+
+import { drawTarget } from '../cluster/faults/fault.ts'
+import type { Place, Target } from '../cluster/faults/target.ts'
 import type { Random } from '../cluster/random.ts'
-import { drawTarget } from './fault.ts'
 import { parseFault } from './registry.ts'
 import type { Label, Scenarios, Step } from './scenario.ts'
-import type { Place, Target } from './target.ts'
 
 export interface DrawScenariosOptions {
   /** The faults that may be used, as `NAME` or `NAME:TARGET`. */

@@ -4,10 +4,11 @@
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../cluster/env.ts'
+import type { Action, Fault, OwnFault } from '../cluster/faults/fault.ts'
 import type { Link, NodeId, System, SystemEvent } from '../cluster/system.ts'
 import { lookUp } from '../cluster/usage.ts'
 import { Director } from './director.ts'
-import type { Action, Fault } from './fault.ts'
+import { Occurrence } from './own-fault.ts'
 import type { FaultEvidence, PlannedFault, ResolvedTarget, Trigger, TriggerEvent } from './plan.ts'
 import { PlanClock } from './plan-clock.ts'
 import type { Scenarios } from './scenario.ts'
@@ -23,18 +24,22 @@ export interface ScheduleOptions {
   readonly clock: Clock
   /** Time 0 of the main phase and of the history, on `clock`. */
   readonly startUs: number
+  /** Called when the code of a fault throws or hangs. Default: nothing; the evidence still says so. */
+  readonly onMistake?: (what: string) => void
 }
 
 interface Entry {
   planned: PlannedFault
   readonly fault: Fault
-  readonly action: Action
   state: 'planned' | 'triggered' | 'active' | 'ended' | 'skipped'
   /** How many of the events that the fault waits for have happened. */
   counted: number
   skipped?: string
   resolved?: ResolvedTarget
-  begun?: BegunFault
+  /** What it has done with the controls of the system. */
+  readonly begun: BegunFault[]
+  /** Exists if the fault has code. */
+  occurrence?: Occurrence
   /** When the schedule called the controls to begin and to end the fault. */
   beganUs?: number
   endedUs?: number
@@ -98,6 +103,7 @@ export class Schedule {
       if (entry.state === 'planned') skip(entry, whyNever(entry.planned.begin, entry.counted))
       if (entry.state === 'triggered') skip(entry, 'the main phase ended before it could begin')
       if (entry.state === 'active') this.#end(entry)
+      entry.occurrence?.setEndLimit()
     }
   }
 
@@ -108,8 +114,14 @@ export class Schedule {
     this.#director?.stop()
     for (const entry of this.#entries) {
       entry.cancel()
+      entry.occurrence?.abandon()
       if (entry.state === 'planned' || entry.state === 'triggered') skip(entry, 'the run ended before it could begin')
     }
+  }
+
+  /** Whether the code of a fault still runs, or has yet to end it. */
+  hasOpenFaults(): boolean {
+    return this.#entries.some(({ occurrence }) => occurrence?.isOpen)
   }
 
   /** The faults that have begun and not ended. */
@@ -137,11 +149,14 @@ export class Schedule {
     resolved: ResolvedTarget,
   ): Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed'> | undefined {
     const { clock, system } = this.#options
+    const { fault, planned } = entry
+    if ('code' in fault) return entry.occurrence?.evidence
+    const action = fault.action(planned.target)
     if (system.commands === undefined) {
-      const effect = entry.fault.effect(resolved, this.#eventsOf(entry), entry.planned.target)
+      const effect = fault.effect(resolved, this.#eventsOf(entry, action), planned.target)
       return effect === undefined ? undefined : { effect }
     }
-    const { action, endedUs: untilUs = clock.monotonicUs(), brokenUs: fromUs = untilUs } = entry
+    const { endedUs: untilUs = clock.monotonicUs(), brokenUs: fromUs = untilUs } = entry
     const { nodes, links } = resolved
     const observed = system.commands.observed({ control: action.control, nodes, links, fromUs, untilUs })
     return observed && { [observed.result === 'confirmed' ? 'effect' : observed.result]: observed.text }
@@ -160,10 +175,10 @@ export class Schedule {
    * The events that may prove that a fault took effect. If overlapping faults broke the same node or link, the first one
    * broke it and the last one repaired it, so the time of all of them counts.
    */
-  #eventsOf({ action, begun, resolved, ...times }: Entry): SystemEvent[] {
+  #eventsOf({ begun: [begun], resolved, ...times }: Entry, action: Action): SystemEvent[] {
     let { beganUs: fromUs = 0, endedUs: untilUs = Number.POSITIVE_INFINITY } = times
     const same = this.#entries
-      .filter((other) => [...(other.begun?.broken ?? [])].some((thing) => begun?.broken.has(thing)))
+      .filter((other) => other.begun.flatMap(({ broken }) => [...broken]).some((thing) => begun?.broken.has(thing)))
       .map(({ beganUs = 0, endedUs = Number.POSITIVE_INFINITY }) => ({ beganUs, endedUs }))
       .sort((a, b) => a.beganUs - b.beganUs)
     for (const { beganUs, endedUs } of same.toReversed()) if (beganUs < fromUs && endedUs >= fromUs) fromUs = beganUs
@@ -183,8 +198,9 @@ export class Schedule {
 
   #entry(planned: PlannedFault): Entry {
     const fault = lookUp('fault', this.#options.known, planned.fault, '--faults')
+    const entry: Entry = { planned, fault, state: 'planned', counted: 0, begun: [], cancel: () => {} }
+    if ('code' in fault) return entry
     const action = fault.action(planned.target)
-    const entry: Entry = { planned, fault, action, state: 'planned', counted: 0, cancel: () => {} }
     if (!this.#shared.supports(action)) skip(entry, `the system has no control '${action.control}'`)
     return entry
   }
@@ -238,26 +254,50 @@ export class Schedule {
 
   #begin(entry: Entry): void {
     const { clock, system } = this.#options
-    const { action, fault, planned } = entry
-    const newest = system.leader?.(planned.target.draw)
+    const { fault, planned } = entry
+    // The `end` of the earlier one would undo the later one.
+    if (this.#entries.some((other) => other.fault === fault && other.occurrence?.isOpen))
+      return skip(entry, `an earlier ${planned.fault} had not ended`)
     const resolved = fault.resolve(planned.target, {
       nodes: system.nodes,
       links: system.links,
       steppedDown: system.steppedDown?.(),
-      // A dead node is no leader, even if no other node has been elected yet.
-      leader: newest !== undefined && this.#shared.isDead(newest) ? undefined : newest,
+      leader: this.#leader(planned),
     })
     if (resolved.nodes.length === 0 && resolved.links.length === 0) return skip(entry, resolved.text)
     Object.assign(entry, { state: 'active', resolved, beganUs: clock.monotonicUs() })
     entry.cancel = this.after(planned.forMs * 1000, () => this.#end(entry))
-    entry.begun = this.#shared.begin(action, resolved)
+    if ('code' in fault) return this.#beginCode(entry, fault, resolved)
+    entry.begun.push(this.#shared.begin(fault.action(planned.target), resolved))
     this.#awaitCommands(entry, 'brokenUs')
   }
 
+  #beginCode(entry: Entry, fault: OwnFault, { nodes }: ResolvedTarget): void {
+    const { clock, onMistake = () => {}, system } = this.#options
+    entry.occurrence = new Occurrence({
+      ...{ fault, nodes, system, clock, onMistake },
+      ...{ shared: this.#shared, draw: entry.planned.target.draw },
+      leader: () => this.#leader(entry.planned),
+      onHold: (begun) => entry.begun.push(begun),
+      onEnded: () => {
+        entry.cancel()
+        entry.state = 'ended'
+        entry.endedUs = clock.monotonicUs()
+      },
+    })
+  }
+
+  /** A dead node is no leader, even if no other node has been elected yet. */
+  #leader({ target }: PlannedFault): NodeId | undefined {
+    const newest = this.#options.system.leader?.(target.draw)
+    return newest !== undefined && this.#shared.isDead(newest) ? undefined : newest
+  }
+
   #end(entry: Entry): void {
+    if (entry.occurrence) return entry.occurrence.end()
     entry.state = 'ended'
     entry.endedUs = this.#options.clock.monotonicUs()
-    if (entry.begun) this.#shared.end(entry.begun)
+    for (const begun of entry.begun) this.#shared.end(begun)
     this.#awaitCommands(entry, 'repairedUs')
   }
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
+import type { Action } from '../cluster/faults/fault.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import type { Link, LinkWeather } from '../cluster/system.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
-import type { Action } from './fault.ts'
 import { type BegunFault, SharedControls } from './shared-controls.ts'
 
 const all = ['crash', 'pause', 'links', 'weather', 'power', 'disk', 'clock'] as const

@@ -3,8 +3,9 @@
  * ended, and a node that two faults have killed stays dead until then. When a fault ends, the damage that others have
  * done to the same link, disk or clock remains.
  */
+
+import type { Action, DiskDamage } from '../cluster/faults/fault.ts'
 import type { ClockError, Controls, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from '../cluster/system.ts'
-import type { Action, DiskDamage } from './fault.ts'
 import type { ResolvedTarget } from './plan.ts'
 
 /** A fault that has begun. */
@@ -164,6 +165,11 @@ export class SharedControls {
    */
   restartIfRepaired(node: NodeId): void {
     if (this.#down.has(node) && !this.#is('dead', node) && !this.#is('disk', node)) this.#restart(node)
+  }
+
+  /** Whether the processes of this node have exited. */
+  isDown(node: NodeId): boolean {
+    return this.#down.has(node)
   }
 
   /** Whether this node is dead, or a fault keeps it dead. */

@@ -5,10 +5,10 @@
  */
 
 import assert from 'node:assert/strict'
+import { drawTarget } from '../cluster/faults/fault.ts'
 import { type Random, seededRandom } from '../cluster/random.ts'
 import { kvWorkloads } from '../workloads/index.ts'
 import { drawFaults } from './draw.ts'
-import { drawTarget } from './fault.ts'
 import { weather } from './link-faults.ts'
 import type { Plan, PlannedFault, World } from './plan.ts'
 import { parseFault } from './registry.ts'

@@ -2,9 +2,10 @@
 
 import { forWorkload } from '../clients/client-connection.ts'
 import { operationNames } from '../definitions/check-definition.ts'
+import { commandFor } from '../definitions/command-words.ts'
 import type { RealSetup, SystemKind } from '../system-kind.ts'
 import { programVersion } from '../third-party/external-system.ts'
-import { type ClusterDefinition, clusterNodes, commandFor, commandNames } from './definition.ts'
+import { type ClusterDefinition, clusterNodes, commandNames } from './definition.ts'
 import { shown } from './run-command.ts'
 
 const notStarted = 'the tester has not started the nodes, so it has no access to this'

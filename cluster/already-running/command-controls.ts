@@ -3,12 +3,13 @@
  * its command starts until the command that ends it has succeeded.
  */
 
+import { commandFor } from '../definitions/command-words.ts'
 import type { DefinedNode } from '../definitions/definition.ts'
 import type { Clock } from '../env.ts'
 import type { EventWithoutTime } from '../events.ts'
 import { type Controls, type Link, type NodeId, peerLinks } from '../system.ts'
 import { warn } from '../warnings.ts'
-import { type ClusterDefinition, commandFor } from './definition.ts'
+import type { ClusterDefinition } from './definition.ts'
 import { type Outage, settleUs } from './observe.ts'
 import { endFault, endLeftFaults, type OpenFault, watchForEnd, writeDown } from './open-faults.ts'
 import { closesDuring, isOpen, opensWithin } from './port.ts'

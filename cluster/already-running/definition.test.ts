@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
+import { commandFor } from '../definitions/command-words.ts'
 import { fillEnvironment } from '../placeholders.ts'
-import { checkCluster, clusterTemplate, commandFor } from './definition.ts'
+import { checkCluster, clusterTemplate } from './definition.ts'
 
 afterEach(() => vi.unstubAllEnvs())
 

@@ -2,12 +2,10 @@
 
 import { DefinitionError } from '../definition-error.ts'
 import { checkDefinition } from '../definitions/check-definition.ts'
-import { words } from '../definitions/command-words.ts'
+import { commandFor } from '../definitions/command-words.ts'
 import type { DefinedNode, Operations, SystemDefinition } from '../definitions/definition.ts'
 import { clientFields, definitionFields, generalFields } from '../definitions/yaml/template.ts'
 import type { TxnPart } from '../operation.ts'
-import { environmentPlaceholder, fill, fillEnvironment } from '../placeholders.ts'
-import { storedWord, withoutPasswords } from '../secrets.ts'
 import type { NodeId } from '../system.ts'
 
 /**
@@ -150,18 +148,4 @@ export function clusterNodes({ nodes }: ClusterDefinition, options: DefinedNode[
     })
   }
   return all
-}
-
-/**
- * The words of a command, with its placeholders filled in. Secrets remain as `{env.NAME}`, so the words can be shown and
- * stored. `runCommand` fills them in.
- */
-export function commandFor(command: string, context: object): string[] {
-  fillEnvironment(withoutPasswords(command)) // Makes its secrets known, and reports a variable that is not set.
-  return words(command).map((word) =>
-    withoutPasswords(word)
-      .split(environmentPlaceholder)
-      .map((part, at) => (at % 2 === 1 ? part : storedWord(fill(part, context))))
-      .join(''),
-  )
 }

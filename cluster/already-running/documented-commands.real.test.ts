@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync,
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { type ClusterCommands, clusterNodes, clusterTemplate, commandFor } from './definition.ts'
+import { commandFor } from '../definitions/command-words.ts'
+import { type ClusterCommands, clusterNodes, clusterTemplate } from './definition.ts'
 import { runCommand } from './run-command.ts'
 
 const page = readFileSync(join(import.meta.dirname, '../../docs/running-cluster.md'), 'utf8')

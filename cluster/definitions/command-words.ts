@@ -4,6 +4,8 @@
  */
 import { quote, split } from 'shlex'
 import { DefinitionError } from '../definition-error.ts'
+import { environmentPlaceholder, fill, fillEnvironment } from '../placeholders.ts'
+import { storedWord, withoutPasswords } from '../secrets.ts'
 
 /** Throws a `DefinitionError` if a quote is not closed. */
 export function words(command: string): string[] {
@@ -30,4 +32,18 @@ function protect(part: string, plain: string | undefined): string {
   if (plain !== undefined) return quote(plain)
   if (part.startsWith('"')) return part.replace(/\\./g, (pair) => (pair === '\\\\' ? pair + pair : pair))
   return part.length === 1 ? `\\${part}` : part
+}
+
+/**
+ * The words of a command, with its placeholders filled in. Secrets remain as `{env.NAME}`, so the words can be shown and
+ * stored. `runCommand` fills them in.
+ */
+export function commandFor(command: string, context: object): string[] {
+  fillEnvironment(withoutPasswords(command)) // Makes its secrets known, and reports a variable that is not set.
+  return words(command).map((word) =>
+    withoutPasswords(word)
+      .split(environmentPlaceholder)
+      .map((part, at) => (at % 2 === 1 ? part : storedWord(fill(part, context))))
+      .join(''),
+  )
 }

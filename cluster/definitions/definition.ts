@@ -2,37 +2,14 @@
  * A system definition: how to start the nodes of any replicated program, and how a client reads and writes. The tester
  * does everything else: ports, directories, processes, faults, time limits and logs.
  */
+
+import type { Fault } from '../faults/fault.ts'
 import type { TxnPart } from '../operation.ts'
 import type { OptionSpec, RunSettings, Variations } from '../settings.ts'
 import type { PromisedIsolation } from '../system-kind.ts'
+import type { DefinedNode } from './defined-node.ts'
 
-/** A node as the functions of a definition see it. */
-export interface DefinedNode {
-  /** `n1`, `n2` … */
-  readonly id: string
-  /** Its number, from 0. */
-  readonly index: number
-  /** An empty directory for its data. It is the working directory of its processes, and is kept over restarts. */
-  readonly dir: string
-  /**
-   * Its own address. Where namespaces are not allowed, it is `127.0.0.1` for all nodes, unless the definition numbers its
-   * ports.
-   */
-  readonly host: string
-  /** The ports on which the node must listen, by the names in `ports`, as numbers and as addresses (`127.0.0.1:21001`). */
-  readonly port: Readonly<Record<string, number>>
-  readonly listen: Readonly<Record<string, string>>
-  /** Where clients connect: `listen` of the first port that is for clients. */
-  readonly address: string
-  /** The ports at which other nodes must connect. They belong to proxies, which can cut connections between nodes. */
-  readonly shownPort: Readonly<Record<string, number>>
-  readonly shown: Readonly<Record<string, string>>
-  /** `all` includes this node, `others` does not. */
-  readonly all: readonly DefinedNode[]
-  readonly others: readonly DefinedNode[]
-  /** The options of the system, as set by `--set NAME=VALUE`. */
-  readonly options: Readonly<Record<string, string | number | boolean>>
-}
+export type { DefinedNode }
 
 /** A command and its arguments, without a shell. */
 export type CommandLine = readonly (string | number)[]
@@ -153,6 +130,8 @@ export interface SystemDefinition<Client = unknown> {
   isolation?(options: DefinedNode['options'], nodes: number): PromisedIsolation | undefined
   /** The levels that `isolation` returns for any options, so that `check-system` can verify all their names. */
   readonly isolationLevels?: readonly string[]
+  /** Your own faults, made by `defineFault`. `--faults NAME` finds them, and campaigns draw them. */
+  readonly faults?: readonly Fault<Client>[]
   /** Default settings of its runs: workload, faults, time. */
   readonly defaults?: RunSettings
   /** Values that campaigns try, such as small limits that make rare code run: `{ options: { snapshots: [10, 1000] } }`. */

@@ -7,7 +7,7 @@ import type { DiskEffect } from '../disk/disk.ts'
 import type { Clock, ReportedEvent } from '../env.ts'
 import type { EventWithoutTime } from '../events.ts'
 import type { LinkProxies, NodePorts } from '../network/links.ts'
-import type { Connection, NodeId, NodeMessage, NodeStatus } from '../system.ts'
+import type { Connection, NodeAccess, NodeId, NodeMessage, NodeStatus } from '../system.ts'
 import type { MachineFaults } from './host.ts'
 
 /** Where the nodes of a system run. */
@@ -65,6 +65,7 @@ export interface NodeRunner {
   connect(node: NodeId): Connection
   status?(node: NodeId, timeoutMs: number, done: (status: NodeStatus | undefined) => void): void
   /** See `System`. */
+  readonly access: NodeAccess
   readonly servingNodes?: readonly NodeId[]
   hasOneLeader?(): boolean
   /** Called once, when all nodes are ready for the first time. After that, the system has started. */

@@ -1,6 +1,8 @@
 /** Runs nodes with the programs of this project. Each process reports its events on its standard output. */
 import { dirname, join } from 'node:path'
 import type { Agent } from 'undici'
+import { http } from '../clients/http.ts'
+import type { DefinedNode } from '../definitions/defined-node.ts'
 import type { Unreachable } from '../env.ts'
 import { undici } from '../lazy-packages.ts'
 import { freePorts } from '../network/free-ports.ts'
@@ -9,7 +11,14 @@ import { startChild } from '../processes/children.ts'
 import { traceSuffix } from '../program.ts'
 import { type ApiAnswer, type ApiRequest, fromApi, parseStatus, toApi } from '../program-api.ts'
 import { seededRandom } from '../random.ts'
-import { type Connection, type NodeId, type NodeStatus, replyToUnreachable, type System } from '../system.ts'
+import {
+  type Connection,
+  type NodeAccess,
+  type NodeId,
+  type NodeStatus,
+  replyToUnreachable,
+  type System,
+} from '../system.ts'
 import type { NodeProcess, NodeRunner, ProcessEvents, RunnerSite } from './node-runner.ts'
 import type { NodeConfig, NodeLine } from './run-child.ts'
 import { type ProcessSystemOptions, processSystem } from './system.ts'
@@ -101,6 +110,30 @@ export class ProgramRunner implements NodeRunner {
         })
       },
       close: () => closing.abort(),
+    }
+  }
+
+  /** The client of these nodes is that of their HTTP API. */
+  get access(): NodeAccess {
+    const all: DefinedNode[] = []
+    for (const id of this.#site.nodes) {
+      const port = this.#options.ports[id] ?? {}
+      const listen = { client: `${host}:${port.client}`, peer: `${host}:${port.peer}` }
+      all.push({
+        ...{ id, index: all.length, dir: join(this.#site.directory, id), host, address: listen.client },
+        ...{ port, listen, shownPort: port, shown: listen, all },
+        get others() {
+          return all.filter((node) => node.id !== id)
+        },
+        options: this.#options.options as DefinedNode['options'], // A plan has only such values.
+      })
+    }
+    return {
+      nodes: all,
+      open({ address }) {
+        const client = http(address)
+        return { client: Promise.resolve(client), close: client.close }
+      },
     }
   }
 

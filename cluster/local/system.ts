@@ -19,6 +19,7 @@ import {
   type Controls,
   clientLinks,
   type Link,
+  type NodeAccess,
   type NodeId,
   type NodeMessage,
   peerLinks,
@@ -242,6 +243,10 @@ class ProcessSystem implements System {
 
   subscribe(listener: (event: SystemEvent) => void): () => void {
     return this.#events.subscribe(listener)
+  }
+
+  get access(): NodeAccess | undefined {
+    return this.#runner?.access
   }
 
   get servingNodes(): readonly NodeId[] {

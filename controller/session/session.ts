@@ -200,6 +200,7 @@ export class Session {
       system,
       clock,
       startUs,
+      onMistake: (what) => this.fail(what),
     })
     const generator = this.#workload.generator(plan.workload.options, seededRandom(plan.seed).fork('workload'))
     clients.run({ generator }, () => this.#recover(reads))
@@ -291,9 +292,10 @@ export class Session {
     const { plan, system, clock, thirdParty } = this.#options
     if (this.#phase !== 'recover') this.#enter('recover')
     const probes = thirdParty ? probesOf(plan, this.#workload, thirdParty.operations) : { probe: this.#workload.probe }
-    this.#cancelTimer = system.hasOpenFaults?.()
-      ? clock.after(watchMs * 1000, () => this.#awaitRecovery(done))
-      : checkFullRecovery({ system, clock, boundMs: plan.recoveryMs, ...probes, baseline: this.#baseline, done })
+    this.#cancelTimer =
+      system.hasOpenFaults?.() || this.#schedule?.hasOpenFaults()
+        ? clock.after(watchMs * 1000, () => this.#awaitRecovery(done))
+        : checkFullRecovery({ system, clock, boundMs: plan.recoveryMs, ...probes, baseline: this.#baseline, done })
   }
 
   /** Goes on after the first such event, or after `finalMs` without one. */
@@ -312,7 +314,9 @@ export class Session {
 
   /** Requests the status of all nodes, and then ends the run. */
   #collectStatuses(): void {
-    const { system } = this.#options
+    const { clock, system } = this.#options
+    // After an interrupt, the code that ends a fault may still need the nodes.
+    if (this.#schedule?.hasOpenFaults()) return void clock.after(watchMs * 1000, () => this.#collectStatuses())
     const requestStatus = system.status?.bind(system)
     if (!requestStatus || this.#frozenUs !== undefined) return this.#finish([])
     const statuses: NodeStatus[] = []

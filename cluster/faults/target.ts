@@ -1,8 +1,8 @@
 /** The symbolic target of a fault, as plans and scenarios store it. */
-import type { NodeId } from '../cluster/system.ts'
+import type { Link, NodeId } from '../system.ts'
 
 /** The nodes that a fault can hit if its pick says only what happens to them. */
-export const places = ['leader', 'one', 'minority', 'all'] as const
+export const places = ['leader', 'one', 'minority', 'all', 'follower'] as const
 
 export type Place = (typeof places)[number]
 
@@ -21,4 +21,12 @@ export interface Target {
   readonly nodes?: readonly NodeId[]
   /** The nodes from which a partition separates `nodes`. Default: all others. */
   readonly from?: readonly NodeId[]
+}
+
+/** The nodes and links that a target stood for in a run. */
+export interface ResolvedTarget {
+  readonly nodes: readonly NodeId[]
+  readonly links: readonly Link[]
+  /** For the report: `n3 (the leader) from all other nodes`. */
+  readonly text: string
 }

@@ -2,10 +2,10 @@
  * The interface of a fault: how it is drawn, which nodes and links it hits, what it does to them, and its evidence. Pure
  * functions find the nodes of symbolic targets, such as `leader` or `minority`.
  */
-import { type Random, seededRandom, weighted } from '../cluster/random.ts'
-import type { ClockError, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from '../cluster/system.ts'
-import type { ResolvedTarget } from './plan.ts'
-import type { Place, Target } from './target.ts'
+import { type Random, seededRandom, weighted } from '../random.ts'
+import type { ClockError, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from '../system.ts'
+import type { FaultCode } from './fault-code.ts'
+import type { Place, ResolvedTarget, Target } from './target.ts'
 
 /** The state of the system when a fault begins. A symbolic target is resolved against it. */
 export interface ClusterView {
@@ -30,7 +30,12 @@ export type Action =
 
 export type DiskDamage = 'flip' | 'truncate' | { readonly slowUs: number } | { readonly fails: 'eio' | 'enospc' }
 
-export interface Fault {
+/** Made by `defineFault`. `Client` is what `connect` of the system's definition returns. */
+export type Fault<Client = unknown> = ControlFault | OwnFault<Client>
+
+/** How a fault is named and drawn, and which nodes and links it hits. */
+interface FaultTargets {
+  readonly name: string
   readonly summary: string
   /** All values that `Target.pick` may have, with their weights. */
   readonly picks: Readonly<Record<string, number>>
@@ -41,6 +46,15 @@ export interface Fault {
   /** If a pick says only what happens: the values that `Target.at` may have, each equally likely. */
   readonly places?: readonly Place[]
   resolve(target: Target, view: ClusterView): ResolvedTarget
+}
+
+/** A fault with code of a user or a definition. It works only on real processes. */
+export interface OwnFault<Client = unknown> extends FaultTargets {
+  readonly code: FaultCode<Client>
+}
+
+/** A fault that uses one control of the system. It is synchronous, so simulations can repeat it. */
+export interface ControlFault extends FaultTargets {
   action(target: Target): Action
   /**
    * Returns the proof that the fault took effect, or `undefined` if there is none. `events` are those between its begin
@@ -76,6 +90,10 @@ const sizes = {
   /** A random node that is not the leader. */
   follower: () => 1,
 }
+
+export type NodePick = keyof typeof sizes
+
+export const nodePicks = Object.keys(sizes) as readonly NodePick[]
 
 /** Returns the nodes of a target, in the order of the cluster. */
 export function resolveNodes(target: Target, view: ClusterView): ResolvedTarget {

@@ -1,0 +1,27 @@
+/** A node as the functions of a definition, and of a fault, see it. */
+export interface DefinedNode {
+  /** `n1`, `n2` … */
+  readonly id: string
+  /** Its number, from 0. */
+  readonly index: number
+  /** An empty directory for its data. It is the working directory of its processes, and is kept over restarts. */
+  readonly dir: string
+  /**
+   * Its own address. Where namespaces are not allowed, it is `127.0.0.1` for all nodes, unless the definition numbers its
+   * ports.
+   */
+  readonly host: string
+  /** The ports on which the node must listen, by the names in `ports`, as numbers and as addresses (`127.0.0.1:21001`). */
+  readonly port: Readonly<Record<string, number>>
+  readonly listen: Readonly<Record<string, string>>
+  /** Where clients connect: `listen` of the first port that is for clients. */
+  readonly address: string
+  /** The ports at which other nodes must connect. They belong to proxies, which can cut connections between nodes. */
+  readonly shownPort: Readonly<Record<string, number>>
+  readonly shown: Readonly<Record<string, string>>
+  /** `all` includes this node, `others` does not. */
+  readonly all: readonly DefinedNode[]
+  readonly others: readonly DefinedNode[]
+  /** The options of the system, as set by `--set NAME=VALUE`. */
+  readonly options: Readonly<Record<string, string | number | boolean>>
+}

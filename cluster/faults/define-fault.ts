@@ -1,0 +1,113 @@
+/** `defineFault`, through which the built-in faults and those of users are made. */
+import { fileURLToPath } from 'node:url'
+import { DefinitionError } from '../definition-error.ts'
+import { nearest } from '../usage.ts'
+import { type ControlFault, type Fault, type NodePick, nodePicks, type OwnFault, resolveNodes } from './fault.ts'
+import type { Evidence, FaultCode, FaultContext } from './fault-code.ts'
+import { codeOfSteps, type EvidenceRule } from './fault-steps.ts'
+
+interface Named {
+  /** The name for `--faults`, plans and reports. */
+  readonly name: string
+  /** One line for `faultline list`. */
+  readonly summary?: string | undefined
+  /** What plans draw from: `leader`, `follower`, `one`, `minority`, `majority`, `all`, or names of nodes. Default: `one`. */
+  readonly targets?: readonly (NodePick | (string & {}))[] | undefined
+  /** Time limit of each call of `begin` and `end`, or of each command. Default: 20,000. */
+  readonly timeoutMs?: number | undefined
+}
+
+export interface FaultDefinition<Client = unknown> extends Named {
+  /** Causes the fault, and returns the evidence that it took effect. */
+  begin(context: FaultContext<Client>): Evidence | Promise<Evidence>
+  /** Undoes the fault. It is also called if `begin` has failed, so it must accept a fault that is only partly done. */
+  end?(context: FaultContext<Client>): unknown
+}
+
+/** A fault of commands, which run without a shell, once for each node that it hits. Running clusters allow only these. */
+export interface CommandFaultDefinition extends Named {
+  readonly begin: string
+  readonly end?: string
+  /** Default: the output of `begin`. */
+  readonly evidence?: Omit<EvidenceRule, 'step'> & { readonly command?: string }
+}
+
+export const defaultTimeoutMs = 20_000
+
+/** Throws an error that names the wrong field. */
+export function defineFault(definition: ControlFault): ControlFault
+export function defineFault<Client = unknown>(definition: FaultDefinition<Client>): Fault<Client>
+export function defineFault(definition: CommandFaultDefinition): Fault
+export function defineFault(definition: FaultDefinition | CommandFaultDefinition | ControlFault): Fault {
+  if ('action' in definition) return definition
+  checkFields(definition)
+  const { timeoutMs = defaultTimeoutMs } = definition
+  const file = callerFile()
+  if (!hasCommands(definition)) {
+    const { end } = definition
+    const begin = definition.begin.bind(definition)
+    return ownFault(definition, { file, timeoutMs, begin, ...(end && { end: end.bind(definition) }) })
+  }
+  const { begin, end, evidence: { command, ...rule } = {} } = definition
+  const steps = {
+    begin: { command: begin },
+    end: end === undefined ? undefined : { command: end },
+    evidence: { ...rule, step: command === undefined ? undefined : { command } },
+  }
+  return ownFault(definition, codeOfSteps({ ...steps, file, timeoutMs }))
+}
+
+export function ownFault<Client>(named: Named, code: FaultCode<Client>): OwnFault<Client> {
+  const { name, summary = '', targets = ['one'] } = named
+  // Commas and colons separate the faults and targets of `--faults`.
+  if (typeof name !== 'string' || !/^[a-zA-Z][\w-]*$/.test(name) || name === 'none')
+    throw new DefinitionError(`a fault has the name ${JSON.stringify(name)}; expected a word such as 'step-down'`)
+  return {
+    name,
+    summary,
+    code,
+    // A target that is listed twice is drawn twice as often.
+    picks: Object.fromEntries(targets.map((pick) => [pick, targets.filter((other) => other === pick).length])),
+    resolve(target, view) {
+      const isName = target.pick !== 'these' && !nodePicks.some((pick) => pick === target.pick)
+      const resolved = resolveNodes(isName ? { ...target, pick: 'these', nodes: [target.pick] } : target, view)
+      return resolved.nodes.length > 0 ? resolved : { ...resolved, text: 'the system has no such node' }
+    },
+  }
+}
+
+function hasCommands(definition: FaultDefinition | CommandFaultDefinition): definition is CommandFaultDefinition {
+  return typeof definition.begin === 'string'
+}
+
+/** Node.js runs TypeScript without checking its types. */
+function checkFields(definition: FaultDefinition | CommandFaultDefinition): void {
+  const { begin, end, name, targets = ['one'], timeoutMs = defaultTimeoutMs } = definition
+  const require = (isTrue: boolean, problem: string): void => {
+    if (!isTrue) throw new DefinitionError(`the fault ${name}: ${problem}`)
+  }
+  require(['function', 'string'].includes(typeof begin), 'begin must be a function or a command')
+  require(end === undefined || typeof end === typeof begin, `end must be a ${typeof begin}, as begin is`)
+  const isList = Array.isArray(targets) && targets.length > 0 && targets.every((each) => typeof each === 'string')
+  require(isList, `targets must be a list of ${nodePicks.join(', ')}, or names of nodes`)
+  require(Number.isFinite(timeoutMs) && timeoutMs > 0, 'timeoutMs must be a number above 0')
+  const known = [
+    'name',
+    'summary',
+    'targets',
+    'timeoutMs',
+    'begin',
+    'end',
+    ...(hasCommands(definition) ? ['evidence'] : []),
+  ]
+  for (const field of Object.keys(definition))
+    require(known.includes(field), `the field '${field}' is not known; did you mean '${nearest(field, known)}'?`)
+}
+
+/** The file that has called `defineFault`. */
+function callerFile(): string {
+  const holder = { stack: '' }
+  Error.captureStackTrace(holder, defineFault)
+  const [, file = 'an unknown file'] = /^\s+at (?:.*? \()?(.+?):\d+:\d+\)?$/m.exec(holder.stack) ?? []
+  return file.startsWith('file:') ? fileURLToPath(file) : file
+}

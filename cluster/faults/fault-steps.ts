@@ -1,0 +1,101 @@
+/** Faults that are described by commands or HTTP requests, as in YAML. Each step runs once for each node that is hit. */
+import { dirname } from 'node:path'
+import type { HttpClient } from '../clients/http.ts'
+import { DefinitionError } from '../definition-error.ts'
+import { commandFor, words } from '../definitions/command-words.ts'
+import type { DefinedNode } from '../definitions/defined-node.ts'
+import { extract, fill, fillJson, parsed } from '../placeholders.ts'
+import { AttemptFailed, type FaultCode, type FaultContext } from './fault-code.ts'
+
+/** A command, or a request such as `POST /compact`. Both may contain the placeholders of a node. */
+export type Step = { readonly command: string } | { readonly request: string; readonly body?: unknown }
+
+/** Finds the evidence in the output of a command, or in the body of a response. */
+export interface EvidenceRule {
+  /** Runs after `begin`, and gives the output. Default: `begin` itself gives it. */
+  readonly step?: Step | undefined
+  /** The path to a value in output that is JSON: `header.revision`. */
+  readonly value?: string | undefined
+  /** The output, or that value, must match. The match is the evidence. */
+  readonly pattern?: RegExp | undefined
+}
+
+export interface Steps extends Pick<FaultCode, 'file'> {
+  readonly begin: Step
+  readonly end?: Step | undefined
+  readonly evidence: EvidenceRule
+  /** Time limit of each step. */
+  readonly timeoutMs: number
+}
+
+/** Only definitions in YAML have requests, and their clients have this form. */
+interface Client {
+  readonly http: HttpClient
+}
+
+export function codeOfSteps(steps: Steps): FaultCode<Client> {
+  const { begin, end, evidence, file, timeoutMs } = steps
+  const hasRequests = [begin, end, evidence.step].some((step) => step !== undefined && 'request' in step)
+  const commandOf = (step: Step): string => ('command' in step ? step.command : '')
+  return {
+    file,
+    timeoutMs: 3 * timeoutMs, // Each of at most two steps reaches its own limit first.
+    ...(!hasRequests && { commands: { begin: commandOf(begin), end: end && commandOf(end) } }),
+    async begin(context) {
+      const results = await atEach(context.nodes, async (node) => {
+        const output = await perform(begin, node, context, steps)
+        return evidenceIn(evidence.step ? await perform(evidence.step, node, context, steps) : output, evidence, node)
+      })
+      const proofs = results.filter((result) => typeof result === 'string')
+      if (proofs.length === 0) throw results[0]
+      return proofs.join('; ')
+    },
+    ...(end && {
+      async end(context: FaultContext<Client>) {
+        const results = await atEach(context.nodes, (node) => perform(end, node, context, steps))
+        const failure = results.find((result) => result instanceof AttemptFailed)
+        if (failure) throw failure
+      },
+    }),
+  }
+}
+
+/** Waits for all nodes, so that no step still runs when the next one starts. */
+async function atEach(
+  nodes: readonly DefinedNode[],
+  work: (node: DefinedNode) => Promise<string>,
+): Promise<(string | AttemptFailed)[]> {
+  return (await Promise.allSettled(nodes.map(work))).map((result) => {
+    if (result.status === 'fulfilled') return result.value
+    if (result.reason instanceof AttemptFailed) return result.reason
+    throw result.reason
+  })
+}
+
+/** Returns the output of a command, or the body of a response. */
+async function perform(step: Step, node: DefinedNode, context: FaultContext<Client>, steps: Steps): Promise<string> {
+  if ('request' in step) {
+    const [method = '', path = ''] = words(step.request).map((word) => fill(word, node))
+    const body = step.body === undefined ? undefined : fillJson(step.body, node)
+    return textOf(await context.withClient(node, ({ http }) => http.call(method, path, body), steps.timeoutMs))
+  }
+  const { runCommand } = await import('../already-running/run-command.ts') // It loads execa.
+  const { isOk, output, text } = await runCommand(commandFor(step.command, node), dirname(steps.file), steps.timeoutMs)
+  if (isOk) return output
+  // The program does not exist or cannot be executed, which no other fault causes.
+  if (/ ended with (exit 12[67]\b|an error: )/.test(text)) throw new DefinitionError(text)
+  throw new AttemptFailed(`${node.id}: ${text}`)
+}
+
+function evidenceIn(output: string, { pattern, value }: EvidenceRule, { id }: DefinedNode): string {
+  const text = (value === undefined ? output : textOf(extract(parsed(output), value))).trim()
+  const found = pattern === undefined ? text : pattern.exec(text)?.[0]
+  if (found) return `${id}: ${value === undefined ? '' : `${value} is `}${found}`
+  if (output.trim() === '') throw new AttemptFailed(`${id}: there was no output that could serve as evidence`)
+  const wanted = [value && `a value at ${value}`, pattern && `a match for ${pattern}`].filter(Boolean).join(' with ')
+  throw new AttemptFailed(`${id}: expected ${wanted}, but the output was ${output.trim()}`)
+}
+
+function textOf(value: unknown): string {
+  return typeof value === 'string' ? value : value === null ? '' : (JSON.stringify(value) ?? '')
+}
