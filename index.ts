@@ -17,7 +17,7 @@ export {
   SurelyFailed,
   type SystemDefinition,
 } from './cluster/definitions/definition.ts'
+export type { Fault } from './cluster/fault.ts'
+export { AttemptFailed, type FaultContext } from './cluster/fault-code.ts'
 export { type CommandFaultDefinition, defineFault, type FaultDefinition } from './cluster/faults/define-fault.ts'
-export type { Fault } from './cluster/faults/fault.ts'
-export { AttemptFailed, type FaultContext } from './cluster/faults/fault-code.ts'
 export type { OptionSpec } from './cluster/settings.ts'

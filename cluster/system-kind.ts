@@ -1,6 +1,6 @@
 /** A kind of system under test: its options, and how its nodes are created. */
 import type { Clock } from './env.ts'
-import type { Fault } from './faults/fault.ts'
+import type { Fault } from './fault.ts'
 import type { Request } from './operation.ts'
 import type { OptionSpec, RunSettings, Variations } from './settings.ts'
 import type { NodeId, System } from './system.ts'

@@ -2,7 +2,7 @@
  * The interface between the tester and a system under test. Real child processes, simulated nodes and foreign systems
  * all implement it.
  */
-import type { DefinedNode } from './definitions/defined-node.ts'
+import type { DefinedNode } from './defined-node.ts'
 import type { ReportedEvent, Unreachable } from './env.ts'
 import type { NodeId, Reply, Request } from './operation.ts'
 

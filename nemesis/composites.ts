@@ -4,7 +4,7 @@
  * node have the same draw.
  */
 
-import type { Target } from '../cluster/faults/target.ts'
+import type { Target } from '../cluster/fault-target.ts'
 import { type Random, weighted } from '../cluster/random.ts'
 import type { PlannedFault } from './plan.ts'
 import type { faults } from './registry.ts'

@@ -1,7 +1,7 @@
 /** Draws the faults of a plan from the seed. Each chosen fault occurs; some overlap, and some wait for an event. */
 
-import { drawTarget } from '../cluster/faults/fault.ts'
-import type { Target } from '../cluster/faults/target.ts'
+import { drawTarget } from '../cluster/fault.ts'
+import type { Target } from '../cluster/fault-target.ts'
 import type { Random } from '../cluster/random.ts'
 import { compositesOf, type Part } from './composites.ts'
 import type { PlannedFault, Trigger } from './plan.ts'

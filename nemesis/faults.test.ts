@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type ClusterView, type ControlFault, drawTarget } from '../cluster/faults/fault.ts'
+import { type ClusterView, type ControlFault, drawTarget } from '../cluster/fault.ts'
 import { seededRandom } from '../cluster/random.ts'
 import type { SystemEvent } from '../cluster/system.ts'
 import { weatherOf } from './link-faults.ts'

@@ -1,7 +1,8 @@
 /** The faults of nodes and their machines: processes, power, clocks and disks. */
+
+import { knownPick, resolveAt, resolveNodes } from '../cluster/fault.ts'
+import type { Place, Target } from '../cluster/fault-target.ts'
 import { defineFault } from '../cluster/faults/define-fault.ts'
-import { knownPick, resolveAt, resolveNodes } from '../cluster/faults/fault.ts'
-import type { Place, Target } from '../cluster/faults/target.ts'
 import { seededRandom } from '../cluster/random.ts'
 import type { ClockError, CrashPoint, NodeId, SystemEvent } from '../cluster/system.ts'
 import type { FaultEvidence } from './plan.ts'

@@ -3,7 +3,7 @@
  * processes or in simulation.
  */
 
-import type { ResolvedTarget, Target } from '../cluster/faults/target.ts'
+import type { ResolvedTarget, Target } from '../cluster/fault-target.ts'
 import type { NodeId } from '../cluster/system.ts'
 import type { Scenarios } from './scenario.ts'
 

@@ -1,6 +1,6 @@
 /** The registry of faults. To add a fault, write it in a file and add one line here. */
 
-import type { Fault } from '../cluster/faults/fault.ts'
+import type { Fault } from '../cluster/fault.ts'
 import { lookUp, UsageError } from '../cluster/usage.ts'
 import { partition, weather } from './link-faults.ts'
 import { clock, crashPoint, disk, kill, pause, power } from './node-faults.ts'

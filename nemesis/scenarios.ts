@@ -3,8 +3,8 @@
  * reach. They know nothing about a particular system or bug.
  */
 
-import { drawTarget } from '../cluster/faults/fault.ts'
-import type { Place, Target } from '../cluster/faults/target.ts'
+import { drawTarget } from '../cluster/fault.ts'
+import type { Place, Target } from '../cluster/fault-target.ts'
 import type { Random } from '../cluster/random.ts'
 import { parseFault } from './registry.ts'
 import type { Label, Scenarios, Step } from './scenario.ts'

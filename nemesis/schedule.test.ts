@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { EventWithoutTime } from '../cluster/events.ts'
-import { resolveNodes } from '../cluster/faults/fault.ts'
+import { resolveNodes } from '../cluster/fault.ts'
 import { seededRandom } from '../cluster/random.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import type { FaultCommands } from '../cluster/system.ts'

@@ -4,7 +4,7 @@
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../cluster/env.ts'
-import type { Action, Fault, OwnFault } from '../cluster/faults/fault.ts'
+import type { Action, Fault, OwnFault } from '../cluster/fault.ts'
 import type { Link, NodeId, System, SystemEvent } from '../cluster/system.ts'
 import { lookUp } from '../cluster/usage.ts'
 import { Director } from './director.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Action } from '../cluster/faults/fault.ts'
+import type { Action } from '../cluster/fault.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import type { Link, LinkWeather } from '../cluster/system.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'

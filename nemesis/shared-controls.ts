@@ -4,7 +4,7 @@
  * done to the same link, disk or clock remains.
  */
 
-import type { Action, DiskDamage } from '../cluster/faults/fault.ts'
+import type { Action, DiskDamage } from '../cluster/fault.ts'
 import type { ClockError, Controls, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from '../cluster/system.ts'
 import type { ResolvedTarget } from './plan.ts'
 

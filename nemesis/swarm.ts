@@ -5,7 +5,7 @@
  */
 
 import assert from 'node:assert/strict'
-import { drawTarget } from '../cluster/faults/fault.ts'
+import { drawTarget } from '../cluster/fault.ts'
 import { type Random, seededRandom } from '../cluster/random.ts'
 import { kvWorkloads } from '../workloads/index.ts'
 import { drawFaults } from './draw.ts'

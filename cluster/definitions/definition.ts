@@ -3,11 +3,11 @@
  * does everything else: ports, directories, processes, faults, time limits and logs.
  */
 
-import type { Fault } from '../faults/fault.ts'
+import type { DefinedNode } from '../defined-node.ts'
+import type { Fault } from '../fault.ts'
 import type { TxnPart } from '../operation.ts'
 import type { OptionSpec, RunSettings, Variations } from '../settings.ts'
 import type { PromisedIsolation } from '../system-kind.ts'
-import type { DefinedNode } from './defined-node.ts'
 
 export type { DefinedNode }
 

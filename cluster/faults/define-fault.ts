@@ -1,9 +1,9 @@
 /** `defineFault`, through which the built-in faults and those of users are made. */
 import { fileURLToPath } from 'node:url'
 import { DefinitionError } from '../definition-error.ts'
+import { type ControlFault, type Fault, type NodePick, nodePicks, type OwnFault, resolveNodes } from '../fault.ts'
+import type { Evidence, FaultCode, FaultContext } from '../fault-code.ts'
 import { nearest } from '../usage.ts'
-import { type ControlFault, type Fault, type NodePick, nodePicks, type OwnFault, resolveNodes } from './fault.ts'
-import type { Evidence, FaultCode, FaultContext } from './fault-code.ts'
 import { codeOfSteps, type EvidenceRule } from './fault-steps.ts'
 
 interface Named {

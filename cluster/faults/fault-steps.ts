@@ -1,11 +1,11 @@
 /** Faults that are described by commands or HTTP requests, as in YAML. Each step runs once for each node that is hit. */
 import { dirname } from 'node:path'
 import type { HttpClient } from '../clients/http.ts'
+import type { DefinedNode } from '../defined-node.ts'
 import { DefinitionError } from '../definition-error.ts'
 import { commandFor, words } from '../definitions/command-words.ts'
-import type { DefinedNode } from '../definitions/defined-node.ts'
+import { AttemptFailed, type FaultCode, type FaultContext } from '../fault-code.ts'
 import { extract, fill, fillJson, parsed } from '../placeholders.ts'
-import { AttemptFailed, type FaultCode, type FaultContext } from './fault-code.ts'
 
 /** A command, or a request such as `POST /compact`. Both may contain the placeholders of a node. */
 export type Step = { readonly command: string } | { readonly request: string; readonly body?: unknown }

@@ -2,7 +2,7 @@
 import { dirname, join } from 'node:path'
 import type { Agent } from 'undici'
 import { http } from '../clients/http.ts'
-import type { DefinedNode } from '../definitions/defined-node.ts'
+import type { DefinedNode } from '../defined-node.ts'
 import type { Unreachable } from '../env.ts'
 import { undici } from '../lazy-packages.ts'
 import { freePorts } from '../network/free-ports.ts'

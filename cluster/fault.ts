@@ -2,10 +2,11 @@
  * The interface of a fault: how it is drawn, which nodes and links it hits, what it does to them, and its evidence. Pure
  * functions find the nodes of symbolic targets, such as `leader` or `minority`.
  */
-import { type Random, seededRandom, weighted } from '../random.ts'
-import type { ClockError, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from '../system.ts'
+
 import type { FaultCode } from './fault-code.ts'
-import type { Place, ResolvedTarget, Target } from './target.ts'
+import type { Place, ResolvedTarget, Target } from './fault-target.ts'
+import { type Random, seededRandom, weighted } from './random.ts'
+import type { ClockError, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from './system.ts'
 
 /** The state of the system when a fault begins. A symbolic target is resolved against it. */
 export interface ClusterView {

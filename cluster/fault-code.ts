@@ -1,5 +1,5 @@
 /** The code of a user's own fault, and what the tester gives it. `nemesis/own-fault.ts` runs it. */
-import type { DefinedNode } from '../definitions/defined-node.ts'
+import type { DefinedNode } from './defined-node.ts'
 
 export interface FaultContext<Client = unknown> {
   /** The nodes that the fault hits, and the first of them. Another fault may have killed or frozen them. */
