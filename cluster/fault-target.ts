@@ -17,7 +17,7 @@ export interface Target {
    * fault is. Equal numbers choose the same node in every fault.
    */
   readonly draw: number
-  /** Node names for the pick `these`, used by scenarios and in plans written by hand. */
+  /** Nodes by name: for the pick `these`, or in place of `at`. */
   readonly nodes?: readonly NodeId[]
   /** The nodes from which a partition separates `nodes`. Default: all others. */
   readonly from?: readonly NodeId[]

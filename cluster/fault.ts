@@ -38,7 +38,7 @@ export type Fault<Client = unknown> = ControlFault | OwnFault<Client>
 interface FaultTargets {
   readonly name: string
   readonly summary: string
-  /** All values that `Target.pick` may have, with their weights. */
+  /** All values that `Target.pick` may have, with their weights. Those of weight 0 occur only if they are chosen. */
   readonly picks: Readonly<Record<string, number>>
   /** The weights for a system that lacks these targets (`NAME:TARGET`). Default: `picks`. */
   picksWithout?(without: readonly string[]): Readonly<Record<string, number>>
@@ -46,6 +46,8 @@ interface FaultTargets {
   readonly rarePicks?: readonly string[]
   /** If a pick says only what happens: the values that `Target.at` may have, each equally likely. */
   readonly places?: readonly Place[]
+  /** Whether a target may list nodes by name, in `Target.nodes`. Default: false. */
+  readonly takesNodes?: boolean
   resolve(target: Target, view: ClusterView): ResolvedTarget
 }
 

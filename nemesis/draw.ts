@@ -5,9 +5,9 @@ import type { Target } from '../cluster/fault-target.ts'
 import type { Random } from '../cluster/random.ts'
 import { compositesOf, type Part } from './composites.ts'
 import type { PlannedFault, Trigger } from './plan.ts'
-import { parseFault } from './registry.ts'
+import { type FaultNames, parseFault } from './registry.ts'
 
-export interface DrawFaultsOptions {
+export interface DrawFaultsOptions extends FaultNames {
   /** The chosen faults, as `NAME` or `NAME:TARGET`. Throws a `UsageError` for an unknown one. */
   readonly faults: readonly string[]
   readonly random: Random
@@ -56,9 +56,9 @@ export function drawFaults(options: DrawFaultsOptions): PlannedFault[] {
   const { random, durationMs, nodes, reportsLeaders = true } = options
   const { calmMs, faultLengthMs, intensity = 1, lengthScale = 1, without = [] } = options
   const names = [...new Set(options.faults)]
-  const named = names.map(parseFault)
+  const named = names.map((name) => parseFault(name, options))
   // Composites choose their own targets, so they cannot use a fault for which the user chose a target.
-  const free = new Set(named.filter(({ pick }) => pick === undefined).map(({ name }) => name))
+  const free = new Set(named.filter(({ fixed }) => Object.keys(fixed).length === 0).map(({ name }) => name))
   const usableComposites = options.composites && nodes >= 3 ? compositesOf(free) : []
   const endMs = durationMs - quietEndMs
   if (names.length === 0 || endMs - quietStartMs < shortestMs) return []
@@ -112,15 +112,15 @@ export function drawFaults(options: DrawFaultsOptions): PlannedFault[] {
     const begin: Trigger = waitsForEvent
       ? { on: 'leader-elected', notBeforeMs: previous.beginMs, afterMs }
       : { atMs: beginMs }
-    const choice = parseFault(fault)
+    const choice = parseFault(fault, options)
     const targets = stream.fork('target')
     const { rarePicks = [] } = choice.fault
     const isUnwanted = ({ pick }: Target): boolean =>
       without.includes(`${choice.name}:${pick}`) || (singles < first.length && rarePicks.includes(pick))
     const drawable = { ...choice.fault, picks: choice.fault.picksWithout?.(without) ?? choice.fault.picks }
     let drawn = drawTarget(drawable, targets)
-    while (choice.pick === undefined && isUnwanted(drawn)) drawn = drawTarget(drawable, targets)
-    const target = choice.pick === undefined ? drawn : { ...drawn, pick: choice.pick }
+    while (choice.fixed.pick === undefined && isUnwanted(drawn)) drawn = drawTarget(drawable, targets)
+    const target = { ...drawn, ...choice.fixed }
     planned.push({ id, fault: choice.name, target, begin, forMs })
     singles++
     previous = { fault, beginMs, forMs }

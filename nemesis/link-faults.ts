@@ -25,6 +25,7 @@ export const partition = defineFault({
   name: 'partition',
   summary: 'cut links between nodes, one-way or both ways, then heal them',
   picks: cutPicks,
+  takesNodes: true,
   resolve: resolveCut,
   action: () => ({ control: 'links' }),
   effect({ links }, events) {

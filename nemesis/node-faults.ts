@@ -10,7 +10,8 @@ import type { FaultEvidence } from './plan.ts'
 export const kill = defineFault({
   name: 'kill',
   summary: 'kill nodes with SIGKILL, then restart them with the data on their disks',
-  picks: { leader: 50, one: 15, minority: 10, majority: 10, all: 15 },
+  picks: { leader: 50, one: 15, minority: 10, majority: 10, all: 15, follower: 0 },
+  takesNodes: true,
   resolve: resolveNodes,
   action: () => ({ control: 'crash' }),
   effect: ({ nodes }, events) => proofOf(nodes, deathsIn(events), 'died'),
@@ -20,7 +21,8 @@ export const kill = defineFault({
 export const pause = defineFault({
   name: 'pause',
   summary: 'freeze nodes with SIGSTOP, then let them continue',
-  picks: { leader: 55, one: 20, minority: 15, majority: 5, all: 5 },
+  picks: { leader: 55, one: 20, minority: 15, majority: 5, all: 5, follower: 0 },
+  takesNodes: true,
   resolve: resolveNodes,
   action: () => ({ control: 'pause' }),
   effect({ nodes }, events) {
@@ -34,6 +36,7 @@ export const power = defineFault({
   summary: 'cut the power of nodes, which may lose unsynced writes, then restart them',
   // A lost write is noticed only if a majority of nodes has lost it, so most power cuts hit several nodes at once.
   picks: { all: 25, majority: 25, leader: 25, minority: 10, one: 8, follower: 7 },
+  takesNodes: true,
   resolve: resolveNodes,
   action: () => ({ control: 'power' }),
   effect({ nodes }, events) {
@@ -106,6 +109,7 @@ export const crashPoint = defineFault({
   // Nodes take few snapshots and rename few files, so the fault often ends before the next time.
   rarePicks: ['before-snapshot', 'after-snapshot', 'before-rename'],
   places: leaderOrOne,
+  takesNodes: true,
   resolve(target, view) {
     const { nodes, links, text } = resolveAt(target, view, leaderOrOne)
     return { nodes, links, text: `${text}, ${knownPick(crashPoints, target.pick).replace('-', ' its next ')}` }
@@ -125,6 +129,7 @@ export const clock = defineFault({
   summary: "make a node's clock run fast or slow, or its wall clock jump ahead or back, then correct it",
   picks: clockPicks,
   places: leaderOrOne,
+  takesNodes: true,
   resolve(target, view) {
     const { nodes, links, text } = resolveAt(target, view, leaderOrOne)
     const { offsetUs, ratePpm } = clockErrorOf(target)
@@ -174,6 +179,7 @@ export const disk = defineFault({
   summary: 'make disks slow, full or failing, or flip a bit, then repair them and restart the nodes that died',
   picks: diskPicks,
   places: diskPlaces,
+  takesNodes: true,
   resolve(target, view) {
     const { nodes, links, text } = resolveAt(target, view, diskPlaces)
     const what = {

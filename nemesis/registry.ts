@@ -1,6 +1,9 @@
-/** The registry of faults. To add a fault, write it in a file and add one line here. */
+/** The built-in faults, and how a user chooses among these and their own. */
 
-import type { Fault } from '../cluster/fault.ts'
+import { type Fault, nodePicks, type OwnFault } from '../cluster/fault.ts'
+import type { Place, Target } from '../cluster/fault-target.ts'
+import type { NodeId } from '../cluster/system.ts'
+import type { SystemKind } from '../cluster/system-kind.ts'
 import { lookUp, UsageError } from '../cluster/usage.ts'
 import { partition, weather } from './link-faults.ts'
 import { clock, crashPoint, disk, kill, pause, power } from './node-faults.ts'
@@ -22,24 +25,82 @@ export function faultNamed(name: string): Fault {
   return lookUp<Fault>('fault', faults, name, '--faults')
 }
 
-/** A fault as the user chose it: `partition`, or `partition:isolate-leader` to use only this target. */
+/** The faults that a run of this system may use. Throws a `UsageError` if a name is taken, or a fault cannot run there. */
+export function faultsWith(system: SystemKind, given: readonly Fault[] = []): Readonly<Record<string, Fault>> {
+  const own = [...(system.faults ?? []), ...given].filter((fault) => 'code' in fault)
+  for (const { code, name } of own) {
+    const given = `the fault ${name} (${code.file})`
+    if (Object.hasOwn(faults, name)) throw new UsageError({ given, expected: 'a name that no built-in fault has' })
+    if (system.warning === undefined || code.commands !== undefined) continue
+    throw new UsageError({
+      given: `${given} for a cluster that already runs`,
+      expected:
+        'only commands in begin, end and evidence, so that `faultline heal` can end it after the tester has died',
+    })
+  }
+  return { ...faults, ...Object.fromEntries(own.map((fault) => [fault.name, fault])) }
+}
+
+/** What the names in a choice of faults refer to. */
+export interface FaultNames {
+  /** Default: the built-in faults. */
+  readonly known?: Readonly<Record<string, Fault>> | undefined
+  /** The names of the nodes. Default: `n1` to `n9`. */
+  readonly names?: readonly NodeId[] | undefined
+}
+
+/** A fault as the user chose it: `partition`, `partition:isolate-leader`, `kill:n2`, `disk:slow:follower`. */
 export interface FaultChoice {
   readonly name: string
   readonly fault: Fault
-  /** The chosen target. If absent, a target is drawn each time. */
-  readonly pick: string | undefined
+  /** The part of the target that is chosen. The other parts are drawn each time. */
+  readonly fixed: Partial<Pick<Target, 'pick' | 'at' | 'nodes'>>
 }
 
-/** Parses `NAME` or `NAME:TARGET`. Throws a `UsageError` for an unknown fault or target. */
-export function parseFault(text: string): FaultChoice {
-  const [name = ''] = text.split(':', 1)
-  const fault = faultNamed(name)
-  const pick = text === name ? undefined : text.slice(name.length + 1)
-  if (pick === undefined || Object.hasOwn(fault.picks, pick)) return { name, fault, pick }
+const usualNames = Array.from({ length: 9 }, (_none, at) => `n${at + 1}`)
+
+/** Parses `NAME`, `NAME:TARGET` or `NAME:TARGET:PLACE`. Throws a `UsageError` for an unknown fault, target or node. */
+export function parseFault(text: string, { known = faults, names = usualNames }: FaultNames = {}): FaultChoice {
+  const [name = '', ...words] = text.split(':')
+  const fault = lookUp<Fault>('fault', known, name, '--faults')
   const picks = Object.keys(fault.picks)
+  const nodes = fault.takesNodes ? names : []
+  const at = fault.takesNodes && fault.places ? chosenPlaces : []
+  const pick = picks.find((each) => each === words[0])
+  const [place, ...more] = words.slice(pick === undefined ? 0 : 1)
+  if ('code' in fault) checkTargets(fault, pick === undefined && place === undefined ? picks : [], names)
+  if (place === undefined) return { name, fault, fixed: pick === undefined ? {} : { pick } }
+  const role = at.find((each) => each === place)
+  if (more.length === 0 && fault.places && (role || nodes.includes(place)))
+    return { name, fault, fixed: { ...(pick && { pick }), ...(role ? { at: role } : { nodes: [place] }) } }
+  if (words.length === 1 && nodes.includes(place)) return { name, fault, fixed: { pick: 'these', nodes: [place] } }
+  const where = [...at, ...nodes].join(', ')
+  const also = where === '' ? '' : fault.places ? `, or by one of ${where}, or by both` : `, or by one of ${where}`
   throw new UsageError({
     given: `fault '${text}'`,
-    expected: `${name}: followed by one of ${picks.join(', ')}`,
+    expected: `${name}: followed by one of ${picks.join(', ')}${also}`,
     type: `--faults ${name}:${picks[0]}`,
+  })
+}
+
+/** The name in `NAME:TARGET`. */
+export function nameIn(choice: string): string {
+  return choice.split(':', 1)[0] ?? ''
+}
+
+/** Whether a choice names a fault that is not built in. */
+export function isOwn(choice: string): boolean {
+  return !Object.hasOwn(faults, nameIn(choice))
+}
+
+const chosenPlaces: readonly Place[] = ['leader', 'follower', 'one']
+
+function checkTargets({ code, name }: OwnFault, targets: readonly string[], names: readonly NodeId[]): void {
+  const allowed = [...nodePicks, ...names]
+  const wrong = targets.find((target) => !allowed.includes(target))
+  if (wrong === undefined) return
+  throw new UsageError({
+    given: `the target '${wrong}' of the fault ${name} (${code.file})`,
+    expected: `one of ${allowed.join(', ')}`,
   })
 }

@@ -6,10 +6,10 @@
 import { drawTarget } from '../cluster/fault.ts'
 import type { Place, Target } from '../cluster/fault-target.ts'
 import type { Random } from '../cluster/random.ts'
-import { parseFault } from './registry.ts'
+import { type FaultNames, isOwn, nameIn, parseFault } from './registry.ts'
 import type { Label, Scenarios, Step } from './scenario.ts'
 
-export interface DrawScenariosOptions {
+export interface DrawScenariosOptions extends FaultNames {
   /** The faults that may be used, as `NAME` or `NAME:TARGET`. */
   readonly faults: readonly string[]
   /** Targets that are never drawn, as `NAME:TARGET`. */
@@ -38,6 +38,9 @@ interface Scenario {
 
 /** A long run repeats its scenarios. */
 const mostScenarios = 100
+
+/** The share of scenarios that an own fault overlaps, if there are own faults. */
+const ownShare = 0.6
 
 const isolation = 'partition:isolate-leader'
 
@@ -272,6 +275,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const deck = Object.entries(scenarios).filter(
     ([, { minNodes = 3, needs }]) => nodes >= minNodes && needs.every((fault) => allows(faults, fault)),
   )
+  const own = faults.filter(isOwn)
   const order = Array.from({ length: Math.ceil(count / deck.length) }, (_none, at) => random.fork(`order ${at}`))
   const list = order
     .flatMap((stream) => stream.shuffle(deck))
@@ -283,6 +287,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
       const isCrawling = isSlow && script.has('weather:crawling') && script.random.chance(0.25)
       if (isSlow) script.drawn(isCrawling ? 'weather:crawling' : 'weather:slow', 'all')
       write(script)
+      if (own.length > 0 && script.random.chance(ownShare)) script.overlap(script.random.pick(own))
       return { id: `s${at + 1}`, name, steps: script.steps }
     })
   return { failoverMs: Math.ceil(faultLengthMs / 2), ...(calmMs === undefined ? {} : { calmMs }), list }
@@ -290,7 +295,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
 
 /** `fault` is `NAME:TARGET`, or `NAME` for all its targets. */
 function allows(faults: readonly string[], fault: string): boolean {
-  return faults.includes(fault) || faults.includes(fault.split(':', 1)[0] ?? '')
+  return faults.includes(fault) || faults.includes(nameIn(fault))
 }
 
 /** Writes the steps of one scenario. */
@@ -330,19 +335,31 @@ class Script {
 
   /** Begins a fault on chosen nodes. Returns the name for `end`. */
   hit(fault: string, on: Label, from?: Label): string {
-    const { name, pick = 'these' } = parseFault(fault)
-    return this.#begin(name, { pick, draw: this.random.uint32() }, { on, ...(from === undefined ? {} : { from }) })
+    const { fixed, name } = parseFault(fault)
+    return this.#begin(
+      name,
+      { pick: fixed.pick ?? 'these', draw: this.random.uint32() },
+      { on, ...(from === undefined ? {} : { from }) },
+    )
   }
 
   /** Begins a fault with a random target, at the place if one is given. */
   drawn(choice = this.random.pick(this.#options.faults), at?: Place): string {
-    const { fault, name, pick } = parseFault(choice)
-    const picks = fault.picksWithout?.(this.#options.without) ?? fault.picks
+    const { without } = this.#options
+    const { fault, fixed, name } = parseFault(choice, this.#options)
+    const picks = fault.picksWithout?.(without) ?? fault.picks
     for (;;) {
-      const target = { ...drawTarget({ ...fault, picks }, this.random), ...(pick && { pick }), ...(at && { at }) }
-      const isUsual = this.has(`${name}:${target.pick}`) && !fault.rarePicks?.includes(target.pick)
-      if (pick !== undefined || isUsual) return this.#begin(name, target)
+      const target = { ...drawTarget({ ...fault, picks }, this.random), ...fixed, ...(at && { at }) }
+      const isUsual = !without.includes(`${name}:${target.pick}`) && !fault.rarePicks?.includes(target.pick)
+      if (fixed.pick !== undefined || isUsual) return this.#begin(name, target)
     }
+  }
+
+  /** Begins one more fault at a random point of the steps so far at which they wait. It lasts until the scenario ends. */
+  overlap(choice: string): void {
+    const waits = this.steps.flatMap(({ step }, at) => (['wait', 'writes', 'failover'].includes(step) ? at : []))
+    this.drawn(choice)
+    this.steps.splice(this.random.pick(waits), 0, ...this.steps.splice(-1))
   }
 
   end(fault: string): void {

@@ -11,7 +11,7 @@ import { kvWorkloads } from '../workloads/index.ts'
 import { drawFaults } from './draw.ts'
 import { weather } from './link-faults.ts'
 import type { Plan, PlannedFault, World } from './plan.ts'
-import { parseFault } from './registry.ts'
+import { type FaultNames, isOwn, nameIn } from './registry.ts'
 import { drawScenarios } from './scenarios.ts'
 
 type Scalars = Readonly<Record<string, unknown>>
@@ -87,7 +87,7 @@ export function workloadsWith(options: Scalars = {}): readonly string[] {
   return fit.length === 0 ? Object.keys(kvWorkloads) : fit.map(([name]) => name)
 }
 
-export interface FaultRanges {
+export interface FaultRanges extends FaultNames {
   /** The faults that may be used, as `NAME` or `NAME:TARGET`. */
   readonly faults: readonly string[]
   /** Targets that are never drawn, as `NAME:TARGET`. */
@@ -111,7 +111,7 @@ export function drawNemesis(
   if (hasScenarios && ranges.faults.length > 0 && pick('kind', [true, true, true, true, true, false])) {
     // Slow links and traced disks each cost much of the throughput, so each is left out of half of the runs.
     const faults = ranges.faults.filter(
-      (name) => takesOut(name) || pick(isWeather(name) ? 'links' : 'machines', [true, false]),
+      (name) => takesOut(name) || isOwn(name) || pick(isWeather(name) ? 'links' : 'machines', [true, false]),
     )
     const drawn = { ...common, faults: faults.length > 0 ? faults : ranges.faults, slowShare: 0.6 }
     return { faults: [], scenarios: drawScenarios({ ...drawn, random: random.fork('scenarios') }) }
@@ -144,16 +144,16 @@ function isChosen(random: Random, fault: string): boolean {
 }
 
 function isWeather(choice: string): boolean {
-  return parseFault(choice).name === 'weather'
+  return nameIn(choice) === 'weather'
 }
 
 function takesOut(choice: string): boolean {
-  return ['partition', 'kill', 'pause'].includes(parseFault(choice).name)
+  return ['partition', 'kill', 'pause'].includes(nameIn(choice))
 }
 
 /** Whether a fault needs links between nodes or messages between them; a single node has neither. */
 export function needsPeers(choice: string): boolean {
-  const { name } = parseFault(choice)
+  const name = nameIn(choice)
   return name === 'partition' || name === 'weather' || name === 'crash-point'
 }
 

@@ -67,7 +67,10 @@ export function ownFault<Client>(named: Named, code: FaultCode<Client>): OwnFaul
     summary,
     code,
     // A target that is listed twice is drawn twice as often.
-    picks: Object.fromEntries(targets.map((pick) => [pick, targets.filter((other) => other === pick).length])),
+    picks: Object.fromEntries(
+      [...targets, ...nodePicks].map((pick) => [pick, targets.filter((other) => other === pick).length]),
+    ),
+    takesNodes: true,
     resolve(target, view) {
       const isName = target.pick !== 'these' && !nodePicks.some((pick) => pick === target.pick)
       const resolved = resolveNodes(isName ? { ...target, pick: 'these', nodes: [target.pick] } : target, view)
