@@ -1,4 +1,6 @@
-/** What a system definition imports from the package `faultline`. */
+/** The package `faultline`: what definitions and tests import. */
+import type { RunOptions } from './controller/library/options.ts'
+import type { RunResult } from './controller/library/run.ts'
 
 export { type ClusterDefinition, defineCluster } from './cluster/already-running/definition.ts'
 export { type ClientProgram, program } from './cluster/clients/client-program.ts'
@@ -21,3 +23,14 @@ export type { Fault } from './cluster/fault.ts'
 export { AttemptFailed, type FaultContext } from './cluster/fault-code.ts'
 export { type CommandFaultDefinition, defineFault, type FaultDefinition } from './cluster/faults/define-fault.ts'
 export type { OptionSpec } from './cluster/settings.ts'
+export { UsageError } from './cluster/usage.ts'
+export type { RunOptions, RunResult }
+
+/**
+ * Starts a system, runs a workload under faults, checks the history and writes a report. Prints nothing. Rejects only for
+ * wrong input: a failure of the system or of your code is an outcome. See docs/library.md.
+ */
+export async function run(options?: RunOptions): Promise<RunResult> {
+  // Each definition imports this file, and most processes that load one never need the runner.
+  return (await import('./controller/library/run.ts')).run(options)
+}

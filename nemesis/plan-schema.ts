@@ -91,6 +91,7 @@ const plan = object({
       list: v.array(object({ id: v.string(), name: v.string(), steps: v.array(step) })),
     }),
   ),
+  inline: v.optional(v.array(oneOf(['system', 'workload', 'faults']))),
   sweep: v.optional(v.boolean()),
   world: v.optional(
     object({

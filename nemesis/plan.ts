@@ -76,6 +76,8 @@ export interface Plan {
    * that did not lead during the final ops.
    */
   readonly sweep?: boolean
+  /** The parts that a program passed to `run` as objects. Only such a call can run the plan again. */
+  readonly inline?: readonly ('system' | 'workload' | 'faults')[]
   /** Settings of the simulation; ignored on real processes. */
   readonly world?: World
 }

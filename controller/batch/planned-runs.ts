@@ -39,7 +39,13 @@ export interface PlannedRuns {
   learn?(plan: Plan, outcome: Pick<Outcome, 'outcome' | 'counts'>): void
 }
 
-export function simulatedRuns(options: SimPlanOptions, firstSeed: number, count: number): PlannedRuns {
+/** The runs take `workloads` in turn. Without them, each seed draws one. */
+export function simulatedRuns(
+  options: SimPlanOptions,
+  firstSeed: number,
+  count: number,
+  workloads: readonly string[] = [],
+): PlannedRuns {
   return {
     mode: 'sim',
     system: options.system ?? defaults.system,
@@ -48,8 +54,10 @@ export function simulatedRuns(options: SimPlanOptions, firstSeed: number, count:
     idAt: (index) => `seed ${firstSeed + index}`,
     planned(id) {
       const seed = id.slice('seed '.length)
-      const plan = drawSimPlan(options, seed)
-      return { id, mode: 'sim', group: plan.workload.name, plan, repeat: repeatSimulated(options, seed) }
+      const workload = workloads[Number(seed) % workloads.length]
+      const asked = { ...options, ...(workload && { workload }) }
+      const plan = drawSimPlan(asked, seed)
+      return { id, mode: 'sim', group: asWord(plan.workload.name), plan, repeat: repeatSimulated(asked, seed) }
     },
   }
 }
@@ -84,7 +92,7 @@ export function planCampaign({ workloads, faultSets, seeds, common }: CampaignMa
   const runs = seeds.flatMap((seed) =>
     workloads.flatMap((workload) =>
       faultSets.map((faults) => ({
-        id: `${workload} ${faults.join('+') || 'none'} ${seed}`,
+        id: `${asWord(workload)} ${faults.join('+') || 'none'} ${seed}`,
         asked: { ...common, workload, faults, seed },
       })),
     ),
@@ -129,7 +137,7 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
       const open = { ...common, ...named, seed, isVaried: true, hasScenarios: true }
       const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
       const plan = planOf(asked)
-      return { id, mode: 'real', group: plan.workload.name, plan, repeat: repeatCommand(asked) }
+      return { id, mode: 'real', group: asWord(plan.workload.name), plan, repeat: repeatCommand(asked) }
     },
     learn({ opTimeoutMs }, { counts, outcome }) {
       const { defaults: usual } = systemNamed(common.system ?? defaults.system)
@@ -137,6 +145,11 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
       if (isDrawn && outcome === 'vacuous' && counts.info > counts.ok) unmetMs = Math.max(unmetMs, opTimeoutMs)
     },
   }
+}
+
+/** The first word of a group is its workload, whose path may contain spaces. */
+function asWord(workload: string): string {
+  return workload.replaceAll(' ', '%20')
 }
 
 /** `20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */

@@ -18,7 +18,7 @@ import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
 import { defaults, drawPlan, whyUnsupported } from '../plan/draw-plan.ts'
 import { systemNamed } from '../plan/parts.ts'
-import { addCampaign, type CampaignOptions, nameList, planOptionsFrom, someNames, whole } from './options.ts'
+import { addCampaign, type CampaignOptions, nameList, planOptionsFrom, whole, workloadsOption } from './options.ts'
 
 export interface CampaignCommandOptions extends Omit<CampaignOptions, 'faults'> {
   readonly workloads?: readonly string[]
@@ -37,11 +37,7 @@ export function campaignCommand(): Command {
     .description(
       'with --for, run new seeds with varied settings until the time is over; otherwise all combinations of workloads, fault sets and seeds; exits with the worst code',
     )
-    .option(
-      '--workloads <names>',
-      'comma-separated (default: that of the system, or all that it supports; for our own systems register,append)',
-      someNames,
-    )
+    .addOption(workloadsOption())
     .option(
       '--faults <sets>',
       `comma-separated sets, each of names joined by +, or none (default: those of the system, or else ${defaults.faults.join(',')},${all}; with --for also power cuts, crash points, and slow links and disks)`,
@@ -89,7 +85,8 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
     for (let index = 0; index < trialPlans; index++) planned(idAt(index))
     return open
   }
-  const { system } = drawPlan({ ...common, seed: '', faults: [] })
+  const [workload] = options.workloads ?? []
+  const { system } = drawPlan({ ...common, ...(workload && { workload }), seed: '', faults: [] })
   const { defaults: usual, operations, simulatedLinks, withoutFaults } = systemNamed(system.name)
   // Our own systems get the same workloads as in simulation.
   const supported = simulatedLinks ? workloadsWith(common.workloadOptions) : workloadsFor(operations)

@@ -55,7 +55,10 @@ export function checkSystemCommand(): Command {
     .option('--nodes <n>', 'number of nodes (default: that of the system)', whole(0))
     .addOption(setOption())
     .option('--op-timeout <ms>', 'time limit of each request (default: 1000, or that of the system)', above0())
-    .option('--workload <name>', 'the workload that a program for Maelstrom serves (default: register)')
+    .option(
+      '--workload <name>',
+      'the workload whose operations are tried: a name or a file (default: that of the system)',
+    )
   return addYes(command).action(async (name: string, options: SetupOptions & { readonly yes: boolean }) => {
     process.exitCode = await checkSystem(name, options)
   })

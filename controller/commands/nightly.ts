@@ -10,12 +10,13 @@ import { defaults, drawPlan } from '../plan/draw-plan.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { drawSimPlan } from '../plan/vary-plan.ts'
 import { campaignFrom } from './campaign.ts'
-import { addDatabase, addSetup, type CampaignOptions, duration, planOptionsFrom } from './options.ts'
+import { addDatabase, addSetup, type CampaignOptions, duration, planOptionsFrom, workloadsOption } from './options.ts'
 import { limitOption, prunedText, pruneRoot } from './prune.ts'
 
 interface NightlyOptions extends Omit<CampaignOptions, 'firstSeed' | 'faults'> {
   readonly for: number
   readonly limit: number
+  readonly workloads?: readonly string[]
 }
 
 export function nightlyCommand(): Command {
@@ -30,6 +31,7 @@ export function nightlyCommand(): Command {
     )
     .option('--name <name>', 'name of the new directory in campaigns/ (default: the current time)')
     .option('--bug <name>', 'a known bug that the nodes have (default: none)')
+    .addOption(workloadsOption())
     .addOption(limitOption())
   return addSetup(addDatabase(command)).action(async (options: NightlyOptions) => {
     process.exitCode = await nightly(options)
@@ -65,6 +67,7 @@ async function nightly(options: NightlyOptions): Promise<number> {
         { ...planOptions, isSwarm: true, hasScenarios: true },
         seedOfToday(),
         Number.POSITIVE_INFINITY,
+        options.workloads,
       )
       await night.run(seeds, { forMs: leftMs() / 2 })
     }

@@ -67,6 +67,13 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
     .option('--root <dir>', 'where the directories of runs are created', defaultRoot)
 }
 
+export function workloadsOption(): Option {
+  return new Option(
+    '--workload, --workloads <names>',
+    'names or files of workloads, comma-separated (default: that of the system, or all that it supports; for our own systems register,append)',
+  ).argParser(someNames)
+}
+
 export function setOption(): Option {
   return assignments('--set', 'an option of the system, repeatable; see `npx faultline list`')
 }

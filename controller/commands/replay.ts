@@ -2,6 +2,7 @@
  * `faultline replay RUN`: repeats a stored run. A simulated run repeats exactly. The plan of a real run is run several
  * times, on real processes or in simulation.
  */
+import { join } from 'node:path'
 import { Command } from 'commander'
 import pc from 'picocolors'
 import { UsageError } from '../../cluster/usage.ts'
@@ -10,11 +11,11 @@ import { rateText, signatureOf } from '../../results/findings/findings.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { exitCodeOf, type Outcome, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import type { LoadedRun, RunWithoutHistory } from '../../results/store/run.ts'
-import { defaultRoot, readRun, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
+import { defaultRoot, files, readRun, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
 import { doRuns } from '../batch/do-runs.ts'
 import { type Trials, tryPlans } from '../batch/try-plans.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
-import { asUsage, requireSimulated, systemNamed } from '../plan/parts.ts'
+import { asUsage, requireObjects, requireSimulated, systemNamed } from '../plan/parts.ts'
 import { showProgress } from '../run/display.ts'
 import { interruptSignal } from '../run/interrupt.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -44,6 +45,7 @@ export function replayCommand(): Command {
     .option('--root <dir>', 'where the directories of runs are, and are created', defaultRoot)
     .action(async (given: string, options: ReplayOptions, command: Command) => {
       const run = readWithoutHistory(resolveRun(options.root, given))
+      requireObjects(run.plan, {}, join(run.dir, files.plan))
       refuseUnusedOptions(run, options, (name) => command.getOptionValueSource(name) === 'cli')
       if (run.environment.mode === 'sim') process.exitCode = replaySimulated(readRun(run.dir))
       else process.exitCode = await (options.simulate ? searchSimulation : replayReal)(run, options)

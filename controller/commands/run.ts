@@ -1,16 +1,13 @@
 /** `faultline run`: one run on real processes. */
 import { Command, Option } from 'commander'
+import type { Plan } from '../../nemesis/plan.ts'
 import { outcomes } from '../../results/store/outcome.ts'
-import { readRun } from '../../results/store/store.ts'
-import { summaryOf } from '../../results/summaries/of-run.ts'
+import { run } from '../library/run.ts'
 import { defaults } from '../plan/draw-plan.ts'
 import { systemNamed } from '../plan/parts.ts'
-import { readPlan } from '../plan/read-plan.ts'
-import { planOf } from '../plan/vary-plan.ts'
 import { annotateRun, coloured } from '../run/display.ts'
-import { repeatCommand, repeatPlan } from '../run/environment.ts'
 import { interruptSignal } from '../run/interrupt.ts'
-import { runReal } from '../run/run.ts'
+import type { EndedRun } from '../run/run.ts'
 import { addSetup, addYes, nameList, planOptionsFrom, type SetupOptions, settings } from './options.ts'
 import { safeJson } from './safe-output.ts'
 
@@ -26,7 +23,10 @@ interface RunCommandOptions extends SetupOptions {
 export function runCommand(): Command {
   const command = new Command('run')
     .description('run a workload on real child processes while faults are injected, then check what the clients saw')
-    .option('--workload <name>', `the ops of the clients (default: ${defaults.workload}, or that of the bug or system)`)
+    .option(
+      '--workload <name>',
+      `the ops of the clients: a name, or the file of a workload (default: ${defaults.workload}, or that of the bug or system)`,
+    )
     .option(
       '--faults <names>',
       `comma-separated, or none (default: those of the bug or system, or else drawn from all; ${defaults.faults.join(',')} for released systems)`,
@@ -60,44 +60,29 @@ export function runCommand(): Command {
         .conflicts('keepRunning'),
     )
   return addSetup(command).action(async (options: RunCommandOptions) => {
-    process.exitCode = await run(options)
+    process.exitCode = await runInTerminal(options)
   })
 }
 
-/** A seed alone means faults with fixed times, so that each repeat command that was ever printed gives the same plan. */
-function leavesFaultsOpen({ bug, calm, faultLength, faults, plan, seed, system }: RunCommandOptions): boolean {
-  if ([bug, calm, faultLength, faults, plan, seed].some((given) => given !== undefined)) return false
-  return systemNamed(system ?? defaults.system).defaults?.faults === undefined
-}
-
-async function run(options: RunCommandOptions): Promise<number> {
-  const planOptions = planOptionsFrom({ ...options, scenarios: options.scenarios ?? leavesFaultsOpen(options) })
-  const plan = options.plan === undefined ? planOf(planOptions) : readPlan(options.plan)
+async function runInTerminal(options: RunCommandOptions): Promise<number> {
+  const { plan, root, failFast, yes, seed, scenarios, json = false, quiet = false, keepRunning = false } = options
   const interrupt = interruptSignal()
-  const result = await runReal(plan, {
-    root: options.root,
-    repeat: options.plan === undefined ? repeatCommand(planOptions) : repeatPlan('real', options.plan),
-    isShown: options.quiet !== true && options.json !== true,
-    keepRunning: options.keepRunning ?? false,
-    failFast: options.failFast ?? false,
-    mayTouch: options.yes ?? false,
-    signal: interrupt.signal,
-  })
-  const { exitCode } = outcomes[result.outcome.outcome]
-  if (options.json === true) {
-    process.stdout.write(safeJson(`${JSON.stringify(summaryOf(readRun(result.dir)), undefined, 2)}\n`))
-    return exitCode
-  }
-  console.log(`\n${coloured(result.text, result.outcome.outcome)}`)
-  annotateRun(result.outcome)
-  const addresses = Object.entries(result.addresses)
-  if (addresses.length > 0) {
-    const isOurs = systemNamed(plan.system.name).simulatedLinks !== undefined
+  const settings = plan === undefined ? { ...planOptionsFrom(options), seed, hasScenarios: scenarios } : { plan }
+  const onEnded = async (ended: EndedRun, { system }: Plan): Promise<void> => {
+    if (json) return void process.stdout.write(safeJson(`${JSON.stringify(ended.summary, undefined, 2)}\n`))
+    console.log(`\n${coloured(ended.text, ended.outcome.outcome)}`)
+    annotateRun(ended.outcome)
+    const addresses = Object.entries(ended.addresses)
+    if (addresses.length === 0) return
+    const isOurs = systemNamed(system.name).simulatedLinks !== undefined
     console.log(`\nThe cluster is still running; Ctrl-C stops it.${isOurs ? ' Try:' : ''}`)
     for (const [node, address] of addresses)
       console.log(isOurs ? `  curl ${address}/status   # ${node}` : `  ${node}: ${address}`)
     await interrupt.next()
-    await result.stop()
   }
-  return exitCode
+  const { outcome } = await run(
+    { ...settings, root, failFast, yes, signal: interrupt.signal },
+    { showsProgress: !quiet && !json, keepsRunning: keepRunning, onEnded },
+  )
+  return outcomes[outcome].exitCode
 }

@@ -8,9 +8,10 @@ import { rateText, signatureOf } from '../../results/findings/findings.ts'
 import { readFindings, storeFindings } from '../../results/findings/store.ts'
 import { plural } from '../../results/report/figures.ts'
 import { isFailure } from '../../results/store/outcome.ts'
-import { defaultRoot, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
+import { defaultRoot, files, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
 import { keepingOthers, type Trials } from '../batch/try-plans.ts'
 import { realExample, simulatedExample } from '../findings/example.ts'
+import { requireObjects } from '../plan/parts.ts'
 import { showProgress } from '../run/display.ts'
 import { interruptSignal } from '../run/interrupt.ts'
 import { duration } from './options.ts'
@@ -39,6 +40,7 @@ export function shrinkCommand(): Command {
 async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): Promise<void> {
   const run = readWithoutHistory(resolveRun(root, given))
   const { plan, outcome, environment } = run
+  requireObjects(plan, {}, join(run.dir, files.plan))
   if (outcome === undefined || !isFailure(outcome.outcome)) {
     throw new UsageError({
       given: `${run.name}, which has the outcome ${outcome?.outcome ?? 'none'}`,

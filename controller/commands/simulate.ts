@@ -81,7 +81,10 @@ export function simulateCommand(): Command {
         .argParser(finite)
         .implies({ trace: true }),
     )
-    .option('--workload <name>', 'the ops of the clients (default: drawn; with --plain register, or that of the bug)')
+    .option(
+      '--workload <name>',
+      'the ops of the clients: a name, or the file of a workload (default: drawn; with --plain register, or that of the bug)',
+    )
     .option(
       '--faults <names>',
       'comma-separated, or none (default: drawn from all; with --plain those of `run`, or those of the bug)',

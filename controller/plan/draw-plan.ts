@@ -13,7 +13,7 @@ import { faults, parseFault } from '../../nemesis/registry.ts'
 import { drawScenarios } from '../../nemesis/scenarios.ts'
 import { optionsFor, workloadNamed, workloadOptions, workloadsFor } from '../../workloads/index.ts'
 import { promisedIsolation } from './expected-isolation.ts'
-import { requireLinux, systemNamed } from './parts.ts'
+import { type Inline, requireLinux, systemNamed } from './parts.ts'
 
 /** All options but the seed have defaults. */
 export interface PlanOptions {
@@ -37,6 +37,8 @@ export interface PlanOptions {
   readonly hasScenarios?: boolean
   /** Whether the seed also draws the settings that are left open: see `vary-plan.ts`. Default: false. */
   readonly isVaried?: boolean
+  /** The objects behind `system`, `workload` and `faults`. Default: none, and all names are looked up. */
+  readonly inline?: Inline
 }
 
 export const defaults = {
@@ -64,7 +66,7 @@ export function drawPlan(options: PlanOptions): Plan {
   if (!options.isSimulated) requireLinux()
   const bug: KnownBug | undefined = options.bug === undefined ? undefined : lookUp('bug', bugs, options.bug)
   const systemName = options.system ?? defaults.system
-  const system: SystemKind = systemNamed(systemName)
+  const system: SystemKind = systemNamed(systemName, options.inline)
   const reproduction = bug?.reproduction ?? system.defaults
   if (bug && !system.supportsBugs) {
     throw new UsageError({
@@ -155,7 +157,14 @@ export function drawPlan(options: PlanOptions): Plan {
       ? { faults: [], scenarios: drawScenarios({ ...drawn, faults: supportedFaults, slowShare: 0.3 }) }
       : { faults: plannedFaults(drawn) }),
     ...leftOutOf(wantedFaults, unsupported),
+    ...inlineOf(options.inline),
   }
+}
+
+/** The field of a plan that names the parts which were objects. */
+export function inlineOf(objects: Inline = {}): Pick<Plan, 'inline'> {
+  const inline = (['system', 'workload', 'faults'] as const).filter((part) => objects[part] !== undefined)
+  return inline.length === 0 ? {} : { inline }
 }
 
 /** The field of a plan that names the wanted faults which the system does not support. */

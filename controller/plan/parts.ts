@@ -1,5 +1,6 @@
 /** Resolves the names in a plan to the system, workload and faults of a run. The later stages look nothing up by name. */
 import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { runningCluster } from '../../cluster/already-running/cluster.ts'
 import { isCluster } from '../../cluster/already-running/definition.ts'
 import { DefinitionError } from '../../cluster/definition-error.ts'
@@ -14,6 +15,7 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import type { Workload } from '../../workloads/workload.ts'
+import { withUserModules } from './user-modules.ts'
 
 export interface Parts {
   readonly system: SystemKind
@@ -22,26 +24,55 @@ export interface Parts {
   readonly faults: Readonly<Record<string, Fault>>
 }
 
-/** Throws a `UsageError` for an unknown name or a file with a mistake. */
-export function partsOf(plan: Pick<Plan, 'system' | 'workload'>): Parts {
-  return { system: systemNamed(plan.system.name), workload: workloadNamed(plan.workload.name), faults }
+/** The parts that a program has passed to `run` as objects. They come before others of the same name. */
+export type Inline = Partial<Parts>
+
+/** The name of a system that is an object. */
+export const inlineSystem = 'inline'
+
+/** Throws a `UsageError` for an unknown name, a file with a mistake, or an object that is missing. */
+export function partsOf(plan: Plan, inline: Inline = {}): Parts {
+  requireObjects(plan, inline)
+  const system = systemNamed(plan.system.name, inline)
+  return { system, workload: workloadFor(system, plan.workload.name, inline), faults: faultsFor(system, inline) }
+}
+
+/** Throws a `UsageError` if the plan was made from objects that are not given. */
+export function requireObjects({ inline: needed = [] }: Plan, inline: Inline = {}, file = 'RUN/plan.json'): void {
+  const missing = needed.filter((part) => inline[part] === undefined)
+  if (missing.length === 0) return
+  throw new UsageError({
+    given: `a plan that a program made from objects, without its ${missing.join(' and ')}`,
+    expected: 'the same objects in a call of `run`. Commands can repeat a run only if it was given names and files',
+    type: `await run({ plan: ${JSON.stringify(file)}, ${needed.join(', ')} })`,
+  })
 }
 
 const loaded = new Map<string, SystemKind>()
 
 /** Throws a `UsageError` for an unknown name or a file with a mistake. */
-export function systemNamed(name: string): SystemKind {
+export function systemNamed(name: string, inline: Inline = {}): SystemKind {
+  if (inline.system !== undefined) return inline.system
   if (!isDefinitionFile(name)) return withSecrets(lookUp<SystemKind>('system', systems, name))
-  const known = loaded.get(name)
-  if (known !== undefined) return known
-  const kind = asUsage(name, () => {
-    const definition = loadDefinition(name)
-    if ('protocol' in definition) return maelstromSystem(definition)
-    return isCluster(definition) ? runningCluster(definition) : externalSystem(definition)
-  })
-  const system = withSecrets(kind)
-  loaded.set(name, system)
+  const path = resolve(name)
+  const system =
+    loaded.get(path) ?? asUsage(name, () => systemOfDefinition(withUserModules(() => loadDefinition(name))))
+  loaded.set(path, system)
   return system
+}
+
+export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>): SystemKind {
+  if ('protocol' in definition) return withSecrets(maelstromSystem(definition))
+  return withSecrets(isCluster(definition) ? runningCluster(definition) : externalSystem(definition))
+}
+
+/** Finds a workload for a system: an object, a file, one that its definition lists, or a built-in one. */
+export function workloadFor(system: SystemKind, name: string, inline: Inline = {}): Workload {
+  return workloadNamed(name)
+}
+
+export function faultsFor(system: SystemKind, inline: Inline = {}): Parts['faults'] {
+  return { ...faults, ...inline.faults }
 }
 
 /**
@@ -76,9 +107,10 @@ export function asUsage<Result>(name: string, run: () => Result): Result {
   } catch (cause) {
     if (!(cause instanceof DefinitionError)) throw cause
     const given = `the system ${name}: ${cause.message}`
-    const usage = isDefinitionFile(name)
-      ? { given, expected: 'a definition as docs/your-system.md describes it' }
-      : { given, expected: 'a system that can be started on this machine', type: 'npx faultline list' }
+    const usage =
+      isDefinitionFile(name) || name === inlineSystem
+        ? { given, expected: 'a definition as docs/your-system.md describes it' }
+        : { given, expected: 'a system that can be started on this machine', type: 'npx faultline list' }
     throw new UsageError(usage, { cause })
   }
 }

@@ -1,41 +1,43 @@
 /** Reads a plan that was stored or written by hand, and reports exactly what is wrong with it. */
 import { readFileSync } from 'node:fs'
-import type { SystemKind } from '../../cluster/system-kind.ts'
-import { UsageError } from '../../cluster/usage.ts'
+import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
 import { planProblem } from '../../nemesis/plan-schema.ts'
-import { faultNamed } from '../../nemesis/registry.ts'
 import { isFields } from '../../results/store/fields.ts'
-import { drawPlan, refuseUnsupported } from './draw-plan.ts'
-import { systemNamed } from './parts.ts'
+import { drawPlan, inlineOf, refuseUnsupported } from './draw-plan.ts'
+import { faultsFor, type Inline, requireObjects, systemNamed } from './parts.ts'
 
 /** Throws a `UsageError` for an invalid plan. Missing options get the values of the bug or defaults. */
-export function readPlan(file: string): Plan {
-  const wrong = (what: string, cause?: unknown): UsageError =>
-    new UsageError(
-      {
-        given: `--plan ${file}: ${what}`,
-        expected: `a plan of version ${planVersion}, as in a run's plan.json`,
-        type: '--plan results/runs/latest/plan.json',
-      },
-      { cause },
-    )
+export function readPlan(file: string, inline?: Inline): Plan {
   let plan: unknown
   try {
     plan = JSON.parse(readFileSync(file, 'utf8'))
   } catch (cause) {
-    throw wrong(cause instanceof Error ? cause.message : String(cause), cause)
+    throw wrongPlan(file, cause instanceof Error ? cause.message : String(cause), cause)
   }
+  return checkedPlan(plan, inline, file)
+}
+
+/** The same for a plan in memory. `inline` are the objects from which it was made. */
+export function checkedPlan(given: unknown, inline: Inline = {}, file?: string): Plan {
   // The files in `regressions/` contain a plan in the field `plan`.
-  if (isFields(plan) && isFields(plan.plan)) plan = plan.plan
-  const problem = planProblem(plan)
-  if (problem) throw wrong(problem)
+  const value = isFields(given) && isFields(given.plan) ? given.plan : given
+  const problem = planProblem(value)
+  if (problem) throw wrongPlan(file, problem)
+  const plan = value as Plan // `planProblem` has checked all fields.
+  requireObjects(plan, inline, file)
   try {
-    return withKnownNames(plan as Plan) // `planProblem` has checked all fields.
+    return withKnownNames(plan, inline)
   } catch (cause) {
-    if (cause instanceof UsageError) throw wrong(`${cause.usage.given}; expected ${cause.usage.expected}`, cause)
-    throw cause
+    if (!(cause instanceof UsageError)) throw cause
+    throw wrongPlan(file, `${cause.usage.given}; expected ${cause.usage.expected}`, cause)
   }
+}
+
+function wrongPlan(file: string | undefined, what: string, cause?: unknown): UsageError {
+  const given = `${file === undefined ? 'a plan' : `--plan ${file}`}: ${what}`
+  const expected = `a plan of version ${planVersion}, as in a run's plan.json`
+  return new UsageError({ given, expected, type: '--plan results/runs/latest/plan.json' }, { cause })
 }
 
 /** The faults that support the pick `these`, which lists nodes by name. */
@@ -47,13 +49,15 @@ function namesKnownNodes({ system }: Plan, nodes: unknown): boolean {
 }
 
 /** Checks names, options and the number of nodes in the same way as for a drawn plan, and fills in missing options. */
-function withKnownNames(plan: Plan): Plan {
+function withKnownNames(plan: Plan, inline: Inline): Plan {
+  const kind = systemNamed(plan.system.name, inline)
+  const known = faultsFor(kind, inline)
   const steps = (plan.scenarios?.list ?? []).flatMap(({ id, steps }) =>
     steps.flatMap((step) => (step.step === 'begin' ? { ...step, id } : [])),
   )
   for (const planned of [...plan.faults, ...steps]) {
     const { id, fault, target } = planned
-    const picks = Object.keys(faultNamed(fault).picks)
+    const picks = Object.keys(lookUp('fault', known, fault, '--faults').picks)
     const hasNodes = 'on' in planned || namesKnownNodes(plan, target.nodes)
     const namesNodes = target.pick === 'these' && supportsThese.has(fault) && hasNodes
     if (!picks.includes(target.pick) && !namesNodes) {
@@ -74,12 +78,12 @@ function withKnownNames(plan: Plan): Plan {
     workloadOptions: plan.workload.options,
     clients: plan.clients,
     faults: [],
+    inline,
   })
-  const kind: SystemKind = systemNamed(system.name)
   refuseUnsupported(
     faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`),
     // A plan for nodes that can be simulated may be meant for the simulation.
     kind.simulatedLinks || kind.blackBoxOf ? {} : (kind.withoutFaults?.(system.options, system.nodes) ?? {}),
   )
-  return { ...plan, system, workload }
+  return { ...plan, system, workload, ...inlineOf(inline) }
 }

@@ -64,7 +64,7 @@ function drawBug(names: string | undefined, seed: string): { readonly bug?: stri
 }
 
 function variedPlan(given: PlanOptions): Plan {
-  const kind = systemNamed(given.system ?? defaults.system)
+  const kind = systemNamed(given.system ?? defaults.system, given.inline)
   const reproduction = given.bug === undefined ? undefined : lookUp<KnownBug>('bug', bugs, given.bug).reproduction
   // Simulated runs are cheap, so with a bug only the options of the nodes are fixed.
   const isSimulation = given.isSimulated === true && kind.simulatedLinks !== undefined

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import { execaSync } from '../../cluster/lazy-packages.ts'
 import { masked, storedOption, storedOptions } from '../../cluster/secrets.ts'
+import type { Plan } from '../../nemesis/plan.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
 import type { PlanOptions } from '../plan/draw-plan.ts'
@@ -75,8 +76,17 @@ export function repeatSimulated({ isSwarm, worldSeed, ...options }: SimPlanOptio
 
 /** The command that runs the plan in a file. Its path is relative if possible, so that it works on other machines. */
 export function repeatPlan(mode: 'real' | 'sim', file: string): string {
+  return `${mode === 'sim' ? simulatedRun : realRun} --plan ${quoted(portable(file))}`
+}
+
+/** The call that repeats the run in `dir`, whose plan was made from objects. */
+export function repeatInline({ inline = [] }: Plan, dir: string): string {
+  return `await run({ plan: ${JSON.stringify(portable(`${dir}/plan.json`))}, ${inline.join(', ')} })`
+}
+
+function portable(file: string): string {
   const path = relative('', file)
-  return `${mode === 'sim' ? simulatedRun : realRun} --plan ${quoted(path.startsWith('..') ? file : path)}`
+  return path.startsWith('..') ? file : path
 }
 
 const realRun = 'npx faultline run'

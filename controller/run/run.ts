@@ -18,7 +18,7 @@ import { type LineFile, lockDirectory, reasonOf } from '../../results/store/disk
 import { brokeAt, type Failure, isNear, nearest, type StoredMessage } from '../../results/store/messages.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { createRun, maskedOutcome, runName, StoreError } from '../../results/store/store.ts'
-import { writeReport } from '../../results/summaries/of-run.ts'
+import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'
 import { watchedModel } from '../judge/decide.ts'
 import { judge } from '../judge/judge.ts'
 import { isolationNotes } from '../plan/expected-isolation.ts'
@@ -26,7 +26,7 @@ import { asUsage, type Parts, partsOf, requireLinux } from '../plan/parts.ts'
 import { Session, type SessionResult } from '../session/session.ts'
 import { requireConsent } from './consent.ts'
 import { type Display, type RunPhase, showRun } from './display.ts'
-import { describeEnvironment, repeatPlan, version } from './environment.ts'
+import { describeEnvironment, repeatInline, repeatPlan, version } from './environment.ts'
 import { type HistorySize, historyLimits, limitHeapGrowth, limitReached, monitoredLimits } from './history-limits.ts'
 
 export interface RunOptions {
@@ -35,7 +35,9 @@ export interface RunOptions {
   /** The directory in which the directory of the run is created. */
   readonly root: string
   /** The command that runs the plan again. Default: one that reads the stored plan. */
-  readonly repeat?: string
+  readonly repeat?: string | undefined
+  /** A program has called `run`. Its arguments are not recorded, and its terminal is not used for questions. */
+  readonly isLibrary?: boolean
   /** Show the progress in the terminal. */
   readonly isShown?: boolean
   /** Keep the cluster running after the run, until `stop` of the result is called. */
@@ -55,6 +57,7 @@ export interface EndedRun {
   readonly outcome: Outcome
   readonly dir: string
   readonly systemVersion: string | undefined
+  readonly summary: RunSummary
   /** The report for a terminal. */
   readonly text: string
   /** Addresses of the nodes if they are still running. */
@@ -83,18 +86,19 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   )
   await requireConsent(plan.system.name, kind.warning?.(systemOptions), {
     isGiven: options.mayTouch === true,
-    mayAsk: true,
+    mayAsk: !options.isLibrary,
   })
   const { repeat, limits = options.failFast ? monitoredLimits : historyLimits } = options
   const environment = {
     ...describeEnvironment('real', repeat),
+    ...(options.isLibrary && { command: 'a program that called run' }),
     ...(systemVersion === undefined ? {} : { systemVersion }),
     ...(kind.network && { network: kind.network(faultsOf(plan).map(({ fault }) => fault)) }),
   }
   const stored = createRun(options.root, runName(plan, environment), {
     plan,
     environment,
-    repeat: (dir) => repeat ?? repeatPlan('real', `${dir}/plan.json`),
+    repeat: (dir) => repeat ?? (plan.inline ? repeatInline(plan, dir) : repeatPlan('real', `${dir}/plan.json`)),
   })
   const unlock = lockDirectory(stored.dir) // Shows other processes that the run is still running.
   const clock = realClock()
@@ -202,6 +206,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     let outcome = judged
     let isStored = false
     let text: string
+    let summary: RunSummary
     try {
       stored.writeOutcome(judged)
       const broke = brokeAt(judged, result.events, endOfRun(result))
@@ -210,17 +215,28 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
       isStored = true
       clearHistory() // The report reads it from its file.
       text = writeReport(stored.dir)
+      summary = readSummary(stored.dir)
     } catch (error) {
       const why = reasonOf(error)
       if (!isStored) outcome = withoutRecord(judged, why)
       const problem = isStored ? [`The report could not be written: ${why}`] : []
       text = [`${outcome.outcome}: ${outcome.cause}`, ...outcome.notes, stored.dir, ...problem].join('\n')
+      summary = summaryOf({
+        ...stored,
+        plan,
+        environment,
+        outcome,
+        evidence: seen.evidence,
+        operations: [],
+        notes: problem,
+      })
     }
     display?.close()
     return {
       outcome,
       dir: stored.dir,
       systemVersion,
+      summary,
       text,
       addresses: isLeftUp ? system.addresses() : {},
       stop: async () => void (await stop()),

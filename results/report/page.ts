@@ -78,7 +78,7 @@ ${anomaly === undefined || outcome?.cause.includes(anomaly.sentence) ? undefined
 ${anomaly === undefined ? undefined : anomalyPart(run, anomaly, endUs)}
 <h2>Repeat this run</h2>
 <div class="repeat"><pre id="repeat">${environment.repeat}</pre><button type="button" data-copies="repeat" hidden>Copy</button></div>
-<p class="note">${hasFailed(run) ? html`Where the run is stored, <code>npx faultline shrink ${run.name}</code> looks for a smaller example. ` : undefined}${installText(environment)}</p>
+<p class="note">${hasFailed(run) && !run.plan.inline ? html`Where the run is stored, <code>npx faultline shrink ${run.name}</code> looks for a smaller example. ` : undefined}${installText(environment)}</p>
 ${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${note}</li>`)}</ul>`}
 </section>`
 }

@@ -32,7 +32,7 @@ export function reportText(run: LoadedRun): string {
     [
       `report  ${join(run.dir, 'report.html')}`,
       `repeat  ${run.environment.repeat}`,
-      ...(hasFailed(run) ? [`smaller npx faultline shrink ${run.dir}`] : []),
+      ...(hasFailed(run) && !run.plan.inline ? [`smaller npx faultline shrink ${run.dir}`] : []),
     ],
   ]
   return `${paragraphs

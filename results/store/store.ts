@@ -28,11 +28,11 @@ export interface RunSetup {
 }
 
 /** Start time (UTC), workload, bug or `ok`, and seed: `20260131-142503-register-raft-kv-7`. */
-export function runName(plan: Plan, environment: Environment): string {
+export function runName({ seed, system, workload }: Plan, environment: Environment): string {
   const started = new Date(environment.startedAt)
   if (Number.isNaN(started.getTime())) throw new Error(`startedAt is not a date: ${environment.startedAt}`)
   const [day = '', time = ''] = started.toISOString().replace(/[-:]/g, '').split(/[T.]/)
-  return safeName([day, time, plan.workload.name, plan.system.bug ?? parse(plan.system.name).name, plan.seed].join('-'))
+  return safeName([day, time, parse(workload.name).name, system.bug ?? parse(system.name).name, seed].join('-'))
 }
 
 /**

@@ -1,5 +1,7 @@
 /** Writes what people, programs and build servers read of a run. */
 
+import { readFileSync } from 'node:fs'
+import { join, parse } from 'node:path'
 import type { BrokenInvariant } from '../../cluster/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { reportHtml } from '../report/page.ts'
@@ -39,6 +41,11 @@ export function writeReport(dir: string, run = readRun(dir)): string {
   return text
 }
 
+/** Reads the summary that `writeReport` has just written. */
+export function readSummary(dir: string): RunSummary {
+  return JSON.parse(readFileSync(join(dir, summaryFiles.json), 'utf8'))
+}
+
 export function runJunit(summary: RunSummary): string {
   const { name, workload, outcome = 'none', cause, seconds, startedAt, system, seed, mode, anomaly } = summary
   return junitXml('faultline', [
@@ -53,7 +60,7 @@ export function runJunit(summary: RunSummary): string {
       cases: [
         {
           name,
-          group: `faultline.${workload}`,
+          group: `faultline.${parse(workload).name}`,
           outcome,
           cause,
           seconds,
@@ -131,7 +138,9 @@ export interface RunSummary {
 }
 
 /** Summarizes a run from its stored files only, so that the same run always has the same summary. */
-export function summaryOf(run: LoadedRun): RunSummary {
+export function summaryOf(
+  run: Pick<LoadedRun, 'name' | 'plan' | 'environment' | 'operations' | 'outcome' | 'evidence' | 'notes'>,
+): RunSummary {
   const { name, plan, environment, operations, outcome, evidence } = run
   const lost = lostAppends(operations)
   const gap = longestUnavailability(operations)
@@ -189,7 +198,7 @@ export function summaryOf(run: LoadedRun): RunSummary {
   }
 }
 
-function kindsOf({ evidence, plan }: LoadedRun): Record<string, number> {
+function kindsOf({ evidence, plan }: Pick<LoadedRun, 'evidence' | 'plan'>): Record<string, number> {
   const kinds = new Map<string, number>()
   // Which faults of scenarios there were is known only after the run.
   for (const { fault } of plan.scenarios ? evidence.map(({ planned }) => planned) : plan.faults)

@@ -1,0 +1,154 @@
+/** The options of `run`, and their check. Programs in JavaScript have no compiler that would find a misspelled one. */
+import * as v from 'valibot'
+import type { ClusterDefinition } from '../../cluster/already-running/definition.ts'
+import type { MaelstromDefinition, SystemDefinition } from '../../cluster/definitions/definition.ts'
+import { isObject } from '../../cluster/schema.ts'
+import { nearest, UsageError } from '../../cluster/usage.ts'
+import type { Fault } from '../../nemesis/fault.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import { longestMs } from '../../nemesis/plan-schema.ts'
+import type { Workload } from '../../workloads/workload.ts'
+import type { PlanOptions } from '../plan/draw-plan.ts'
+
+type Settings = Omit<PlanOptions, 'seed' | 'system' | 'workload' | 'faults' | 'isSimulated' | 'inline'>
+
+interface Given extends Settings {
+  /** A definition, its file, or the name of a built-in system. Default: `raft-kv`. */
+  readonly system: string | SystemDefinition | MaelstromDefinition | ClusterDefinition
+  /** A workload, its file, or its name. Default: that of the system. */
+  readonly workload: string | Workload
+  /** Faults, or their names, also with a target: `kill:leader`. Default: those of the system. */
+  readonly faults: readonly (string | Fault)[]
+  /** Decides ops and faults. Default: random. */
+  readonly seed: string | number
+  /** A plan to run again, or its file. `system`, `workload` and `faults` then only supply the objects of its first run. */
+  readonly plan: string | Plan
+  /** Where the directory of the run is created. Default: `results/runs`. */
+  readonly root: string
+  /** Ends the run early. The history up to then is still checked. */
+  readonly signal: AbortSignal
+  /** Freeze the nodes and end the run as soon as the history is illegal. Default: false. */
+  readonly failFast: boolean
+  /** Consent to break a cluster that already runs. Default: false. */
+  readonly yes: boolean
+}
+
+export type RunOptions = { readonly [Name in keyof Given]?: Given[Name] | undefined }
+
+/** Options in which none is `undefined`. */
+export type CheckedOptions = Partial<Given>
+
+const text = v.pipe(v.string(), v.nonEmpty())
+const textOrObject = v.union([text, v.custom(isObject)])
+const flag = [v.boolean(), 'true or false'] as const
+const count = [v.pipe(v.number(), v.integer(), v.minValue(1)), 'a whole number of at least 1'] as const
+const duration = [
+  v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(longestMs)),
+  `whole milliseconds from 1 to ${longestMs}`,
+] as const
+const values = [v.custom(isObject), 'an object with a value for each option'] as const
+
+/** For each option, its schema and what a user is told to give. */
+const schemas = {
+  system: [textOrObject, 'a definition, its file, or the name of a system'],
+  workload: [textOrObject, 'a workload, its file, or its name'],
+  faults: [v.array(textOrObject), 'an array of faults or their names'],
+  seed: [v.union([v.string(), v.pipe(v.number(), v.finite())]), 'a string or a number'],
+  plan: [textOrObject, 'a plan or its file'],
+  root: [text, 'the path of a directory'],
+  signal: [v.looseObject({ aborted: v.boolean(), addEventListener: v.function() }), 'an AbortSignal'],
+  failFast: flag,
+  yes: flag,
+  bug: [text, 'the name of a known bug'],
+  nodes: count,
+  clients: count,
+  durationMs: duration,
+  faultLengthMs: duration,
+  calmMs: duration,
+  opTimeoutMs: [v.pipe(v.number(), v.gtValue(0), v.maxValue(longestMs)), `milliseconds up to ${longestMs}`],
+  recoveryMs: [v.pipe(v.number(), v.gtValue(0), v.maxValue(longestMs)), `milliseconds up to ${longestMs}`],
+  systemOptions: values,
+  workloadOptions: values,
+  hasScenarios: flag,
+  isVaried: flag,
+} satisfies Record<keyof Given, readonly [v.GenericSchema, string]>
+
+/** The option of `run` for each flag of the command that has another name. */
+const optionOfFlag: Readonly<Record<string, keyof Given>> = {
+  time: 'durationMs',
+  set: 'systemOptions',
+  with: 'workloadOptions',
+  scenarios: 'hasScenarios',
+  vary: 'isVaried',
+}
+
+/** Throws a `UsageError` for an unknown option or a wrong value. */
+export function checkedOptions(options: RunOptions): CheckedOptions {
+  if (!isObject(options))
+    throw new UsageError({
+      given: `run(${shown(options)})`,
+      expected: 'an object with options',
+      type: 'run({ system })',
+    })
+  const known = new Map(Object.entries(schemas))
+  const given = Object.entries(options).filter(([, value]) => value !== undefined)
+  for (const [name, value] of given) {
+    const [schema, expected] = known.get(name) ?? []
+    if (schema === undefined || expected === undefined) throw unknownOption(name)
+    if (!v.is(schema, value)) throw new UsageError({ given: `${name}: ${shown(value)}`, expected })
+  }
+  return Object.fromEntries(given)
+}
+
+/** The planner's errors name flags of the command. Returns the same error with the options of `run`. */
+export function inOptions(error: UsageError): UsageError {
+  const { given, expected, type } = error.usage
+  const translated = (words: string): string =>
+    words.includes('npx faultline')
+      ? words
+      : words.replace(/(?<=^| )--([a-z-]+)(?: ([^\s,]+(?:,[^\s,]+)*))?/g, asOption)
+  // The text of a definition's error may quote the flags of the user's program.
+  const usage = { given: given.startsWith('--') ? translated(given) : given, expected }
+  return new UsageError({ ...usage, ...(type !== undefined && { type: translated(type) }) }, { cause: error.cause })
+}
+
+function asOption(words: string, flag: string, value = ''): string {
+  const [name, setting] = value.split('=')
+  switch (flag) {
+    case 'system':
+    case 'workload':
+    case 'bug':
+    case 'root':
+      return `${flag}: '${value}'`
+    case 'nodes':
+    case 'clients':
+      return `${flag}: ${value}`
+    case 'faults':
+      return `faults: [${value === 'none' ? '' : `'${value.replaceAll(',', "', '")}'`}]`
+    case 'time':
+      return `durationMs: ${Number(value) * 1000}`
+    case 'set':
+    case 'with':
+      return `${optionOfFlag[flag]}: { ${name}: '${setting ?? '…'}' }`
+    case 'yes':
+      return 'yes: true'
+    case 'plan':
+      return `plan: ${value}`
+    case 'fail-fast':
+      return `failFast ${value}`.trim()
+    default:
+      return words
+  }
+}
+
+function unknownOption(name: string): UsageError {
+  const names = Object.keys(schemas)
+  const meant = Object.hasOwn(optionOfFlag, name) ? optionOfFlag[name] : nearest(name, names)
+  return new UsageError({ given: `the option '${name}'`, expected: `one of ${names.join(', ')}`, type: `${meant}` })
+}
+
+function shown(value: unknown): string {
+  if (typeof value === 'string') return `'${value}'`
+  if (Array.isArray(value)) return `[${value.map(shown).join(', ')}]`
+  return isObject(value) ? '{ … }' : typeof value === 'function' ? 'a function' : String(value)
+}

@@ -1,0 +1,109 @@
+/** `run`: one run on real processes, for a test or a script. The command `faultline run` calls it too. */
+import { randomInt } from 'node:crypto'
+import { masked, storedOptions } from '../../cluster/secrets.ts'
+import { UsageError } from '../../cluster/usage.ts'
+import { collectingWarnings } from '../../cluster/warnings.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import type { OutcomeName } from '../../results/store/outcome.ts'
+import { defaultRoot } from '../../results/store/run.ts'
+import type { RunSummary } from '../../results/summaries/of-run.ts'
+import { defaults, type PlanOptions } from '../plan/draw-plan.ts'
+import { type Named, named } from '../plan/inline.ts'
+import { partsOf, systemNamed } from '../plan/parts.ts'
+import { checkedPlan, readPlan } from '../plan/read-plan.ts'
+import { planOf } from '../plan/vary-plan.ts'
+import { repeatCommand, repeatPlan } from '../run/environment.ts'
+import { type EndedRun, runReal } from '../run/run.ts'
+import { type CheckedOptions, checkedOptions, inOptions, type RunOptions } from './options.ts'
+
+/** The fields of `summary.json`, and the report. */
+export interface RunResult extends RunSummary {
+  readonly outcome: OutcomeName
+  /** The directory of the run, with `report.html`, `plan.json` and `history.jsonl`. */
+  readonly dir: string
+  /** The report as text. */
+  readonly text: string
+}
+
+/** What only the command line does. Without it, a run prints nothing and asks nothing. */
+export interface Terminal {
+  readonly showsProgress: boolean
+  /** The nodes run until `onEnded` has finished. */
+  readonly keepsRunning: boolean
+  onEnded(ended: EndedRun, plan: Plan): Promise<void>
+}
+
+/** Rejects with a `UsageError` for wrong input. Each other end of a run is an outcome. */
+export async function run(options: RunOptions = {}, terminal?: Terminal): Promise<RunResult> {
+  if (terminal !== undefined) return runChecked(checkedOptions(options), terminal)
+  const warnings: string[] = []
+  try {
+    const result = await collectingWarnings(warnings, () => runChecked(checkedOptions(options)))
+    const notes = [...new Set(warnings)].map(masked)
+    return { ...result, notes: [...result.notes, ...notes], text: [result.text, ...notes].join('\n') }
+  } catch (error) {
+    throw error instanceof UsageError ? inOptions(error) : error
+  }
+}
+
+async function runChecked(options: CheckedOptions, terminal?: Terminal): Promise<RunResult> {
+  const { plan: stored, root = defaultRoot, signal, failFast = false, yes = false, ...others } = options
+  const { system, workload, faults, ...settings } = others
+  const names = named({ system, workload, faults })
+  const { plan, repeat } = stored === undefined ? drawn(names, settings) : read(stored, names, settings)
+  const ended = await runReal(plan, {
+    parts: partsOf(plan, names.inline),
+    root,
+    repeat: plan.inline === undefined ? repeat : undefined,
+    isShown: terminal?.showsProgress ?? false,
+    keepRunning: terminal?.keepsRunning ?? false,
+    isLibrary: terminal === undefined,
+    failFast,
+    mayTouch: yes,
+    signal: signal ?? new AbortController().signal,
+  })
+  try {
+    await terminal?.onEnded(ended, plan)
+  } finally {
+    await ended.stop()
+  }
+  return { ...ended.summary, outcome: ended.outcome.outcome, dir: ended.dir, text: ended.text }
+}
+
+type Settings = Omit<CheckedOptions, 'system' | 'workload' | 'faults' | 'plan' | 'root' | 'signal' | 'failFast' | 'yes'>
+
+interface Planned {
+  readonly plan: Plan
+  /** Absent if only the stored plan repeats the run. */
+  readonly repeat: string | undefined
+}
+
+function drawn(names: Named, settings: Settings): Planned {
+  const options: PlanOptions = {
+    ...settings,
+    ...names,
+    seed: String(settings.seed ?? randomInt(1_000_000_000)),
+    systemOptions: storedOptions(settings.systemOptions ?? {}),
+    hasScenarios: settings.hasScenarios ?? leavesFaultsOpen(names, settings),
+  }
+  return { plan: planOf(options), repeat: repeatCommand(options) }
+}
+
+/** A seed alone means faults with fixed times, so that each repeat command that was ever printed gives the same plan. */
+function leavesFaultsOpen(names: Named, { bug, calmMs, faultLengthMs, seed }: Settings): boolean {
+  if ([bug, calmMs, faultLengthMs, names.faults, seed].some((given) => given !== undefined)) return false
+  return systemNamed(names.system ?? defaults.system, names.inline).defaults?.faults === undefined
+}
+
+function read(stored: string | Plan, names: Named, settings: Settings): Planned {
+  const [setting] = Object.keys(settings)
+  if (setting !== undefined)
+    throw new UsageError({ given: `plan with ${setting}`, expected: 'either a plan or settings, as a plan has all' })
+  const plan = typeof stored === 'string' ? readPlan(stored, names.inline) : checkedPlan(stored, names.inline)
+  for (const part of ['system', 'workload'] as const) {
+    const [given, planned] = [names[part], plan[part].name]
+    if (given !== undefined && given !== planned)
+      throw new UsageError({ given: `the ${part} '${given}' with a plan`, expected: `that of the plan, '${planned}'` })
+  }
+  return { plan, repeat: typeof stored === 'string' ? repeatPlan('real', stored) : undefined }
+}
