@@ -1,7 +1,10 @@
 /** Gives names to the system, workload and faults that a program passes to `run` as objects, because plans are data. */
+
+import type { Fault } from '../../cluster/faults/fault.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { readDefinition } from '../../cluster/systems/load.ts'
-import type { Fault } from '../../nemesis/fault.ts'
+import { UsageError } from '../../cluster/usage.ts'
+import { faults as builtInFaults } from '../../nemesis/registry.ts'
 import type { Workload } from '../../workloads/workload.ts'
 import { asUsage, type Inline, inlineSystem, systemOfDefinition } from './parts.ts'
 
@@ -39,5 +42,17 @@ function namedWorkload(workload: Objects['workload']): Partial<Named> {
 }
 
 function namedFaults(faults: Objects['faults']): Partial<Named> {
-  return faults ? { faults: faults.map(String) } : {}
+  if (faults === undefined) return {}
+  const objects = new Map<string, Fault>()
+  for (const [at, fault] of faults.entries()) {
+    if (typeof fault === 'string') continue
+    const given = `faults[${at}]`
+    if (typeof fault.resolve !== 'function')
+      throw new UsageError({ given, expected: 'the name of a fault, or the result of defineFault({ … })' })
+    if ((objects.get(fault.name) ?? fault) !== fault || Object.hasOwn(builtInFaults, fault.name))
+      throw new UsageError({ given: `${given}, named '${fault.name}'`, expected: 'a name that no other fault has' })
+    objects.set(fault.name, fault)
+  }
+  const names = faults.map((fault) => (typeof fault === 'string' ? fault : fault.name))
+  return { faults: [...new Set(names)], inline: objects.size === 0 ? {} : { faults: Object.fromEntries(objects) } }
 }

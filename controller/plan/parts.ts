@@ -72,7 +72,8 @@ export function workloadFor(system: SystemKind, name: string, inline: Inline = {
 }
 
 export function faultsFor(system: SystemKind, inline: Inline = {}): Parts['faults'] {
-  return { ...faults, ...inline.faults }
+  const own = Object.fromEntries((system.faults ?? []).map((fault) => [fault.name, fault]))
+  return { ...faults, ...own, ...inline.faults }
 }
 
 /**
