@@ -6,14 +6,18 @@ import type { Address } from './messages.ts'
 /** The system gives ports above these to outgoing connections, so a restarted node might find its port taken. */
 const range = { from: 10_000, to: 32_000 }
 
+/** The ports that were returned last. The nodes of a concurrent run may be dead, or not started yet. */
+let recent: readonly number[] = []
+
 /** Returns ports that no socket on this machine uses now. */
 export function freePorts(count: number): number[] {
   const used = localPorts('self')
   const ports = new Set<number>()
   while (ports.size < count) {
     const port = randomInt(range.from, range.to)
-    if (!used.has(port)) ports.add(port)
+    if (!used.has(port) && !recent.includes(port)) ports.add(port)
   }
+  recent = [...ports, ...recent].slice(0, 1000)
   return [...ports]
 }
 

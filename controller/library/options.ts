@@ -2,7 +2,7 @@
 import * as v from 'valibot'
 import type { ClusterDefinition } from '../../cluster/already-running/definition.ts'
 import type { MaelstromDefinition, SystemDefinition } from '../../cluster/definitions/definition.ts'
-import type { Fault } from '../../cluster/faults/fault.ts'
+import type { Fault } from '../../cluster/fault.ts'
 import { isObject } from '../../cluster/schema.ts'
 import { nearest, UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'

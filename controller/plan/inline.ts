@@ -1,6 +1,6 @@
 /** Gives names to the system, workload and faults that a program passes to `run` as objects, because plans are data. */
 
-import type { Fault } from '../../cluster/faults/fault.ts'
+import type { Fault } from '../../cluster/fault.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { readDefinition } from '../../cluster/systems/load.ts'
 import { UsageError } from '../../cluster/usage.ts'

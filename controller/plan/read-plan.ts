@@ -5,7 +5,7 @@ import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan.
 import { planProblem } from '../../nemesis/plan-schema.ts'
 import { isFields } from '../../results/store/fields.ts'
 import { drawPlan, inlineOf, refuseUnsupported } from './draw-plan.ts'
-import { faultsFor, type Inline, requireObjects, systemNamed } from './parts.ts'
+import { faultsFor, type Inline, inlineSystem, requireObjects, systemNamed } from './parts.ts'
 
 /** Throws a `UsageError` for an invalid plan. Missing options get the values of the bug or defaults. */
 export function readPlan(file: string, inline?: Inline): Plan {
@@ -26,6 +26,8 @@ export function checkedPlan(given: unknown, inline: Inline = {}, file?: string):
   if (problem) throw wrongPlan(file, problem)
   const plan = value as Plan // `planProblem` has checked all fields.
   requireObjects(plan, inline, file)
+  if (inline.system !== undefined && plan.system.name !== inlineSystem)
+    throw new UsageError({ given: `a definition with a plan for ${plan.system.name}`, expected: 'the plan alone' })
   try {
     return withKnownNames(plan, inline)
   } catch (cause) {
