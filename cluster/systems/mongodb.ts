@@ -13,7 +13,7 @@ interface Stored {
   readonly items?: number[]
 }
 
-interface Client {
+export interface Client {
   readonly mongo: MongoClient
   readonly kv: Collection<Stored>
   readonly writeConcern: WriteConcernSettings

@@ -81,7 +81,7 @@ const frame = (...parts: readonly Buffer[]): Buffer => {
 }
 
 /** A session over one connection. The official client is native code, and repeats requests. */
-class Session {
+export class Session {
   readonly #socket: Socket
   readonly #waiting: { readonly resolve: (answer: Buffer) => void; readonly reject: (error: Error) => void }[] = []
   #received = Buffer.alloc(0)
