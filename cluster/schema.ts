@@ -13,23 +13,29 @@ export function problemOf(schema: v.GenericSchema, value: unknown, name: string)
   const found = firstIssue(schema, value)
   if (found === undefined) return undefined
   const { issue, path } = found
-  const isMissing = issue.input === undefined && issue.path?.at(-1)?.origin === 'key'
+  const isAboutKey = issue.path?.at(-1)?.origin === 'key'
+  if (isAboutKey && issue.input !== undefined) return `${pathText(path)} is unknown; expected ${issue.message}`
   // The issue of a missing field is that of its object. The schema of the field knows what is expected.
   const parent = [...objectsIn(schema, value)].find((each) => each.value === issue.path?.at(-1)?.input)
-  const field = isMissing ? parent?.entries[String(path.at(-1))] : undefined
+  const field = isAboutKey ? parent?.entries[String(path.at(-1))] : undefined
   const { message } = (field && firstIssue(field, undefined)?.issue) ?? issue
   return `${pathText(path) || name} is ${shown(issue.input, path)}; expected ${message}`
 }
 
-/** Describes each field that the schema does not know, with the most similar known name. */
-export function unknownFields(schema: v.GenericSchema, value: unknown, name: string): string[] {
+export interface UnknownField {
+  /** The path to its object. */
+  readonly owner: string
+  readonly field: string
+  readonly known: readonly string[]
+  /** The known name that is most similar. */
+  readonly similar: string | undefined
+}
+
+export function unknownFields(schema: v.GenericSchema, value: unknown, name: string): UnknownField[] {
   return [...objectsIn(schema, value)].flatMap(({ entries, isOpen, path, value }) => {
-    const known = Object.keys(entries).filter((field) => field !== '$schema')
-    const unknown = isOpen ? [] : Object.keys(value).filter((field) => !Object.hasOwn(entries, field))
-    return unknown.map(
-      (field) =>
-        `${pathText(path) || name} has no field '${field}'; did you mean '${nearest(field, known)}'? Known: ${known.join(', ')}`,
-    )
+    const known = Object.keys(entries)
+    const unknown = isOpen ? [] : Object.keys(value).filter((field) => !known.includes(field))
+    return unknown.map((field) => ({ owner: pathText(path) || name, field, known, similar: nearest(field, known) }))
   })
 }
 
@@ -52,6 +58,11 @@ export function record<Value extends v.GenericSchema>(value: Value) {
 
 export function oneOf<const Names extends readonly string[]>(names: Names) {
   return v.picklist(names, `one of ${names.join(', ')}`)
+}
+
+/** The description appears in the JSON Schema. */
+export function described<Schema extends v.GenericSchema>(description: string, schema: Schema) {
+  return v.pipe(schema, v.description<v.InferOutput<Schema>, string>(description))
 }
 
 export const scalar = v.union([v.string(), v.number(), v.boolean()], 'a string, a number, true or false')
@@ -119,7 +130,7 @@ function* objectsIn(schema: Nesting, value: unknown, path: Path = []): Generator
   } else if (isObject(value)) {
     if (entries !== undefined) yield { path, value, entries, isOpen: type === 'loose_object' }
     for (const [name, each] of Object.entries(value)) {
-      const field = entries?.[name] ?? schema.value
+      const field = entries && Object.hasOwn(entries, name) ? entries[name] : schema.value
       if (field !== undefined) yield* objectsIn(field, each, [...path, name])
     }
   }

@@ -47,6 +47,9 @@ export interface Variations {
   readonly faults?: readonly string[]
 }
 
+/** The sizes that campaigns try if a definition names none. */
+export const usualSizes: readonly number[] = [3, 5]
+
 /** A bug that can be switched on in the nodes of a system, to show that the tester finds it. */
 export interface KnownBug {
   /** What is wrong, in one line. */

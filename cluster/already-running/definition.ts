@@ -1,10 +1,12 @@
 /** The definition of a cluster that already runs: its addresses, and commands for what the tester may do to its nodes. */
 
 import { DefinitionError } from '../definition-error.ts'
-import { checkDefinition } from '../definitions/check-definition.ts'
+import { checkForm, describesCluster } from '../definitions/check-definition.ts'
 import { commandFor } from '../definitions/command-words.ts'
 import type { DefinedNode, Operations, SystemDefinition } from '../definitions/definition.ts'
-import { clientFields, definitionFields, generalFields } from '../definitions/yaml/template.ts'
+import { parseText, readFields } from '../definitions/yaml/read-fields.ts'
+import { clusterFile } from '../definitions/yaml/schema.ts'
+import { clientFields, generalFields } from '../definitions/yaml/template.ts'
 import type { TxnPart } from '../operation.ts'
 import type { NodeId } from '../system.ts'
 
@@ -44,30 +46,30 @@ export function defineCluster<Client>(definition: ClusterDefinition<Client>): Cl
 export const commandNames = ['kill', 'restart', 'pause', 'resume', 'cut', 'heal', 'logs'] as const
 
 export function isCluster(definition: unknown): definition is ClusterDefinition {
-  return typeof definition === 'object' && definition !== null && 'nodes' in definition && !('start' in definition)
+  return describesCluster(definition)
 }
 
 /** Reads a definition in YAML or JSON. Returns `undefined` if it starts its nodes. */
 export function clusterTemplate(text: string, directory: string): ClusterDefinition | undefined {
-  const fields = definitionFields(text)
-  if (fields.has('start') || typeof fields.any('nodes') === 'number') return undefined
+  const given = parseText(text)
+  if (!describesCluster(given)) return undefined
+  const fields = readFields(clusterFile, given)
   const definition = {
     ...generalFields(fields),
     // `clientFields` reads the scheme.
     nodes: Object.fromEntries(
-      Object.entries(fields.texts('nodes')).map(([id, url]) => [id, url.replace(/^https?:\/\/|\/$/g, '')]),
+      Object.entries(fields.nodes).map(([id, url]) => [id, url.replace(/^https?:\/\/|\/$/g, '')]),
     ),
     ...clientFields(fields, directory),
-    ...Object.fromEntries(commandNames.flatMap((name) => (fields.has(name) ? [[name, fields.text(name)]] : []))),
+    ...Object.fromEntries(commandNames.flatMap((name) => (name in fields ? [[name, fields[name]]] : []))),
   }
-  fields.refuseOthers()
-  refuseSharedObjects(fields.any('operations'))
+  refuseSharedObjects(fields.operations)
   return definition as ClusterDefinition // Only the functions of this definition use its clients.
 }
 
 /** Without the key of the run, an operation would read or change what others have stored. */
-function refuseSharedObjects(operations: unknown): void {
-  for (const [name, operation] of Object.entries(operations ?? {})) {
+function refuseSharedObjects(operations: object): void {
+  for (const [name, operation] of Object.entries(operations)) {
     if (typeof operation === 'string' || /\{key[|}]/.test(JSON.stringify(operation))) continue
     throw new DefinitionError(`operations.${name} has no {key}, so it would touch data that is already in the cluster`)
   }
@@ -75,17 +77,7 @@ function refuseSharedObjects(operations: unknown): void {
 
 /** Throws a `DefinitionError` for a mistake that shows without asking the nodes. */
 export function checkCluster(definition: ClusterDefinition): void {
-  checkDefinition(asSystem(definition))
-  const nodes = Object.entries(definition.nodes)
-  if (nodes.length === 0)
-    throw new DefinitionError("nodes is empty; expected names and addresses: { a: '10.0.0.1:2379' }")
-  for (const [name, address] of nodes) {
-    if (!/^[^\s/@{]+:\d+$/.test(address)) {
-      throw new DefinitionError(
-        `nodes.${name} is ${JSON.stringify(address.replace(/^.*@/, 'USER:PASSWORD@'))}; expected a host and a port: 10.0.0.1:2379`,
-      )
-    }
-  }
+  checkForm(definition)
   const [node] = clusterNodes(
     definition,
     Object.fromEntries(Object.keys(definition.options ?? {}).map((name) => [name, '0'])),

@@ -3,69 +3,50 @@ import { accessSync, constants } from 'node:fs'
 import { createRequire } from 'node:module'
 import { delimiter, join } from 'node:path'
 import { DefinitionError } from '../definition-error.ts'
-import type {
-  CommandLine,
-  DefinedNode,
-  LogEventName,
-  MaelstromDefinition,
-  ReadyCheck,
-  SystemDefinition,
-} from './definition.ts'
-import { fieldsOf } from './fields.ts'
+import { isObject, problemOf, unknownFields } from '../schema.ts'
+import { nearest } from '../usage.ts'
+import type { CommandLine, DefinedNode, MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
 import { assignPorts, definedNodes, servingNodes } from './nodes.ts'
-import { varyField } from './vary.ts'
+import { clusterSchema, maelstromSchema, systemSchema } from './schema.ts'
 
 /** Checks the form of a definition, as far as it can be seen without starting anything. Throws a `DefinitionError`. */
 export function checkDefinition(value: unknown): asserts value is SystemDefinition | MaelstromDefinition {
-  const definition = fieldsOf(value, 'the definition')
-  definition.function('start')
-  varyField(definition)
-  const protocol = definition.any('protocol')
-  if (protocol === 'maelstrom') return
-  if (protocol !== undefined) {
-    throw new DefinitionError(`protocol is ${JSON.stringify(protocol)}; expected 'maelstrom', or no protocol`)
-  }
-  const ports = definition.scalars('ports')
-  const areNumbered = typeof Object.values(ports)[0] === 'number'
-  for (const [name, use] of Object.entries(ports)) {
-    const isValid = areNumbered ? isPort(use) : portUses.some((known) => known === use)
-    if (!isValid) {
-      const expected = areNumbered ? 'a port, because the first one has a number' : `one of ${portUses.join(', ')}`
-      throw new DefinitionError(`ports.${name} is ${JSON.stringify(use)}; expected ${expected}`)
-    }
-  }
-  if (!areNumbered && !Object.values(ports).some((use) => use === 'clients' || use === 'both')) {
-    throw new DefinitionError("ports has no port for clients; expected one that is 'clients' or 'both'")
-  }
-  definition.function('connect')
-  const operations = definition.fields('operations')
-  operations.refuseUnknown(operationNames)
-  operations.function(operations.has('enqueue') ? 'dequeue' : 'read')
-  const known = operationNames.filter((name) => operations.has(name))
-  for (const name of known) operations.function(name)
-  for (const name of ['servesClients', 'leads', 'group', 'applied', 'isolation']) {
-    if (definition.has(name)) definition.function(name)
-  }
-  for (const [name, pattern] of Object.entries(definition.any('logEvents') ?? {})) {
-    if (!logEventNames.some((known) => known === name)) {
-      throw new DefinitionError(`logEvents.${name} is unknown; expected one of ${logEventNames.join(', ')}`)
-    }
-    if (!(pattern instanceof RegExp)) {
-      throw new DefinitionError(`logEvents.${name} is ${JSON.stringify(pattern)}; expected a regular expression`)
-    }
-  }
-  if (known.length === 1) {
-    throw new DefinitionError('operations has only read; expected also write, cas, append or add')
-  }
+  checkForm(value)
 }
 
-const portUses = ['clients', 'peers', 'both'] satisfies SystemDefinition['ports'][string][]
-const logEventNames: readonly LogEventName[] = [
-  'leader-elected',
-  'leader-deposed',
-  'snapshot-taken',
-  'snapshot-installed',
-]
+/** The same for a definition of any kind, also that of a running cluster. */
+export function checkForm(value: unknown): void {
+  const problem = problemOf(schemaOf(value), value, 'the definition')
+  // A misspelled name may be the reason why a field is missing.
+  if (problem !== undefined) throw new DefinitionError([problem, ...definitionWarnings(value)].join('\n'))
+  const { options = {}, vary } = value as Pick<SystemDefinition, 'options' | 'vary'>
+  const known = Object.keys(options)
+  const unknown = Object.keys(vary?.options ?? {}).find((name) => !known.includes(name))
+  if (unknown === undefined) return
+  const advice = known.length === 0 ? 'the definition has no options' : `did you mean '${nearest(unknown, known)}'?`
+  throw new DefinitionError(`vary.options.${unknown} is not in options; ${advice}`)
+}
+
+/** Unknown fields are no errors, because the functions of a definition may use them through `this`. */
+export function definitionWarnings(value: unknown): string[] {
+  return unknownFields(schemaOf(value), value, 'the definition').map(
+    ({ field, owner, similar }) =>
+      `The unknown field '${field}' of ${owner} is ignored. Did you mean '${jepsenNames.get(field) ?? similar}'?`,
+  )
+}
+
+const jepsenNames = new Map([['nemesis', 'faults']])
+
+/** Whether a definition describes a cluster that already runs, even if its fields are wrong. */
+export function describesCluster(value: unknown): boolean {
+  if (!isObject(value) || 'start' in value || 'protocol' in value) return false
+  return isObject(value.nodes) || (typeof value.nodes !== 'number' && !('ports' in value))
+}
+
+function schemaOf(value: unknown) {
+  if (describesCluster(value)) return clusterSchema
+  return isObject(value) && value.protocol !== undefined ? maelstromSchema : systemSchema
+}
 
 export const operationNames = [
   'read',
@@ -167,8 +148,4 @@ function isPackage(name: string): boolean {
   } catch {
     return false
   }
-}
-
-function isPort(value: unknown): boolean {
-  return typeof value === 'number' && Number.isInteger(value) && value > 0 && value < 65_536
 }

@@ -1,12 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterEach, expect, test, vi } from 'vitest'
+import { dirname, join, resolve } from 'node:path'
+import { afterAll, expect, test, vi } from 'vitest'
 import { systemNamed } from '../plan/parts.ts'
 import { initCommand } from './init.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'faultline-init-'))
-afterEach(() => rmSync(directory, { recursive: true, force: true }))
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 test.each(['my-store.yaml'])('%s can be loaded, and is never overwritten', async (name) => {
   const file = join(directory, name)
@@ -17,4 +17,22 @@ test.each(['my-store.yaml'])('%s can be loaded, and is never overwritten', async
   const before = readFileSync(file, 'utf8')
   await expect(initCommand().parseAsync([file], { from: 'user' })).rejects.toThrow('which exists already')
   expect(readFileSync(file, 'utf8')).toBe(before)
+})
+
+async function schemaNamedIn(file: string): Promise<string> {
+  vi.spyOn(console, 'log').mockImplementation(() => undefined)
+  mkdirSync(dirname(file), { recursive: true })
+  await initCommand().parseAsync([file], { from: 'user' })
+  const [, path = ''] = /^# yaml-language-server: \$schema=(\S+)\n/.exec(readFileSync(file, 'utf8')) ?? []
+  expect(JSON.parse(readFileSync(resolve(dirname(file), path), 'utf8'))).toHaveProperty('$defs.system')
+  return path
+}
+
+test('a definition in YAML points editors to the JSON Schema of the clone, or of the installed package', async () => {
+  expect(await schemaNamedIn(join(directory, 'alone/store.yml'))).not.toContain('node_modules/faultline')
+  mkdirSync(join(directory, 'project/node_modules'), { recursive: true })
+  symlinkSync(join(import.meta.dirname, '../..'), join(directory, 'project/node_modules/faultline'))
+  expect(await schemaNamedIn(join(directory, 'project/tests/store.yaml'))).toBe(
+    '../node_modules/faultline/docs/definition.schema.json',
+  )
 })

@@ -1,6 +1,7 @@
 /** `faultline init`: writes a commented system definition to start from. */
 import { existsSync, writeFileSync } from 'node:fs'
-import { extname, isAbsolute } from 'node:path'
+import { dirname, extname, isAbsolute, join, relative, resolve } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Command } from 'commander'
 import { UsageError } from '../../cluster/usage.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
@@ -18,10 +19,27 @@ export function initCommand(): Command {
           type: 'npx faultline init my-other-store.ts',
         })
       }
-      writeFileSync(file, template)
+      writeFileSync(file, template === yaml ? `# yaml-language-server: $schema=${schemaFor(file)}\n${yaml}` : template)
       const path = quoted(isAbsolute(file) ? file : `./${file}`)
       console.log(`${file} was written. Adapt it to your system, then type:\n  npx faultline check-system ${path}`)
     })
+}
+
+/** The path from a definition to the JSON Schema. A relative one also works in other checkouts of the user's project. */
+function schemaFor(file: string): string {
+  const directory = dirname(resolve(file))
+  const schema =
+    installedSchema(directory) ?? fileURLToPath(new URL('../../docs/definition.schema.json', import.meta.url))
+  const path = relative(directory, schema)
+  // Editors read the path up to the first space.
+  return /\s/.test(path) ? pathToFileURL(schema).href : path
+}
+
+/** Node.js knows only the real path of a linked package, and that of pnpm changes with each version. */
+function installedSchema(directory: string): string | undefined {
+  const schema = join(directory, 'node_modules/faultline/docs/definition.schema.json')
+  if (existsSync(schema)) return schema
+  return dirname(directory) === directory ? undefined : installedSchema(dirname(directory))
 }
 
 const code = `/**

@@ -8,7 +8,7 @@ import { DefinitionError } from '../../definition-error.ts'
 import { fill, fillEnvironment } from '../../placeholders.ts'
 import { addSecret, isSecretName } from '../../secrets.ts'
 import type { DefinedNode } from '../definition.ts'
-import type { Fields } from '../fields.ts'
+import type { ClientFields } from './schema.ts'
 
 export interface HttpAccess {
   /** The scheme and address of a node: `https://127.0.0.1:21001`. */
@@ -17,21 +17,20 @@ export interface HttpAccess {
 }
 
 /** `directory` is that of the definition. Throws a `DefinitionError` for a wrong field. */
-export function httpAccess(fields: Fields, directory: string): HttpAccess {
-  const url = fields.has('url') ? fields.text('url') : 'http://{address}'
+export function httpAccess(fields: ClientFields, directory: string): HttpAccess {
+  const { nodes, servername, url = 'http://{address}' } = fields
   const [, scheme, user] = /^(https?):\/\/(?:(.+)@)?\{address\}\/?$/.exec(url) ?? []
   if (scheme === undefined) {
     throw new DefinitionError(`url is '${url}'; expected 'https://{address}' or 'https://USER:PASSWORD@{address}'`)
   }
   // The addresses of a running cluster may have their own scheme.
-  const addresses = typeof fields.any('nodes') === 'object' ? fields.texts('nodes') : {}
+  const addresses = typeof nodes === 'object' ? nodes : {}
   const schemeOf = (id: string): string => /^(https?):\/\//.exec(addresses[id] ?? '')?.[1] ?? scheme
-  const ca = fields.has('ca') ? readCertificates(resolve(directory, fillEnvironment(fields.text('ca')))) : undefined
-  const { servername } = fields.optional('servername', (text) => text)
+  const ca = fields.ca === undefined ? undefined : readCertificates(resolve(directory, fillEnvironment(fields.ca)))
   if ((ca ?? servername) !== undefined && !['', ...Object.keys(addresses)].some((id) => schemeOf(id) === 'https')) {
     throw new DefinitionError("ca and servername are for TLS, but clients use http://; add url: 'https://{address}'")
   }
-  const headers = Object.entries(fields.scalars('headers'))
+  const headers = Object.entries(fields.headers ?? {})
   for (const [name, value] of headers) {
     // A token that is written out is masked too, if a node quotes it.
     if (isSecretName(name) && !String(value).includes('{')) addSecret(String(value).replace(/^\w+ /, ''), 'PASSWORD')

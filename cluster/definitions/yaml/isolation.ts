@@ -2,18 +2,16 @@
 
 import { DefinitionError } from '../../definition-error.ts'
 import type { SystemDefinition } from '../definition.ts'
-import type { Fields } from '../fields.ts'
+import type { ClientFields } from './schema.ts'
 
 /** The field is a level, or maps the values of one option to levels: `{ option: mode, levels: { fast: read-committed } }`. */
-export function isolationField(fields: Fields): Pick<SystemDefinition, 'isolation' | 'isolationLevels'> {
-  const given = fields.any('isolation')
+export function isolationField(fields: ClientFields): Pick<SystemDefinition, 'isolation' | 'isolationLevels'> {
+  const given = fields.isolation
   if (given === undefined) return {}
   if (typeof given === 'string') return { isolation: () => ({ level: given, why: 'the definition promises it' }) }
-  const mapping = fields.fields('isolation')
-  mapping.refuseUnknown(['option', 'levels'])
-  const option = mapping.text('option')
-  const levels = new Map(Object.entries(mapping.texts('levels')))
-  if (!Object.hasOwn(fields.scalars('options'), option)) {
+  const { option } = given
+  const levels = new Map(Object.entries(given.levels ?? {}))
+  if (!Object.hasOwn(fields.options ?? {}, option)) {
     throw new DefinitionError(`isolation.option is '${option}', which is not in options`)
   }
   return {

@@ -97,20 +97,45 @@ test.each([
   [
     'options:',
     "logEvents: { elected: 'wins' }\noptions:",
-    'logEvents.elected is unknown; expected one of leader-elected',
+    "logEvents has no field 'elected'; did you mean 'leader-elected'?",
   ],
-  ['options:', "logEvents: { leader-elected: '(' }\noptions:", "'(' is no regular expression"],
+  [
+    'options:',
+    "logEvents: { leader-elected: '(' }\noptions:",
+    "logEvents.leader-elected is '('; expected a regular expression",
+  ],
   ['ports: { http: both }', 'ports: { http: all }', 'ports.http is "all"; expected one of clients, peers, both'],
   ['ports: { http: both }', 'ports: { http: 80, raft: peers }', 'ports.raft is "peers"; expected a port'],
-  ['start:', 'summary:', 'the definition.start is missing; expected a text'],
+  ['start:', 'summary:', 'start is missing; expected a string'],
   ['operations:', 'opertions:', "the definition has no field 'opertions'; did you mean 'operations'?"],
-  ['request: GET', 'reqest: GET', "the definition.operations.read has no field 'reqest'; did you mean 'request'?"],
+  ['request: GET', 'reqest: GET', "operations.read has no field 'reqest'; did you mean 'request'?"],
   [
     'write:',
     'put:',
     "the definition.operations has no field 'put'; did you mean 'cas'? Known: read, write, append, delete, cas",
   ],
-  ['request: PUT /kv/{key}', 'request: 7', 'the definition.operations.write.request is 7; expected a text'],
+  ['request: PUT /kv/{key}', 'request: 7', 'operations.write.request is 7; expected a string'],
+  ['{ http: both }', '{ http: peers }', 'expected a port for clients'],
+  ['{ http: both }', '[both]', 'ports is a list; expected an object such as { http: both }'],
+  [
+    'request: GET /kv/{key}',
+    'value: x',
+    'operations.read is an object with value; expected one of { request }, { request, body }, { command }',
+  ],
+  [
+    'request: GET /kv/{key}',
+    'command: get\n    body: 1',
+    'operations.read is an object with body, command; expected one of',
+  ],
+  ['options:', 'ready: { http: http }\noptions:', 'ready is an object with http; expected one of { http, path }'],
+  ['options:', 'client: ./client\noptions:', 'expected a list of names, because client executes them'],
+  ['options:', 'retries: yes\noptions:', 'retries is "yes"; expected true or false'],
+  ['options:', 'surelyFailed: [409, x]\noptions:', 'surelyFailed[1] is "x"; expected a number'],
+  [
+    'options:',
+    'isolation: { option: level, level: {} }\noptions:',
+    "isolation has no field 'level'; did you mean 'levels'?",
+  ],
   ['{port.http}', '{prot.http}', '{prot.http} is not known; did you mean {port.http}?'],
   ['{port.http}', '{port}', '{port} is not known; did you mean {port.http}?'],
   ['{others.shown.http}', '{others.show.http}', '{others.show.http} is not known; did you mean {others.shown.http}?'],
@@ -141,4 +166,26 @@ test('an exception of a function that describes a node is a mistake in the defin
   expect(() => checkCommands({ ports: { http: 'both' }, start }, {}, 1)).toThrow(
     /^start threw TypeError: node\.show is undefined at .*template\.test\.ts/,
   )
+})
+
+test('fields without a value are accepted where they stand for an empty list or object', () => {
+  const empty = ['files', 'headers', 'logEvents', 'surelyFailed', 'startsInOrder'].map((name) => `${name}:\n`)
+  expect(templateDefinition(definition + empty.join('')).files?.(nodes[0]!)).toEqual({})
+})
+
+test('the paths of workloads are relative to the definition', () => {
+  expect(templateDefinition(`${definition}workloads: [bank.ts, ../lock.ts]`, '/store/tests')).toMatchObject({
+    workloads: ['/store/tests/bank.ts', '/store/lock.ts'],
+  })
+})
+
+test.each([
+  'headers: { Authorization: [made-up-secret] }',
+  "headers: 'Authorization: Bearer made-up-secret'",
+  'version: [store, --pass, made-up-secret]',
+  'files: { password: 31415926 }',
+  'hosts: me:made-up-secret@store',
+  'headers: { token: made-up-secret, [ }',
+])('the error for `%s` does not show the secret', (line) => {
+  expect(() => templateDefinition(definition + line)).toThrow(/^(?!.*(made-up|31415926)).*(expected|neither YAML)/s)
 })

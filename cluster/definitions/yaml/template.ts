@@ -3,13 +3,15 @@
  * placeholders (`placeholders.ts`).
  */
 
+import { resolve } from 'node:path'
 import { type ClientProgram, program, programOperations } from '../../clients/client-program.ts'
 import { type HttpClient, http, requireSuccess } from '../../clients/http.ts'
 import { DefinitionError } from '../../definition-error.ts'
-import { execa, yaml } from '../../lazy-packages.ts'
+import { execa } from '../../lazy-packages.ts'
 import { extract, fill, fillEnvironment, fillJson, parsed } from '../../placeholders.ts'
-import { masked, withoutPasswords } from '../../secrets.ts'
-import type { OptionSpec } from '../../settings.ts'
+import { isObject } from '../../schema.ts'
+import { masked } from '../../secrets.ts'
+import type { Variations } from '../../settings.ts'
 import { words } from '../command-words.ts'
 import {
   type DefinedNode,
@@ -21,53 +23,55 @@ import {
   SurelyFailed,
   type SystemDefinition,
 } from '../definition.ts'
-import { type Fields, fieldsOf } from '../fields.ts'
-import { varyField } from '../vary.ts'
 import { type HttpAccess, httpAccess } from './http-access.ts'
 import { isolationField } from './isolation.ts'
+import { parseText, readFields } from './read-fields.ts'
+import {
+  type ClientFields,
+  type MaelstromFields,
+  maelstromFile,
+  type ReadyFields,
+  type Sender,
+  systemFile,
+} from './schema.ts'
 
 /** Reads a definition. Throws a `DefinitionError` that names the wrong field. */
 export function templateDefinition(text: string, directory = process.cwd()): SystemDefinition {
-  const fields = definitionFields(text)
-  const lists = fields.texts('lists')
-  const ports = fields.scalars('ports') as SystemDefinition['ports'] // `checkDefinition` checks the values.
-  const files = fields.texts('files')
-  const start = words(fields.text('start'))
-  const access = httpAccess(fields, directory)
+  const fields = readFields(systemFile, parseText(text))
+  const { hosts, logEvents, nodes, ports, ready } = fields
+  const lists = fields.lists ?? {}
+  const start = words(fields.start)
   const definition: SystemDefinition<Client> = {
     ...generalFields(fields),
-    ...(fields.has('nodes') ? { nodes: fields.number('nodes') } : {}),
+    ...(nodes !== undefined && { nodes }),
     ports,
-    files: (node) => mapValues(files, (text) => fill(text, withLists(node, lists))),
+    files: (node) => mapValues(fields.files ?? {}, (text) => fill(text, withLists(node, lists))),
     // Split before filling in, so that a value with spaces stays one argument.
     start: (node) => start.map((word) => fill(word, withLists(node, lists))),
-    startsInOrder: fields.flag('startsInOrder'),
-    ...(fields.has('hosts') ? { hosts: fields.flag('hosts') } : {}),
-    ...(fields.has('ready') ? { ready: readyOf(fields.fields('ready'), ports, access) } : {}),
+    startsInOrder: fields.startsInOrder ?? false,
+    ...(hosts !== undefined && { hosts: hosts ?? false }),
+    ...(ready && { ready: readyOf(ready, ports, httpAccess(fields, directory)) }),
     ...clientFields(fields, directory),
-    ...(fields.has('logEvents') ? { logEvents: mapValues(fields.texts('logEvents'), pattern) } : {}),
+    ...(logEvents && { logEvents: mapValues(logEvents, (text = '', name) => pattern(`logEvents.${name}`, text)) }),
   }
-  fields.refuseOthers()
   return definition as SystemDefinition // Only the functions of this definition use its clients.
 }
 
-type ClientFields =
-  | 'connect'
-  | 'close'
-  | 'operations'
-  | 'defaults'
-  | 'retries'
-  | 'servesClients'
-  | 'leads'
-  | 'group'
-  | 'vary'
-  | 'applied'
-  | 'version'
-
 /** The fields that say how clients reach a node and what they ask it. */
-export function clientFields(fields: Fields, directory: string): Pick<SystemDefinition<Client>, ClientFields> {
-  const surelyFailed = fields.numbers('surelyFailed')
-  const client = fields.has('client') ? words(fields.text('client')) : []
+export function clientFields(
+  fields: ClientFields,
+  directory: string,
+): Omit<SystemDefinition<Client>, 'nodes' | 'ports' | 'start'> {
+  const { applied, group, leads, operations, retries, servesClients, version, workload, workloads } = fields
+  const surelyFailed = fields.surelyFailed ?? []
+  const client = words(fields.client ?? '')
+  if (Array.isArray(operations) !== client.length > 0) {
+    throw new DefinitionError(
+      client.length > 0
+        ? 'operations is an object; expected a list of names, because client executes them'
+        : 'operations is a list; expected a request or command for each operation, or the field client',
+    )
+  }
   const access = httpAccess(fields, directory)
   return {
     connect: (node) => ({
@@ -79,48 +83,46 @@ export function clientFields(fields: Fields, directory: string): Pick<SystemDefi
       http.close()
       program.close()
     },
-    operations:
-      client.length > 0
-        ? namedOperations(fields.names('operations'))
-        : operationsOf(fields.fields('operations'), surelyFailed),
-    ...(fields.has('workload') ? { defaults: { workload: fields.text('workload') } } : {}),
-    ...(fields.has('retries') ? { retries: fields.any('retries') === true } : {}),
-    ...(fields.has('leads') ? { leads: questionOf<Leadership>(fields.fields('leads')) } : {}),
-    ...(fields.has('group') ? { group: questionOf<Group>(fields.fields('group')) } : {}),
-    ...varyField(fields),
-    ...(fields.has('servesClients') ? { servesClients: isAmong(fields.names('servesClients')) } : {}),
-    ...(fields.has('applied') ? { applied: questionOf<number>(fields.fields('applied')) } : {}),
-    ...fields.optional('version', (text) => words(text).map(fillEnvironment)),
+    operations: Array.isArray(operations) ? namedOperations(operations) : operationsOf(operations, surelyFailed),
+    ...(workload !== undefined && { defaults: { workload } }),
+    ...(workloads && { workloads: workloads.map((path) => resolve(directory, path)) }),
+    ...(retries && { retries }),
+    ...(leads && { leads: questionOf<Leadership>(leads) }),
+    ...(group && { group: questionOf<Group>(group) }),
+    ...(servesClients && { servesClients: isAmong(servesClients) }),
+    ...(applied && { applied: questionOf<number>(applied) }),
+    ...(version !== undefined && { version: words(version).map(fillEnvironment) }),
+    ...isolationField(fields),
   }
 }
 
 /** Reads the definition of a program for Maelstrom. Returns `undefined` if the text has no field `protocol`. */
 export function maelstromTemplate(text: string): MaelstromDefinition | undefined {
-  const fields = definitionFields(text)
-  if (!fields.has('protocol')) return undefined
-  const start = words(fields.text('start'))
-  const definition: MaelstromDefinition = {
-    protocol: fields.text('protocol') as 'maelstrom', // `checkDefinition` checks the value.
+  const given = parseText(text)
+  if (!isObject(given) || given.protocol === undefined) return undefined
+  const fields = readFields(maelstromFile, given)
+  const { nodes, protocol, workload } = fields
+  const start = words(fields.start)
+  return {
+    protocol,
     ...generalFields(fields),
-    ...(fields.has('nodes') ? { nodes: fields.number('nodes') } : {}),
-    ...fields.optional('workload', (name) => name),
-    ...varyField(fields),
+    ...(nodes !== undefined && { nodes }),
+    ...(workload !== undefined && { workload }),
     start: (node) => start.map((word) => fill(word, node)),
   }
-  fields.refuseOthers()
-  return definition
 }
 
-export function generalFields(
-  fields: Fields,
-): Pick<SystemDefinition, 'summary' | 'options' | 'install' | 'isolation' | 'isolationLevels'> {
+export function generalFields({
+  install,
+  options,
+  summary,
+  vary,
+}: ClientFields | MaelstromFields): Pick<SystemDefinition, 'summary' | 'options' | 'install' | 'vary'> {
   return {
-    ...fields.optional('summary', (text) => text),
-    ...fields.optional('install', (text) => text),
-    ...isolationField(fields),
-    options: Object.fromEntries(
-      Object.entries(fields.scalars('options')).map(([name, value]) => [name, specOf(value)]),
-    ),
+    ...(summary !== undefined && { summary }),
+    ...(install !== undefined && { install }),
+    ...(vary && { vary: vary as Variations }), // YAML has no `undefined`.
+    options: mapValues(options ?? {}, (value) => ({ summary: '', default: value })),
   }
 }
 
@@ -133,63 +135,13 @@ interface Client {
 
 type Arguments = Readonly<Record<string, string | number | null>>
 
-/** The fields of all kinds of definitions. */
-const fieldNames = [
-  ...['summary', 'nodes', 'ports', 'start', 'ready', 'startsInOrder', 'files', 'lists', 'options', 'protocol', 'hosts'],
-  ...['client', 'operations', 'workload', 'surelyFailed', 'retries', 'leads', 'applied', 'logEvents'],
-  ...['servesClients', 'group', 'isolation', 'vary'],
-  ...['url', 'ca', 'servername', 'headers'],
-  ...['version', 'install', 'kill', 'restart', 'pause', 'resume', 'cut', 'heal', 'logs'],
-]
-
-/** Throws a `UsageError` if the definition uses an environment variable that is not set. */
-export function definitionFields(text: string): Fields {
-  const fields = fieldsOf(parseText(text), 'the definition')
-  fields.refuseUnknown(fieldNames)
-  // `--set` may replace the default of an option, and the other two fields are only shown.
-  for (const value of fields.valuesExcept(['options', 'summary', 'install'])) readSecrets(value)
-  return fields
-}
-
-/** Makes the secrets of a definition known before a node or command can print them. */
-function readSecrets(value: unknown): void {
-  if (typeof value === 'string') fillEnvironment(withoutPasswords(value))
-  else if (typeof value === 'object' && value !== null) Object.values(value).forEach(readSecrets)
-}
-
-function parseText(text: string): unknown {
-  try {
-    return yaml().parse(text)
-  } catch (error) {
-    throw new DefinitionError(
-      `it is neither YAML nor JSON (texts with braces may need quotes): ${error instanceof Error ? error.message : String(error)}`,
-    )
-  }
-}
-
-function specOf(value: string | number | boolean): OptionSpec {
-  return { summary: '', default: value }
-}
-
-function readyOf(fields: Fields, ports: SystemDefinition['ports'], access: HttpAccess): ReadyCheck {
-  fields.refuseUnknown(['http', 'https', 'path', 'port', 'say', 'send', 'expect'])
-  const check: ReadyCheck =
-    fields.has('http') || fields.has('https')
-      ? httpCheck(fields, ports, access)
-      : fields.has('say')
-        ? {
-            say: fields.text('say'),
-            send: fillEnvironment(fields.text('send')),
-            expect: pattern(fields.text('expect')),
-          }
-        : { port: fields.text('port') }
-  fields.refuseOthers()
-  return check
-}
-
-function httpCheck(fields: Fields, ports: SystemDefinition['ports'], access: HttpAccess): ReadyCheck {
-  const scheme = fields.has('https') ? 'https' : 'http'
-  const [port, path] = [fields.text(scheme), fillEnvironment(fields.text('path'))]
+/** The schema has checked that the fields of exactly one form are given. */
+function readyOf(fields: ReadyFields, ports: SystemDefinition['ports'], access: HttpAccess): ReadyCheck {
+  const { say, send = '', expect = '' } = fields
+  if (fields.port !== undefined) return { port: fields.port }
+  if (say !== undefined) return { say, send: fillEnvironment(send), expect: pattern('ready.expect', expect) }
+  const scheme = fields.https === undefined ? 'http' : 'https'
+  const [port, path] = [fields[scheme] ?? '', fillEnvironment(fields.path ?? '')]
   if (!Object.hasOwn(ports, port)) throw new DefinitionError(`ready names the port '${port}', which is not in ports`)
   return async (node) => {
     await requireSuccess(`${scheme}://${node.listen[port]}`, path, access.options(node))
@@ -197,11 +149,11 @@ function httpCheck(fields: Fields, ports: SystemDefinition['ports'], access: Htt
   }
 }
 
-function pattern(text: string): RegExp {
+function pattern(field: string, text: string): RegExp {
   try {
     return new RegExp(text)
   } catch (cause) {
-    throw new DefinitionError(`'${text}' is no regular expression: ${String(cause)}`, { cause })
+    throw new DefinitionError(`${field} is '${text}'; expected a regular expression (${String(cause)})`, { cause })
   }
 }
 
@@ -223,15 +175,18 @@ const argumentNames = {
   dequeue: ['key'],
 }
 
-function operationsOf(fields: Fields, surelyFailed: readonly number[]): Partial<Operations<Client>> {
+function operationsOf(
+  senders: Readonly<Record<string, Sender>>,
+  surelyFailed: readonly number[],
+): Partial<Operations<Client>> {
   const operations = Object.entries(argumentNames).flatMap(([name, places]) => {
-    if (!fields.has(name)) return []
-    const send = senderOf(fields.fields(name), surelyFailed)
+    const sender = senders[name]
+    if (sender === undefined) return []
+    const send = senderOf(sender, surelyFailed)
     const operation = (client: Client, ...values: readonly (string | number | null)[]): Promise<unknown> =>
       send(client, Object.fromEntries(places.map((place, at) => [place, values[at] ?? null])))
     return [[name, operation]]
   })
-  fields.refuseOthers()
   return Object.fromEntries(operations)
 }
 
@@ -247,21 +202,19 @@ function isAmong(names: readonly string[]): (node: DefinedNode) => boolean {
 }
 
 /** A question about the node itself. The trial before a run checks the type of the answer. */
-function questionOf<Answer>(fields: Fields) {
+function questionOf<Answer>(fields: Sender) {
   const send = senderOf(fields, [])
   return (client: Client) => send(client, {}) as Promise<Answer>
 }
 
 /** Returns a function that sends one request, or runs one command, and extracts the value from the answer. */
 function senderOf(
-  fields: Fields,
+  fields: Sender,
   surelyFailed: readonly number[],
 ): (client: Client, args: Arguments) => Promise<unknown> {
-  fields.refuseUnknown(['request', 'body', 'command', 'value'])
-  const path = fields.has('value') ? fields.text('value') : ''
-  if (fields.has('command')) {
-    const command = words(fields.text('command'))
-    fields.refuseOthers()
+  const { body, request = '', value: path = '' } = fields
+  if (fields.command !== undefined) {
+    const command = words(fields.command)
     return async ({ node }, args) => {
       const [file = '', ...rest] = command.map((word) => fill(word, { ...node, ...args }))
       const { exitCode, failed, stderr, stdout } = await execa(file, rest, { reject: false })
@@ -270,14 +223,12 @@ function senderOf(
       throw exitCode !== undefined && surelyFailed.includes(exitCode) ? new SurelyFailed(why) : new Error(why)
     }
   }
-  const [method = '', url = ''] = words(fields.text('request'))
+  const [method = '', url = ''] = words(request)
   if (url.startsWith('https://')) {
     throw new DefinitionError(
       `the request '${method} ${url}' must name only a path; for TLS, add url: 'https://{address}'`,
     )
   }
-  const body = fields.any('body')
-  fields.refuseOthers()
   return async ({ http, node }, args) => {
     const encoded = mapValues(args, (value) => encodeURIComponent(String(value)))
     const filled = body === undefined ? undefined : fillJson(body, { ...node, ...args })
@@ -291,6 +242,9 @@ function withLists(node: DefinedNode, lists: Readonly<Record<string, string>>): 
   return { ...add(node), all: node.all.map(add), others: node.others.map(add) }
 }
 
-function mapValues<From, To>(record: Readonly<Record<string, From>>, map: (value: From) => To): Record<string, To> {
-  return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, map(value)]))
+function mapValues<From, To>(
+  record: Readonly<Record<string, From>>,
+  map: (value: From, name: string) => To,
+): Record<string, To> {
+  return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, map(value, name)]))
 }

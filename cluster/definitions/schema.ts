@@ -1,0 +1,178 @@
+/** The schemas of definitions in TypeScript or JavaScript. `definition.ts` has their types, and explains each field. */
+import * as v from 'valibot'
+import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from '../schema.ts'
+import type { OptionSpec, RunSettings, Variations } from '../settings.ts'
+import type { LogEventName, MaelstromDefinition, SystemDefinition } from './definition.ts'
+
+/** Makes the compiler check that a schema has exactly the fields of a type. */
+type FieldsOf<Type> = Record<keyof Type, v.GenericSchema>
+
+export const names = v.array(v.string(), 'a list of names')
+
+const aPort = 'a port, because the first one has a number'
+const numberedPorts = record(v.pipe(v.number(aPort), v.integer(aPort), v.minValue(1, aPort), v.maxValue(65_535, aPort)))
+const chosenPorts = v.pipe(
+  record(oneOf(['clients', 'peers', 'both'])),
+  v.check(
+    (uses) => Object.values(uses).some((use) => use !== 'peers'),
+    "a port for clients: one that is 'clients' or 'both'",
+  ),
+)
+
+export const anyPorts = v.union([numberedPorts, chosenPorts], 'an object such as { http: both } or { client: 2379 }')
+
+export const ports = v.lazy((given) => {
+  if (!isObject(given)) return anyPorts
+  return typeof Object.values(given)[0] === 'number' ? numberedPorts : chosenPorts
+})
+
+function choices<Item extends v.GenericSchema>(item: Item) {
+  return v.pipe(v.array(item, 'a list of values'), v.minLength(1, 'at least one value'))
+}
+
+const seconds = v.pipe(v.number('seconds above 0'), v.gtValue(0, 'seconds above 0'), v.finite('seconds above 0'))
+
+/** The planner checks the names and ranges of the values. */
+export const vary = object({
+  nodes: described('Numbers of nodes.', v.optional(choices(wholeAbove0))),
+  workloads: described('Names of workloads.', v.optional(choices(v.string()))),
+  timeLimitS: described('Lengths of a run, in seconds.', v.optional(choices(seconds))),
+  options: described('Values for each option of the system.', v.optional(record(choices(scalar)))),
+  workloadOptions: described('Values for each option of the workload.', v.optional(record(choices(scalar)))),
+  faults: described('Each run uses some of these faults, given as NAME or NAME:TARGET.', v.optional(names)),
+} satisfies FieldsOf<Variations>)
+
+const option = object({
+  summary: v.optional(v.string()),
+  default: scalar,
+  min: v.optional(v.number()),
+  max: v.optional(v.number()),
+  whole: v.optional(v.boolean()),
+} satisfies FieldsOf<OptionSpec>)
+
+const defaults = object({
+  workload: v.optional(v.string()),
+  faults: v.optional(names),
+  nodes: v.optional(v.number()),
+  options: v.optional(record(v.unknown())),
+  workloadOptions: v.optional(record(v.unknown())),
+  timeLimitS: v.optional(v.number()),
+  faultLengthMs: v.optional(v.number()),
+  calmMs: v.optional(v.number()),
+  opTimeoutMs: v.optional(v.number()),
+  recoveryMs: v.optional(v.number()),
+} satisfies FieldsOf<RunSettings>)
+
+const regularExpression = v.instance(RegExp, 'a regular expression')
+const logEventNames: readonly LogEventName[] = [
+  'leader-elected',
+  'leader-deposed',
+  'snapshot-taken',
+  'snapshot-installed',
+]
+
+const readyCheck = v.lazy((check) => {
+  if (!isObject(check)) return v.function("a function, or an object such as { http: 'client', path: '/health' }")
+  if ('http' in check) return object({ http: v.string(), path: v.string() })
+  if ('say' in check) return object({ say: v.string(), send: v.string(), expect: regularExpression })
+  return object({ port: v.string('the name of a port, or the field http or say in its place') })
+})
+
+/** A node of several processes has one check for each. */
+const ready = v.lazy((given) =>
+  isObject(given) && Object.values(given).every((each) => typeof each !== 'string')
+    ? record(v.optional(readyCheck))
+    : readyCheck,
+)
+
+const aFault = 'a fault that defineFault has made'
+
+const generalFields = {
+  summary: v.nullish(v.string()),
+  options: v.optional(record(option)),
+  install: v.nullish(v.string()),
+  vary: v.optional(vary),
+}
+
+/** The fields that do not depend on who starts the nodes. */
+const clientFields = {
+  ...generalFields,
+  connect: v.function(),
+  operations: v.pipe(
+    record(v.optional(v.function())),
+    v.check((operations) => Object.values(operations).some(Boolean), 'at least one operation'),
+  ),
+  workloads: v.optional(v.array(v.unknown())),
+  faults: v.optional(
+    v.array(v.looseObject({ name: v.string(), resolve: v.function(aFault) }, aFault), 'a list of faults'),
+  ),
+  retries: v.nullish(v.boolean()),
+  close: v.nullish(v.function()),
+  prepare: v.nullish(v.function()),
+  servesClients: v.optional(v.function()),
+  leads: v.optional(v.function()),
+  group: v.optional(v.function()),
+  applied: v.optional(v.function()),
+  isolation: v.optional(v.function()),
+  isolationLevels: v.optional(names),
+  defaults: v.optional(defaults),
+  version: v.nullish(v.array(v.union([v.string(), v.number()], 'a word'), "a command such as ['etcd', '--version']")),
+  startTimeoutMs: v.optional(v.number()),
+  hosts: v.optional(v.boolean()),
+}
+
+export const systemSchema = object({
+  start: v.function(),
+  ports,
+  nodes: v.optional(wholeAbove0),
+  minNodes: v.optional(v.number()),
+  files: v.nullish(v.function()),
+  ready: v.optional(ready),
+  startsInOrder: v.nullish(v.boolean()),
+  logEvents: v.nullish(v.pipe(record(v.unknown()), v.record(oneOf(logEventNames), regularExpression))),
+  needs: v.nullish(names),
+  packages: v.optional(names),
+  ...clientFields,
+} satisfies FieldsOf<SystemDefinition>)
+
+export const protocol = v.literal('maelstrom', "'maelstrom', or no protocol")
+
+export const maelstromSchema = object({
+  protocol,
+  start: v.function(),
+  nodes: v.optional(wholeAbove0),
+  workload: v.optional(v.string()),
+  directory: v.optional(v.string()),
+  amnesia: v.optional(v.boolean()),
+  ...generalFields,
+} satisfies FieldsOf<MaelstromDefinition>)
+
+/** The addresses of the nodes of a running cluster. */
+export function addresses(pattern: RegExp) {
+  const expected = 'a host and a port: 10.0.0.1:2379'
+  return v.pipe(
+    record(v.pipe(v.string(expected), v.regex(pattern, expected))),
+    v.minEntries(1, "names and addresses: { a: '10.0.0.1:2379' }"),
+  )
+}
+
+function command(description: string) {
+  return described(description, v.optional(v.string()))
+}
+
+export const commandFields = {
+  kill: command('A command that kills the node {id} at {host}.'),
+  restart: command('A command that starts the killed node again.'),
+  pause: command('A command that freezes the node.'),
+  resume: command('A command that lets the frozen node continue.'),
+  cut: command('A command that drops what {other.host} sends to the node.'),
+  heal: command('A command that undoes cut.'),
+  logs: command('A command that prints the log of the node since {start}.'),
+}
+
+export const clusterSchema = object({
+  nodes: addresses(/^[^\s/@{]+:\d+$/),
+  directory: v.optional(v.string()),
+  ...commandFields,
+  ...clientFields,
+})

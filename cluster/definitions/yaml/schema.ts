@@ -1,0 +1,180 @@
+/**
+ * The schemas of definitions in YAML or JSON. `docs/definition.schema.json` is generated from them, so editors show
+ * these descriptions. A field without a value is `null` in YAML, which the fields with `nullish` accept.
+ */
+import * as v from 'valibot'
+import { described, object, record, scalar, wholeAbove0 } from '../../schema.ts'
+import type { LogEventName } from '../definition.ts'
+import { addresses, commandFields, names, ports, protocol, vary } from '../schema.ts'
+
+export type ReadyFields = v.InferOutput<typeof ready>
+export type Sender = v.InferOutput<typeof sender>
+export type SystemFields = v.InferOutput<typeof systemFile>
+export type ClusterFields = v.InferOutput<typeof clusterFile>
+export type MaelstromFields = v.InferOutput<typeof maelstromFile>
+/** The fields of a system that has clients, whoever starts its nodes. */
+export type ClientFields = SystemFields | ClusterFields
+
+function text(description: string) {
+  return described(description, v.optional(v.string()))
+}
+
+/** An object that has exactly one of these combinations of fields. The fields in no combination are optional. */
+function combined<Entries extends v.ObjectEntries>(entries: Entries, forms: readonly (keyof Entries & string)[][]) {
+  const all = [...new Set(forms.flat())]
+  const fits = (value: object): boolean =>
+    forms.some((form) => all.every((name) => form.includes(name) === name in value))
+  const optional = Object.keys(entries).filter((name) => !all.includes(name))
+  const anyOf = forms.map((required) => ({ required, propertyNames: { enum: [...required, ...optional] } }))
+  const expected = `one of ${forms.map((form) => `{ ${form.join(', ')} }`).join(', ')}`
+  return v.pipe(
+    object(entries),
+    v.check((value) => fits(value), expected),
+    v.metadata({ anyOf }),
+  )
+}
+
+export const sender = combined(
+  {
+    request: text('The method and path of an HTTP request to the node: GET /kv/{key}.'),
+    body: described("The body of the request, sent as JSON: { value: '{value}' }.", v.optional(v.unknown())),
+    command: text('A command in place of a request. It runs without a shell, and its output is the response.'),
+    value: text('The path to the result in the response, with filters: item.content|unjson. Default: all of it.'),
+  },
+  [['request'], ['request', 'body'], ['command']],
+)
+
+const ready = combined(
+  {
+    http: text('The name of a port at which a GET request for path must succeed.'),
+    https: text('The same as http, with TLS.'),
+    path: text('The path of that request: /health.'),
+    port: text('The name of a port that must accept connections.'),
+    say: text('The name of a port that must respond to send with expect.'),
+    send: text('The string to send to that port.'),
+    expect: text('A regular expression that the response must match.'),
+  },
+  [['http', 'path'], ['https', 'path'], ['port'], ['say', 'send', 'expect']],
+)
+
+const logEvents = object({
+  'leader-elected': text('The node became leader. A group named term gives the term.'),
+  'leader-deposed': text('The node stopped leading.'),
+  'snapshot-taken': text('The node took a snapshot. A group named index gives its index.'),
+  'snapshot-installed': text('The node received a snapshot from another node.'),
+} satisfies Record<LogEventName, v.GenericSchema>)
+
+const isolation = v.union(
+  [
+    v.string(),
+    object({
+      option: described('The option on which the level depends.', v.string()),
+      levels: described('The level for each value of that option.', v.nullish(record(v.string()))),
+    }),
+  ],
+  'a level, or an object with option and levels',
+)
+
+const operations = v.union(
+  [
+    v.pipe(names, v.minLength(1, 'at least one operation')),
+    v.pipe(record(sender), v.minEntries(1, 'at least one operation')),
+  ],
+  'a request or command for each operation or, with client, a list of names',
+)
+
+const generalFields = {
+  summary: text('One line about the system, for reports.'),
+  options: described(
+    'The default of each option. --set NAME=VALUE changes it, and {options.NAME} is its value.',
+    v.nullish(record(scalar)),
+  ),
+  workload: text('The workload of runs without --workload.'),
+  isolation: described(
+    'The isolation level that transactions are promised. Default: strict serializability.',
+    v.optional(isolation),
+  ),
+  vary: described('The values that campaigns try. Each run draws one of each list.', v.optional(vary)),
+  install: text('How to install the program. It is shown if a command is missing.'),
+  $schema: text('The path to this JSON Schema, for editors.'),
+}
+
+const clientFields = {
+  operations: described(
+    'The request or command of each operation, with {key} and {value}. With client: the names of the operations.',
+    operations,
+  ),
+  client: text('A program that executes the operations. It gets the address of a node, and speaks lines of JSON.'),
+  workloads: described(
+    'The files of your own workloads, relative to this one. --workload finds them by name.',
+    v.optional(v.array(v.string(), 'a list of paths')),
+  ),
+  surelyFailed: described(
+    'The HTTP statuses and exit codes which prove that an operation had no effect.',
+    v.nullish(v.array(v.number(), 'a list of numbers')),
+  ),
+  retries: described('Whether the client may repeat a request by itself. Default: false.', v.nullish(v.boolean())),
+  servesClients: described('The nodes that get requests. Default: all.', v.optional(names)),
+  leads: described('Asks a node whether it leads. Faults can then choose the leader.', v.optional(sender)),
+  group: described('Asks a node for its shard, if each shard has its own leader.', v.optional(sender)),
+  applied: described('Asks a node how many changes it has applied, such as an index in its log.', v.optional(sender)),
+  url: text("The scheme and user of requests: 'https://USER:PASSWORD@{address}'. Default: 'http://{address}'."),
+  ca: text('A file with the certificates that clients trust, in PEM format, relative to this one.'),
+  servername: text('The name that the certificate of a node must have.'),
+  headers: described(
+    "The headers of each request: { Authorization: 'Bearer {env.TOKEN}' }.",
+    v.nullish(record(scalar)),
+  ),
+  version: text('A command that prints the version of the program, for reports.'),
+}
+
+const startFields = {
+  start: described(
+    'The command that runs one node. It runs without a shell, and must stay in the foreground.',
+    v.string(),
+  ),
+  nodes: described('The number of nodes. Default: 3.', v.optional(wholeAbove0)),
+}
+
+/** A system whose nodes the tester starts. */
+export const systemFile = object({
+  ...startFields,
+  ports: described(
+    'The ports of each node by name: who connects to each (clients, peers or both), or their numbers, the first for clients.',
+    ports,
+  ),
+  ready: described('When a node is ready. Default: when all its ports accept connections.', v.optional(ready)),
+  startsInOrder: described(
+    'Whether each node starts only when the one before it is ready. Default: false.',
+    v.nullish(v.boolean()),
+  ),
+  files: described(
+    'The contents of files by name. They are written into the directory of a node before its first start.',
+    v.nullish(record(v.string())),
+  ),
+  lists: described(
+    "Your own placeholders. With members: '{id}={shown.http}', {all.members} lists that string for all nodes.",
+    v.nullish(record(v.string())),
+  ),
+  hosts: described('Whether each node may get its own host, in namespaces. Default: true.', v.nullish(v.boolean())),
+  logEvents: described('Regular expressions for the log lines that report events.', v.nullish(logEvents)),
+  ...clientFields,
+  ...generalFields,
+})
+
+/** A cluster that already runs. */
+export const clusterFile = object({
+  nodes: described(
+    "The address of each node of a cluster that already runs: { a: '10.0.0.1:2379' }.",
+    addresses(/^(https?:\/\/)?[^\s/@{]+:\d+\/?$/),
+  ),
+  ...commandFields,
+  ...clientFields,
+  ...generalFields,
+})
+
+export const maelstromFile = object({
+  protocol: described("The nodes speak Maelstrom's protocol on standard input and output.", protocol),
+  ...startFields,
+  ...generalFields,
+})
