@@ -7,7 +7,7 @@ import { isObject, problemOf, unknownFields } from '../schema.ts'
 import { nearest } from '../usage.ts'
 import type { CommandLine, DefinedNode, MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
 import { assignPorts, definedNodes, servingNodes } from './nodes.ts'
-import { clusterSchema, maelstromSchema, systemSchema } from './schema.ts'
+import { clusterSchema, commandFields, maelstromSchema, systemSchema } from './schema.ts'
 
 /** Checks the form of a definition, as far as it can be seen without starting anything. Throws a `DefinitionError`. */
 export function checkDefinition(value: unknown): asserts value is SystemDefinition | MaelstromDefinition {
@@ -40,7 +40,7 @@ const jepsenNames = new Map([['nemesis', 'faults']])
 /** Whether a definition describes a cluster that already runs, even if its fields are wrong. */
 export function describesCluster(value: unknown): boolean {
   if (!isObject(value) || 'start' in value || 'protocol' in value) return false
-  return isObject(value.nodes) || (typeof value.nodes !== 'number' && !('ports' in value))
+  return typeof value.nodes === 'object' || Object.keys(commandFields).some((name) => name in value)
 }
 
 function schemaOf(value: unknown) {
