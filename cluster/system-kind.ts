@@ -40,6 +40,8 @@ export interface SystemKind {
   readonly names?: readonly NodeId[]
   /** What the tester will do to nodes that it has not started. It asks before the first run. */
   warning?(options: RealSetup['options']): string
+  /** Warnings about its definition, such as an unknown field. Each run has them in its notes. */
+  definitionWarnings?(): readonly string[]
   readonly options: Readonly<Record<string, OptionSpec>>
   /** Whether its nodes can have a known bug. */
   readonly supportsBugs: boolean

@@ -1,7 +1,7 @@
 /** Makes a system under test from the definition of a cluster that already runs. */
 
 import { forWorkload } from '../clients/client-connection.ts'
-import { operationNames } from '../definitions/check-definition.ts'
+import { definitionWarnings, operationNames } from '../definitions/check-definition.ts'
 import { commandFor } from '../definitions/command-words.ts'
 import type { RealSetup, SystemKind } from '../system-kind.ts'
 import { programVersion } from '../third-party/external-system.ts'
@@ -24,6 +24,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
     names,
     warning: (given) => warningOf(definition, given),
     options,
+    definitionWarnings: () => definitionWarnings(definition),
     supportsBugs: false,
     reportsLeaders: leads !== undefined,
     ...(defaults && { defaults }),

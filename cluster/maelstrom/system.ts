@@ -1,7 +1,7 @@
 /** Makes a system under test from programs that speak Maelstrom's protocol. */
 
 import { DefinitionError } from '../definition-error.ts'
-import { checkCommands } from '../definitions/check-definition.ts'
+import { checkCommands, definitionWarnings } from '../definitions/check-definition.ts'
 import { words } from '../definitions/command-words.ts'
 import type { MaelstromDefinition } from '../definitions/definition.ts'
 import { processSystem } from '../local/system.ts'
@@ -26,6 +26,7 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
       ...options,
       amnesia: { summary: 'nodes keep nothing on disk, so they are never killed', default: amnesia },
     },
+    definitionWarnings: () => definitionWarnings(definition),
     supportsBugs: false,
     reportsLeaders: false,
     operations: ['read', 'write', 'cas', 'add', 'echo'],

@@ -2,7 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { loadDefinition } from './load.ts'
+import { checkDefinition } from '../definitions/check-definition.ts'
+import { externalSystem } from '../third-party/external-system.ts'
+import { collectingWarnings } from '../warnings.ts'
+import { etcdSystem } from './etcd.ts'
+import { systems } from './index.ts'
+import { loadDefinition, readDefinition } from './load.ts'
 
 test.each([
   ['python3 store.py --id {id}', ['python3', 'DIR/store.py', '--id', 'n1']],
@@ -31,4 +36,20 @@ test.each([
   const operations = ["  read: { request: 'GET /{key}' }", "  write: { request: 'PUT /{key}', body: '{value}' }"]
   writeFileSync(join(directory, name), [...lines, ...operations, ''].join(ending))
   expect(loadDefinition(join(directory, name))).toMatchObject({ nodes: 2, operations: { write: expect.any(Function) } })
+})
+
+test('an unknown field is a warning when the definition is loaded, and stays with the system for the notes of its runs', () => {
+  const warnings: string[] = []
+  const loaded = collectingWarnings(warnings, () => readDefinition({ ...etcdSystem.definition, nemesis: {} }, '/'))
+  expect(warnings).toEqual([expect.stringContaining("unknown field 'nemesis'")])
+  expect('ports' in loaded && externalSystem(loaded).definitionWarnings?.()).toEqual(warnings)
+})
+
+test('the built-in definitions fit the schema, so that users can extend them', () => {
+  const defined = Object.entries(systems).flatMap(([name, kind]) => ('definition' in kind ? [{ name, kind }] : []))
+  expect(defined.length).toBeGreaterThan(10)
+  for (const { kind, name } of defined) {
+    checkDefinition(kind.definition)
+    expect(kind.definitionWarnings?.(), name).toEqual([])
+  }
 })

@@ -4,12 +4,13 @@ import { createRequire } from 'node:module'
 import { dirname, extname, resolve } from 'node:path'
 import { type ClusterDefinition, checkCluster, clusterTemplate, isCluster } from '../already-running/definition.ts'
 import { DefinitionError } from '../definition-error.ts'
-import { checkDefinition, commandsOf } from '../definitions/check-definition.ts'
+import { checkDefinition, commandsOf, definitionWarnings } from '../definitions/check-definition.ts'
 import type { MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
 import { maelstromTemplate, templateDefinition } from '../definitions/yaml/template.ts'
 import { storedOption, storedOptions } from '../secrets.ts'
 import { optionsToUse } from '../settings.ts'
 import type { RealSetup, SystemKind } from '../system-kind.ts'
+import { warn } from '../warnings.ts'
 
 const codeExtensions = ['.ts', '.mts', '.js', '.mjs', '.cjs', '.cts']
 const dataExtensions = ['.yaml', '.yml', '.json']
@@ -37,12 +38,12 @@ export function readDefinition(
   definition: unknown,
   directory: string,
 ): SystemDefinition | MaelstromDefinition | ClusterDefinition {
-  if (isCluster(definition)) {
-    checkCluster(definition)
-    return { directory, ...definition }
-  }
-  checkDefinition(definition)
-  return 'protocol' in definition ? { directory, ...definition } : withFilesOf(directory, definition)
+  if (isCluster(definition)) checkCluster(definition)
+  else checkDefinition(definition)
+  for (const warning of definitionWarnings(definition)) warn(warning)
+  return isCluster(definition) || 'protocol' in definition
+    ? { directory, ...definition }
+    : withFilesOf(directory, definition)
 }
 
 /** Lets a system take options as plans store them, with secrets by name. The system itself gets their values. */

@@ -92,15 +92,24 @@ test.each([
   ['vary: { option: {} }', "did you mean 'options'"],
   ['vary: { options: { snapshot: [1] } }', "did you mean 'snapshots'"],
   ['vary: { options: { snapshots: 10 } }', 'expected a list of values'],
-  ['vary: { options: { snapshots: [many] } }', 'snapshots=many'],
+  ['vary: { options: { snapshots: [many] } }', 'vary.options gives snapshots=many'],
   ['vary: { timeLimitS: [0] }', 'expected seconds above 0'],
   ['vary: { timeLimitS: [.inf] }', 'expected seconds above 0'],
-  ['vary: { workloadOptions: { key: [2] } }', "workload option 'key'"],
-  ['vary: { nodes: [] }', 'vary.nodes is empty'],
-  ['vary: { faults: [sharks] }', 'sharks'],
+  ['vary: { workloadOptions: { key: [2] } }', "vary.workloadOptions gives workload option 'key'"],
+  ['vary: { nodes: [] }', 'vary.nodes is an empty list'],
+  ['vary: { faults: [sharks] }', "vary.faults gives fault 'sharks'"],
+  ['vary: { nodes: [3, 99] }', 'vary.nodes gives 99; expected'],
+  ['vary: { workloads: [apend] }', "vary.workloads gives workload 'apend'"],
+  ['vary: { workloadOptions: { keys: [-1] } }', 'vary.workloadOptions gives keys=-1'],
   ['vary: { nodes: [1], faults: [partition] }', 'a single node has no links'],
 ])('`%s` is refused before the first run', (text, message) => {
   expect(() => campaignFrom({ ...typed, system: yaml(text), for: 1000 })).toThrow(message)
+  expect(() => campaignFrom({ ...typed, system: yaml(text), for: 1000 })).not.toThrow(/(?<!\w)--\w/)
+})
+
+test('a wrong flag is not blamed on `vary`', () => {
+  const system = yaml('vary: { workloads: [append] }')
+  expect(() => plansOf({ system, workloadOptions: { key: 2 } })).toThrow(/^given option 'key'.*--with/)
 })
 
 const typed = { root, set: {}, with: {}, firstSeed: 7 }

@@ -23,6 +23,7 @@ import {
 import { kvWorkloads, workloadNamed, workloads, workloadsFor } from '../../workloads/index.ts'
 import { defaults, drawPlan, leftOutOf, type PlanOptions, refuseUnsupported, whyUnsupported } from './draw-plan.ts'
 import { requireSimulated, systemNamed } from './parts.ts'
+import { namingVary } from './vary-errors.ts'
 
 /** The options of a simulated run or campaign. */
 export interface SimPlanOptions extends Omit<PlanOptions, 'seed' | 'isVaried'> {
@@ -44,7 +45,10 @@ const hiddenPoints = ['before-send', 'after-send', 'before-snapshot', 'after-sna
 
 /** Throws a `UsageError` for invalid options. Equal options give equal plans. */
 export function planOf(options: PlanOptions): Plan {
-  return options.isVaried ? variedPlan(options) : drawPlan(options)
+  if (!options.isVaried) return drawPlan(options)
+  const name = options.system ?? defaults.system
+  const kind = systemNamed(name, options.inline)
+  return namingVary(name, kind.vary ?? {}, (vary) => variedPlan(options, { ...kind, vary }))
 }
 
 /** Draws the plan of a simulated run. The two small systems that test the tester always get the defaults. */
@@ -63,8 +67,7 @@ function drawBug(names: string | undefined, seed: string): { readonly bug?: stri
   return { bug: seededRandom(seed).fork('bug').pick(known) }
 }
 
-function variedPlan(given: PlanOptions): Plan {
-  const kind = systemNamed(given.system ?? defaults.system, given.inline)
+function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   const reproduction = given.bug === undefined ? undefined : lookUp<KnownBug>('bug', bugs, given.bug).reproduction
   // Simulated runs are cheap, so with a bug only the options of the nodes are fixed.
   const isSimulation = given.isSimulated === true && kind.simulatedLinks !== undefined

@@ -196,6 +196,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
       kept: `; what they had on disk is in ${basename(stored.nodes)}/, their logs are in ${basename(stored.logs)}/`,
     })
     const notes = [
+      ...(kind.definitionWarnings?.() ?? []),
       ...isolationNotes(kind, plan),
       ...judgement.notes,
       ...(judgement.outcome === 'illegal' ? settingNotes(plan, kind) : []),
