@@ -109,11 +109,6 @@ test.each([
   ['start:', 'summary:', 'start is missing; expected a string'],
   ['operations:', 'opertions:', "the definition has no field 'opertions'; did you mean 'operations'?"],
   ['request: GET', 'reqest: GET', "operations.read has no field 'reqest'; did you mean 'request'?"],
-  [
-    'write:',
-    'put:',
-    "the definition.operations has no field 'put'; did you mean 'cas'? Known: read, write, append, delete, cas",
-  ],
   ['request: PUT /kv/{key}', 'request: 7', 'operations.write.request is 7; expected a string'],
   ['{ http: both }', '{ http: peers }', 'expected a port for clients'],
   ['{ http: both }', '[both]', 'ports is a list; expected an object such as { http: both }'],

@@ -164,7 +164,7 @@ function namedOperations(names: readonly string[]): Operations<Client> {
 }
 
 /** The arguments of the operations that a definition can describe. */
-const argumentNames = {
+const argumentNames: Readonly<Record<string, readonly string[]>> = {
   read: ['key'],
   write: ['key', 'value'],
   append: ['key', 'value'],
@@ -179,9 +179,8 @@ function operationsOf(
   senders: Readonly<Record<string, Sender>>,
   surelyFailed: readonly number[],
 ): Partial<Operations<Client>> {
-  const operations = Object.entries(argumentNames).flatMap(([name, places]) => {
-    const sender = senders[name]
-    if (sender === undefined) return []
+  const operations = Object.entries(senders).flatMap(([name, sender]) => {
+    const places = argumentNames[name] ?? ['key', 'value']
     const send = senderOf(sender, surelyFailed)
     const operation = (client: Client, ...values: readonly (string | number | null)[]): Promise<unknown> =>
       send(client, Object.fromEntries(places.map((place, at) => [place, values[at] ?? null])))
