@@ -40,7 +40,8 @@ const jepsenNames = new Map([['nemesis', 'faults']])
 /** Whether a definition describes a cluster that already runs, even if its fields are wrong. */
 export function describesCluster(value: unknown): boolean {
   if (!isObject(value) || 'start' in value || 'protocol' in value) return false
-  return typeof value.nodes === 'object' || Object.keys(commandFields).some((name) => name in value)
+  const hasAddresses = value.nodes !== undefined && typeof value.nodes !== 'number'
+  return hasAddresses || Object.keys(commandFields).some((name) => name in value)
 }
 
 function schemaOf(value: unknown) {
