@@ -39,7 +39,7 @@ export async function run(options: RunOptions = {}, terminal?: Terminal): Promis
   const warnings: string[] = []
   try {
     const result = await collectingWarnings(warnings, () => runChecked(checkedOptions(options)))
-    const notes = [...new Set(warnings)].map(masked)
+    const notes = [...new Set(warnings)].map(masked).filter((note) => !result.notes.includes(note))
     return { ...result, notes: [...result.notes, ...notes], text: [result.text, ...notes].join('\n') }
   } catch (error) {
     throw error instanceof UsageError ? inOptions(error) : error
