@@ -42,7 +42,8 @@ if (first === 'help' && /^\w/.test(second)) {
   process.argv.splice(2, 2, second, ...(Object.hasOwn(commands, second) ? ['--help'] : []))
 }
 const typed = process.argv[2] ?? ''
-for (const name of Object.hasOwn(commands, typed) ? [typed] : Object.keys(commands)) {
+const all = typed === '--version' ? [] : Object.keys(commands)
+for (const name of Object.hasOwn(commands, typed) ? [typed] : all) {
   const command = await commands[name]?.()
   if (command === undefined) continue
   const added = command().copyInheritedSettings(program)
