@@ -5,6 +5,7 @@ import type { RunResult } from './controller/library/run.ts'
 export { type ClusterDefinition, defineCluster } from './cluster/already-running/definition.ts'
 export { type ClientProgram, program } from './cluster/clients/client-program.ts'
 export { type HttpClient, HttpError, type HttpOptions, http } from './cluster/clients/http.ts'
+export type { OperationsFor } from './cluster/definitions/definition.ts'
 export {
   type CommandLine,
   type DefinedNode,
@@ -34,3 +35,4 @@ export async function run(options?: RunOptions): Promise<RunResult> {
   // Each definition imports this file, and most processes that load one never need the runner.
   return (await import('./controller/library/run.ts')).run(options)
 }
+export * from './workloads/definition/api.ts'

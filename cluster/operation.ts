@@ -6,7 +6,7 @@ export type NodeId = string
 /** A stored value; `null` stands for an absent key. */
 export type Value = string | number | null
 
-/** A request to a key-value store. */
+/** A request to our own key-value store. */
 export type KvRequest =
   | { readonly f: 'read'; readonly key: string }
   | { readonly f: 'write'; readonly key: string; readonly value: string | number }
@@ -26,28 +26,33 @@ export type TxnPart =
   | readonly [f: 'r', key: string, list: readonly number[] | null]
   | readonly [f: 'append', key: string, item: number]
 
-export type Request =
-  | KvRequest
-  /** Adds an element to a set, or an amount to a counter. */
-  | { readonly f: 'add'; readonly key: string; readonly value: number }
-  | { readonly f: 'enqueue'; readonly key: string; readonly value: number }
-  /** Takes an item out of a queue; `null` if it is empty. */
-  | { readonly f: 'dequeue'; readonly key: string }
-  /** Sends a text, which the answer must repeat. */
-  | { readonly f: 'echo'; readonly key: string; readonly value: string }
+export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json }
+
+/** An operation as a client sends it. Its workload says what it means. */
+export interface Request {
+  /** The name of the operation. */
+  readonly f: string
+  /** The object that it concerns. */
+  readonly key: string
+  readonly value?: Json
+}
 
 /**
- * The result of an op that took effect. `version` counts the changes of a key, from 0 (never written). A delete counts
- * as a change, a refused compare-and-set does not. It is missing if the system has no versions. The value of a set is the
- * list of its elements.
+ * The response to an op that took effect, as the history stores it. `value` is its result; a compare-and-set has
+ * `swapped` instead. Our own store adds `found`, and the `version` of the key, which counts its changes from 0.
  */
-export type Output =
-  | { readonly value: Value | readonly Value[]; readonly version?: number }
-  /** The parts of a transaction. Its reads contain the lists that they returned. */
-  | { readonly value: readonly TxnPart[] }
-  | { readonly version?: number }
-  | { readonly swapped: true; readonly version?: number }
-  | { readonly swapped: false; readonly found?: Value; readonly version?: number }
+export type Output = {
+  readonly value?: Json
+  readonly swapped?: boolean
+  readonly found?: Value
+  readonly version?: number
+}
+
+/** What an op returned; `undefined` if it returns nothing. */
+export function resultOf(output: Json | undefined): Json | undefined {
+  if (typeof output !== 'object' || output === null) return undefined
+  return 'swapped' in output ? output.swapped : 'value' in output ? output.value : undefined
+}
 
 /** `ok`: the op took effect. `fail`: it certainly did not. `info`: it may or may not have. */
 export type Reply =

@@ -1,7 +1,7 @@
 /**
  * The placeholders in the strings of a definition. `{port.http}` is a property of the node (`DefinedNode`), and
  * `{others.shown.http}` that of all other nodes, joined by commas. `{env.NAME}` is an environment variable. In operations,
- * `{key}`, `{value}`, `{from}` and `{to}` are the arguments. Filters follow the name: `{value|json|base64}`.
+ * `{key}`, `{value}`, `{value.NAME}`, `{from}` and `{to}` are the arguments. Filters follow the name: `{value|json|base64}`.
  */
 
 import { DefinitionError } from './definition-error.ts'
@@ -16,7 +16,9 @@ export function fill(text: string, context: object): string {
   return text.replace(/\{([a-zA-Z_][\w.|-]*)\}/g, (whole, placeholder: string, at: number) => {
     const [root = ''] = placeholder.split(/[.|]/)
     const isForeign = /[$%{]/.test(text.charAt(at - 1)) && root !== 'env' && !(root in context)
-    return isForeign ? whole : String(lookUp(placeholder, context))
+    if (isForeign) return whole
+    const found = lookUp(placeholder, context)
+    return typeof found === 'object' ? JSON.stringify(found) : String(found)
   })
 }
 
@@ -48,6 +50,8 @@ function lookUp(placeholder: string, context: object): unknown {
     return value
   }
   const found = extract(context, path)
+  // The value of an operation may be any JSON. Other lists are those of nodes, which are joined by commas.
+  if (/^value\b/.test(path) && typeof found === 'object' && found !== null) return applyFilters(found, names)
   if (![found].flat(Infinity).every(isScalar)) {
     const names = [...namesIn(context), 'env.NAME']
     const inside = names.filter((name) => name.startsWith(`${path}.`))

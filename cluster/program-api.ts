@@ -48,7 +48,8 @@ export function toApi(request: Request): ApiRequest {
   const [, operation] = Object.entries(apiOperations).find(([name]) => name === f) ?? []
   if (operation === undefined) throw new Error(`the key-value store has no operation '${f}'`)
   const { method, action, fields = {} } = operation
-  const values = request.f === 'cas' ? request.value : 'value' in request ? [request.value] : []
+  const { value } = request
+  const values = f === 'cas' && Array.isArray(value) ? value : value === undefined ? [] : [value]
   const body =
     values.length === 0 ? undefined : Object.fromEntries(Object.keys(fields).map((field, at) => [field, values[at]]))
   return { method, path: `/kv/${encodeURIComponent(key)}${action === undefined ? '' : `/${action}`}`, body }

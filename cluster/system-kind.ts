@@ -1,9 +1,10 @@
 /** A kind of system under test: its options, and how its nodes are created. */
+
 import type { Clock } from './env.ts'
 import type { Fault } from './fault.ts'
-import type { Request } from './operation.ts'
 import type { OptionSpec, RunSettings, Variations } from './settings.ts'
 import type { NodeId, System } from './system.ts'
+import type { WorkloadSpec } from './workload-spec.ts'
 
 export interface RealSetup {
   readonly nodes: readonly NodeId[]
@@ -13,8 +14,8 @@ export interface RealSetup {
   readonly logDirectory: string
   readonly clock: Clock
   readonly seed: string
-  /** The name of the workload, which says what the operations of foreign systems mean. */
-  readonly workload?: string
+  /** Says what the operations of a definition return. */
+  readonly workload: WorkloadSpec
   /** The kinds of the planned faults. Foreign programs must be started differently if faults change their clocks. */
   readonly faults?: readonly string[]
 }
@@ -49,7 +50,7 @@ export interface SystemKind {
   readonly reportsLeaders?: boolean
   /** Which of `leads` and the `logEvents` its definition has. Absent if it cannot have `logEvents`. */
   readonly reports?: readonly string[]
-  readonly operations: readonly Request['f'][]
+  readonly operations: readonly string[]
   /** The only workloads that it serves. Default: all that its operations allow. */
   readonly workloads?: readonly string[]
   /** The faults of its definition. */

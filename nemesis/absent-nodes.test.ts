@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
+import { register } from '../workloads/built-in/kv.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
 import { checkFullRecovery } from './absent-nodes.ts'
+import { probesOf } from './baseline.ts'
 import type { Recovery } from './plan.ts'
 
 test.each([
@@ -14,7 +16,13 @@ test.each([
   })
   const results: [Recovery['absent'], number][] = []
   const done = (recovery: Recovery) => void results.push([recovery.absent, Math.floor(clock.monotonicUs() / 1_000_000)])
-  checkFullRecovery({ system, clock, boundMs: 5000, done })
+  checkFullRecovery({
+    ...probesOf({ opTimeoutMs: 1000 }, register, ['write', 'read']),
+    system,
+    clock,
+    boundMs: 5000,
+    done,
+  })
   clock.runUntil(10_000_000)
   expect(results).toEqual([[absent, endS]])
 })

@@ -2,12 +2,14 @@
  * Observes a third-party system before the first fault. The recovery check then demands only what the healthy system
  * did: a secondary may refuse requests, and shards have several leaders. Uses callbacks, never promises.
  */
+
 import type { Cancel } from '../cluster/env.ts'
 import type { Reply, Request } from '../cluster/operation.ts'
 import { type NodeId, servingNodesOf } from '../cluster/system.ts'
-import type { Workload } from '../workloads/workload.ts'
+import { scratchRequests } from '../cluster/workload-spec.ts'
+import type { Workload } from '../workloads/definition/workload.ts'
 import type { Plan, Recovery } from './plan.ts'
-import { changeOf, checkRecovery, probeKey, type RecoveryOptions } from './recovery.ts'
+import { checkRecovery, type RecoveryOptions } from './recovery.ts'
 
 export interface Baseline {
   /** Whether the nodes agreed on one leader for each group. */
@@ -26,6 +28,8 @@ export interface Refusal {
 }
 
 export interface BaselineOptions extends Omit<RecoveryOptions, 'boundMs' | 'baseline' | 'done'> {
+  /** Requests that make the nodes apply something. */
+  readonly changes: readonly Request[]
   /** A request that changes nothing, for workloads that read every node at the end. */
   readonly read: Request | undefined
   readonly timeoutMs: number
@@ -38,13 +42,25 @@ const settleMs = 5000
 const refusingMs = 1500
 const retryUs = 100_000
 
-/** The requests that show whether a system with these operations serves the workload of a plan. */
+/** The key that the probes change and read. No workload uses it. */
+export const probeKey = 'recovery-probe'
+
+/** The requests that show whether a system with these operations serves a workload. */
 export function probesOf(
-  { opTimeoutMs }: Plan,
-  { probe, readsEveryNode }: Workload,
-  operations: readonly Request['f'][],
+  { opTimeoutMs }: Pick<Plan, 'opTimeoutMs'>,
+  workload: Workload,
+  operations: readonly string[],
 ): Omit<BaselineOptions, 'system' | 'clock' | 'done'> {
-  return { probe, operations, read: readsEveryNode ? probe : undefined, timeoutMs: Math.max(1000, opTimeoutMs) }
+  const { probe, readsEveryNode } = workload
+  const scratch = (key: string, number: number) => scratchRequests(workload, operations, { key, number })
+  return {
+    probes: (attempt) =>
+      probe ? [probe] : Object.values(scratch(probeKey, attempt)).filter((each) => each !== undefined),
+    // A prime number of keys. If they belong to several shards, the `applied` of these then differs.
+    changes: probe ? [] : [1, 2, 3, 4, 5, 6, 7].flatMap((number) => scratch(`${probeKey}-${number}`, 1).change ?? []),
+    read: readsEveryNode ? probe : undefined,
+    timeoutMs: Math.max(1000, opTimeoutMs),
+  }
 }
 
 export function measureBaseline({ done, read, ...options }: BaselineOptions): Cancel {
@@ -91,13 +107,12 @@ export function baselineNotes({ behind, hasOneLeader, refusals }: Baseline): str
   return notes
 }
 
-/** Changes a prime number of keys at each node. If they belong to several shards, their `applied` then differs. */
+/** Sends each change to each node. */
 function changeSomeKeys(
-  { clock, operations = [], probe, system, timeoutMs }: Omit<BaselineOptions, 'done' | 'read'>,
+  { changes: all, clock, system, timeoutMs }: Omit<BaselineOptions, 'done' | 'read'>,
   done: () => void,
 ): Cancel {
-  const keys = system.status && probe === undefined ? [1, 2, 3, 4, 5, 6, 7] : []
-  const changes = keys.flatMap((number) => changeOf(`${probeKey}-${number}`, 1, operations) ?? [])
+  const changes = system.status ? all : []
   const calls = servingNodesOf(system).flatMap((node) =>
     changes.map((change) => ({ change, to: system.connect(node) })),
   )

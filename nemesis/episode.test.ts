@@ -1,4 +1,5 @@
 /** Whole episodes on simulated nodes: clients, faults, heal, recovery, final reads, verdict. */
+
 import { check } from 'porcupine-ts'
 import { type HistoryEvent, pairs } from 'porcupine-ts/formats'
 import { isModelName, models } from 'porcupine-ts/models'
@@ -10,9 +11,12 @@ import { seededRandom } from '../cluster/random.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import { SimSystem } from '../cluster/sim/system.ts'
 import { caseCount } from '../scripts/case-count.ts'
-import { History } from '../workloads/history.ts'
-import { kvWorkloads, workloadNamed, workloadOptions } from '../workloads/index.ts'
-import { interpret } from '../workloads/interpreter.ts'
+import { register } from '../workloads/built-in/kv.ts'
+import { History } from '../workloads/clients/history.ts'
+import { interpret } from '../workloads/clients/interpreter.ts'
+import { workloadOptions } from '../workloads/definition/options.ts'
+import { kvWorkloads, workloadNamed } from '../workloads/index.ts'
+import { probesOf } from './baseline.ts'
 import { composites } from './composites.ts'
 import { drawFaults } from './draw.ts'
 import type { FaultEvidence, Recovery } from './plan.ts'
@@ -50,7 +54,7 @@ function play(episode: Episode): Result {
   const ids = Array.from({ length: nodes }, (_, index) => `n${index + 1}`)
   const system = new SimSystem({ program, nodes: ids, options, scheduler: clock, random: random.fork('system'), links })
   const workload = workloadNamed(name)
-  const drawn = workloadOptions(name)
+  const drawn = workloadOptions(workloadNamed(name))
   const leaders = new LeaderTracker()
   system.subscribe((event) => leaders.observe(event))
   let phase = 'start'
@@ -93,6 +97,7 @@ function play(episode: Episode): Result {
   until('worked')
   let recovery: Recovery | undefined
   checkRecovery({
+    ...probesOf({ opTimeoutMs: 1000 }, register, ['write', 'read']),
     system,
     clock,
     boundMs: 10_000,
@@ -108,8 +113,8 @@ function play(episode: Episode): Result {
     until('over')
   }
   schedule.stop()
-  if (!isModelName(workload.model)) throw new Error(`no model ${workload.model}`)
-  const { verdict } = check(models[workload.model], pairs(history.events).operations)
+  if (!isModelName(workload.modelName)) throw new Error(`no model ${workload.modelName}`)
+  const { verdict } = check(models[workload.modelName], pairs(history.events).operations)
   return { events: history.events, evidence: schedule.evidence(), recovery, verdict, crashes }
 }
 

@@ -2,9 +2,11 @@ import { expect, test } from 'vitest'
 import type { Clock } from '../cluster/env.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import type { NodeStatus } from '../cluster/system.ts'
+import { register } from '../workloads/built-in/kv.ts'
 import { type Answer, type Call, type Script, ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
+import { probeKey, probesOf } from './baseline.ts'
 import type { Recovery } from './plan.ts'
-import { checkRecovery, probeKey } from './recovery.ts'
+import { checkRecovery } from './recovery.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 
@@ -20,7 +22,13 @@ function run(script: (nowMs: () => number) => Partial<Script>, { lateMs = 0 } = 
     wallUs: () => scheduler.wallUs(),
     after: (us, then) => scheduler.after(us + lateMs * 1000, then),
   }
-  const cancel = checkRecovery({ system, clock, boundMs: 5000, done: (recovery) => results.push(recovery) })
+  const cancel = checkRecovery({
+    ...probesOf({ opTimeoutMs: 1000 }, register, ['write', 'read']),
+    system,
+    clock,
+    boundMs: 5000,
+    done: (recovery) => results.push(recovery),
+  })
   return { system, results, cancel, at: (ms: number) => scheduler.runUntil((7000 + ms) * 1000) }
 }
 

@@ -13,10 +13,10 @@ export interface RecoveryOptions {
   readonly clock: Clock
   /** Maximum time for the recovery. Extended by the time that the tester itself ran late. */
   readonly boundMs: number
-  /** The request that the system must answer. Default: a change and a read of `probeKey`. */
-  readonly probe?: Request | undefined
-  /** The operations of the system, which decide how `probeKey` is changed. Default: by a write. */
-  readonly operations?: readonly Request['f'][]
+  /** The requests that one node must serve, one after the other. `attempt` counts from 1. */
+  probes(attempt: number): readonly Request[]
+  /** Replaces `probes`: calls `served` as soon as an op of the running clients has succeeded. */
+  readonly awaitOp?: ((served: () => void) => void) | undefined
   /** Each node must reach the highest count of its group, not only the leader's. Default: false. */
   readonly isStrict?: boolean
   /** Time limit of each request. Default: 1 s. */
@@ -26,9 +26,6 @@ export interface RecoveryOptions {
   /** Called once, unless the check was cancelled. Always called asynchronously. */
   readonly done: (recovery: Recovery) => void
 }
-
-/** The key that the check writes and reads. No workload uses it. */
-export const probeKey = 'recovery-probe'
 
 const statusTimeoutMs = 500
 const retryUs = 20_000
@@ -74,13 +71,11 @@ class Check {
 
   /** Sends the probe to one node. After any answer but `ok`, tries the leader that it names or the next node. */
   #probe(): void {
-    const value = ++this.#attempt
-    const { operations = ['write'], probe } = this.#options
-    if (probe !== undefined) return this.#call(probe, () => this.#served())
-    const read = (): void => this.#call({ f: 'read', key: probeKey }, () => this.#served())
-    const change = changeOf(probeKey, value, operations)
-    if (change === undefined) read()
-    else this.#call(change, read)
+    const { awaitOp, probes } = this.#options
+    if (awaitOp !== undefined) return awaitOp(() => this.#isOver || this.#served())
+    const send = ([request, ...others]: readonly Request[]): void =>
+      request === undefined ? this.#served() : this.#call(request, () => send(others))
+    send(probes(++this.#attempt))
   }
 
   #served(): void {
@@ -182,17 +177,6 @@ class Check {
       boundMs,
     })
   }
-}
-
-/** A request that changes a key by one of these operations. */
-export function changeOf(key: string, value: number, operations: readonly Request['f'][]): Request | undefined {
-  const changes: Request[] = [
-    { f: 'write', key, value },
-    { f: 'append', key, value: `0.${value} ` },
-    { f: 'cas', key, value: [null, value] },
-    { f: 'delete', key },
-  ]
-  return changes.find(({ f }) => operations.includes(f))
 }
 
 /**

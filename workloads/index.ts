@@ -1,19 +1,17 @@
-/** The registry of workloads, and which of them suit a system. */
-import type { Request } from '../cluster/operation.ts'
-import { seededRandom } from '../cluster/random.ts'
-import { readOptions } from '../cluster/settings.ts'
-import { lookUp, UsageError } from '../cluster/usage.ts'
-import type { WorkloadOptions } from './generator.ts'
-import { append, counter, register } from './kv.ts'
-import { broadcast, echo, gSet, pnCounter } from './objects.ts'
-import { queue } from './queue.ts'
-import { transactions } from './transactions.ts'
-import type { Guarantee, Workload } from './workload.ts'
+/** The built-in workloads by name. */
+import { lookUp } from '../cluster/usage.ts'
+import { broadcast, gSet, pnCounter } from './built-in/convergent.ts'
+import { echo } from './built-in/echo.ts'
+import { append, counter, register } from './built-in/kv.ts'
+import { queue } from './built-in/queue.ts'
+import { transactions } from './built-in/transactions.ts'
+import { suits } from './definition/options.ts'
+import type { Workload } from './definition/workload.ts'
 
 /** The workloads for key-value stores, which are checked for linearizability. */
 export const kvWorkloads = { register, append } satisfies Record<string, Workload>
 
-/** The registry: the key is the only name. */
+/** The first one that suits a system is its default, so a new workload goes to the end. */
 export const workloads = {
   ...kvWorkloads,
   'g-set': gSet,
@@ -30,66 +28,18 @@ export function workloadNamed(name: string): Workload {
   return lookUp<Workload>('workload', workloads, name)
 }
 
-/** What the history of a workload is checked for; `undefined` for linearizability. */
-export function guaranteeOf(name: string, options: WorkloadOptions): Guarantee | undefined {
-  const { guarantee } = workloadNamed(name)
-  return typeof guarantee === 'function' ? guarantee(options) : guarantee
+/** Returns the names of the built-in workloads that suit a system with these operations. */
+export function workloadsFor(operations: readonly string[]): string[] {
+  return Object.values<Workload>(workloads).flatMap((workload) => (suits(workload, operations) ? workload.name : []))
 }
 
-/**
- * Returns the names of the workloads that suit a system. It must support all operations of the workload, or at least
- * `read` and one operation that changes values.
- */
-export function workloadsFor(operations: readonly Request['f'][]): string[] {
-  return Object.keys(workloads).filter((name) => {
-    const missing = missingFrom(name, operations)
-    if (missing.some(([f, option]) => f === 'read' || option === null)) return false
-    return missing.length === 0 || missing.length < Object.keys(workloadNamed(name).weights).length - 1
-  })
-}
-
-/** The operations of a workload that are not among these, each with the option that is its weight. */
-function missingFrom(name: string, operations: readonly Request['f'][]): [string, string | null][] {
-  return Object.entries(workloadNamed(name).weights).filter(([f]) => !operations.some((known) => known === f))
-}
-
-/**
- * Returns the options of a workload for a system that can do only some operations: those that it cannot do get the
- * weight 0. Throws a `UsageError` if the workload cannot do without one, or if the user has asked for it.
- */
-export function optionsFor(
-  name: string,
-  operations: readonly Request['f'][],
-  given: Readonly<Record<string, unknown>>,
-): Readonly<Record<string, unknown>> {
-  const missing = missingFrom(name, operations)
-  const asked = missing.find(([, option]) => option !== null && Number(given[option] ?? 0) !== 0)?.[1]
-  if (asked || !workloadsFor(operations).includes(name)) {
-    throw new UsageError({
-      given: `the workload '${name}'${asked ? ` with ${asked}=${given[asked]}` : ''}, for a system without ${missing.map(([f]) => f).join(', ')}`,
-      expected: `operations that the system has: ${operations.join(', ')}`,
-      type: asked ? `--with ${asked}=0` : `--workload ${workloadsFor(operations)[0]}`,
-    })
-  }
-  return { ...given, ...Object.fromEntries(missing.map(([, option]) => [option, 0])) }
-}
-
-/**
- * Returns all options of a workload, with defaults for those that are not given. Throws a `UsageError` for an unknown
- * name, a wrong type, or options that allow no op at all.
- */
-export function workloadOptions(name: string, given: Readonly<Record<string, unknown>> = {}): WorkloadOptions {
-  const workload = workloadNamed(name)
-  const options = readOptions(workload.options, given, { owner: `workload '${name}'`, flag: '--with' })
-  try {
-    // Draws one op as a trial, so that options that allow no op are refused here and not in the middle of a run.
-    workload.generator(options, seededRandom('options')).next({ timeUs: Number.MAX_SAFE_INTEGER, client: 0, count: 0 })
-  } catch (cause) {
-    if (!(cause instanceof RangeError)) throw cause
-    throw new UsageError(
-      { given: JSON.stringify(given), expected: 'options that allow at least one op', type: `--workload ${name}` },
-      { cause },
-    )
-  }
-  return options
+/** A workload does without some operations, so a misspelled name would otherwise go unnoticed. */
+export function misspellingNotes(workload: Workload, operations: readonly string[]): string[] {
+  const missing = Object.keys(workload.operations).filter((f) => !operations.includes(f))
+  const known = [workload, ...Object.values<Workload>(workloads)].flatMap((each) => Object.keys(each.operations))
+  const unknown = operations.filter((f) => !known.includes(f))
+  if (missing.length === 0 || unknown.length === 0) return []
+  return [
+    `${workload.name} runs without ${missing.join(', ')}, which the system lacks. Is its ${unknown.join(' or ')} misspelled?`,
+  ]
 }

@@ -1,20 +1,25 @@
 import { models } from 'porcupine-ts/models'
 import { describe, expect, test } from 'vitest'
+import type { Output, Request } from '../cluster/operation.ts'
 import { seededRandom } from '../cluster/random.ts'
 import { Scheduler } from '../cluster/sim/scheduler.ts'
 import { UsageError } from '../cluster/usage.ts'
+import { History } from './clients/history.ts'
+import { interpret } from './clients/interpreter.ts'
+import { workloadOptions } from './definition/options.ts'
+import type { Workload } from './definition/workload.ts'
 import { type Answer, type Call, limited, ScriptedSystem } from './fixtures/scripted-system.ts'
-import type { DrawnOp } from './generator.ts'
-import { History } from './history.ts'
-import { kvWorkloads, workloadOptions, workloads } from './index.ts'
-import { interpret } from './interpreter.ts'
-import type { Workload } from './workload.ts'
+import type { DrawnOp } from './generators/generator.ts'
+import { kvWorkloads, misspellingNotes, workloadNamed, workloads } from './index.ts'
 
 const registry: readonly [string, Workload][] = Object.entries(kvWorkloads)
 
 /** The first ops of a client, as fast as it can. */
 function ops(name: keyof typeof workloads, given: Record<string, unknown>, count: number, client = 0): DrawnOp[] {
-  let generator = workloads[name].generator(workloadOptions(name, { rate: 0, ...given }), seededRandom('seed'))
+  let generator = workloads[name].generator(
+    workloadOptions(workloadNamed(name), { rate: 0, ...given }),
+    seededRandom('seed'),
+  )
   return Array.from({ length: count }, (_, index) => {
     const next = generator.next({ timeUs: 0, client, count: index })
     if (next.type !== 'op') throw new Error(`op ${index} is ${next.type}`)
@@ -28,7 +33,7 @@ const tally = (items: readonly string[]) =>
 
 describe('every workload for key-value stores', () => {
   test.each(registry)('%s names a model that exists', (_name, workload) => {
-    expect(Object.keys(models)).toContain(workload.model)
+    expect(Object.keys(models)).toContain(workload.modelName)
   })
 
   test.each(registry)('%s never writes a value twice', (name) => {
@@ -36,8 +41,8 @@ describe('every workload for key-value stores', () => {
       ops(name as keyof typeof workloads, {}, 300, client).flatMap(({ request }) =>
         request.f === 'write' || request.f === 'append'
           ? [request.value]
-          : request.f === 'cas-seen'
-            ? [request.to]
+          : Array.isArray(request.value)
+            ? [request.value[1]]
             : [],
       ),
     )
@@ -58,7 +63,7 @@ describe('every workload for key-value stores', () => {
     const system = new ScriptedSystem({ nodes: ['n1', 'n2', 'n3'], scheduler: clock, answer: sometimesDown() })
     const history = new History({ clock, startUs: 0, clients: 3 })
     const options = { system, clock, clients: 3, opTimeoutMs: 100, history, leaders: system.leaders }
-    const drawn = workloadOptions(workload === workloads.append ? 'append' : 'register')
+    const drawn = workloadOptions(workloadNamed(workload === workloads.append ? 'append' : 'register'))
     const phases: string[] = []
     interpret({
       ...options,
@@ -97,7 +102,7 @@ describe('register', () => {
     const {
       read = 0,
       write = 0,
-      'cas-seen': cas = 0,
+      cas = 0,
       delete: deleted = 0,
     } = tally(ops('register', given, 2000).map(({ request }) => request.f))
     expect(deleted).toBe(0)
@@ -123,9 +128,38 @@ describe('register', () => {
   })
 })
 
+describe('a compare-and-set expects the value that its client last saw, after', () => {
+  const read = { f: 'read', key: 'k0' }
+  test.each<[string, Request, Output, unknown]>([
+    ['a read', read, { value: 5 }, 5],
+    ['a read of an absent key', read, { value: null }, null],
+    ['a write', { f: 'write', key: 'k0', value: 6 }, { version: 1 }, 6],
+    ['a delete', { f: 'delete', key: 'k0' }, {}, null],
+    ['a cas that swapped', { f: 'cas', key: 'k0', value: [null, 7] }, { swapped: true }, 7],
+    ['a cas that found another value', { f: 'cas', key: 'k0', value: [1, 7] }, { swapped: false, found: 8 }, 8],
+    ['a cas that did not say what it found', { f: 'cas', key: 'k0', value: [1, 7] }, { swapped: false }, null],
+    ['a write to another key', { f: 'write', key: 'k1', value: 6 }, {}, null],
+  ])('%s', (_title, request, output, expected) => {
+    const options = workloadOptions(workloads.register, { rate: 0, keys: 1, reads: 0, writes: 0, deletes: 0 })
+    const event = { ...request, index: 1, timeUs: 0, process: 0, client: 0, type: 'ok', output } as const
+    const generator = workloads.register.generator(options, seededRandom('seed')).update(event)
+    const drawnFor = (client: number) => generator.next({ timeUs: 0, client, count: 0 })
+    expect(drawnFor(0)).toMatchObject({ op: { request: { f: 'cas', key: 'k0', value: [expected, 1] } } })
+    expect(drawnFor(1)).toMatchObject({ op: { request: { value: [null, 2] } } })
+  })
+})
+
+test('an unknown operation is pointed out only if the workload lacks one', () => {
+  expect(misspellingNotes(workloads.register, ['read', 'put', 'cas', 'delete'])).toEqual([
+    'register runs without write, which the system lacks. Is its put misspelled?',
+  ])
+  expect(misspellingNotes(workloads.register, ['read', 'write', 'append'])).toEqual([])
+  expect(misspellingNotes(workloads.append, ['read', 'append', 'transfer'])).toEqual([])
+})
+
 describe('options', () => {
   test('get their defaults, and text is converted to the type of the option', () => {
-    const options = workloadOptions('register', { keys: '7', classic: 'true', anyReads: 0 })
+    const options = workloadOptions(workloadNamed('register'), { keys: '7', classic: 'true', anyReads: 0 })
     expect(options).toMatchObject({ keys: 7, classic: true, anyReads: 0, opsPerKey: 15 })
     expect(Object.keys(options)).toEqual(Object.keys(workloads.register.options))
   })
@@ -143,7 +177,7 @@ describe('options', () => {
     ['register', { classic: 1 }, /expected true or false/],
     ['append', { reads: 0, appends: 0 }, /expected options that allow at least one op/],
   ])('%s %j is refused', (name, given, message) => {
-    expect(() => workloadOptions(name, given)).toThrow(UsageError)
-    expect(() => workloadOptions(name, given)).toThrow(message)
+    expect(() => workloadOptions(workloadNamed(name), given)).toThrow(UsageError)
+    expect(() => workloadOptions(workloadNamed(name), given)).toThrow(message)
   })
 })

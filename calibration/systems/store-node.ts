@@ -6,7 +6,7 @@
 import { createServer, request as httpRequest } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Request, Value } from '../../cluster/operation.ts'
+import type { KvRequest, Value } from '../../cluster/operation.ts'
 import { openLog } from './store-log.ts'
 
 export interface NodeConfig {
@@ -17,6 +17,12 @@ export interface NodeConfig {
   readonly layout: string
   readonly bug: string
 }
+
+type Request =
+  | KvRequest
+  | { readonly f: 'add' | 'enqueue'; readonly key: string; readonly value: number }
+  | { readonly f: 'dequeue'; readonly key: string }
+  | { readonly f: 'echo'; readonly key: string; readonly value: string }
 
 interface Entry {
   readonly request: Request

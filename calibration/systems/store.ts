@@ -1,11 +1,12 @@
 /** A small store that is correct in several layouts, and has one bug for each kind of fault. */
 import { join } from 'node:path'
-import { type ClientProgram, programOperations } from '../../cluster/clients/client-program.ts'
-import { type DefinedNode, defineSystem, http } from '../../index.ts'
+import { operationsFor } from '../../cluster/clients/signatures.ts'
+import { type ClientProgram, type DefinedNode, defineSystem, http } from '../../index.ts'
 import type { NodeConfig } from './store-node.ts'
 
 /** The store has no `write`, as some systems can only append. Registers change by compare-and-set. */
-const { write: _write, ...operations } = programOperations((client: ClientProgram) => client)
+const names = ['read', 'cas', 'delete', 'append', 'add', 'enqueue', 'dequeue', 'txn', 'echo']
+const operations = operationsFor(names, (client: ClientProgram, request) => client.call(request))
 
 export default defineSystem({
   summary: 'a small store in which each key has a fixed owner',

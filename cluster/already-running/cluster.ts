@@ -1,7 +1,7 @@
 /** Makes a system under test from the definition of a cluster that already runs. */
 
-import { forWorkload } from '../clients/client-connection.ts'
-import { definitionWarnings, operationNames } from '../definitions/check-definition.ts'
+import { operationNames } from '../clients/signatures.ts'
+import { definitionWarnings } from '../definitions/check-definition.ts'
 import { commandFor } from '../definitions/command-words.ts'
 import type { RealSetup, SystemKind } from '../system-kind.ts'
 import { programVersion } from '../third-party/external-system.ts'
@@ -11,7 +11,7 @@ import { shown } from './run-command.ts'
 const notStarted = 'the tester has not started the nodes, so it has no access to this'
 
 export function runningCluster(definition: ClusterDefinition): SystemKind {
-  const { defaults, leads, operations, options = {}, retries = false, summary = '' } = definition
+  const { defaults, leads, options = {}, retries = false, summary = '' } = definition
   const names = Object.keys(definition.nodes)
   const count = names.length
   const missing = (...needed: readonly (typeof commandNames)[number][]): string | undefined => {
@@ -31,7 +31,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
     ...(definition.vary && { vary: definition.vary }),
     ...(definition.isolation && { isolation: definition.isolation }),
     ...(definition.isolationLevels && { isolationLevels: definition.isolationLevels }),
-    operations: operationNames.filter((name) => operations[name] !== undefined),
+    operations: operationNames(definition),
     retries,
     withoutFaults: () => ({
       kill: missing('kill', 'restart'),
@@ -40,9 +40,9 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
       ...{ power: notStarted, disk: notStarted, clock: notStarted, weather: notStarted, 'crash-point': notStarted },
     }),
     prepare: () => programVersion(definition),
-    async real({ workload, ...setup }) {
+    async real(setup) {
       const { RunningSystem } = await import('./system.ts')
-      return new RunningSystem({ ...setup, definition: forWorkload(definition, workload) })
+      return new RunningSystem({ ...setup, definition })
     },
   }
 }

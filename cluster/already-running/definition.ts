@@ -3,12 +3,13 @@
 import { DefinitionError } from '../definition-error.ts'
 import { checkForm, describesCluster } from '../definitions/check-definition.ts'
 import { commandFor } from '../definitions/command-words.ts'
-import type { DefinedNode, Operations, SystemDefinition } from '../definitions/definition.ts'
+import type { DefinedNode, DefinitionFor, Operations, SystemDefinition } from '../definitions/definition.ts'
 import { parseText, readFields } from '../definitions/yaml/read-fields.ts'
 import { clusterFile } from '../definitions/yaml/schema.ts'
 import { clientFields, generalFields } from '../definitions/yaml/template.ts'
 import type { TxnPart } from '../operation.ts'
 import type { NodeId } from '../system.ts'
+import type { WorkloadSpec } from '../workload-spec.ts'
 
 /**
  * Commands, which run without a shell. `{id}`, `{host}` and `{address}` stand for those of a node, and `{other.host}` for
@@ -39,7 +40,11 @@ export interface ClusterDefinition<Client = unknown> extends ClientSide<Client>,
 }
 
 /** Returns the definition unchanged. Its types check a definition while you write it. */
-export function defineCluster<Client>(definition: ClusterDefinition<Client>): ClusterDefinition<Client> {
+export function defineCluster<Client, const Workloads extends readonly WorkloadSpec[]>(
+  definition: DefinitionFor<ClusterDefinition<Client>, Client, Workloads>,
+): ClusterDefinition<Client>
+export function defineCluster<Client>(definition: ClusterDefinition<Client>): ClusterDefinition<Client>
+export function defineCluster(definition: object): object {
   return definition
 }
 

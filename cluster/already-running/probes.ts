@@ -5,14 +5,17 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ClientConnection } from '../clients/client-connection.ts'
+import { operationNames } from '../clients/signatures.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import type { Clock } from '../env.ts'
 import type { Reply, Request } from '../operation.ts'
 import type { Connection, NodeId, NodeStatus, System } from '../system.ts'
+import { scratchRequests, type WorkloadSpec } from '../workload-spec.ts'
 import type { Period, Signal } from './observe.ts'
 
 export interface ProbesOptions {
   readonly definition: SystemDefinition
+  readonly workload: WorkloadSpec
   readonly nodes: readonly DefinedNode[]
   readonly clock: Clock
   readonly status: System['status']
@@ -103,10 +106,10 @@ export class Probes {
 
   /** Runs a probe once, and then repeats it in the background with a time limit that suits its client. */
   async #repeat(node: DefinedNode, probe: (send: Send) => Promise<void>): Promise<void> {
-    const { clock, definition } = this.#options
+    const { clock, definition, workload } = this.#options
     // The trial of the operations and the workload report mistakes of the definition.
     const open = (): Connection =>
-      this.watched(node.id, new ClientConnection({ definition, node, clock, onMistake: () => undefined }))
+      this.watched(node.id, new ClientConnection({ definition, workload, node, clock, onMistake: () => undefined }))
     let connection = open()
     let timeoutMs = firstTimeoutMs
     const send: Send = (request) =>
@@ -137,7 +140,7 @@ export class Probes {
   }
 
   async #change(node: NodeId, send: Send): Promise<void> {
-    const request = changeFor(this.#options.definition, this.#keyOf(node), ++this.#value)
+    const request = this.#requestsFor(node, ++this.#value).change
     const sentUs = this.#options.clock.monotonicUs()
     if (request === undefined || (await send(request))?.type !== 'ok') return
     this.#changes.set(node, (this.#changes.get(node) ?? 0) + 1)
@@ -146,12 +149,12 @@ export class Probes {
 
   /** Reads the keys of the nodes that accept changes. A new value shows that this node still receives their changes. */
   #reader(node: NodeId): (send: Send) => Promise<void> {
-    const { clock, definition } = this.#options
+    const { clock } = this.#options
     const values = new Map<NodeId, string>()
     return async (send) => {
       const writers = [...this.#changes.keys()].filter((writer) => writer !== node)
       for (const from of writers.length === 0 ? [node] : writers) {
-        const request = readFor(definition, this.#keyOf(from))
+        const request = this.#requestsFor(from, 0).read
         const sentUs = clock.monotonicUs()
         const reply = request && (await send(request))
         if (reply?.type !== 'ok') return
@@ -194,31 +197,14 @@ export class Probes {
     signal.timesUs.push(this.#options.clock.monotonicUs())
   }
 
-  #keyOf(node: NodeId): string {
-    const index = this.#options.nodes.findIndex(({ id }) => id === node)
-    return `probe-${index}-${Math.floor((this.#changes.get(node) ?? 0) / changesPerKey)}`
+  /** The requests for the current key of a node. */
+  #requestsFor(node: NodeId, number: number): ReturnType<typeof scratchRequests> {
+    const { definition, nodes, workload } = this.#options
+    const index = nodes.findIndex(({ id }) => id === node)
+    const key = `probe-${index}-${Math.floor((this.#changes.get(node) ?? 0) / changesPerKey)}`
+    return scratchRequests(workload, operationNames(definition), { key, number })
   }
 }
 
 /** Resolves to `undefined` if the probe was given up. */
 type Send = (request: Request) => Promise<Reply | undefined>
-
-/** The change that suits the workload of the run, or else the first one that the definition has. */
-function changeFor({ defaults, operations }: SystemDefinition, key: string, value: number): Request | undefined {
-  const changes: readonly (readonly [workloads: RegExp, Request])[] = [
-    [/^register$/, { f: 'write', key, value }],
-    [/^append$/, { f: 'append', key, value: `${value} ` }],
-    [/^transactions$/, { f: 'txn', key, value: [['append', key, value]] }],
-    [/set|broadcast|counter/, { f: 'add', key, value }],
-    // The queue workload ignores this item.
-    [/^queue$/, { f: 'enqueue', key, value: 0 }],
-    [/^echo$/, { f: 'echo', key, value: 'Are you there?' }],
-  ]
-  const possible = changes.filter(([, { f }]) => operations[f] !== undefined)
-  return (possible.find(([workloads]) => workloads.test(defaults?.workload ?? '')) ?? possible[0])?.[1]
-}
-
-function readFor(definition: SystemDefinition, key: string): Request | undefined {
-  if (changeFor(definition, key, 0)?.f === 'txn') return { f: 'txn', key, value: [['r', key, null]] }
-  return definition.operations.read && { f: 'read', key }
-}

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { workload } from '../fixtures/workload.ts'
 import { freePorts } from '../network/free-ports.ts'
 import type { Reply, Request } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
@@ -71,6 +72,7 @@ operations:
     applied: () => 0,
   }
   const system = new RunningSystem({
+    workload,
     definition: { ...definition!, ...counted, directory },
     options: {},
     logDirectory: join(directory, 'logs'),
@@ -175,6 +177,7 @@ operations: { read: { request: 'GET /{key}' } }`,
     directory,
   )
   const system = new RunningSystem({
+    workload,
     ...{ definition: { ...definition!, directory }, options: {} },
     ...{ logDirectory: join(directory, 'logs'), clock: realClock() },
   })

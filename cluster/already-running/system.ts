@@ -21,6 +21,7 @@ import {
   type System,
   type SystemEvent,
 } from '../system.ts'
+import type { WorkloadSpec } from '../workload-spec.ts'
 import { CommandControls } from './command-controls.ts'
 import { asSystem, type ClusterDefinition, clusterNodes, withPrefix } from './definition.ts'
 import { observe, silentNodes } from './observe.ts'
@@ -29,6 +30,7 @@ import { Probes } from './probes.ts'
 
 export interface RunningSystemOptions {
   readonly definition: ClusterDefinition
+  readonly workload: WorkloadSpec
   readonly options: DefinedNode['options']
   readonly logDirectory: string
   readonly clock: Clock
@@ -81,6 +83,7 @@ export class RunningSystem implements System {
       log: (text) => this.#log(text),
     })
     this.#probes = new Probes({
+      workload: options.workload,
       ...{ definition: this.#definition, nodes: this.#nodes, clock, status: this.status },
       isBeforeFaults: () => this.#faults.outages.length === 0,
       onResponse: (node, sentUs) => this.#faults.responded(node, sentUs),
@@ -113,6 +116,7 @@ export class RunningSystem implements System {
   connect(id: NodeId): Connection {
     const connection = new ClientConnection({
       definition: this.#definition,
+      workload: this.#options.workload,
       node: this.#node(id),
       clock: this.#options.clock,
       onMistake: (what) => this.#emit({ type: 'harness', what: `the definition of the system is wrong: ${what}` }),
@@ -164,7 +168,7 @@ export class RunningSystem implements System {
       const text = silent.map(({ address, id }) => `${id} at ${address}`).join(', ')
       throw new Error(`no connection to ${text} within ${reachableMs / 1000} s`)
     }
-    await prepareSystem(this.#definition, this.#nodes)
+    await prepareSystem({ definition: this.#definition, workload: this.#options.workload }, this.#nodes)
     for (const node of this.#nodes) this.#follow(node)
     if (Object.keys(this.controls).length > 0 && this.#options.faults?.length !== 0) await this.#probes.start()
   }

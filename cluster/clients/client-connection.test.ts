@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { type DefinedNode, SurelyFailed, type SystemDefinition } from '../definitions/definition.ts'
-import type { Reply, Request, TxnPart } from '../operation.ts'
+import { workload } from '../fixtures/workload.ts'
+import type { Reply, Request } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
 import { ClientConnection } from './client-connection.ts'
 
@@ -15,6 +16,7 @@ function deferred() {
 
 function connectionTo(parts: Partial<SystemDefinition>, onMistake: (what: string) => void = expect.fail) {
   const connection = new ClientConnection({
+    workload,
     definition: { ports: {}, start: () => [], connect: () => ({}), operations: {}, ...parts },
     node: {} as DefinedNode,
     clock: realClock(),
@@ -59,12 +61,6 @@ test('a late error of one call does not close the client of the next', async () 
   expect([(await next).type, closed]).toEqual(['ok', [0]])
 })
 
-test('in the workload append, an empty string is an absent key', async () => {
-  const { connection } = connectionTo({ defaults: { workload: 'append' }, operations: { read: () => '' } })
-  const reply = await new Promise((resolve) => connection.call({ f: 'read', key: 'a' }, 60_000, resolve))
-  expect(reply).toEqual({ type: 'ok', output: { value: null } })
-})
-
 const refused = Object.assign(new Error('refused'), { code: 'ECONNREFUSED' })
 
 test.each([
@@ -77,32 +73,4 @@ test.each([
 ])('the reply to %s', async (_name, error, retries, type) => {
   const { call } = connectionTo({ retries, operations: { write: () => Promise.reject(error) } })
   expect((await call()).type).toBe(type)
-})
-
-/** Sends a read of x, an append to x and a read of y to a client that returns this JSON. */
-async function transact(response: string) {
-  const mistakes: string[] = []
-  const { connection } = connectionTo({ operations: { txn: () => JSON.parse(response) } }, (what) =>
-    mistakes.push(what),
-  )
-  const value: readonly TxnPart[] = JSON.parse('[["r","x",null],["append","x",3],["r","y",null]]')
-  const reply = await new Promise<Reply>((resolve) => connection.call({ f: 'txn', key: 's', value }, 60_000, resolve))
-  return { reply, mistakes }
-}
-
-test('the reads of a transaction are matched by their keys', async () => {
-  expect(await transact('[["r","y",[2]],["r","x",[1]],["append","x",3]]')).toEqual({
-    reply: { type: 'ok', output: { value: JSON.parse('[["r","x",[1]],["append","x",3],["r","y",[2]]]') } },
-    mistakes: [],
-  })
-})
-
-test.each([
-  ['another key', '[["r","x",[]],["append","x",3],["r","z",[]]]'],
-  ['another item', '[["r","x",[]],["append","x",4],["r","y",[]]]'],
-  ['another order on one key', '[["append","x",3],["r","x",[3]],["r","y",[]]]'],
-  ['a part too few', '[["r","x",[]],["r","y",[]]]'],
-])('a response to a transaction with %s is a mistake of the definition', async (_, response) => {
-  const { reply, mistakes } = await transact(response)
-  expect([reply.type, mistakes]).toEqual(['info', [expect.stringContaining(`txn returned ${response}; expected`)]])
 })

@@ -5,6 +5,7 @@ import { afterAll, expect, test } from 'vitest'
 import { DefinitionError } from '../definition-error.ts'
 import { isInstalled } from '../definitions/check-definition.ts'
 import type { SystemDefinition } from '../definitions/definition.ts'
+import { workload } from '../fixtures/workload.ts'
 import { execaSync } from '../lazy-packages.ts'
 import type { Reply, Request } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
@@ -34,7 +35,7 @@ async function readsAndWrites(client: string, build: readonly string[]): Promise
   const definition = loadDefinition(path) as SystemDefinition
   const nodes = ['n1', 'n2', 'n3']
   const setup = { options: {}, directory, logDirectory: directory, clock: realClock(), seed: 'a' }
-  const system = await externalSystem(definition).real({ ...setup, nodes })
+  const system = await externalSystem(definition).real({ workload, ...setup, nodes })
   try {
     // The start tries each operation, and whether the client repeats them.
     await new Promise<void>((resolve, reject) => system.start((error) => (error ? reject(error) : resolve())))

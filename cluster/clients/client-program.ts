@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process'
 import { DefinitionError } from '../definition-error.ts'
-import { type CommandLine, type Operations, SurelyFailed } from '../definitions/definition.ts'
+import { type CommandLine, SurelyFailed } from '../definitions/definition.ts'
 import type { Request } from '../operation.ts'
 import { orphanGuard } from '../processes/children.ts'
 import { lineSplitter, readable } from '../processes/foreign-text.ts'
@@ -48,23 +48,6 @@ export function program(command: CommandLine, directory = process.cwd()): Client
       spares.add(given)
       setTimeout(() => spares.delete(given) && given.kill(), patienceMs).unref()
     },
-  }
-}
-
-/** The operations that a client program executes. */
-export function programOperations<Client>(programOf: (client: Client) => ClientProgram): Required<Operations<Client>> {
-  const call = (client: Client, request: Request) => programOf(client).call(request)
-  return {
-    read: (client, key) => call(client, { f: 'read', key }),
-    write: (client, key, value) => call(client, { f: 'write', key, value }),
-    cas: (client, key, from, to) => call(client, { f: 'cas', key, value: [from, to] }),
-    delete: (client, key) => call(client, { f: 'delete', key }),
-    append: (client, key, value) => call(client, { f: 'append', key, value }),
-    add: (client, key, value) => call(client, { f: 'add', key, value }),
-    enqueue: (client, key, value) => call(client, { f: 'enqueue', key, value }),
-    dequeue: (client, key) => call(client, { f: 'dequeue', key }),
-    txn: (client, value) => call(client, { f: 'txn', key: 'store', value }),
-    echo: (client, value) => call(client, { f: 'echo', key: 'echo', value }),
   }
 }
 

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { asSystem, clusterNodes, clusterTemplate } from '../already-running/definition.ts'
 import { isInstalled } from '../definitions/check-definition.ts'
 import type { SystemDefinition } from '../definitions/definition.ts'
+import { workload } from '../fixtures/workload.ts'
 import { writeCertificate } from '../third-party/fixtures/certificate.ts'
 import { http } from './http.ts'
 import { prepareSystem } from './trial.ts'
@@ -62,7 +63,7 @@ describe.skipIf(!isInstalled('openssl'))('TLS (needs openssl)', () => {
     const { definition, nodes } = cluster(
       `nodes: { a: '${address}' }\nurl: 'https://me:made%40up@{address}'\nheaders: { X-Node: '{id}' }`,
     )
-    await prepareSystem(definition, nodes)
+    await prepareSystem({ definition, workload }, nodes)
     expect(writes.at(-1)).toBe(`/faultline-retry Basic ${btoa('me:made@up')} a`)
   })
 
@@ -72,6 +73,8 @@ describe.skipIf(!isInstalled('openssl'))('TLS (needs openssl)', () => {
     const repeating: SystemDefinition['operations']['write'] = (...given) =>
       Promise.resolve(write?.(...given)).catch(() => write?.(...given))
     const operations = { ...definition.operations, write: repeating }
-    await expect(prepareSystem({ ...definition, operations }, nodes)).rejects.toThrow('the client sent a write 2 times')
+    await expect(prepareSystem({ definition: { ...definition, operations }, workload }, nodes)).rejects.toThrow(
+      'the client sent a write 2 times',
+    )
   })
 })

@@ -5,16 +5,22 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect as connectTo, createServer, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { DefinitionError } from '../definition-error.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import { clientPort, loopback, servingNodes } from '../definitions/nodes.ts'
-import type { Reply, Request } from '../operation.ts'
+import { type Reply, type Request, resultOf } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
+import { scratchRequests, type WorkloadSpec } from '../workload-spec.ts'
 import { ClientConnection, closeClient } from './client-connection.ts'
 import { proxiedHosts } from './http.ts'
+import { operationNames } from './signatures.ts'
 
-/** Workloads never use this item, and ignore it. Added to a counter, it changes nothing. */
-const trialItem = 0
+/** A system, and the workload whose operations are tried. */
+interface Subject {
+  readonly definition: SystemDefinition
+  readonly workload: WorkloadSpec
+}
 
 const limitMs = 15_000
 const callMs = 2_000
@@ -22,16 +28,17 @@ const callMs = 2_000
 const visibleMs = 3_000
 
 /** Prepares the system for a run. All nodes must be ready. */
-export async function prepareSystem(definition: SystemDefinition, nodes: readonly DefinedNode[]): Promise<void> {
+export async function prepareSystem(subject: Subject, nodes: readonly DefinedNode[]): Promise<void> {
+  const { definition } = subject
   await definition.prepare?.(nodes)
-  await refuseRetries(definition, await tryOperations(definition, servingNodes(definition, nodes)))
+  await refuseRetries(subject, await tryOperations(subject, servingNodes(definition, nodes)))
 }
 
 /**
  * Returns the first node that has completed all operations. Throws a `DefinitionError` if a read returns a value that was
  * never written, and an error with the last answer if no node completes them in time.
  */
-async function tryOperations(definition: SystemDefinition, nodes: readonly DefinedNode[]): Promise<DefinedNode> {
+async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<DefinedNode> {
   const endMs = performance.now() + limitMs
   let lastError = 'no answer'
   /** Nodes that ignored a value that was written before. If all nodes do, more attempts would not help. */
@@ -39,7 +46,7 @@ async function tryOperations(definition: SystemDefinition, nodes: readonly Defin
   for (let attempt = 0; performance.now() < endMs && missing.size < nodes.length; attempt++) {
     const node = nodes[attempt % nodes.length]
     if (node === undefined) throw new Error('the system has no nodes')
-    const failure = await attemptAt(definition, node, `faultline-trial-${attempt}`, () => missing.add(node))
+    const failure = await attemptAt(subject, node, `faultline-trial-${attempt}`, () => missing.add(node))
     if (failure === undefined) return node
     lastError = `${node.id}: ${failure}`
     await sleep(50)
@@ -49,7 +56,7 @@ async function tryOperations(definition: SystemDefinition, nodes: readonly Defin
 
 /** Returns what went wrong, or `undefined`. Calls `onMissing` if an operation ignored a value that was written before. */
 async function attemptAt(
-  definition: SystemDefinition,
+  { definition, workload }: Subject,
   node: DefinedNode,
   key: string,
   onMissing: () => void,
@@ -58,10 +65,10 @@ async function attemptAt(
   const onMistake = (what: string): void => {
     mistake = what
   }
-  const connection = new ClientConnection({ definition, node, clock: realClock(), onMistake })
+  const connection = new ClientConnection({ definition, workload, node, clock: realClock(), onMistake })
   const send = (request: Request): Promise<Reply> => new Promise((resolve) => connection.call(request, callMs, resolve))
   try {
-    for (const { request, expected } of stepsFor(definition, key)) {
+    for (const { request, expected, otherwise } of workload.trial?.(key, operationNames(definition)) ?? []) {
       let reply = await send(request)
       const endMs = performance.now() + visibleMs
       const isMissing = (): boolean => expected !== undefined && !expected.includes(null) && isAbsent(reply)
@@ -79,16 +86,13 @@ async function attemptAt(
           'Does `read` look at the right place of the answer?'
         )
       }
-      if ('swapped' in reply.output && !reply.output.swapped && definition.operations.write) {
-        onMissing()
-        return 'a read returned 1, but `cas` did not replace 1 by 2. Does it compare 1 with the value as it is stored?'
-      }
-      if (!('value' in reply.output) || expected === undefined) continue
-      const { value } = reply.output
+      const result = resultOf(reply.output)
       // A set may contain other elements.
-      const found = [value].flat()
-      if (!expected.some((each) => found.some((one) => one === each)))
-        throw new DefinitionError(changedValue(value, expected[0]))
+      const found = [result, ...(Array.isArray(result) ? result : [])]
+      if (expected?.some((each) => found.some((one) => isDeepStrictEqual(one, each))) ?? true) continue
+      if (otherwise === undefined) throw new DefinitionError(changedValue(result, expected?.[0]))
+      onMissing()
+      return otherwise
     }
     return await tryQuestions(definition, node)
   } finally {
@@ -125,7 +129,7 @@ async function tryQuestions(definition: SystemDefinition, node: DefinedNode): Pr
   }
 }
 
-/** For the workload `append`, an absent key may also be read as an empty text; for a set, as an empty list. */
+/** An absent key may also be read as an empty string or list. */
 function isAbsent(reply: Reply): boolean {
   if (reply.type !== 'ok' || !('value' in reply.output)) return false
   const { value } = reply.output
@@ -147,75 +151,16 @@ function changedValue(read: unknown, written: unknown): string {
   return `read returned ${shown(read)} after ${shown(written)} was written. ${advice}`
 }
 
-interface Step {
-  readonly request: Request
-  /**
-   * The values that a read may return, `null` for an absent key. A wrong system may return an old one: that is no mistake
-   * of the definition.
-   */
-  readonly expected?: readonly (string | number | null)[]
-}
-
-function stepsFor({ defaults, operations }: SystemDefinition, key: string): Step[] {
-  const { add, append, cas, delete: remove, enqueue, txn, write } = operations
-  const { workload = '' } = defaults ?? {}
-  const isStore = ['register', 'append'].includes(workload)
-  // A queue or set may be the only one of its system, so the trial must not change what a run then expects.
-  if (enqueue && ['queue', ''].includes(workload)) {
-    return [
-      { request: { f: 'enqueue', key, value: trialItem } },
-      { request: { f: 'dequeue', key }, expected: [trialItem] },
-    ]
-  }
-  if (add && workload === 'counter') {
-    return [
-      { request: { f: 'add', key, value: 1 } },
-      { request: { f: 'read', key }, expected: [1] },
-      { request: { f: 'read', key: `${key}-unused` }, expected: [null, 0] },
-    ]
-  }
-  if (add && !isStore) {
-    return [{ request: { f: 'add', key, value: trialItem } }, { request: { f: 'read', key }, expected: [trialItem] }]
-  }
-  return [
-    ...(write
-      ? [
-          { request: { f: 'read', key } as const, expected: append ? [null, ''] : [null] },
-          { request: { f: 'write', key, value: 1 } as const },
-        ]
-      : []),
-    { request: { f: 'read', key }, ...(write ? { expected: [1] } : {}) },
-    ...(cas ? [{ request: { f: 'cas', key, value: [1, 2] } as const }] : []),
-    ...(cas && write ? [{ request: { f: 'read', key } as const, expected: [1, 2] }] : []),
-    ...(txn ? [{ request: { f: 'txn', key, value: [['append', key, 1]] } as const }] : []),
-    ...(remove ? [{ request: { f: 'delete', key } as const }] : []),
-    ...(append
-      ? [
-          { request: { f: 'append', key: `${key}-text`, value: '1.2 ' } as const },
-          { request: { f: 'read', key: `${key}-text` } as const, expected: ['1.2 '] },
-        ]
-      : []),
-  ]
-}
-
 /** Time in which a client would repeat a request. */
 const repeatMs = 1500
 const retryKey = 'faultline-retry'
-const changes = [
-  { f: 'write', key: retryKey, value: 1 },
-  { f: 'add', key: retryKey, value: trialItem },
-  { f: 'enqueue', key: retryKey, value: trialItem },
-  { f: 'append', key: retryKey, value: '1.2 ' },
-  { f: 'cas', key: retryKey, value: [null, 1] },
-] as const
 
 /**
  * Sends one change whose answer is lost, and throws a `DefinitionError` if the client repeats it. Such a write can take
  * effect twice, the second time after other writes, which would look like an error of the system.
  */
-async function refuseRetries(definition: SystemDefinition, node: DefinedNode): Promise<void> {
-  const { dequeue } = definition.operations
-  const change = changes.find(({ f }) => definition.operations[f] !== undefined)
+async function refuseRetries({ definition, workload }: Subject, node: DefinedNode): Promise<void> {
+  const { change, read } = scratchRequests(workload, operationNames(definition), { key: retryKey, number: 0 })
   if (change === undefined || definition.retries) return
   const port = clientPort(definition)
   const proxy = new LossyProxy(node.host, node.port[port] ?? 0)
@@ -223,6 +168,7 @@ async function refuseRetries(definition: SystemDefinition, node: DefinedNode): P
   proxiedHosts.set(`${loopback}:${proxied}`, node.host)
   const connection = new ClientConnection({
     definition,
+    workload,
     node: {
       ...node,
       host: loopback,
@@ -238,7 +184,7 @@ async function refuseRetries(definition: SystemDefinition, node: DefinedNode): P
   try {
     // Many clients connect only with their first request. This one makes them connect now, so that their greeting is not
     // taken for the change.
-    const first = await call({ f: dequeue ? 'dequeue' : 'read', key: retryKey })
+    const first = await call(read ?? change)
     if (first.type !== 'ok') return
     proxy.losesAnswers = true
     const reply = await call(change)

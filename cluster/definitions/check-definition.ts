@@ -49,19 +49,6 @@ function schemaOf(value: unknown) {
   return isObject(value) && value.protocol !== undefined ? maelstromSchema : systemSchema
 }
 
-export const operationNames = [
-  'read',
-  'write',
-  'cas',
-  'delete',
-  'append',
-  'txn',
-  'add',
-  'enqueue',
-  'dequeue',
-  'echo',
-] as const
-
 /** Calls the functions that describe a node, and looks for the commands, packages and ports that it names. */
 export function checkCommands(
   definition: Pick<SystemDefinition, 'ports' | 'files' | 'start' | 'ready' | 'servesClients' | 'install' | 'packages'>,

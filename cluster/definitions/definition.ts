@@ -8,6 +8,7 @@ import type { Fault } from '../fault.ts'
 import type { TxnPart } from '../operation.ts'
 import type { OptionSpec, RunSettings, Variations } from '../settings.ts'
 import type { PromisedIsolation } from '../system-kind.ts'
+import type { ReturnedBy, ValueOf, WorkloadSpec } from '../workload-spec.ts'
 
 export type { DefinedNode }
 
@@ -29,12 +30,11 @@ export type ReadyCheck =
 export type StoredValue = string | number | null | undefined | readonly (string | number)[]
 
 /**
- * The operations of a client. Each function sends one request and waits for its answer, without repeating it. An
+ * The operations of the built-in workloads. Each function sends one request and waits for its answer, without repeating it. An
  * exception means that the operation may have taken effect, unless it is a `SurelyFailed` or a refused connection. A
  * function that goes on after a request that changes data must replace these two by a plain `Error`.
  */
 export interface Operations<Client> {
-  /** A definition needs it, unless it describes a queue. */
   read(client: Client, key: string): StoredValue | Promise<StoredValue>
   write?(client: Client, key: string, value: string | number): unknown
   /** Writes `to` if the key has the value `from` (`null`: if it is absent). Returns whether it did. */
@@ -56,6 +56,22 @@ export interface Operations<Client> {
   /** Sends a text and returns the text of the answer. */
   echo?(client: Client, text: string): StoredValue | Promise<StoredValue>
 }
+
+/** Operations with any names. Each takes the client, the key, and the value of the request if it has one. */
+export interface AnyOperations<Client> extends Partial<Operations<Client>> {
+  // biome-ignore lint/suspicious/noExplicitAny: only the workload knows the types; see `DefinitionFor`
+  readonly [name: string]: ((client: Client, key: any, ...values: any[]) => unknown) | undefined
+}
+
+/** The functions that a definition needs for these operations of a workload. */
+export type OperationsFor<Client, Specs> = {
+  readonly [F in keyof Specs]: F extends 'cas' | 'txn' | 'echo'
+    ? Required<Operations<Client>>[F]
+    : (client: Client, key: string, value: ValueOf<Specs[F]>) => ReturnedBy<Specs[F]> | Promise<ReturnedBy<Specs[F]>>
+}
+
+/** A workload whose types `defineSystem` has compared with the operations. The field exists only as a type. */
+type ListedWorkload = WorkloadSpec & { readonly hasTypedOperations: true }
 
 export interface SystemDefinition<Client = unknown> {
   /** One line for `faultline list` and reports. */
@@ -95,7 +111,9 @@ export interface SystemDefinition<Client = unknown> {
   servesClients?(node: DefinedNode): boolean
   /** Connects a client to a node. Its own retries and offline queues must be switched off. */
   connect(node: DefinedNode): Client | Promise<Client>
-  readonly operations: Partial<Operations<Client>>
+  readonly operations: Partial<Operations<Client>> | AnyOperations<Client>
+  /** Your own workloads, as objects or paths of files. `--workload NAME` finds them, and the first one is the default. */
+  readonly workloads?: readonly (ListedWorkload | string)[]
   /**
    * The client may repeat a request by itself, because its retries are under test too. Default: false, and such a client
    * is refused. If true, a refused connection leaves an operation indeterminate.
@@ -176,13 +194,29 @@ export type Group = string | number | undefined
 
 /** A definition with the operation `read`. */
 export interface ReadableDefinition<Client> extends SystemDefinition<Client> {
-  readonly operations: Operations<Client>
+  readonly operations: Operations<Client> | (Operations<Client> & AnyOperations<Client>)
+}
+
+/** The operations of all these workloads. */
+type SpecsOf<Workloads> = Workloads extends readonly [{ readonly operations: infer Specs }, ...infer Others]
+  ? Specs & SpecsOf<Others>
+  : unknown
+
+/** A definition whose operations get their types from its workloads. */
+export type DefinitionFor<Definition, Client, Workloads> = Omit<Definition, 'operations' | 'workloads'> & {
+  readonly workloads: Workloads
+  readonly operations: NoInfer<
+    OperationsFor<Client, SpecsOf<Workloads>> & Partial<Omit<Operations<Client>, keyof SpecsOf<Workloads>>>
+  >
 }
 
 /** Returns the definition unchanged. Its types check a definition while you write it. */
+export function defineSystem<Client, const Workloads extends readonly WorkloadSpec[]>(
+  definition: DefinitionFor<SystemDefinition<Client>, Client, Workloads>,
+): SystemDefinition<Client>
 export function defineSystem<Client>(definition: ReadableDefinition<Client>): ReadableDefinition<Client>
 export function defineSystem<Client>(definition: SystemDefinition<Client>): SystemDefinition<Client>
-export function defineSystem<Client>(definition: SystemDefinition<Client>): SystemDefinition<Client> {
+export function defineSystem(definition: object): object {
   return definition
 }
 

@@ -23,7 +23,7 @@ class ErrorReply extends Error {
 }
 
 /** The operations of each workload, by its name in faultline. A program usually serves only one of them. */
-export const operationsOf: Readonly<Record<string, () => Operations<MaelstromClient>>> = {
+export const operationsOf: Readonly<Record<string, () => Partial<Operations<MaelstromClient>>>> = {
   register: linKvOperations,
   broadcast: () => ({
     read: async (client) => elements((await call(client, 'read')).messages),
@@ -37,7 +37,7 @@ export const operationsOf: Readonly<Record<string, () => Operations<MaelstromCli
     read: async (client) => (await call(client, 'read')).value as StoredValue,
     add: (client, _key, delta) => call(client, 'add', { delta }),
   }),
-  echo: () => ({ read: echo, echo }), // The trial before a run needs a read.
+  echo: () => ({ echo }),
 }
 
 function elements(list: unknown): StoredValue {

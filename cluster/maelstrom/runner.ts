@@ -6,6 +6,7 @@ import type { NodeRunner, RunnerSite } from '../local/node-runner.ts'
 import { seededRandom } from '../random.ts'
 import type { NodeId } from '../system.ts'
 import { ExternalRunner } from '../third-party/external-runner.ts'
+import type { WorkloadSpec } from '../workload-spec.ts'
 import { operationsOf } from './operations.ts'
 import { Router } from './router.ts'
 import type { Body } from './services.ts'
@@ -13,8 +14,8 @@ import type { Body } from './services.ts'
 export interface MaelstromOptions {
   readonly definition: MaelstromDefinition
   readonly options: DefinedNode['options']
-  /** The name of the workload, which decides the requests of the clients. */
-  readonly workload: string
+  /** Its name decides the messages of the clients. */
+  readonly workload: WorkloadSpec
   readonly seed: string
 }
 
@@ -23,8 +24,8 @@ export function maelstromRunner(
   { clock, emit, harness, nodes, ...site }: RunnerSite,
 ): NodeRunner {
   const { definition, options, seed, workload } = given
-  const operations = operationsOf[workload]
-  if (operations === undefined) throw new Error(`Maelstrom has no workload like ${workload}`)
+  const operations = operationsOf[workload.name]
+  if (operations === undefined) throw new Error(`Maelstrom has no workload like ${workload.name}`)
   const log = (node: NodeId, text: string): void => {
     try {
       appendFileSync(site.log(node), `faultline: ${text}\n`)
@@ -38,7 +39,7 @@ export function maelstromRunner(
   async function greet({ id }: DefinedNode): Promise<boolean> {
     await nextTurn() // The node can receive lines when it has started.
     const client = router.client(id)
-    for (const request of greetings(id, nodes, workload)) {
+    for (const request of greetings(id, nodes, workload.name)) {
       const { type, text } = await client.request(request)
       if (type !== `${request.type}_ok`) throw new Error(`the node answered ${request.type} with ${type}: ${text}`)
     }
@@ -54,9 +55,9 @@ export function maelstromRunner(
         ready: greet,
         connect: ({ id }) => router.client(id),
         operations: operations(),
-        defaults: { workload },
         retries: true,
       },
+      workload,
       options,
       router,
       ports: Object.fromEntries(nodes.map((node) => [node, {}])),

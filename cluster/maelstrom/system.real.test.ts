@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { workload } from '../fixtures/workload.ts'
 import { call, start } from '../local/fixtures/run.ts'
 import type { Output, Request } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
@@ -17,7 +18,7 @@ let system: System
 beforeAll(async () => {
   const kind = maelstromSystem({ protocol: 'maelstrom', start: () => ['node', program] })
   const setup = { nodes: ['n1', 'n2'], options: {}, directory, logDirectory: directory, clock: realClock(), seed: '1' }
-  system = await kind.real(setup)
+  system = await kind.real({ ...setup, workload })
   system.subscribe((event) => events.push(event))
   await start(system)
 })

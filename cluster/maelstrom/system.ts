@@ -49,7 +49,7 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
         ...setup,
         links: setup.nodes.length > 1 ? 'peers' : 'clients',
         startTimeoutMs,
-        createRunner: (site) => maelstromRunner({ definition, options: given, workload, ...setup }, site),
+        createRunner: (site) => maelstromRunner({ definition, options: given, ...setup }, site),
       })
     },
   }

@@ -2,13 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { workload } from '../fixtures/workload.ts'
 import { realClock } from '../processes/clock.ts'
 import { raftKvSystem } from './raft-kv.ts'
 
 test('a system of processes audits the traces that its nodes have written', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'faultline-audited-'))
   const setup = { nodes: ['n1', 'n2'], options: {}, directory, logDirectory: directory, clock: realClock(), seed: '1' }
-  const system = await raftKvSystem.real(setup)
+  const system = await raftKvSystem.real({ ...setup, workload })
   for (const node of setup.nodes) {
     const leads = { timeUs: 3_000_000, node, type: 'role', role: 'leader', term: 2 }
     writeFileSync(join(directory, `${node}.trace.jsonl`), `${JSON.stringify(leads)}\n`)

@@ -18,11 +18,13 @@ import {
   type SystemEvent,
   servingNodesOf,
 } from '../../cluster/system.ts'
+import { scratchRequests } from '../../cluster/workload-spec.ts'
 import { type Baseline, baselineNotes, isSilent, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
 import { nodeNames } from '../../nemesis/plan.ts'
 import { plural } from '../../results/report/figures.ts'
 import { cleanDirectory } from '../../results/store/clean.ts'
 import { outcomes } from '../../results/store/outcome.ts'
+import { misspellingNotes } from '../../workloads/index.ts'
 import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
 import { refuseUnknownLevels } from '../plan/expected-isolation.ts'
 import { asUsage, partsOf } from '../plan/parts.ts'
@@ -34,15 +36,6 @@ import { above0, addYes, planOptionsFrom, type SetupOptions, setOption, whole } 
 const cutMs = 2_000
 /** Client programs need a while to start. */
 const clientStartMs = 10_000
-/** Changes for the time of the cut, as some systems send nothing between nodes until a client changes something. */
-const changes: readonly Request[] = [
-  { f: 'write', key: 'faultline-check', value: 1 },
-  { f: 'append', key: 'faultline-check-text', value: 'a ' },
-  { f: 'cas', key: 'faultline-check-cas', value: [null, 1] },
-  { f: 'add', key: 'faultline-check-set', value: 1 },
-  { f: 'enqueue', key: 'faultline-check-queue', value: 1 },
-]
-const aRead: Request = { f: 'read', key: 'faultline-check' }
 const restartMs = 30_000
 const healMs = 10_000
 /** Time in which a running cluster shows how it behaves without faults. */
@@ -85,7 +78,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     logDirectory,
     clock,
     seed,
-    workload: plan.workload.name,
+    workload,
   })
   const events: SystemEvent[] = []
   system.subscribe((event) => events.push(event))
@@ -98,15 +91,19 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       return outcomes.harness.exitCode
     }
     const took = `${((performance.now() - startMs) / 1000).toFixed(1)} s`
-    const { weights } = workload
-    const tried = kind.operations.filter((name) => name in weights)
-    const known = changes.filter(({ f }) => tried.includes(f))
-    say(true, `${plural(count, 'node')} started, and ${tried.join(', ')} worked, after ${took}`)
-    if (!kind.retries) say(true, 'a request whose answer was lost was not sent again')
+    const tried = Object.keys(workload.operations).filter((name) => kind.operations.includes(name))
+    const scratch = (number: number) => scratchRequests(workload, kind.operations, { key: 'faultline-check', number })
+    // Some systems send nothing between nodes until a client changes something.
+    const { change, read } = scratch(1)
+    const known = change ? [change] : []
+    if (workload.trial) say(true, `${plural(count, 'node')} started, and ${tried.join(', ')} worked, after ${took}`)
+    else say(true, `${plural(count, 'node')} started after ${took}; ${tried.join(', ')} will be tried by the first run`)
+    for (const note of misspellingNotes(workload, kind.operations)) say(false, note)
+    if (!kind.retries && scratch(0).change) say(true, 'a request whose answer was lost was not sent again')
     const probes = { system, clock, ...probesOf(plan, workload, kind.operations) }
     if (!tellBaseline(await new Promise((done) => measureBaseline({ ...probes, done }))))
       return outcomes.harness.exitCode
-    if (kind.warning !== undefined) await askEach(system, tried.includes('read') ? [aRead, ...known] : known)
+    if (kind.warning !== undefined && (read ?? change)) await askEach(system, read ? [read, ...known] : known)
     if (system.commands === undefined) {
       const areCut = await cutLinks(system, events, known)
       works = (await restart(system, events, nodes[0] ?? '')) && areCut

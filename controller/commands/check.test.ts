@@ -4,7 +4,8 @@ import { basename, join } from 'node:path'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { afterAll, expect, test } from 'vitest'
 import { createRun } from '../../results/store/store.ts'
-import { workloadNamed, workloadOptions, type workloads } from '../../workloads/index.ts'
+import { workloadOptions } from '../../workloads/definition/options.ts'
+import { workloadNamed, type workloads } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
 import { drawPlan } from '../plan/draw-plan.ts'
 import { describeEnvironment } from '../run/environment.ts'
@@ -28,8 +29,8 @@ function stored(workload: string, rows: readonly Row[], { options = {}, isInterr
     ] as HistoryEvent[]
   })
   const drawn = drawPlan({ seed: '1', faults: [] })
-  const plan = { ...drawn, workload: { name: workload, options: workloadOptions(workload, options) } }
-  const { model } = workloadNamed(workload)
+  const plan = { ...drawn, workload: { name: workload, options: workloadOptions(workloadNamed(workload), options) } }
+  const { modelName: model } = workloadNamed(workload)
   const run = createRun(root, `run-${++runs}-${workload}`, { plan, environment: describeEnvironment('real') })
   const writer = run.historyWriter({ workload, model, seed: '1', version: '' })
   for (const event of history) writer.add(event)

@@ -38,7 +38,7 @@ export async function check(given: readonly string[], output: Output): Promise<n
     { ...output, command: 'npx faultline check' },
     {
       help: helpOfRuns,
-      models: Object.values(workloads).map(({ model }) => model),
+      models: Object.values(workloads).map(({ modelName }) => modelName),
       pathOf: (file) => (file === '-' || existsSync(file) || !isRunName(root, file) ? file : resolveRun(root, file)),
       check: checkRun,
     },

@@ -6,22 +6,25 @@ import type { History } from 'porcupine-ts/formats'
 import { readSmallFiles } from '../../results/store/load.ts'
 import { operationsOf } from '../../results/store/operations.ts'
 import { files, type LoadedRun } from '../../results/store/run.ts'
-import { guaranteeOf, workloadOptions, workloads } from '../../workloads/index.ts'
-import type { Guarantee } from '../../workloads/workload.ts'
-import { decideGuarantee } from './decide.ts'
+import { type Guarantee, guaranteeOf, keyValueModelOf } from '../../workloads/definition/guarantee.ts'
+import { WorkloadError } from '../../workloads/definition/guard.ts'
+import { workloadOptions } from '../../workloads/definition/options.ts'
+import { workloadNamed, workloads } from '../../workloads/index.ts'
+import { decide } from './decide.ts'
 
 /** Histories of other tools, and those for which the user names a model, go to the checker as they are. */
 export function checkRun(path: string, history: History, options: CheckHistoryOptions): CheckedHistory {
-  const { workload = '' } = history.header ?? {}
-  if (!Object.hasOwn(workloads, workload) || options.model !== undefined) return checkHistory(history, options)
+  const { workload: name = '' } = history.header ?? {}
+  if (!Object.hasOwn(workloads, name) || options.model !== undefined) return checkHistory(history, options)
   const run = runAt(path)
+  const workload = workloadNamed(name)
   const guarantee = guaranteeOf(workload, { ...workloadOptions(workload), ...run?.plan.workload.options })
   const checked = checkFor(guarantee, history, { ...options, run })
   const { cause, outcome = 'valid' } = run?.outcome ?? {}
   const notes = [
     ...checked.notes,
-    ...(run === undefined && guarantee
-      ? [`no ${files.plan} is beside it, so the default options of ${workload} apply`]
+    ...(run === undefined && keyValueModelOf(workload) === undefined
+      ? [`no ${files.plan} is beside it, so the default options of ${name} apply`]
       : []),
     ...(checked.verdict === 'valid' && !['valid', 'illegal'].includes(outcome)
       ? [`the run ended as ${outcome}: ${cause}`]
@@ -42,30 +45,33 @@ function runAt(path: string): RunCheckOptions['run'] {
   return existsSync(join(dir, files.plan)) ? readSmallFiles(dir) : undefined
 }
 
-function checkFor(guarantee: Guarantee | undefined, history: History, options: RunCheckOptions): CheckedHistory {
-  if (guarantee === undefined) return checkHistory(history, options)
-  const { byModel } = guarantee
-  if (byModel === undefined) return checkGuarantee(guarantee, history, options)
-  const { adapt = (event) => event } = byModel
-  const isolation = options.isolation ?? byModel.isolation
-  const checked = checkHistory({ ...history, events: history.events.map(adapt) }, { ...options, isolation })
-  const found = checked.verdict === 'valid' ? guarantee.beyondModel?.(operationsOf(history.events)) : undefined
-  if (found === undefined) return checked
-  return checkGuarantee({ ...guarantee, violation: () => found }, history, { ...options, isolation: undefined })
+/** The checker's own command handles its models, because it has options and a page for them. */
+function checkFor({ model, ...own }: Guarantee, history: History, options: RunCheckOptions): CheckedHistory {
+  if (model === undefined) return checkOwn(own, history, options)
+  const events = model.adapt ? history.events.map(model.adapt) : history.events
+  const checked = checkHistory({ ...history, events }, { ...options, isolation: options.isolation ?? model.isolation })
+  if (checked.verdict !== 'valid' || own.check === undefined || isInterrupted(options)) return checked
+  const further = checkOwn(own, history, { ...options, isolation: undefined })
+  return further.verdict === 'valid' ? checked : further
 }
 
-/** For guarantees that are no model of the checker. They are about all operations, and need the final reads. */
-function checkGuarantee(guarantee: Guarantee, history: History, options: RunCheckOptions): CheckedHistory {
-  const { initial, isolation, key, run } = options
+function isInterrupted({ run }: RunCheckOptions): boolean {
+  return run !== undefined && (run.outcome?.verdict ?? 'unchecked') === 'unchecked'
+}
+
+/** For the part of a guarantee that is code of the workload. It is about all operations, and needs the final reads. */
+function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptions): CheckedHistory {
+  const { initial, isolation, key } = options
   const operations = operationsOf(history.events)
   const ownKey = operations[0]?.invocation.key
-  const isInterrupted = run !== undefined && (run.outcome?.verdict ?? 'unchecked') === 'unchecked'
-  const { anomaly, checker, verdict: found } = decideGuarantee(guarantee, operations, isInterrupted)
+  const run = { events: history.events, recorded: operations, isInterrupted: isInterrupted(options) }
+  const { anomaly, checker, problem, verdict: found } = decide(guarantee, run)
+  if (problem !== undefined) throw new WorkloadError(problem)
   const verdict = found === 'unchecked' ? 'unknown' : found
   const ignored = Object.entries({ initial, isolation, key: key === ownKey ? undefined : key }).filter(
     ([, value]) => value !== undefined,
   )
-  const why = isInterrupted ? 'the run ended before its final reads' : 'the history does not show'
+  const why = run.isInterrupted ? 'the run ended before its final reads' : 'the history does not show'
   return {
     verdict,
     model: history.model,
@@ -85,7 +91,7 @@ function checkGuarantee(guarantee: Guarantee, history: History, options: RunChec
             weaker: undefined,
           }
         : undefined,
-    advice: verdict === 'unknown' ? [`Undecided: ${why}${isInterrupted ? '' : ` whether ${guarantee.text}`}.`] : [],
+    advice: verdict === 'unknown' ? [`Undecided: ${why}${run.isInterrupted ? '' : ` whether ${guarantee.text}`}.`] : [],
     notes: [
       ...history.notes,
       `the guarantee is: ${guarantee.text}`,

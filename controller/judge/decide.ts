@@ -1,229 +1,79 @@
-/** What the checker says of the history of a run: its verdict and, for an illegal one, the operations that show it. */
-import {
-  adviseUnknown,
-  type CheckOptions,
-  check,
-  diagnose,
-  kvCheckInput,
-  type PartitionResult,
-  type UnknownAdvice,
-} from 'porcupine-ts'
-import { HistoryError, type HistoryEvent, type Matched, type RecordedOperation } from 'porcupine-ts/formats'
-import { type KvModel, models } from 'porcupine-ts/models'
-import { proofOf } from 'porcupine-ts/visualize'
-import { lookUp, UsageError } from '../../cluster/usage.ts'
-import type { Plan } from '../../nemesis/plan.ts'
-import type { ShownOperation } from '../../results/store/operations.ts'
-import { describeValue, operationsOf, shownOperation } from '../../results/store/operations.ts'
-import type { Anomaly, Outcome } from '../../results/store/outcome.ts'
-import { countsOf, lostAppends } from '../../results/store/statistics.ts'
-import { batchesOf, eventsOf } from '../../workloads/batches.ts'
-import type { Workload } from '../../workloads/workload.ts'
-import { type Guarantee, resultOf } from '../../workloads/workload.ts'
+/** Checks the history of a run for the guarantee of its workload. A run and `check RUN` both decide here. */
+import type { CheckOptions } from 'porcupine-ts'
+import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
+import { isModelName, type KvModel, modelNamed } from 'porcupine-ts/models'
+import { UsageError } from '../../cluster/usage.ts'
+import { shownOperation } from '../../results/store/operations.ts'
+import type { Anomaly } from '../../results/store/outcome.ts'
+import { countsOf } from '../../results/store/statistics.ts'
+import { type Finding, opOf, type Violation } from '../../workloads/checking/op.ts'
+import { type Guarantee, keyValueModelOf, violationOf } from '../../workloads/definition/guarantee.ts'
+import { WorkloadError } from '../../workloads/definition/guard.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
+import { decideKeyValue, type Verdict } from './key-value.ts'
 
-/** If the checker has not decided a batch of keys within these limits, its verdict is `unknown`. */
-const checkLimits = { maxConfigurations: 20_000_000, timeLimitMs: 60_000 }
-/** How many undecided keys the outcome describes. */
-const maxUndecided = 3
-
-/** The checker's part of an outcome. */
-export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'checker' | 'counts'> & {
-  /** The reason if the history could not be checked. */
-  readonly problem?: string
+export interface RunHistory {
+  readonly events: readonly HistoryEvent[]
+  /** The operations of these events. */
+  readonly recorded: readonly Matched[]
+  /** The final reads are missing, so only a model of the checker can be checked. */
+  readonly isInterrupted: boolean
 }
 
-type RunInput = ReturnType<typeof kvCheckInput>
+/** A violation shows at most this many operations. */
+const maxShown = 50
+
+/** `limits` apply to the model of a key-value store. */
+export function decide(guarantee: Guarantee, history: RunHistory, limits?: CheckOptions): Verdict {
+  const { model, ...own } = guarantee
+  if (model === undefined || !isModelName(model.name)) return decideByOperations(guarantee, history)
+  const verdict = decideKeyValue(model.name, history.events, limits, history.recorded)
+  return verdict.verdict === 'valid' && own.check ? decideByOperations(own, history) : verdict
+}
 
 /** Returns the model that a session checks its history against during the run. */
-export function watchedModel(plan: Plan, { guarantee, model }: Workload): KvModel {
-  if (guarantee === undefined) return lookUp('model', models, model)
+export function watchedModel(workload: Workload): KvModel {
+  const name = keyValueModelOf(workload)
+  if (name !== undefined) return modelNamed(name)
   throw new UsageError({
-    given: `--fail-fast with the workload '${plan.workload.name}'`,
-    expected: 'a workload that is checked for linearizability, which shows anomalies during the run',
+    given: `--fail-fast with the workload '${workload.name}'`,
+    expected: 'a workload for a key-value store, which shows anomalies during the run',
     type: 'the command without --fail-fast',
   })
 }
 
-/** Checks a history against the model with this name. `recorded` are the operations of the same events. */
-export function decide(
-  model: string,
-  events: readonly HistoryEvent[],
-  limits: CheckOptions = checkLimits,
-  recorded: readonly Matched[] = operationsOf(events),
-): Verdict {
+function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: RunHistory): Verdict {
   const startMs = performance.now()
   const counts = countsOf(recorded)
-  const checker = { configurations: 0, ms: 0, partitions: 0 }
-  const undecided: UnknownAdvice[] = []
+  const spent = () => ({ counts, checker: { configurations: 0, ms: performance.now() - startMs, partitions: 1 } })
+  const { check, ...byModel } = guarantee
+  let found: Finding
   try {
-    const batches = batchesOf(recorded)
-    for (const batch of batches) {
-      // A single batch gets the raw events, so that the checker can report events that cannot be paired.
-      const input = kvCheckInput(model, null, batches.length === 1 ? events : eventsOf(batch))
-      const { partitions, explored } = check(input.model, input.operations, limits)
-      checker.configurations += explored
-      checker.partitions += partitions.length
-      checker.ms = performance.now() - startMs
-      const illegal = partitions.find(({ verdict }) => verdict === 'illegal')
-      if (illegal !== undefined) {
-        const run = { model, events, recorded }
-        const anomaly = differing(run) ?? tellingAnomaly(lostAppend(run) ?? { input, illegal }, input, events)
-        return { counts, verdict: 'illegal', checker, anomaly }
-      }
-      const unknown = partitions.filter(({ verdict }) => verdict === 'unknown')
-      undecided.push(...unknown.slice(0, maxUndecided - undecided.length).map(adviseUnknown))
-    }
+    found = violationOf(isInterrupted ? byModel : guarantee, recorded.map(opOf))
   } catch (error) {
-    if (!(error instanceof HistoryError)) throw error
-    return { counts, checker, verdict: 'unchecked', problem: `the history contradicts itself: ${error.message}` }
+    if (!(error instanceof WorkloadError)) throw error
+    return { ...spent(), verdict: 'unchecked', problem: error.message }
   }
-  return undecided.length === 0
-    ? { counts, verdict: 'valid', checker }
-    : { counts, verdict: 'unknown', checker, undecided }
+  if (typeof found === 'object')
+    return { ...spent(), verdict: 'illegal', anomaly: anomalyOf(found, guarantee, recorded) }
+  return { ...spent(), verdict: isInterrupted && check ? 'unchecked' : found === 'undecided' ? 'unknown' : 'valid' }
 }
 
-interface RecordedRun {
-  readonly model: string
-  readonly events: readonly HistoryEvent[]
-  readonly recorded: readonly Matched[]
-}
-
-/** An illegal key, and a part of the history that has all of its operations. */
-interface IllegalKey {
-  readonly input: RunInput
-  readonly illegal: PartitionResult<RecordedOperation>
-}
-
-/** A difference between replicas counts only if the last reads show it for this long. Until then, they may catch up. */
-const lastingUs = 5_000_000
-
-/**
- * The checker meets short keys first. Their anomaly may have no name; or it may look like a stale read although a change
- * was lost, if the answers have no versions. So a few more keys of `input` are searched for one that says more.
- */
-function tellingAnomaly(first: IllegalKey, input: RunInput, events: readonly HistoryEvent[]): Anomaly {
-  const hasVersions = input.operations.some(({ output }) => output?.version !== undefined)
-  const isVague = ({ class: kind }: Anomaly) => kind === 'no order' || (kind === 'stale read' && !hasVersions)
-  let [{ operations }, next, best] = [input, first.illegal, anomalyOf(first, events)]
-  for (let keys = 1; keys < 5 && isVague(best); keys++) {
-    const { key } = next
-    operations = operations.filter((each) => each.input.key !== key)
-    const { partitions } = check(input.model, operations, { maxConfigurations: 1_000_000 })
-    const found = partitions.find(({ verdict }) => verdict === 'illegal')
-    if (found === undefined) return best
-    next = found
-    const anomaly = anomalyOf({ input, illegal: next }, events)
-    if (
-      best.class === 'no order' ||
-      ['lost acknowledged write', 'lost update', 'split-brain CAS'].includes(anomaly.class ?? '')
-    )
-      best = anomaly
-  }
-  return best
-}
-
-/** A key whose value differs between nodes for good. This matters more than the anomaly that the checker meets first. */
-function differing(run: RecordedRun): Anomaly | undefined {
-  const { events, recorded } = run
-  const lastChange = events.findLastIndex(({ f }) => f !== 'read')
-  const reads = recorded.filter(
-    ({ invocation, completion }) => invocation.index > lastChange && completion?.type === 'ok',
+function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly Matched[]): Anomaly {
+  const { arrows, confirmed = false, kind, operations } = violation
+  const indexes = (arrows ? operations : operations.slice(0, maxShown)).map(({ index }) => index)
+  const wanted = new Set(indexes)
+  const byIndex = new Map(
+    recorded.filter(({ invocation }) => wanted.has(invocation.index)).map((op) => [op.invocation.index, op]),
   )
-  for (const [key = '', ofKey] of Map.groupBy(reads, ({ invocation }) => invocation.key)) {
-    const nodes = [...Map.groupBy(ofKey, ({ invocation }) => invocation.node).values()].map(lastAnswer)
-    const lastedUs = Math.min(...nodes.map(({ toUs }) => toUs)) - Math.max(...nodes.map(({ fromUs }) => fromUs))
-    if (new Set(nodes.map(({ answer }) => answer)).size < 2 || lastedUs < lastingUs) continue
-    const illegal = illegalAfter(run, key, lastChange)
-    if (illegal === undefined) continue
-    const anomaly = anomalyOf(illegal, events)
-    const answers = nodes.map(({ text }) => text).sort()
-    const sentence =
-      `the replicas of ${key} differed for the last ${Math.floor(lastedUs / 1e6)} s, without any write: ` +
-      `${answers.join(', ')}. ${anomaly.sentence}`
-    return { ...anomaly, class: 'replicas that differ', sentence }
-  }
-  return undefined
-}
-
-/** The last answer of a node, and since when and until when it gave no other one. */
-function lastAnswer(reads: readonly Matched[]) {
-  const answers = reads.map((read) => JSON.stringify(resultOf(read)))
-  const answer = answers.at(-1)
-  const first = reads[answers.findLastIndex((each) => each !== answer) + 1]
-  const last = reads.at(-1)
+  const core = indexes.flatMap((index) => byIndex.get(index) ?? []).map(shownOperation)
   return {
-    answer,
-    text: `${last?.invocation.node} says ${describeValue(last && resultOf(last))}`,
-    fromUs: first?.invocation.timeUs ?? 0,
-    toUs: last?.invocation.timeUs ?? 0,
-  }
-}
-
-/**
- * A key whose final reads lack acknowledged appends, as a lost write matters more than the anomaly that the checker
- * happens to meet first.
- */
-function lostAppend(run: RecordedRun): IllegalKey | undefined {
-  const { example } = lostAppends(run.recorded)
-  return example && illegalAfter(run, example.key, example.lastAppend)
-}
-
-/**
- * Checks a key without the reads before its last change, so that the final ones are named. Reads change nothing, so a
- * history that is illegal without some of them is also illegal with them.
- */
-function illegalAfter({ model, recorded }: RecordedRun, key: string, lastChange: number): IllegalKey | undefined {
-  const input = kvCheckInput(model, null, eventsOf(recorded.filter(({ invocation }) => invocation.key === key)))
-  const those = input.operations.filter(({ id, input: { f } }) => f !== 'read' || id > lastChange)
-  const illegal = check(input.model, those, checkLimits).partitions.find(({ verdict }) => verdict === 'illegal')
-  return illegal && { input, illegal }
-}
-
-/** The last reads of an interrupted run are missing, so it is not judged. */
-export function decideGuarantee(guarantee: Guarantee, operations: readonly Matched[], isInterrupted: boolean): Verdict {
-  const startMs = performance.now()
-  const found = isInterrupted ? undefined : guarantee.violation(operations)
-  const violation = found === 'undecided' ? undefined : found
-  const verdict = found === 'undecided' ? 'unknown' : found === undefined ? 'valid' : 'illegal'
-  return {
-    counts: countsOf(operations),
-    verdict: isInterrupted ? 'unchecked' : verdict,
-    checker: { configurations: 0, ms: performance.now() - startMs, partitions: 1 },
-    ...(violation === undefined
-      ? {}
-      : {
-          anomaly: {
-            key: violation.operations[0]?.invocation.key ?? '',
-            sentence: violation.text,
-            class: violation.kind,
-            core: violation.operations.map(shownOperation),
-            guarantee: guarantee.text,
-            ...(violation.arrows && { arrows: violation.arrows }),
-            confirmed: violation.confirmed ?? false,
-          },
-        }),
-  }
-}
-
-function anomalyOf({ input, illegal }: IllegalKey, events: readonly HistoryEvent[]): Anomaly {
-  const { kind, text, shown, mentioned, core, confirmed, weaker } = diagnose(input, illegal)
-  const show = (operation: RecordedOperation): ShownOperation => shownAs(operation, events)
-  const proof = confirmed ? proofOf(input.model, core, shown) : undefined
-  return {
-    key: illegal.key ?? '',
-    sentence: text,
-    ...(kind === undefined ? {} : { class: kind }),
-    core: shown.map(show),
-    mentioned: mentioned.map((operation) => shown.indexOf(operation)),
-    ...(proof === undefined ? {} : { proof }),
+    key: core[0]?.key ?? '',
+    sentence: violation.text,
+    class: kind,
+    core,
+    guarantee: text,
+    ...(arrows && { arrows }),
     confirmed,
-    ...(weaker === undefined ? {} : { weaker }),
   }
-}
-
-/** Returns the operation as recorded in the history. In a core, part of its answer may have been removed. */
-function shownAs({ id, completedAt }: RecordedOperation, events: readonly HistoryEvent[]): ShownOperation {
-  const invocation = events[id]
-  if (!invocation) throw new Error(`the history has no event ${id}`)
-  return shownOperation({ invocation, completion: completedAt === undefined ? undefined : events[completedAt] })
 }

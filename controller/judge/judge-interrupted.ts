@@ -12,8 +12,8 @@ import type { LoadedRun } from '../../results/store/run.ts'
 import { DamagedRunError, files, readRun, writeOutcome } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { workloadNamed } from '../../workloads/index.ts'
-import { decide } from './decide.ts'
 import { judge } from './judge.ts'
+import { decideKeyValue } from './key-value.ts'
 
 /** Reads the list of runs, and judges those that were interrupted. */
 export function readJudgedRows(root: string): RunRow[] {
@@ -73,7 +73,7 @@ export function readJudged(dir: string): LoadedRun {
     throw new DamagedRunError(`${join(dir, files.outcome)} is damaged: a new report would say less than the stored one`)
   const { anomaly } = outcome ?? {}
   if (!header || !outcome || !anomaly || anomaly.proof || anomaly.guarantee) return run
-  const { proof, core = [] } = decide(header.model, history).anomaly ?? {}
+  const { proof, core = [] } = decideKeyValue(header.model, history).anomaly ?? {}
   const isSame = core.map(({ callUs }) => callUs).join() === anomaly.core.map(({ callUs }) => callUs).join()
   return proof && isSame ? { ...run, outcome: { ...outcome, anomaly: { ...anomaly, proof } } } : run
 }

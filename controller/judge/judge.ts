@@ -10,9 +10,11 @@ import { type Explanation, whyOf } from '../../results/report/why.ts'
 import { operationsOf } from '../../results/store/operations.ts'
 import type { Outcome, OutcomeName } from '../../results/store/outcome.ts'
 import { faultCounts, lostAppends } from '../../results/store/statistics.ts'
-import type { Guarantee, Workload } from '../../workloads/workload.ts'
+import { type Guarantee, guaranteeOf } from '../../workloads/definition/guarantee.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
 import type { SessionResult } from '../session/session.ts'
-import { decide, decideGuarantee, type Verdict } from './decide.ts'
+import { decide } from './decide.ts'
+import type { Verdict } from './key-value.ts'
 
 /** A run with fewer `ok` ops than this number, or this share of all ops, is `vacuous`. */
 const fewOks = 50
@@ -43,13 +45,10 @@ export interface Conditions {
 
 export function judge(plan: Plan, workload: Workload, result: SessionResult, conditions: Conditions = {}): Outcome {
   const { lagMs, audited = {}, kept = '', limits } = conditions
-  const { model, guarantee: own } = workload
-  const guarantee = typeof own === 'function' ? own(plan.workload.options) : own
+  const guarantee = guaranteeOf(workload, plan.workload.options)
   const recorded = operationsOf(result.history)
-  const { problem, ...verdict } =
-    guarantee === undefined
-      ? decide(model, result.history, limits, recorded)
-      : decideGuarantee(guarantee, recorded, result.isInterrupted)
+  const { history, isInterrupted } = result
+  const { problem, ...verdict } = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
   const { evidence } = result
   const findings: Finding[] = [
     ...anomalyFindings(verdict, recorded),
@@ -60,6 +59,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(audited.invariant ? [finding('invariant', audited.invariant.sentence)] : []),
     ...unknownFindings(verdict, guarantee),
     ...(problem === undefined ? vacuousFindings(verdict, plan, result) : []),
+    ...(workload.trial === undefined ? untriedFindings(recorded) : []),
   ]
   const [worst] = findings
   const { core = [], mentioned, class: kind } = verdict.anomaly ?? {}
@@ -74,7 +74,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...verdict,
     ...withoutFlapping(audited),
     outcome: worst?.outcome ?? 'valid',
-    cause: worst?.cause ?? `${validCause(plan, verdict, evidence)}: ${guarantee?.text ?? linearizability}`,
+    cause: worst?.cause ?? `${validCause(plan, verdict, evidence)}: ${guarantee.text}`,
     ...explanation,
     ...(result.recovery ? { recovery: result.recovery } : {}),
     nodes: result.nodes,
@@ -218,11 +218,11 @@ function recoveryFindings({ recovery, unread }: SessionResult): Finding[] {
   ]
 }
 
-function unknownFindings({ verdict, checker, undecided }: Omit<Verdict, 'problem'>, guarantee?: Guarantee): Finding[] {
+function unknownFindings({ verdict, checker, undecided }: Omit<Verdict, 'problem'>, guarantee: Guarantee): Finding[] {
   if (verdict !== 'unknown') return []
-  if (guarantee) return [finding('unknown', `it could not be decided in time whether ${guarantee.text}`)]
+  if (undecided === undefined) return [finding('unknown', `it could not be decided whether ${guarantee.text}`)]
   const cause = `the checker gave up after ${checker.configurations.toLocaleString('en-US')} configurations over ${checker.partitions} keys`
-  const [first] = undecided ?? []
+  const [first] = undecided
   return [finding('unknown', first === undefined ? cause : `${cause}. ${first.text}`)]
 }
 
@@ -267,6 +267,15 @@ function vacuousFindings({ counts, verdict }: Omit<Verdict, 'problem'>, plan: Pl
   })
 }
 
+/** Without a trial before the run, a mistake in one operation of a definition shows only here. */
+function untriedFindings(recorded: readonly Matched[]): Finding[] {
+  return [...Map.groupBy(recorded, ({ invocation }) => invocation.f)].flatMap(([f, ops]) => {
+    if (ops.some(({ completion }) => completion?.type === 'ok')) return []
+    const error = ops.findLast(({ completion }) => completion?.error !== undefined)?.completion?.error
+    return finding('vacuous', `${f} never succeeded in ${plural(ops.length, 'attempt')}; the last error was: ${error}`)
+  })
+}
+
 /** Counts the seconds from the first fault to the end of the last one, and those of them in which an op was answered. */
 function servedUnderFaults(
   evidence: readonly FaultEvidence[],
@@ -285,8 +294,6 @@ function servedUnderFaults(
     seconds: last - first + 1,
   }
 }
-
-const linearizability = 'each key behaved as a single copy, in an order that respects real time'
 
 function validCause(plan: Plan, { counts }: Omit<Verdict, 'problem'>, evidence: readonly FaultEvidence[]): string {
   const faults = evidence.some(({ effect }) => effect !== undefined)

@@ -7,7 +7,7 @@ import { isObject } from '../../cluster/schema.ts'
 import { nearest, UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { longestMs } from '../../nemesis/plan-schema.ts'
-import type { Workload } from '../../workloads/workload.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../plan/draw-plan.ts'
 
 type Settings = Omit<PlanOptions, 'seed' | 'system' | 'workload' | 'faults' | 'isSimulated' | 'inline'>

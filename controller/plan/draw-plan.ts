@@ -2,6 +2,7 @@
  * Draws the plan of a run, real or simulated. Given options take precedence over the settings of the bug or system, and those over the
  * defaults.
  */
+
 import { seededRandom } from '../../cluster/random.ts'
 import { type KnownBug, optionsToStore, readOptions } from '../../cluster/settings.ts'
 import type { SystemKind, UnsupportedFaults } from '../../cluster/system-kind.ts'
@@ -11,7 +12,8 @@ import { type DrawFaultsOptions, drawFaults } from '../../nemesis/draw.ts'
 import { type Plan, planVersion } from '../../nemesis/plan.ts'
 import { faults, parseFault } from '../../nemesis/registry.ts'
 import { drawScenarios } from '../../nemesis/scenarios.ts'
-import { optionsFor, workloadNamed, workloadOptions, workloadsFor } from '../../workloads/index.ts'
+import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'
+import { workloadNamed, workloadsFor } from '../../workloads/index.ts'
 import { promisedIsolation } from './expected-isolation.ts'
 import { type Inline, requireLinux, systemNamed } from './parts.ts'
 
@@ -147,7 +149,14 @@ export function drawPlan(options: PlanOptions): Plan {
     },
     workload: {
       name: workload,
-      options: workloadOptions(workload, optionsFor(workload, system.operations, workloadGiven)),
+      options: workloadOptions(
+        workloadNamed(workload),
+        optionsFor(
+          workloadNamed(workload),
+          { operations: system.operations, others: workloadsFor(system.operations) },
+          workloadGiven,
+        ),
+      ),
     },
     clients,
     durationMs,

@@ -5,7 +5,7 @@ import { systems } from '../../cluster/systems/index.ts'
 import { readDefinition } from '../../cluster/systems/load.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { faults as builtInFaults } from '../../nemesis/registry.ts'
-import type { Workload } from '../../workloads/workload.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
 import { asUsage, type Inline, inlineSystem, systemOfDefinition } from './parts.ts'
 
 export interface Objects {

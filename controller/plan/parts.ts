@@ -13,8 +13,8 @@ import { externalSystem } from '../../cluster/third-party/external-system.ts'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { faults } from '../../nemesis/registry.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
 import { workloadNamed } from '../../workloads/index.ts'
-import type { Workload } from '../../workloads/workload.ts'
 import { withUserModules } from './user-modules.ts'
 
 export interface Parts {

@@ -4,7 +4,8 @@ import { UsageError } from '../../cluster/usage.ts'
 import { faultNamed, faults } from '../../nemesis/registry.ts'
 import { drawFaultMix } from '../../nemesis/swarm.ts'
 import { caseCount } from '../../scripts/case-count.ts'
-import { workloadOptions } from '../../workloads/index.ts'
+import { workloadOptions } from '../../workloads/definition/options.ts'
+import { workloadNamed } from '../../workloads/index.ts'
 import { drawSimPlan, type SimPlanOptions } from './vary-plan.ts'
 
 type SwarmOptions = Omit<SimPlanOptions, 'isSwarm'>
@@ -22,7 +23,7 @@ test('the same seed draws the same run, and another seed draws another one', () 
 test('a run is plain data with complete and valid options', () => {
   for (const run of swarm.slice(0, caseCount(swarm.length))) {
     expect(JSON.parse(JSON.stringify(run))).toEqual(run)
-    expect(workloadOptions(run.workload.name, run.workload.options)).toEqual(run.workload.options)
+    expect(workloadOptions(workloadNamed(run.workload.name), run.workload.options)).toEqual(run.workload.options)
     expect(new Set(run.faults.map(({ id }) => id)).size).toBe(run.faults.length)
     for (const { fault, target } of run.faults) {
       expect(Object.keys(faultNamed(fault).picks)).toContain(target.pick)

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { opsAtMost, pageData } from '../../results/report/data.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import { operationsOf } from '../../results/store/operations.ts'
-import { decide } from '../judge/decide.ts'
+import { decideKeyValue } from '../judge/key-value.ts'
 import { historyLimits, limitReached } from './history-limits.ts'
 
 test.each([
@@ -26,7 +26,7 @@ test('the anomaly of a long run is found in a later batch, and its page keeps al
     return { index, timeUs: index, process: 0, type, f: 'read', key, output }
   })
   const operations = operationsOf(history)
-  const verdict = decide('cas-register', history, undefined, operations)
+  const verdict = decideKeyValue('cas-register', history, undefined, operations)
   expect(verdict).toMatchObject({
     verdict: 'illegal',
     counts: { ok: length },

@@ -19,6 +19,7 @@ import { brokeAt, type Failure, isNear, nearest, type StoredMessage } from '../.
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { createRun, maskedOutcome, runName, StoreError } from '../../results/store/store.ts'
 import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'
+import { misspellingNotes } from '../../workloads/index.ts'
 import { watchedModel } from '../judge/decide.ts'
 import { judge } from '../judge/judge.ts'
 import { isolationNotes } from '../plan/expected-isolation.ts'
@@ -75,7 +76,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   const plan = { ...given, system: { ...given.system, options: storedOptions(given.system.options) } }
   const parts = options.parts ?? partsOf(plan)
   const { system: kind, workload } = parts
-  const failFast = options.failFast === true ? { failFast: watchedModel(plan, workload) } : {}
+  const failFast = options.failFast === true ? { failFast: watchedModel(workload) } : {}
   const systemOptions = { ...plan.system.options, ...(plan.system.bug === undefined ? {} : { bug: plan.system.bug }) }
   const systemVersion = asUsage(plan.system.name, () =>
     kind.prepare?.(
@@ -110,7 +111,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     logDirectory: stored.logs,
     clock,
     seed: plan.seed,
-    workload: plan.workload.name,
+    workload,
     faults: faultsOf(plan).map(({ fault }) => fault),
   })
   const dismissCleaner = cleanAfterDeath(stored.dir)
@@ -126,7 +127,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   lag.enable()
   const history = stored.historyWriter({
     workload: plan.workload.name,
-    model: workload.model,
+    model: workload.modelName,
     seed: plan.seed,
     version,
   })
@@ -199,6 +200,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
       ...(kind.definitionWarnings?.() ?? []),
       ...isolationNotes(kind, plan),
       ...judgement.notes,
+      ...misspellingNotes(workload, kind.operations),
       ...(judgement.outcome === 'illegal' ? settingNotes(plan, kind) : []),
       ...uncleaned,
     ]

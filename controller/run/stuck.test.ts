@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Request } from '../../cluster/operation.ts'
+import type { Request, TxnPart } from '../../cluster/operation.ts'
 import { Scheduler } from '../../cluster/sim/scheduler.ts'
 import type { NodeStatus } from '../../cluster/system.ts'
 import { faults } from '../../nemesis/registry.ts'
@@ -38,7 +38,7 @@ function run(describe: (isLate: () => boolean) => Cluster) {
     if (request.f === 'read')
       return workload === 'append' ? listOf(request.key).join('') || null : [...listOf(request.key)]
     if (request.f !== 'txn') return void listOf(request.key).push('value' in request && request.value)
-    return request.value.map(([f, key, item]) => [
+    return (request.value as TxnPart[]).map(([f, key, item]) => [
       f,
       key,
       f === 'r' ? [...listOf(key)] : listOf(key).push(item) && item,

@@ -1,13 +1,14 @@
 /** The clients of a session. They run one generator after another, and record all operations in one history. */
+import type { HistoryEvent } from 'porcupine-ts/formats'
 import { setDeadline } from '../../cluster/deadline.ts'
 import type { Cancel, Clock } from '../../cluster/env.ts'
 import type { LeaderTracker } from '../../cluster/events.ts'
 import { seededRandom } from '../../cluster/random.ts'
 import type { System } from '../../cluster/system.ts'
 import type { Plan } from '../../nemesis/plan.ts'
-import type { Generator } from '../../workloads/generator.ts'
-import type { History } from '../../workloads/history.ts'
-import { type Interpretation, interpret } from '../../workloads/interpreter.ts'
+import type { History } from '../../workloads/clients/history.ts'
+import { type Interpretation, interpret } from '../../workloads/clients/interpreter.ts'
+import type { Generator } from '../../workloads/generators/generator.ts'
 
 export interface ClientsOptions {
   readonly plan: Plan
@@ -32,6 +33,10 @@ export class Clients {
   readonly #options: ClientsOptions
   #interpreter: Interpretation | undefined
   #cancelDeadline: Cancel = () => undefined
+  /** Called when the present work has ended. */
+  #atEnd: (() => void)[] = []
+  /** Waits for a successful op of one of the clients that have begun an op since. */
+  #awaited: { readonly served: () => void; readonly begun: Set<number | undefined> } | undefined
 
   constructor(options: ClientsOptions) {
     this.#options = options
@@ -49,7 +54,10 @@ export class Clients {
       random: seededRandom(plan.seed).fork('interpreter'),
       done: () => {
         this.#cancelDeadline()
+        this.#interpreter = undefined
+        const waiting = this.#atEnd.splice(0)
         done()
+        for (const each of waiting) each()
       },
     })
     if (limitMs !== undefined) this.#stopAfter(limitMs, needsMoreTime)
@@ -59,6 +67,32 @@ export class Clients {
   stop(): void {
     this.#cancelDeadline()
     this.#interpreter?.stop()
+  }
+
+  /** Stops the clients, and calls `done` as soon as no op is open. */
+  finish(done: () => void): void {
+    this.#awaited = undefined
+    if (this.#interpreter === undefined) return done()
+    this.#atEnd.push(done)
+    this.stop()
+  }
+
+  /** Calls `served` when an op succeeds that begins from now on, or when the clients have no ops left. */
+  awaitOp(served: () => void): void {
+    if (this.#interpreter === undefined) return served()
+    const awaited = { served, begun: new Set<number | undefined>() }
+    this.#awaited = awaited
+    this.#atEnd.push(() => this.#awaited === awaited && served())
+  }
+
+  /** Must be called with each event of the history. */
+  observe({ client, type }: HistoryEvent): void {
+    const awaited = this.#awaited
+    if (type === 'invoke') awaited?.begun.add(client)
+    if (type !== 'ok' || !awaited?.begun.has(client)) return
+    this.#awaited = undefined
+    // Not synchronously, because a client is recording this event.
+    this.#options.clock.after(0, awaited.served)
   }
 
   #stopAfter(limitMs: number, needsMoreTime: Work['needsMoreTime']): void {

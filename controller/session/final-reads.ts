@@ -1,14 +1,14 @@
 /** The reads after the faults: of every key, again where a read got no response, and then at every replica. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Clock } from '../../cluster/env.ts'
-import type { Request } from '../../cluster/operation.ts'
 import { seededRandom } from '../../cluster/random.ts'
 import { type System, servingNodesOf } from '../../cluster/system.ts'
 import { type Baseline, probesOf, refusingCount } from '../../nemesis/baseline.ts'
 import type { Plan } from '../../nemesis/plan.ts'
-import { type Generator, inBatches, keysPerBatch } from '../../workloads/generator.ts'
-import { readReplicas } from '../../workloads/replicas.ts'
-import type { Workload } from '../../workloads/workload.ts'
+import { keyValueModelOf } from '../../workloads/definition/guarantee.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
+import { type Generator, inBatches, keysPerBatch } from '../../workloads/generators/generator.ts'
+import { readReplicas } from '../../workloads/generators/replicas.ts'
 import type { Parts } from '../plan/parts.ts'
 import type { Clients } from './clients.ts'
 
@@ -23,7 +23,7 @@ export interface FinalReadsOptions {
    * The operations of a third-party system. Absent for the nodes of this project. The session observes such a system
    * before the first fault, and repeats final reads until the recovery time is over.
    */
-  readonly thirdParty?: { readonly operations: readonly Request['f'][] } | undefined
+  readonly thirdParty?: { readonly operations: readonly string[] } | undefined
 }
 
 /** Maximum duration of one round of final ops, unless the history has more keys than one batch. */
@@ -91,15 +91,15 @@ export class FinalReads {
     const random = seededRandom(plan.seed).fork(label)
     const generator = this.#workload.final?.(plan.workload.options, random, events, servingNodesOf(system).length)
     if (!generator) return done()
-    // For these workloads, a system has recovered only when its nodes have converged.
-    const limitMs = this.#workload.guarantee === undefined ? finalMs : plan.recoveryMs
+    // For other workloads, a system has recovered only when its nodes have converged.
+    const limitMs = keyValueModelOf(this.#workload) !== undefined ? finalMs : plan.recoveryMs
     this.#clients.run({ generator, opTimeoutMs, limitMs, needsMoreTime: this.#watchProgress() }, done)
   }
 
-  /** Workloads with their own guarantee choose their last reads themselves. */
+  /** Other workloads than those of key-value stores choose their last reads themselves. */
   #compareReplicas(done: () => void): void {
     const { system, comparesReplicas = false } = this.#options
-    if (!comparesReplicas || this.#isInterrupted() || this.#workload.guarantee !== undefined) return done()
+    if (!comparesReplicas || this.#isInterrupted() || keyValueModelOf(this.#workload) === undefined) return done()
     const nodes = servingNodesOf(system)
     const generator = inBatches([...this.#clients.history.opsByKey.keys()], (keys) => readReplicas(keys, nodes))
     const needsMoreTime = this.#watchProgress()

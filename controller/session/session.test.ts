@@ -7,8 +7,9 @@ import { Scheduler } from '../../cluster/sim/scheduler.ts'
 import { SimSystem } from '../../cluster/sim/system.ts'
 import type { Controls, System, SystemEvent } from '../../cluster/system.ts'
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
-import { keysPerBatch } from '../../workloads/generator.ts'
-import { workloadOptions, workloads } from '../../workloads/index.ts'
+import { workloadOptions } from '../../workloads/definition/options.ts'
+import { keysPerBatch } from '../../workloads/generators/generator.ts'
+import { workloadNamed, workloads } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
 import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
 import { partsOf, requireSimulated } from '../plan/parts.ts'
@@ -39,7 +40,10 @@ test('a shortened run heals its faults, recovers, reads all keys and is valid', 
 })
 
 test('the final reads of a run with thousands of keys take as long as a healthy system needs', () => {
-  const workload = { name: 'register', options: workloadOptions('register', { rate: 0, keys: 1, opsPerKey: 1 }) }
+  const workload = {
+    name: 'register',
+    options: workloadOptions(workloadNamed('register'), { rate: 0, keys: 1, opsPerKey: 1 }),
+  }
   const run = began(
     { system: 'single-copy', durationMs: 25_000, faults: [] },
     { clients: 1, workload },

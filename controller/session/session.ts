@@ -8,14 +8,16 @@ import type { KvModel } from 'porcupine-ts/models'
 import { type HistoryAlarm, HistoryMonitor } from 'porcupine-ts/monitor'
 import type { Cancel } from '../../cluster/env.ts'
 import { LeaderTracker } from '../../cluster/events.ts'
+import { apiOperations } from '../../cluster/program-api.ts'
 import { seededRandom } from '../../cluster/random.ts'
 import type { NodeId, NodeStatus, SystemEvent } from '../../cluster/system.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
 import type { FaultEvidence, PlannedFault, Recovery } from '../../nemesis/plan.ts'
 import { isAcknowledgedWrite, Schedule, triggerEventOf } from '../../nemesis/schedule.ts'
-import { History } from '../../workloads/history.ts'
-import type { Workload } from '../../workloads/workload.ts'
+import { History } from '../../workloads/clients/history.ts'
+import { withGuardedClients } from '../../workloads/definition/guard.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
 import { Clients } from './clients.ts'
 import { FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
 
@@ -89,8 +91,12 @@ export class Session {
 
   constructor(options: SessionOptions) {
     const { system, clock } = options
-    this.#options = options
-    this.#workload = options.parts.workload
+    // Not synchronously, because a client calls the workload.
+    this.#workload = withGuardedClients(options.parts.workload, (what) => {
+      this.#harness.push(what)
+      clock.after(0, () => this.interrupt())
+    })
+    this.#options = { ...options, parts: { ...options.parts, workload: this.#workload } }
     this.#startUs = clock.monotonicUs()
     this.#monitor = options.failFast === undefined ? undefined : new HistoryMonitor(options.failFast)
     this.#unsubscribe = system.subscribe((event) => this.#onSystemEvent(event))
@@ -119,7 +125,7 @@ export class Session {
         this.#harness = [`the system did not start: ${error.message}`]
         return this.#finish([])
       }
-      const { clock, plan, system, thirdParty } = this.#options
+      const { clock, system, thirdParty } = this.#options
       if (thirdParty === undefined) return this.#main()
       const done = (baseline: Baseline): void => {
         this.#baseline = baseline
@@ -128,7 +134,7 @@ export class Session {
       this.#cancelTimer = measureBaseline({
         system,
         clock,
-        ...probesOf(plan, this.#workload, thirdParty.operations),
+        ...this.#probes(),
         done,
       })
     })
@@ -165,7 +171,7 @@ export class Session {
       case 'sweep':
         return this.#clients?.stop()
       case 'recover':
-        return this.#collectStatuses()
+        return this.#clients?.finish(() => this.#collectStatuses())
       default:
         return this.#phase satisfies never
     }
@@ -185,7 +191,9 @@ export class Session {
       sink: (event) => {
         this.#options.onHistory(event)
         this.#onAlarm(this.#monitor?.observe(event))
-        if (isAcknowledgedWrite(event)) this.#schedule?.acknowledged(event.node)
+        this.#clients?.observe(event)
+        if (isAcknowledgedWrite(event) && !this.#workload.operations[event.f]?.readOnly)
+          this.#schedule?.acknowledged(event.node)
       },
     })
     const clients = new Clients({ plan, system, clock, leaders: this.leaders, history })
@@ -203,13 +211,15 @@ export class Session {
       onMistake: (what) => this.fail(what),
     })
     const generator = this.#workload.generator(plan.workload.options, seededRandom(plan.seed).fork('workload'))
-    clients.run({ generator }, () => this.#recover(reads))
+    clients.run({ generator }, () => this.#phase === 'main' && this.#recover())
     this.#cancelTimer = this.#schedule.after(plan.durationMs * 1000, () => this.#endMain())
   }
 
   #endMain(): void {
     this.#schedule?.heal()
-    this.#clients?.stop()
+    // Without probes, only the ops of the workload can show that the system serves requests again.
+    if (this.#probes().probes(1).length > 0) this.#clients?.stop()
+    else this.#recover()
   }
 
   /** Passes the time to the monitor regularly, so that it also finds violations while no op begins or ends. */
@@ -236,22 +246,34 @@ export class Session {
     this.#cancelTimer()
     this.#schedule?.stop()
     for (const node of system.nodes) system.controls.pause?.pause(node)
-    if (this.#phase === 'recover') this.#collectStatuses()
+    if (this.#phase === 'recover') this.#clients?.finish(() => this.#collectStatuses())
     else this.#clients?.stop()
   }
 
-  #recover(reads: FinalReads): void {
+  #recover(): void {
     this.#cancelTimer()
     this.#schedule?.heal()
     if (this.#isInterrupted) return this.#collectStatuses()
     this.#awaitRecovery((recovery) => {
       if (this.#isInterrupted) return
       this.#recovery = recovery
-      this.#cancelTimer = this.#options.clock.after(quietMs * 1000, () => {
-        this.#enter('final')
-        reads.run(this.#baseline, () => this.#sweep(reads, 1))
+      this.#clients?.finish(() => {
+        if (!this.#isInterrupted) this.#cancelTimer = this.#options.clock.after(quietMs * 1000, () => this.#final())
       })
     })
+  }
+
+  #final(): void {
+    const reads = this.#finalReads
+    this.#enter('final')
+    reads?.run(this.#baseline, () => this.#sweep(reads, 1))
+  }
+
+  /** Our own nodes have all operations of a key-value store. */
+  #probes(): ReturnType<typeof probesOf> {
+    const { plan, thirdParty } = this.#options
+    const probes = probesOf(plan, this.#workload, thirdParty?.operations ?? Object.keys(apiOperations))
+    return thirdParty ? probes : { ...probes, timeoutMs: 1000 }
   }
 
   /** Kills the leader, reads all keys from its successor, and restarts the killed node. One round for each node. */
@@ -289,13 +311,23 @@ export class Session {
   }
 
   #awaitRecovery(done: (recovery: Recovery) => void): void {
-    const { plan, system, clock, thirdParty } = this.#options
+    const { plan, system, clock } = this.#options
     if (this.#phase !== 'recover') this.#enter('recover')
-    const probes = thirdParty ? probesOf(plan, this.#workload, thirdParty.operations) : { probe: this.#workload.probe }
+    const { probes, timeoutMs } = this.#probes()
+    const awaitOp = probes(1).length > 0 ? undefined : this.#clients?.awaitOp.bind(this.#clients)
     this.#cancelTimer =
       system.hasOpenFaults?.() || this.#schedule?.hasOpenFaults()
         ? clock.after(watchMs * 1000, () => this.#awaitRecovery(done))
-        : checkFullRecovery({ system, clock, boundMs: plan.recoveryMs, ...probes, baseline: this.#baseline, done })
+        : checkFullRecovery({
+            system,
+            clock,
+            boundMs: plan.recoveryMs,
+            probes,
+            awaitOp,
+            timeoutMs,
+            baseline: this.#baseline,
+            done,
+          })
   }
 
   /** Goes on after the first such event, or after `finalMs` without one. */

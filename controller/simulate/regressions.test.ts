@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
-import { guaranteeOf } from '../../workloads/index.ts'
+import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
+import { workloadNamed } from '../../workloads/index.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 
 interface Regression {
@@ -46,7 +47,7 @@ describe.each(files)('%s', (file) => {
   test('is valid without the bug', () => {
     const { bug: _bug, ...system } = plan.system
     const run = runSimulated({ ...plan, system })
-    const promise = guaranteeOf(plan.workload.name, plan.workload.options)?.text ?? 'single copy'
+    const promise = guaranteeOf(workloadNamed(plan.workload.name), plan.workload.options).text
     expect([run.outcome.outcome, run.outcome.cause]).toEqual(['valid', expect.stringContaining(promise)])
     if (regression.expect.appendsRefused !== undefined) {
       expect(refusedIn(run)).toBeLessThan(regression.expect.appendsRefused / 4)

@@ -89,7 +89,7 @@ export function runSimulated(plan: Plan, options: SimulateOptions = {}): Simulat
     onPhase: (phase) => {
       if (phase === 'main') startUs = scheduler.monotonicUs()
     },
-    ...(failFast ? { failFast: watchedModel(plan, workload) } : {}),
+    ...(failFast ? { failFast: watchedModel(workload) } : {}),
     done: (ended) => {
       result = ended
     },

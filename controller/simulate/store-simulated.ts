@@ -28,7 +28,7 @@ export function storeSimulated(
     environment,
     repeat: (dir) => repeat ?? repeatPlan('sim', `${dir}/plan.json`),
   })
-  const { model } = partsOf(plan).workload
+  const { modelName: model } = partsOf(plan).workload
   const history = stored.historyWriter({ workload: plan.workload.name, model, seed: plan.seed, version })
   for (const event of run.history) history.add(event)
   history.close()

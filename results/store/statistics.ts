@@ -188,7 +188,9 @@ const finalReads = 2
  * writes cannot be counted in this way, because later writes replace them.
  */
 export function lostAppends(operations: readonly Matched[]): LostAppends {
-  if (!operations.some(({ invocation }) => invocation.f === 'append')) return { lost: 0, acknowledged: 0 }
+  // Other workloads may also have an operation of this name.
+  const isToken = ({ f, value }: HistoryEvent): boolean => f === 'append' && /^\S+ $/.test(String(value))
+  if (!operations.some(({ invocation }) => isToken(invocation))) return { lost: 0, acknowledged: 0 }
   const answered = operations.filter(isAnswered).sort((a, b) => a.completion.index - b.completion.index)
   let lost = 0
   let acknowledged = 0

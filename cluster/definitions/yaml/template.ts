@@ -4,21 +4,23 @@
  */
 
 import { resolve } from 'node:path'
-import { type ClientProgram, program, programOperations } from '../../clients/client-program.ts'
+import { type ClientProgram, program } from '../../clients/client-program.ts'
 import { type HttpClient, http, requireSuccess } from '../../clients/http.ts'
+import { operationsFor } from '../../clients/signatures.ts'
 import { DefinitionError } from '../../definition-error.ts'
 import { execa } from '../../lazy-packages.ts'
+import type { Json, Request } from '../../operation.ts'
 import { extract, fill, fillEnvironment, fillJson, parsed } from '../../placeholders.ts'
 import { isObject } from '../../schema.ts'
 import { masked } from '../../secrets.ts'
 import type { Variations } from '../../settings.ts'
 import { words } from '../command-words.ts'
 import {
+  type AnyOperations,
   type DefinedNode,
   type Group,
   type Leadership,
   type MaelstromDefinition,
-  type Operations,
   type ReadyCheck,
   SurelyFailed,
   type SystemDefinition,
@@ -83,7 +85,9 @@ export function clientFields(
       http.close()
       program.close()
     },
-    operations: Array.isArray(operations) ? namedOperations(operations) : operationsOf(operations, surelyFailed),
+    operations: Array.isArray(operations)
+      ? operationsFor(operations, ({ program }: Client, request) => program.call(request))
+      : operationsOf(operations, surelyFailed),
     ...(workload !== undefined && { defaults: { workload } }),
     ...(workloads && { workloads: workloads.map((path) => resolve(directory, path)) }),
     ...(retries && { retries }),
@@ -133,7 +137,7 @@ interface Client {
   readonly program: ClientProgram
 }
 
-type Arguments = Readonly<Record<string, string | number | null>>
+type Arguments = Readonly<Record<string, Json>>
 
 /** The schema has checked that the fields of exactly one form are given. */
 function readyOf(fields: ReadyFields, ports: SystemDefinition['ports'], access: HttpAccess): ReadyCheck {
@@ -157,36 +161,20 @@ function pattern(field: string, text: string): RegExp {
   }
 }
 
-/** The operations that a client program executes. `checkDefinition` checks the names. */
-function namedOperations(names: readonly string[]): Operations<Client> {
-  const all: Readonly<Record<string, unknown>> = programOperations((client: Client) => client.program)
-  return Object.fromEntries(names.map((name) => [name, all[name]])) as unknown as Operations<Client>
-}
-
-/** The arguments of the operations that a definition can describe. */
-const argumentNames: Readonly<Record<string, readonly string[]>> = {
-  read: ['key'],
-  write: ['key', 'value'],
-  append: ['key', 'value'],
-  delete: ['key'],
-  cas: ['key', 'from', 'to'],
-  add: ['key', 'value'],
-  enqueue: ['key', 'value'],
-  dequeue: ['key'],
-}
-
 function operationsOf(
   senders: Readonly<Record<string, Sender>>,
   surelyFailed: readonly number[],
-): Partial<Operations<Client>> {
-  const operations = Object.entries(senders).flatMap(([name, sender]) => {
-    const places = argumentNames[name] ?? ['key', 'value']
-    const send = senderOf(sender, surelyFailed)
-    const operation = (client: Client, ...values: readonly (string | number | null)[]): Promise<unknown> =>
-      send(client, Object.fromEntries(places.map((place, at) => [place, values[at] ?? null])))
-    return [[name, operation]]
-  })
-  return Object.fromEntries(operations)
+): AnyOperations<Client> {
+  const sends = mapValues(senders, (sender) => senderOf(sender, surelyFailed))
+  return operationsFor(Object.keys(sends), (client: Client, request) =>
+    sends[request.f]?.(client, argumentsOf(request)),
+  )
+}
+
+/** The placeholders of an operation. `{from}` and `{to}` are the parts of a pair, as in a compare-and-set. */
+function argumentsOf({ key, value }: Request): Arguments {
+  const [from = null, to = null] = Array.isArray(value) ? value : []
+  return { key, ...(value !== undefined && { value }), ...(Array.isArray(value) && { from, to }) }
 }
 
 /** A name beyond the last node is allowed, because `--nodes` can shrink the cluster. */
@@ -229,10 +217,15 @@ function senderOf(
     )
   }
   return async ({ http, node }, args) => {
-    const encoded = mapValues(args, (value) => encodeURIComponent(String(value)))
+    const encoded = mapValues(args, urlEncoded)
     const filled = body === undefined ? undefined : fillJson(body, { ...node, ...args })
     return extract(await http.call(method, fill(url, { ...node, ...encoded }), filled), path)
   }
+}
+
+function urlEncoded(value: Json): Json {
+  if (typeof value !== 'object' || value === null) return encodeURIComponent(String(value))
+  return Array.isArray(value) ? value.map(urlEncoded) : mapValues({ ...(value as Arguments) }, urlEncoded)
 }
 
 /** Adds each list as a property of all nodes: with `sites: '{id}=http://{shown.http}'`, `{all.sites}` is the whole list. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { seededRandom } from '../cluster/random.ts'
-import { Scheduler } from '../cluster/sim/scheduler.ts'
-import { type Answer, type Call, limited, ScriptedSystem } from './fixtures/scripted-system.ts'
-import { type DrawnOp, drawOps, type Generator, rate, untilOk } from './generator.ts'
+import { seededRandom } from '../../cluster/random.ts'
+import { Scheduler } from '../../cluster/sim/scheduler.ts'
+import { type Answer, type Call, limited, ScriptedSystem } from '../fixtures/scripted-system.ts'
+import { drawOps, type Generator, rate, untilOk } from '../generators/generator.ts'
 import { History } from './history.ts'
 import { interpret } from './interpreter.ts'
 
@@ -13,13 +13,6 @@ const writes = (n: number): Generator =>
       destination: { at: 'leader' },
     })),
     ({ count }) => count >= n,
-  )
-
-/** Draws each of these ops once. */
-const each = (...ops: readonly DrawnOp[]): Generator =>
-  limited(
-    drawOps(seededRandom(1), (_random, { count }) => ops[count]!),
-    ({ count }) => count >= ops.length,
   )
 
 interface Setup {
@@ -99,21 +92,6 @@ test('a client follows a hint, and keeps the connection to the node that gave it
     'ok n3',
   ])
   expect(system.connections).toEqual(['open n1', 'open n3', 'close n1', 'close n3'])
-})
-
-test('a compare-and-set expects the value that its client last saw', () => {
-  const { clock, system } = begin({
-    generator: each(
-      { request: { f: 'read', key: 'k0' }, destination: { at: 'any', draw: 4 } },
-      { request: { f: 'cas-seen', key: 'k0', to: 7 }, destination: { at: 'leader' } },
-    ),
-    answer: () => ({ type: 'ok', output: { value: 3 } }),
-  })
-  clock.runUntil(1_000_000)
-  expect(system.calls.map(({ node, request }) => ({ node, request }))).toEqual([
-    { node: 'n2', request: { f: 'read', key: 'k0' } },
-    { node: 'n1', request: { f: 'cas', key: 'k0', value: [3, 7] } },
-  ])
 })
 
 test('after a stop, open ops end and no further ops begin', () => {

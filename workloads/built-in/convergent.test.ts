@@ -1,27 +1,27 @@
-import type { HistoryEvent, Json, Matched } from 'porcupine-ts/formats'
+import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import { seededRandom } from '../cluster/random.ts'
-import { Scheduler } from '../cluster/sim/scheduler.ts'
-import { ScriptedSystem } from './fixtures/scripted-system.ts'
-import { History } from './history.ts'
-import { workloadOptions, workloads } from './index.ts'
-import { interpret } from './interpreter.ts'
-import { convergentCounter, convergentSet } from './objects.ts'
+import { seededRandom } from '../../cluster/random.ts'
+import { Scheduler } from '../../cluster/sim/scheduler.ts'
+import { type Op, opOf } from '../checking/op.ts'
+import { History } from '../clients/history.ts'
+import { interpret } from '../clients/interpreter.ts'
+import { workloadOptions } from '../definition/options.ts'
+import { ScriptedSystem } from '../fixtures/scripted-system.ts'
+import { workloadNamed, workloads } from '../index.ts'
+import { convergentCounter, convergentSet } from './convergent.ts'
 
 /** An op of client c1 that begins at second `at` and takes 500 ms. */
-function op(at: number, f: string, node: string, value: Json, type: HistoryEvent['type'] = 'ok'): Matched {
+function op(at: number, f: string, node: string, value: Json, type: HistoryEvent['type'] = 'ok'): Op {
   const base = { index: 0, process: 1, client: 1, f, key: 'all', node }
-  return {
+  return opOf({
     invocation: { ...base, type: 'invoke', timeUs: at * 1e6, ...(f === 'add' ? { value } : {}) },
     completion: { ...base, type, timeUs: at * 1e6 + 5e5, ...(f === 'read' ? { output: { value } } : {}) },
-  }
+  })
 }
 const add = (at: number, value: number, type?: HistoryEvent['type']) => op(at, 'add', 'n1', value, type)
 const read = (at: number, node: string, value: Json) => op(at, 'read', node, value)
 
-const textOf = (found: ReturnType<typeof convergentSet.violation>) => (typeof found === 'object' ? found.text : found)
-
-test.each<[string, Matched[], string | undefined]>([
+test.each<[string, Op[], string | undefined]>([
   ['all nodes show all elements', [add(1, 7), add(2, 8), read(9, 'n1', [7, 8]), read(9, 'n2', [8, 7])], undefined],
   ['only an earlier read lacks an element', [add(1, 7), read(8, 'n2', []), read(9, 'n2', [7])], undefined],
   ['no node shows an element that was not acknowledged', [add(1, 7, 'info'), read(9, 'n1', [])], undefined],
@@ -41,10 +41,10 @@ test.each<[string, Matched[], string | undefined]>([
     'n1 showed 7 at 9.500 s, but no client had added it: a phantom.',
   ],
 ])('a set where %s', (_what, operations, text) => {
-  expect(textOf(convergentSet.violation(operations))).toBe(text)
+  expect(convergentSet(operations)?.text).toBe(text)
 })
 
-test.each<[string, Matched[], string | undefined]>([
+test.each<[string, Op[], string | undefined]>([
   ['all nodes show the sum', [add(1, 5), add(2, -2), read(9, 'n1', 3), read(9, 'n2', 3)], undefined],
   ['an unanswered add took effect', [add(1, 5), add(2, -2, 'info'), read(9, 'n1', 3)], undefined],
   [
@@ -63,7 +63,7 @@ test.each<[string, Matched[], string | undefined]>([
     'n1 showed 3 at 9.500 s, but n2 showed 5 at 9.500 s: the nodes did not converge.',
   ],
 ])('a counter where %s', (_what, operations, text) => {
-  expect(textOf(convergentCounter.violation(operations))).toBe(text)
+  expect(convergentCounter(operations)?.text).toBe(text)
 })
 
 test('after the faults, clients read all nodes until the last one shows every element', () => {
@@ -73,7 +73,7 @@ test('after the faults, clients read all nodes until the last one shows every el
     nodes: ['n1', 'n2', 'n3'],
     scheduler: clock,
     answer({ node, request, timeUs }) {
-      if (request.f === 'add') added.push(request.value)
+      if (request.f === 'add') added.push(Number(request.value))
       const isBehind = node === 'n3' && timeUs < 4_000_000
       return { type: 'ok', output: { value: isBehind ? [] : added } }
     },
@@ -82,7 +82,7 @@ test('after the faults, clients read all nodes until the last one shows every el
   const shared = { system, clock, clients: 2, opTimeoutMs: 100, history, leaders: system.leaders }
   const random = seededRandom('1')
   const workload = workloads['g-set']
-  const options = workloadOptions('g-set')
+  const options = workloadOptions(workloadNamed('g-set'))
   const adding = interpret({ ...shared, random, generator: workload.generator(options, random), done: () => {} })
   clock.runUntil(1_000_000)
   adding.stop()

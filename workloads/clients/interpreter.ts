@@ -3,13 +3,13 @@
  * callbacks, never promises or files.
  */
 import assert from 'node:assert/strict'
-import type { Cancel, Clock } from '../cluster/env.ts'
-import type { LeaderTracker } from '../cluster/events.ts'
-import type { Reply, Request } from '../cluster/operation.ts'
-import type { Random } from '../cluster/random.ts'
-import { type Connection, type NodeId, type System, servingNodesOf } from '../cluster/system.ts'
+import type { Cancel, Clock } from '../../cluster/env.ts'
+import type { LeaderTracker } from '../../cluster/events.ts'
+import type { Reply } from '../../cluster/operation.ts'
+import type { Random } from '../../cluster/random.ts'
+import { type Connection, type NodeId, type System, servingNodesOf } from '../../cluster/system.ts'
+import type { DrawnOp, Generator } from '../generators/generator.ts'
 import { ClientView } from './client-view.ts'
-import type { DrawnOp, Generator } from './generator.ts'
 import type { History } from './history.ts'
 
 export interface InterpretOptions {
@@ -123,30 +123,27 @@ class Interpreter implements Interpretation {
   #begin(client: Client, op: DrawnOp): void {
     const { history, leaders, opTimeoutMs, system } = this.#options
     const node = client.view.nodeFor(op.destination, leaders)
-    const request = client.view.requestFor(op)
+    const { request } = op
     const connection = client.connections.get(node) ?? system.connect(node)
     client.connections.set(node, connection)
     client.state = 'open'
-    const { f, key } = request
-    this.#update(
-      history.invoke(client.number, { f, key, ...('value' in request ? { value: request.value } : {}), node }),
-    )
+    this.#update(history.invoke(client.number, { ...request, node }))
     let isOpen = true
     connection.call(request, opTimeoutMs, (reply) => {
       assert(isOpen, `${node} ended a call of client ${client.number} twice`)
       isOpen = false
-      this.#ended(client, node, request, reply)
+      this.#ended(client, node, reply)
     })
   }
 
-  #ended(client: Client, node: NodeId, request: Request, reply: Reply): void {
+  #ended(client: Client, node: NodeId, reply: Reply): void {
     const event = this.#options.history.complete(client.number, reply)
     if (reply.type === 'info') {
       // A late answer on this connection must not be taken for the answer to a later op.
       client.connections.get(node)?.close()
       client.connections.delete(node)
     }
-    const waitUs = client.view.learn(node, request, reply)
+    const waitUs = client.view.learn(node, reply)
     if (this.#isStopped) client.state = 'done'
     else this.#takeOpAfter(client, waitUs)
     this.#update(event)

@@ -1,14 +1,13 @@
 import { describe, expect, test } from 'vitest'
-import type { Output, Reply, Request } from '../cluster/operation.ts'
-import { seededRandom } from '../cluster/random.ts'
-import { Scheduler } from '../cluster/sim/scheduler.ts'
+import type { Reply } from '../../cluster/operation.ts'
+import { seededRandom } from '../../cluster/random.ts'
+import { Scheduler } from '../../cluster/sim/scheduler.ts'
+import { ScriptedSystem } from '../fixtures/scripted-system.ts'
 import { ClientView } from './client-view.ts'
-import { ScriptedSystem } from './fixtures/scripted-system.ts'
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
 const system = new ScriptedSystem({ nodes, scheduler: new Scheduler() })
 const { leaders } = system
-const read: Request = { f: 'read', key: 'k0' }
 const make = (client = 0) => new ClientView(client, nodes, seededRandom(1))
 const believed = (view: ClientView) => view.nodeFor({ at: 'leader' }, leaders)
 const info: Reply = { type: 'info', error: 'time-out' }
@@ -61,7 +60,7 @@ describe('the node that a client believes to be the leader after', () => {
     ],
   ] as const)('%s', (_title, replies, expected) => {
     const view = make()
-    for (const [node, reply] of replies) view.learn(node, read, reply)
+    for (const [node, reply] of replies) view.learn(node, reply)
     expect(believed(view)).toBe(expected)
   })
 })
@@ -78,33 +77,12 @@ test('`previous` means the believed leader until there has been a second leader'
 
 test('the back-off grows up to 100 ms and starts anew after an ok', () => {
   const view = make()
-  const waits = Array.from({ length: 12 }, () => view.learn('n1', read, refused))
+  const waits = Array.from({ length: 12 }, () => view.learn('n1', refused))
   expect(waits[0]).toBeGreaterThanOrEqual(5_000)
   expect(waits[0]).toBeLessThanOrEqual(20_000)
   expect(waits.slice(6)).toEqual([100_000, 100_000, 100_000, 100_000, 100_000, 100_000])
-  expect(view.learn('n1', read, ok)).toBe(0)
-  expect(view.learn('n1', read, refused)).toBeLessThanOrEqual(20_000)
+  expect(view.learn('n1', ok)).toBe(0)
+  expect(view.learn('n1', refused)).toBeLessThanOrEqual(20_000)
   const again = make()
-  expect(Array.from({ length: 12 }, () => again.learn('n1', read, refused))).toEqual(waits)
-})
-
-describe('the expected value of a compare-and-set after', () => {
-  const seen = (request: Request, output: Output) => {
-    const view = make()
-    view.learn('n1', request, { type: 'ok', output })
-    return view.requestFor({ request: { f: 'cas-seen', key: 'k0', to: 9 }, destination: { at: 'leader' } })
-  }
-  test.each<[string, Request, Output, unknown]>([
-    ['a read', read, { value: 5 }, 5],
-    ['a read of an absent key', read, { value: null }, null],
-    ['a write', { f: 'write', key: 'k0', value: 6 }, { version: 1 }, 6],
-    ['a delete', { f: 'delete', key: 'k0' }, {}, null],
-    ['an append', { f: 'append', key: 'k0', value: 'x ' }, {}, null],
-    ['a cas that swapped', { f: 'cas', key: 'k0', value: [null, 7] }, { swapped: true }, 7],
-    ['a cas that found another value', { f: 'cas', key: 'k0', value: [1, 7] }, { swapped: false, found: 8 }, 8],
-    ['a cas that did not say what it found', { f: 'cas', key: 'k0', value: [1, 7] }, { swapped: false }, null],
-    ['an op on another key', { f: 'write', key: 'k1', value: 6 }, {}, null],
-  ])('%s', (_title, request, output, expected) => {
-    expect(seen(request, output)).toEqual({ f: 'cas', key: 'k0', value: [expected, 9] })
-  })
+  expect(Array.from({ length: 12 }, () => again.learn('n1', refused))).toEqual(waits)
 })

@@ -2,7 +2,8 @@ import fc from 'fast-check'
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { batchesOf, eventsOf, opsPerBatch } from './batches.ts'
-import { violationOf } from './workload.ts'
+import { checkModel } from './model.ts'
+import { opOf } from './op.ts'
 
 function readOf(key: string, place: number, value = 0): Matched {
   const invocation: HistoryEvent = { index: 2 * place, timeUs: 2 * place, process: 0, type: 'invoke', f: 'read', key }
@@ -17,7 +18,7 @@ test('each key is in one batch with all its events in order, and only a single k
       fc.integer({ min: 1, max: 12 }),
       (keys, size) => {
         const operations = keys.map((key, place) => readOf(key, place))
-        const batches = batchesOf(operations, size)
+        const batches = batchesOf(operations, ({ invocation }) => invocation.key, size)
         expect(batches.flat()).toHaveLength(operations.length)
         for (const batch of batches) {
           const own = new Set(batch.map(({ invocation }) => invocation.key))
@@ -32,6 +33,6 @@ test('each key is in one batch with all its events in order, and only a single k
 test('a violation in the last batch of a long history is found', () => {
   const operations = Array.from({ length: opsPerBatch }, (_, place) => readOf(`k${place % 1000}`, place))
   const wrong = readOf('last', opsPerBatch, 7)
-  const found = violationOf('counter', [...operations, wrong], { kind: 'wrong count' })
-  expect(found).toMatchObject({ operations: [wrong] })
+  const found = checkModel({ name: 'counter' }, [...operations, wrong].map(opOf))
+  expect(found).toMatchObject({ operations: [opOf(wrong)] })
 })

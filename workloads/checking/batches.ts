@@ -8,12 +8,16 @@ import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 export const opsPerBatch = 100_000
 
 /** Returns the operations of some keys at a time, in the order of their invocations. There is at least one batch. */
-export function batchesOf(operations: readonly Matched[], size = opsPerBatch): readonly (readonly Matched[])[] {
+export function batchesOf<Op>(
+  operations: readonly Op[],
+  keyOf: (operation: Op) => string | undefined,
+  size = opsPerBatch,
+): readonly (readonly Op[])[] {
   if (operations.length <= size) return [operations]
   const counts = new Map<string | undefined, number>()
-  for (const { invocation } of operations) counts.set(invocation.key, (counts.get(invocation.key) ?? 0) + 1)
-  const batches: Matched[][] = []
-  const batchOf = new Map<string | undefined, Matched[] | undefined>()
+  for (const operation of operations) counts.set(keyOf(operation), (counts.get(keyOf(operation)) ?? 0) + 1)
+  const batches: Op[][] = []
+  const batchOf = new Map<string | undefined, Op[] | undefined>()
   let room = 0
   for (const [key, count] of counts) {
     if (count > room) {
@@ -23,7 +27,7 @@ export function batchesOf(operations: readonly Matched[], size = opsPerBatch): r
     batchOf.set(key, batches.at(-1))
     room -= count
   }
-  for (const operation of operations) batchOf.get(operation.invocation.key)?.push(operation)
+  for (const operation of operations) batchOf.get(keyOf(operation))?.push(operation)
   return batches
 }
 

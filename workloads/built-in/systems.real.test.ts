@@ -2,14 +2,15 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, type TestContext, test } from 'vitest'
-import { DefinitionError } from '../definition-error.ts'
-import { call, start } from '../local/fixtures/run.ts'
-import type { Reply, Request } from '../operation.ts'
-import { realClock } from '../processes/clock.ts'
-import { readOptions } from '../settings.ts'
-import type { NodeId, System } from '../system.ts'
-import type { SystemKind } from '../system-kind.ts'
-import { systems } from './index.ts'
+import { DefinitionError } from '../../cluster/definition-error.ts'
+import { call, start } from '../../cluster/local/fixtures/run.ts'
+import type { Reply, Request } from '../../cluster/operation.ts'
+import { realClock } from '../../cluster/processes/clock.ts'
+import { readOptions } from '../../cluster/settings.ts'
+import type { NodeId, System } from '../../cluster/system.ts'
+import type { SystemKind } from '../../cluster/system-kind.ts'
+import { systems } from '../../cluster/systems/index.ts'
+import { workloadNamed, workloadsFor } from '../index.ts'
 
 interface Setup {
   readonly nodes?: number
@@ -32,7 +33,18 @@ async function started(
   }
   const directory = mkdtempSync(join(tmpdir(), `faultline-${name}-`))
   const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
-  const system = await kind.real({ nodes, options, directory, logDirectory: directory, clock: realClock(), seed: 'a' })
+  const usual = workloadNamed(kind.defaults?.workload ?? workloadsFor(kind.operations)[0] ?? '')
+  const others = { ...workloadNamed('register').operations, ...workloadNamed('transactions').operations }
+  const workload = { ...usual, operations: { ...others, ...usual.operations } }
+  const system = await kind.real({
+    workload,
+    nodes,
+    options,
+    directory,
+    logDirectory: directory,
+    clock: realClock(),
+    seed: 'a',
+  })
   onTestFinished(async () => {
     await new Promise<void>((resolve) => system.stop(resolve))
     rmSync(directory, { recursive: true })
@@ -100,7 +112,7 @@ const queue: Exchange = {
   output: { value: 7 },
 }
 
-const linKv = join(import.meta.dirname, '../maelstrom/fixtures/lin-kv.js')
+const linKv = join(import.meta.dirname, '../../cluster/maelstrom/fixtures/lin-kv.js')
 
 /** The smoke test of each system. Systems that start slowly have as few nodes as still replicate. */
 const smokeTests: Record<keyof typeof systems, { readonly setup?: Setup; readonly exchanges: readonly Exchange[] }> = {

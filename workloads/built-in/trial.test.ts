@@ -1,7 +1,8 @@
 import { beforeEach, expect, test } from 'vitest'
-import type { Operations, SystemDefinition } from '../definitions/definition.ts'
-import { definedNodes } from '../definitions/nodes.ts'
-import { prepareSystem } from './trial.ts'
+import { prepareSystem } from '../../cluster/clients/trial.ts'
+import type { Operations, SystemDefinition } from '../../cluster/definitions/definition.ts'
+import { definedNodes } from '../../cluster/definitions/nodes.ts'
+import { workloadNamed } from '../index.ts'
 
 const values = new Map<string, string | number>()
 beforeEach(() => values.clear())
@@ -16,7 +17,11 @@ const nodes = definedNodes({ definition: { ports: {} }, directory: '/', ports: {
 
 function trial(operations: Partial<Operations<unknown>>, more: Partial<SystemDefinition> = {}): Promise<unknown> {
   const definition = { ports: {}, start: () => [], connect: () => undefined, retries: true }
-  return prepareSystem({ ...definition, operations: { ...correct, ...operations }, ...more }, nodes)
+  const workload = workloadNamed(more.defaults?.workload ?? (operations.txn ? 'transactions' : 'register'))
+  return prepareSystem(
+    { definition: { ...definition, operations: { ...correct, ...operations }, ...more }, workload },
+    nodes,
+  )
 }
 
 test('a correct definition passes', async () => {
@@ -53,7 +58,11 @@ test.each<[string, Partial<Operations<unknown>>, RegExp]>([
     { cas: () => false },
     /a read returned 1, but `cas` did not replace 1 by 2/,
   ],
-  ['a transaction without its parts', { txn: () => 'ok' as never }, /txn returned "ok"; expected its parts/],
+  [
+    'a transaction without its parts',
+    { txn: () => 'ok' as never },
+    /txn returned "ok" in the workload transactions: expected its parts/,
+  ],
   [
     'a read that looks at the wrong place',
     { read: () => null },
@@ -71,9 +80,13 @@ test('a counter for all keys is refused, because the trial would change what a r
 })
 
 test.each<[string, unknown, string]>([
-  ['g-set', 0, 'read returned 0, but the workload g-set needs a list. Is it `workload: counter` or'],
-  ['counter', [0, 1], 'read returned [0,1], but the workload counter needs a number'],
-  ['register', [1], 'read returned [1], but the workload register needs a text or a number'],
+  [
+    'g-set',
+    0,
+    'read returned 0 in the workload g-set: expected a list of strings and numbers, or null. Is it `workload: counter` or',
+  ],
+  ['counter', [0, 1], 'read returned [0,1] in the workload counter: expected a number'],
+  ['register', [1], 'read returned [1] in the workload register: expected a string, a number or null'],
 ])('with the workload %s, an answer in the form of another one is refused', async (workload, answer, message) => {
   const operations: Operations<unknown> = { read: () => answer as number, write: () => 1, add: () => 1 }
   await expect(trial(operations, { defaults: { workload } })).rejects.toThrow(message)

@@ -1,12 +1,14 @@
-import { matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import type { Request } from '../cluster/operation.ts'
-import { seededRandom } from '../cluster/random.ts'
-import { Scheduler } from '../cluster/sim/scheduler.ts'
-import { type Answer, limited, ScriptedSystem } from './fixtures/scripted-system.ts'
-import { History } from './history.ts'
-import { guaranteeOf, workloadOptions, workloads } from './index.ts'
-import { interpret } from './interpreter.ts'
+import type { Request } from '../../cluster/operation.ts'
+import { seededRandom } from '../../cluster/random.ts'
+import { Scheduler } from '../../cluster/sim/scheduler.ts'
+import { opsOf } from '../checking/op.ts'
+import { History } from '../clients/history.ts'
+import { interpret } from '../clients/interpreter.ts'
+import { guaranteeOf, violationOf } from '../definition/guarantee.ts'
+import { workloadOptions } from '../definition/options.ts'
+import { type Answer, limited, ScriptedSystem } from '../fixtures/scripted-system.ts'
+import { workloadNamed, workloads } from '../index.ts'
 
 /** Runs a workload for 5 s and then its final ops, and returns what is wrong with the history. */
 function judged(name: 'queue' | 'counter', answer: (request: Request, number: number) => Answer, given = {}) {
@@ -19,14 +21,14 @@ function judged(name: 'queue' | 'counter', answer: (request: Request, number: nu
   })
   const history = new History({ clock, startUs: 0, clients: 3 })
   const shared = { system, clock, clients: 3, opTimeoutMs: 100, history, leaders: system.leaders, done: () => {} }
-  const options = workloadOptions(name, given)
+  const options = workloadOptions(workloadNamed(name), given)
   const random = seededRandom('1')
   const generator = limited(workloads[name].generator(options, random), ({ timeUs }) => timeUs > 5_000_000)
   interpret({ ...shared, random, generator })
   clock.runUntil(6_000_000)
   interpret({ ...shared, random, generator: workloads[name].final!(options, random, history.events, 2) })
   clock.runUntil(30_000_000)
-  const found = guaranteeOf(name, options)?.violation(matched(history.events))
+  const found = violationOf(guaranteeOf(workloadNamed(name), options), opsOf(history.events))
   return typeof found === 'object' ? `${found.kind}: ${found.text}` : found
 }
 
@@ -37,7 +39,7 @@ function queueThat(
   const { put = (items, item) => items.push(item), take = (items) => items.shift() } = change
   const items = [0]
   return (request: Request, number: number): Answer => {
-    if (request.f === 'enqueue') put(items, request.value)
+    if (request.f === 'enqueue') put(items, Number(request.value))
     if (request.f !== 'dequeue') return { type: 'ok', output: {} }
     const value = take(items) ?? null
     return number % 9 === 0 ? 'silent' : { type: 'ok', output: { value } }

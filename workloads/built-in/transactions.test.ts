@@ -1,7 +1,9 @@
 import type { HistoryEvent, Json } from 'porcupine-ts/formats'
-import { matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import { guaranteeOf, workloadOptions } from './index.ts'
+import { opsOf } from '../checking/op.ts'
+import { guaranteeOf, violationOf } from '../definition/guarantee.ts'
+import { workloadOptions } from '../definition/options.ts'
+import { workloadNamed } from '../index.ts'
 
 /** Each transaction overlaps the one before it, so that real time says nothing. */
 function history(transactions: readonly Json[]): HistoryEvent[] {
@@ -42,8 +44,11 @@ test.each([
   ['snapshot-isolation', undefined],
   ['read-uncommitted', undefined],
 ])('a write skew and the promise of %s: %s', (isolation, kind) => {
-  const guarantee = guaranteeOf('transactions', workloadOptions('transactions', { isolation }))
-  const found = guarantee?.violation(matched(history(writeSkew)))
+  const guarantee = guaranteeOf(
+    workloadNamed('transactions'),
+    workloadOptions(workloadNamed('transactions'), { isolation }),
+  )
+  const found = violationOf(guarantee, opsOf(history(writeSkew)))
   expect(typeof found === 'object' ? found.kind : found).toBe(kind)
 })
 
@@ -66,12 +71,17 @@ test.each([
   ['did not succeed', serial([...appends, [['r', 'y', [2]]]]), undefined],
 ])('at levels without real time, final reads that %s', (_name, events, kind) => {
   for (const isolation of ['read-uncommitted', 'read-committed', 'snapshot-isolation', 'serializable']) {
-    const guarantee = guaranteeOf('transactions', workloadOptions('transactions', { isolation }))
-    const found = guarantee?.violation(matched(events))
+    const guarantee = guaranteeOf(
+      workloadNamed('transactions'),
+      workloadOptions(workloadNamed('transactions'), { isolation }),
+    )
+    const found = violationOf(guarantee, opsOf(events))
     expect(typeof found === 'object' ? found.kind : found).toBe(kind)
   }
 })
 
 test('an unknown isolation level is refused before a run', () => {
-  expect(() => workloadOptions('transactions', { isolation: 'snapshot' })).toThrow("isolation 'snapshot'")
+  expect(() => workloadOptions(workloadNamed('transactions'), { isolation: 'snapshot' })).toThrow(
+    "isolation 'snapshot'",
+  )
 })

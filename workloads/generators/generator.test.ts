@@ -1,9 +1,10 @@
 import fc from 'fast-check'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
-import { seededRandom } from '../cluster/random.ts'
+import { seededRandom } from '../../cluster/random.ts'
+import { workloadOptions } from '../definition/options.ts'
+import { workloadNamed, workloads } from '../index.ts'
 import { type DrawnOp, drawOps, type Generator, rate, untilOk } from './generator.ts'
-import { workloadOptions, workloads } from './index.ts'
 
 const write = (value: number): DrawnOp => ({ request: { f: 'write', key: 'x', value }, destination: { at: 'leader' } })
 const counted = drawOps(seededRandom(1), (_random, { count }) => write(count))
@@ -31,8 +32,8 @@ const steps = (us: fc.Arbitrary<number>) =>
 const table: Record<string, (seed: number) => Generator> = {
   drawOps: (seed) => drawOps(seededRandom(seed), (random) => write(random.below(1000))),
   rate: (seed) => rate(1000, seededRandom(seed), drawn),
-  register: (seed) => workloads.register.generator(workloadOptions('register'), seededRandom(seed)),
-  append: (seed) => workloads.append.generator(workloadOptions('append'), seededRandom(seed)),
+  register: (seed) => workloads.register.generator(workloadOptions(workloadNamed('register')), seededRandom(seed)),
+  append: (seed) => workloads.append.generator(workloadOptions(workloadNamed('append')), seededRandom(seed)),
 }
 
 describe('op k of client c depends neither on the time nor on other clients', () => {

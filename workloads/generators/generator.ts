@@ -3,23 +3,14 @@
  * argument, so tests need neither real time nor processes.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { Request } from '../cluster/operation.ts'
-import type { Random } from '../cluster/random.ts'
+import type { Request } from '../../cluster/operation.ts'
+import type { Random } from '../../cluster/random.ts'
+import type { WorkloadOptions } from '../../cluster/workload-spec.ts'
 
-/** All options of a workload by name. Defaults are filled in, and types were checked against the workload's `options`. */
-export type WorkloadOptions = Readonly<Record<string, number | string | boolean>>
-
-/** Op k of client c depends only on (seed, c, k). The expected value of `cas-seen` is filled in when the op is sent. */
+/** A request and the node for it. */
 export interface DrawnOp {
-  readonly request: Request | CasSeen
+  readonly request: Request
   readonly destination: Destination
-}
-
-/** A compare-and-set that expects the value its client last saw for the key, or an absent key if it saw no value yet. */
-export interface CasSeen {
-  readonly f: 'cas-seen'
-  readonly key: string
-  readonly to: string | number
 }
 
 /**
@@ -191,4 +182,19 @@ export function untilOk(requests: readonly Request[], random: Random): Generator
     return self
   }
   return after(requests.map(() => ({ sent: 0, open: 0, oks: 0 })))
+}
+
+/**
+ * Reads every key of the history until two reads of it were answered. This reveals lost writes that no client has read
+ * before.
+ */
+export function readAll(f: string, random: Random, history: readonly HistoryEvent[]): Generator {
+  const keys = new Set<string>()
+  for (const { key } of history) if (key !== undefined) keys.add(key)
+  const readOf = (key: string) => ({ f, key })
+  return inBatches([...keys].sort(byNumber), (batch) => untilOk(batch.map(readOf), random))
+}
+
+function byNumber(a: string, b: string): number {
+  return a.length - b.length || (a < b ? -1 : 1)
 }

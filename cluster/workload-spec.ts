@@ -1,0 +1,110 @@
+/** What the clients of a system need to know about the workload of a run. `workloads/definition/workload.ts` has the rest. */
+import type { StandardSchemaV1 } from '@standard-schema/spec'
+import type { Json, Request } from './operation.ts'
+
+/** All options of a workload by name. Defaults are filled in, and types were checked against the workload's `options`. */
+export type WorkloadOptions = Readonly<Record<string, number | string | boolean>>
+
+export interface WorkloadSpec {
+  readonly name: string
+  /** The operations that it sends, by name. */
+  readonly operations: OperationSpecs
+  /**
+   * Requests that are sent before the run, to find mistakes in a definition. They are not recorded, so they must not
+   * change what the checker expects. `key` is not used otherwise, and `operations` are those that the system has.
+   */
+  trial?(key: string, operations: readonly string[]): readonly TrialStep[]
+  /**
+   * Requests that are not recorded either. They show whether a client retries, and which nodes serve requests. `number`
+   * makes the value of a change unique. It is 0 before the run, when a system with a single object may be changed.
+   */
+  scratch?(key: string, number: number): Scratch
+}
+
+export type OperationSpecs = Readonly<Record<string, OperationSpec>>
+
+export interface OperationSpec {
+  /** The type of its `value`: a schema of zod, valibot or another library with Standard Schema. Default: no value. */
+  readonly takes?: Shape
+  /** The type of its result. Another result is a mistake of the definition. Default: the result is not recorded. */
+  readonly returns?: Shape
+  /** It changes nothing, so a timeout is a failure and not indeterminate. Default: false. */
+  readonly readOnly?: boolean
+  /** The option that turns the operation off if it is 0. Default: a system must have this operation. */
+  readonly weight?: string
+}
+
+/** A schema, or a function that converts a value and throws if it is wrong. `undefined` arrives as `null`. */
+export type Shape<Type = unknown> = StandardSchemaV1<unknown, Type> | ((given: unknown, request: Request) => Type)
+
+type TypeOf<Given, Absent> = Given extends StandardSchemaV1
+  ? StandardSchemaV1.InferOutput<Given>
+  : Given extends (...given: never[]) => infer Type
+    ? Type
+    : Absent
+
+/** The `value` of an operation's requests. */
+export type ValueOf<Spec> = Spec extends { readonly takes: infer Given }
+  ? TypeOf<Given, undefined>
+  : OperationSpec extends Spec
+    ? Json | undefined
+    : undefined
+
+/** The result of an operation, as the history has it. */
+export type ResultOf<Spec> = Spec extends { readonly returns: infer Given }
+  ? TypeOf<Given, undefined>
+  : OperationSpec extends Spec
+    ? Json | undefined
+    : undefined
+
+/** What the function of a definition must return for an operation. */
+export type ReturnedBy<Spec> = Spec extends { readonly returns: infer Given extends StandardSchemaV1 }
+  ? null extends StandardSchemaV1.InferInput<Given>
+    ? StandardSchemaV1.InferInput<Given> | undefined
+    : StandardSchemaV1.InferInput<Given>
+  : unknown
+
+export interface TrialStep {
+  readonly request: Request
+  /** The results that it may have; a list must contain one of them. A wrong system may return an old value. */
+  readonly expected?: readonly Json[]
+  /** The message for another result, if other nodes should be tried first. */
+  readonly otherwise?: string
+}
+
+export interface Scratch {
+  /** Each changes the key. The first one that the system has is used. */
+  readonly changes: readonly Request[]
+  /** Shows these changes, and changes nothing itself. */
+  readonly read?: Request
+}
+
+/** The change and the read of `WorkloadSpec.scratch` for a system with these operations. */
+export function scratchRequests(
+  { scratch }: Pick<WorkloadSpec, 'scratch'>,
+  operations: readonly string[],
+  { key, number }: { readonly key: string; readonly number: number },
+): { readonly change: Request | undefined; readonly read: Request | undefined } {
+  const { changes = [], read } = scratch?.(key, number) ?? {}
+  return { change: changes.find(({ f }) => operations.includes(f)), read }
+}
+
+/** Returns the converted value. Throws an error that says what was expected. */
+export function conform(shape: Shape, given: unknown, request: Request): unknown {
+  if (!('~standard' in shape)) return shape(given, request)
+  const checked = shape['~standard'].validate(given)
+  if (checked instanceof Promise) throw new Error('its schema is asynchronous')
+  if (checked.issues === undefined) return checked.value
+  const { message, path = [] } = checked.issues[0] ?? { message: 'invalid' }
+  const place = path.map((part) => String(typeof part === 'object' ? part.key : part)).join('.')
+  throw new Error(place === '' ? message : `${place}: ${message}`)
+}
+
+/** Whether a history can store the value without changing it. Fields that are `undefined` count as absent. */
+export function isJson(value: unknown): value is Json {
+  if (typeof value === 'number') return Number.isFinite(value)
+  if (typeof value !== 'object' || value === null) return value === null || ['string', 'boolean'].includes(typeof value)
+  if (Array.isArray(value)) return value.every(isJson)
+  const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null
+  return isPlain && Object.values(value).every((each) => each === undefined || isJson(each))
+}

@@ -1,0 +1,192 @@
+/**
+ * Sets and counters that are eventually consistent: clients add to them at any node, and some time after the last fault,
+ * every node shows everything that was added. The verdict depends only on the last read that each node answered.
+ */
+import {
+  defineWorkload,
+  drawOps,
+  type Generator,
+  type Json,
+  type Op,
+  type OperationSpec,
+  type OpId,
+  opsOf,
+  type Random,
+  rate,
+  seconds,
+  steadyOps,
+  uniqueValue,
+  type Violation,
+  type Workload,
+} from '../definition/api.ts'
+import { count, elements } from './results.ts'
+
+/** The trial before a run adds it. It changes no sum, and sets ignore it. */
+const trialItem = 0
+
+export function convergentSet(operations: readonly Op[]): Violation | undefined {
+  const adds = addsOf(operations)
+  const added = new Set([trialItem, ...adds.map(({ value }) => value)])
+  const reads = lastReads(operations)
+  const shown = new Set(reads.flatMap(elementsOf))
+  for (const read of reads) {
+    const found = new Set(elementsOf(read))
+    const phantom = [...found].find((element) => !added.has(element))
+    if (phantom !== undefined) {
+      const text = `${read.node} showed ${phantom} at ${seconds(read.endUs)}, but no client had added it: a phantom.`
+      return { kind: 'phantom', text, operations: [read] }
+    }
+    // An add without an answer may have had no effect. But if a node shows its element, it took effect.
+    const known = adds.filter((add) => isOk(add) || shown.has(add.value))
+    const missing = known.filter(({ value }) => !found.has(value))
+    const [first] = missing
+    if (first !== undefined) return lostElement(first, read, `${missing.length} of ${known.length}`)
+  }
+  return undefined
+}
+
+function lostElement(add: Op, read: Op, share: string): Violation {
+  const { client, endUs, node, startUs, value } = add
+  const why = isOk(add)
+    ? `${node} had acknowledged it to c${client} at ${seconds(endUs)}`
+    : `another node showed it; c${client} had added it at ${node} at ${seconds(startUs)}`
+  const text =
+    `${read.node} did not show ${value} at ${seconds(read.endUs)}, although ${why}: a lost element. ` +
+    `In all, ${read.node} lacked ${share} elements.`
+  return { kind: 'lost element', text, operations: [add, read] }
+}
+
+export function convergentCounter(operations: readonly Op[]): Violation | undefined {
+  const adds = addsOf(operations)
+  const open = adds.filter((add) => !isOk(add))
+  const sum = adds.filter(isOk).reduce((total, { value }) => total + Number(value), 0)
+  /** All sums that are right, as each unanswered add may have taken effect or not. */
+  const possible = new Set([sum])
+  for (const { value } of open) for (const each of [...possible]) possible.add(each + Number(value))
+  const reads = lastReads(operations)
+  const showed = ({ endUs, node, result }: Op): string => `${node} showed ${result} at ${seconds(endUs)}`
+  const wrong = reads.find(({ result }) => !possible.has(Number(result)))
+  if (wrong !== undefined) {
+    const others = open.length === 0 ? '' : `, and no choice of the ${open.length} unanswered adds explains it`
+    const text = `${showed(wrong)}, but the ${adds.length - open.length} acknowledged adds sum up to ${sum}${others}: a wrong sum.`
+    return { kind: 'wrong sum', text, operations: [wrong] }
+  }
+  const [first] = reads
+  const other = reads.find(({ result }) => result !== first?.result)
+  if (first === undefined || other === undefined) return undefined
+  const text = `${showed(first)}, but ${showed(other)}: the nodes did not converge.`
+  return { kind: 'no convergence', text, operations: [first, other] }
+}
+
+/** The adds that took effect or may have. */
+function addsOf(operations: readonly Op[]): Op[] {
+  return operations.filter(({ f, type }) => f === 'add' && type !== 'fail')
+}
+
+/** The last answered read of each node. */
+function lastReads(operations: readonly Op[]): Op[] {
+  const reads = operations.filter((op) => op.f === 'read' && isOk(op))
+  return [...new Map(reads.map((read) => [read.node, read])).values()]
+}
+
+function isOk({ type }: Op): boolean {
+  return type === 'ok'
+}
+
+function elementsOf({ result }: Op): (Json | undefined)[] {
+  return [result ?? []].flat()
+}
+
+const set = {
+  key: 'set',
+  returns: elements,
+  draw: uniqueValue,
+  modelName: 'convergent-set',
+  guarantee: 'after the faults, every node shows each acknowledged element, and none that was never added',
+  check: convergentSet,
+}
+
+export const broadcast = convergent({
+  ...set,
+  name: 'broadcast',
+  summary: 'broadcast unique messages, which must reach every node',
+})
+export const gSet = convergent({
+  ...set,
+  name: 'g-set',
+  summary: 'add unique elements to a set, which every node must show',
+})
+export const pnCounter = convergent({
+  name: 'pn-counter',
+  summary: 'add amounts to a counter, of which every node must show the sum',
+  key: 'counter',
+  returns: count,
+  // With a mean of 0, lost amounts would cancel out, and indeterminate adds would explain what is left.
+  draw: (_op, random) => random.between(-3, 7),
+  modelName: 'convergent-counter',
+  guarantee: 'after the faults, every node shows the same sum, which contains each acknowledged amount',
+  check: convergentCounter,
+})
+
+/** How often each client reads after the faults. */
+const readsPerSecond = 5
+
+interface Convergent
+  extends Required<Pick<OperationSpec, 'returns'>>,
+    Pick<Workload, 'name' | 'summary' | 'modelName'> {
+  readonly key: string
+  readonly guarantee: string
+  /** Draws what an op adds. */
+  draw(op: OpId, random: Random): number
+  check(operations: readonly Op[]): Violation | undefined
+}
+
+function convergent({ draw, key, returns, ...fields }: Convergent): Workload {
+  const operations: Workload['operations'] = { add: { takes: Number }, read: { returns, readOnly: true } }
+  return defineWorkload({
+    ...fields,
+    operations,
+    generator: (options, random) =>
+      steadyOps(options, random, (stream, op) => ({
+        request: { f: 'add', key, value: draw(op, stream) },
+        destination: { at: 'any', draw: stream.uint32() },
+      })),
+    final(_options, random, history, nodes) {
+      const isConverged = (ops: readonly Op[]): boolean =>
+        lastReads(ops).length === nodes && fields.check(ops) === undefined
+      const reads = drawOps(random, (_stream, op) => ({
+        request: { f: 'read', key },
+        destination: { at: 'any', draw: op.client + op.count },
+      }))
+      return readUntil(isConverged, rate(readsPerSecond, random.fork('rate'), reads), opsOf(history))
+    },
+    readsEveryNode: true,
+    probe: { f: 'read', key },
+    trial: (unused) => [
+      { request: { f: 'add', key: unused, value: trialItem } },
+      { request: { f: 'read', key: unused }, expected: [trialItem] },
+    ],
+    scratch: (unused, value) => ({ changes: [{ f: 'add', key: unused, value }], read: { f: 'read', key: unused } }),
+  })
+}
+
+/** Ends as soon as the history fulfils the condition. It includes the reads of this phase. */
+function readUntil(
+  isOver: (operations: readonly Op[]) => boolean,
+  reads: Generator,
+  history: readonly Op[],
+): Generator {
+  const after = (inner: Generator, operations: readonly Op[], isDone: boolean): Generator => ({
+    next(context) {
+      const next = inner.next(context)
+      if (isDone || next.type === 'done') return { type: 'done' }
+      return { ...next, next: after(next.next, operations, isDone) }
+    },
+    update(event) {
+      if (event.type !== 'ok') return this
+      const all = [...operations, ...opsOf([{ ...event, type: 'invoke' }, event])]
+      return after(inner.update(event), all, isOver(all))
+    },
+  })
+  return after(reads, history, false)
+}

@@ -1,0 +1,28 @@
+/** Maelstrom's first workload: each node must repeat the strings that it receives. */
+import { defineWorkload, seconds, steadyOps, uniqueValue } from '../definition/api.ts'
+import { stored } from './results.ts'
+
+const probe = { f: 'echo', key: 'echo', value: 'Are you there?' }
+
+export const echo = defineWorkload({
+  name: 'echo',
+  summary: 'send texts to any node, which must answer with the same text',
+  operations: { echo: { takes: String, returns: stored } },
+  generator: (options, random) =>
+    steadyOps(options, random, (stream, op) => ({
+      request: { f: 'echo', key: 'echo', value: `Please echo ${uniqueValue(op)}` },
+      destination: { at: 'any', draw: stream.uint32() },
+    })),
+  guarantee: 'each answer repeats the text of its request',
+  check(operations) {
+    const wrong = operations.find(({ result, type, value }) => type === 'ok' && result !== value)
+    if (wrong === undefined) return undefined
+    const { client, node, result, startUs, value } = wrong
+    const text = `c${client} sent ${JSON.stringify(value)} to ${node} at ${seconds(startUs)}, but the answer was ${JSON.stringify(result)}.`
+    return { kind: 'wrong echo', text, operations: [wrong] }
+  },
+  faults: ['pause'], // The nodes need not talk to each other, so a partition has no effect.
+  probe,
+  trial: () => [{ request: probe }],
+  scratch: () => ({ changes: [], read: probe }),
+})

@@ -1,0 +1,155 @@
+/** Checks operations for linearizability with respect to a model: one of the checker, or a sequential one of a workload. */
+import { isDeepStrictEqual } from 'node:util'
+import { check, checkInputOf, diagnose, longestPrefix, type Model, type Operation } from 'porcupine-ts'
+import type { Json } from '../../cluster/operation.ts'
+import type { OperationSpecs, WorkloadOptions } from '../../cluster/workload-spec.ts'
+import { batchesOf } from './batches.ts'
+import {
+  eventsOfOps,
+  type Finding,
+  type NamedModel,
+  type Op,
+  type SequentialModel,
+  seconds,
+  type Transition,
+  type Violation,
+} from './op.ts'
+
+/** The checker has no more time than this for each batch of keys, so that a run ends. */
+const timeLimitMs = 60_000
+/** Besides the op that fits no order, a violation shows this many of the latest ops before its end. */
+const shownBefore = 6
+
+/** Checks operations against a model of `porcupine-ts`. */
+export function checkModel(model: NamedModel, operations: readonly Op[]): Finding {
+  return inEachBatch(operations, (batch) => {
+    const { adapt = (event) => event, isolation, kind = 'no order', name } = model
+    const events = eventsOfOps(batch).map(adapt)
+    const input = checkInputOf({ events, model: name, initial: null, notes: [] }, isolation)
+    const { partitions, verdict } = check(input.model, input.operations, { timeLimitMs })
+    if (verdict === 'unknown') return 'undecided'
+    const illegal = partitions.find((each) => each.verdict === 'illegal')
+    if (illegal === undefined) return undefined
+    const { arrows, confirmed, shown, text, ...found } = diagnose(input, illegal)
+    const ids = new Set(shown.map(({ id }) => id))
+    return {
+      kind: found.kind ?? kind,
+      text,
+      operations: batch.filter(({ index }) => ids.has(index)),
+      arrows,
+      confirmed,
+    }
+  })
+}
+
+/** A sequential model with what it needs from its workload. */
+export interface Specification {
+  readonly model: SequentialModel
+  readonly operations: OperationSpecs
+  readonly options: WorkloadOptions
+}
+
+type Input = Pick<Op, 'f' | 'key' | 'value'>
+type Checked = Operation<Input, { readonly result: Json | undefined }> & { readonly op: Op }
+
+/** Checks the operations of each key against a sequential model. */
+export function checkSequential(specification: Specification, operations: readonly Op[]): Finding {
+  const model = searchModel(specification)
+  // A failed op had no effect, and a read-only op without a result says nothing.
+  const matters = ({ f, type }: Op): boolean =>
+    type === 'ok' || (type === 'info' && !specification.operations[f]?.readOnly)
+  return inEachBatch(operations.filter(matters), (batch) => {
+    const { partitions, verdict } = check(model, batch.map(checkedOf), { timeLimitMs })
+    if (verdict === 'unknown') return 'undecided'
+    const illegal = partitions.find((each) => each.verdict === 'illegal')
+    return illegal && wrongResult(specification, illegal.operations)
+  })
+}
+
+function inEachBatch(operations: readonly Op[], find: (batch: readonly Op[]) => Finding): Finding {
+  let isUndecided = false
+  for (const batch of batchesOf(operations, ({ key }) => key)) {
+    const found = find(batch)
+    if (typeof found === 'object') return found
+    isUndecided ||= found === 'undecided'
+  }
+  return isUndecided ? 'undecided' : undefined
+}
+
+/** The places in the history serve as times, because they also order events of the same microsecond. */
+function checkedOf(op: Op): Checked {
+  const { endIndex, f, index, key, process, result, type, value } = op
+  const output = type === 'ok' ? { result } : undefined
+  return { id: index, process, input: { f, key, value }, output, call: index, return: endIndex, op }
+}
+
+/** The tester compares the results, so a model cannot reject an indeterminate op by mistake. */
+function searchModel(specification: Specification): Model<unknown, Input, NonNullable<Checked['output']>> {
+  const { model, operations, options } = specification
+  return {
+    init: () => model.init(options),
+    key: ({ key }) => key,
+    step: (state, input, output) =>
+      transitionsOf(specification, state, input)
+        .filter(({ result }) => output?.result === undefined || isDeepStrictEqual(result, output.result))
+        .map((next) => next.state),
+    readOnly: ({ f }) => operations[f]?.readOnly === true,
+  }
+}
+
+/** Each result has the form in which a history would store it. */
+function transitionsOf(
+  { model, operations, options }: Specification,
+  state: unknown,
+  input: Input,
+): Transition<unknown>[] {
+  const copy = <Value>(value: Value): Value => (typeof value === 'object' ? structuredClone(value) : value)
+  const returned: unknown = model.step(copy(state), { ...input, value: copy(input.value) }, options)
+  const hasResult = operations[input.f]?.returns !== undefined
+  return [returned].flat().map((each: unknown) => {
+    if (typeof each !== 'object' || each === null || !('state' in each) || (hasResult && !('result' in each))) {
+      const expected = hasResult ? '{ state, result }' : '{ state }'
+      throw new TypeError(`step returned ${JSON.stringify(each)} for ${input.f}; expected ${expected}`)
+    }
+    const result = 'result' in each ? (each.result ?? null) : null
+    return { state: each.state, result: typeof result === 'object' ? JSON.parse(JSON.stringify(result)) : result }
+  })
+}
+
+/** Names the first result that no order of the operations up to its end explains. */
+function wrongResult(specification: Specification, operations: readonly Checked[]): Violation {
+  const model = searchModel(specification)
+  const { blocked, linearization, stuck } = longestPrefix(model, operations, { timeLimitMs: 2000 })
+  if (stuck === undefined) {
+    const last = operations.slice(-shownBefore).map(({ op }) => op)
+    return { kind: 'no order', text: `no order of the operations on ${last[0]?.key} fits the model.`, operations: last }
+  }
+  const { client, endUs, f, key, node, result, value } = stuck.op
+  let states = [model.init()]
+  for (const { input, output } of linearization)
+    states = states.flatMap((state) => model.step(state, input, output)).slice(0, 100)
+  const results = states
+    .flatMap((state) => transitionsOf(specification, state, stuck.input))
+    .map((next) => shown(next.result))
+  const request = `${f}${value === undefined ? '' : ` ${shown(value)}`} on ${key}`
+  const did =
+    result === undefined
+      ? `acknowledged ${request} to c${client}`
+      : `returned ${shown(result)} to c${client} for ${request}`
+  const allowed =
+    results.length === 0 ? 'does not allow it' : `returns ${[...new Set(results)].slice(0, 3).join(' or ')}`
+  const before = linearization.length === 0 ? 'In its initial state' : 'After one legal order of the others'
+  const text = `${node} ${did} at ${seconds(endUs)}, which no order of the operations explains. ${before}, the model ${allowed}.`
+  const near = [
+    ...linearization.slice(-shownBefore),
+    ...blocked.filter(({ op }) => op.type === 'ok').slice(0, shownBefore),
+    stuck,
+  ]
+  const ops = [...new Set(near.map(({ op }) => op))].sort((a, b) => a.index - b.index)
+  return { kind: `wrong result of ${f}`, text, operations: ops }
+}
+
+function shown(value: unknown): string {
+  const text = JSON.stringify(value)
+  return text.length <= 80 ? text : `${text.slice(0, 40)}…${text.slice(-39)}`
+}

@@ -1,0 +1,30 @@
+/** What a workload may import. The package exports all of it, and the built-in workloads import nothing else. */
+export type { HistoryEvent } from 'porcupine-ts/formats'
+export type { Json, Request, TxnPart } from '../../cluster/operation.ts'
+export { resultOf } from '../../cluster/operation.ts'
+export type { Random } from '../../cluster/random.ts'
+export { lookUp } from '../../cluster/usage.ts'
+export type { OperationSpec, Scratch, TrialStep, WorkloadOptions } from '../../cluster/workload-spec.ts'
+export { checkModel } from '../checking/model.ts'
+export {
+  type Finding,
+  type NamedModel,
+  type Op,
+  opsOf,
+  type SequentialModel,
+  seconds,
+  type Violation,
+} from '../checking/op.ts'
+export { drawKey, drawOperation, drawReadDestination, keyOptions, uniqueValue, weightOf } from '../generators/draw.ts'
+export {
+  type Destination,
+  type DrawnOp,
+  drawOps,
+  type Generator,
+  type OpId,
+  rate,
+  steadyOps,
+  untilOk,
+} from '../generators/generator.ts'
+export type { ClientContext, Step } from '../generators/script.ts'
+export { defineWorkload, type Workload, type WorkloadDefinition } from './workload.ts'

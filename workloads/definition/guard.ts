@@ -1,0 +1,122 @@
+/** Guards the code of a user's workload: if it throws, hangs or returns nonsense, the error names its file. */
+import { createContext, Script } from 'node:vm'
+import { DefinitionError } from '../../cluster/definition-error.ts'
+import { describeThrown } from '../../cluster/user-code.ts'
+import { isJson } from '../../cluster/workload-spec.ts'
+import type { Finding, Op } from '../checking/op.ts'
+import type { DrawnOp, Generator } from '../generators/generator.ts'
+import type { Workload } from './workload.ts'
+
+/** A mistake in a user's workload. It is never a finding about the system. */
+export class WorkloadError extends DefinitionError {}
+
+/** A check may take longer than the search of a model, which gives up after a minute. */
+export const timeLimitsMs = { client: 5_000, check: 120_000 }
+
+/** Calls a function of a user's workload. `part` names it for the error. */
+export function guarded<Result>(
+  { source }: Pick<Workload, 'source'>,
+  part: keyof typeof timeLimitsMs | 'code',
+  call: () => Result,
+): Result {
+  if (source === undefined) return call()
+  const timeout = timeLimitsMs[part === 'code' ? 'client' : part]
+  try {
+    return withinTime(call, timeout)
+  } catch (error) {
+    if (error instanceof WorkloadError) throw error
+    const what = isTimeout(error)
+      ? `did not return within ${timeout / 1000} s`
+      : `threw ${describeThrown(causeOf(error))}`
+    throw new WorkloadError(`the ${part} of the workload ${source} ${what}`, { cause: error })
+  }
+}
+
+/** Returns a workload whose generators report an error and end, instead of throwing it. */
+export function withGuardedClients(workload: Workload, onError: (what: string) => void): Workload {
+  const { final, generator, source } = workload
+  if (source === undefined) return workload
+  let hasFailed = false
+  const attempt = <Result>(call: () => Result): Result | undefined => {
+    try {
+      return hasFailed ? undefined : guarded(workload, 'client', call)
+    } catch (error) {
+      hasFailed = true
+      return void onError(error instanceof Error ? error.message : String(error))
+    }
+  }
+  const guard = (inner: Generator | undefined): Generator => {
+    const self: Generator = {
+      next(context) {
+        const next = attempt(() => {
+          const drawn = inner?.next(context)
+          if (drawn?.type === 'op') requireValid(drawn.op, workload)
+          return drawn
+        })
+        if (next === undefined || next.type === 'done') return { type: 'done' }
+        return { ...next, next: next.next === inner ? self : guard(next.next) }
+      },
+      update(event) {
+        const updated = attempt(() => inner?.update(event))
+        return updated === inner ? self : guard(updated)
+      },
+    }
+    return self
+  }
+  return {
+    ...workload,
+    generator: (...given) => guard(attempt(() => generator(...given))),
+    ...(final && { final: (...given) => guard(attempt(() => final(...given))) }),
+  }
+}
+
+/** Also refuses what is no `Finding`. `true`, a promise or a list must not read as valid or as a violation. */
+export function guardedCheck(workload: Workload, check: (operations: readonly Op[]) => Finding): typeof check {
+  return (operations) =>
+    guarded(workload, 'check', () => {
+      const found: unknown = check(operations)
+      if (isFinding(found)) return found
+      const given = found instanceof Promise ? 'a promise' : JSON.stringify(found)?.slice(0, 100)
+      const expected = "{ kind, text, operations }, 'undecided', or undefined for a valid history"
+      throw new WorkloadError(`the check of the workload ${workload.source} returned ${given}; expected ${expected}`)
+    })
+}
+
+function isFinding(found: unknown): found is Finding {
+  if (typeof found !== 'object' || found === null) return found === undefined || found === 'undecided'
+  const { kind, operations, text }: Record<string, unknown> = { ...found }
+  const isOp = (op: unknown): boolean => typeof op === 'object' && op !== null && 'index' in op
+  return typeof kind === 'string' && typeof text === 'string' && Array.isArray(operations) && operations.every(isOp)
+}
+
+function requireValid({ destination, request }: DrawnOp, { operations, source }: Workload): void {
+  const refuse = (why: string): never => {
+    throw new WorkloadError(`the client of the workload ${source} sent ${request.f}, but ${why}`)
+  }
+  if (!Object.hasOwn(operations, request.f)) refuse(`its operations are ${Object.keys(operations).join(', ')}`)
+  if (typeof request.key !== 'string') refuse(`its key is ${request.key}, not a string`)
+  if (request.value !== undefined && !isJson(request.value)) refuse('its value is not JSON')
+  if (!['leader', 'previous', 'any'].includes(destination?.at)) refuse("without a destination such as { at: 'leader' }")
+}
+
+/** The checker wraps the errors of a model. */
+function causeOf(error: unknown): unknown {
+  return error instanceof Error && error.name === 'ModelError' ? (error.cause ?? error) : error
+}
+
+let caller: { readonly script: Script; readonly context: { call?: () => unknown } } | undefined
+
+/** Only V8 itself can stop an endless loop. It does so for all code that a script with a timeout calls. */
+function withinTime<Result>(call: () => Result, timeout: number): Result {
+  caller ??= { script: new Script('call()'), context: createContext({}) }
+  caller.context.call = call
+  try {
+    return caller.script.runInContext(caller.context, { timeout })
+  } finally {
+    delete caller.context.call
+  }
+}
+
+function isTimeout(error: unknown): boolean {
+  return typeof error === 'object' && error !== null && 'code' in error && error.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT'
+}

@@ -1,0 +1,87 @@
+/** Checks the form of a user's workload before a run begins. */
+import * as v from 'valibot'
+import { DefinitionError } from '../../cluster/definition-error.ts'
+import { isObject, object, problemOf, record, scalar, unknownFields } from '../../cluster/schema.ts'
+import { guarded } from './guard.ts'
+import { defineWorkload, type Workload, type WorkloadDefinition } from './workload.ts'
+
+const optionalFunction = v.optional(v.function())
+const isShape = (value: unknown): boolean => typeof value === 'function' || (isObject(value) && '~standard' in value)
+const shape = v.optional(v.custom(isShape, 'a schema, such as z.number(), or a function'))
+
+const operation = object({
+  takes: shape,
+  returns: shape,
+  readOnly: v.optional(v.boolean()),
+  weight: v.optional(v.string()),
+})
+const option = object({
+  summary: v.optional(v.string()),
+  default: scalar,
+  min: v.optional(v.number()),
+  max: v.optional(v.number()),
+  whole: v.optional(v.boolean()),
+})
+const sequentialModel = object({ init: v.function(), step: v.function() })
+const namedModel = object({
+  name: v.string(),
+  kind: v.optional(v.string()),
+  isolation: v.optional(v.string()),
+  adapt: optionalFunction,
+})
+
+const name = 'a name of letters, digits, - and _'
+const schema = object({
+  name: v.pipe(v.string(name), v.regex(/^[\w-]+$/, name)),
+  summary: v.optional(v.string()),
+  operations: v.pipe(
+    record(operation),
+    v.check((all) => Object.keys(all).length > 0, 'at least one operation'),
+  ),
+  options: v.optional(record(option)),
+  client: optionalFunction,
+  generator: optionalFunction,
+  finalRead: v.optional(v.string()),
+  final: optionalFunction,
+  readsEveryNode: v.optional(v.boolean()),
+  guarantee: v.optional(v.union([v.string(), v.function()], 'a string or a function')),
+  model: v.optional(
+    v.lazy((model) =>
+      typeof model === 'function' ? v.function() : isObject(model) && 'name' in model ? namedModel : sequentialModel,
+    ),
+  ),
+  check: optionalFunction,
+  modelName: v.optional(v.string()),
+  probe: v.optional(object({ f: v.string(), key: v.string(), value: v.optional(v.unknown()) })),
+  trial: optionalFunction,
+  scratch: optionalFunction,
+  faults: v.optional(v.array(v.string())),
+  source: v.optional(v.string()),
+})
+
+/** Returns the workload with its code guarded. `source` is its file or name. Throws a `DefinitionError` for a mistake. */
+export function readWorkload(value: unknown, source: string): Workload {
+  const problem = problemOf(schema, value, 'the workload')
+  if (problem !== undefined) throw new DefinitionError(problem)
+  const [unknown] = unknownFields(schema, value, 'the workload')
+  if (unknown)
+    throw new DefinitionError(`${unknown.owner} has no field '${unknown.field}'; did you mean '${unknown.similar}'?`)
+  const workload: Workload = { ...defineWorkload(value as WorkloadDefinition), source } // The schema has checked it.
+  const missing = missingFrom(workload)
+  if (missing !== undefined) throw new DefinitionError(missing)
+  guarded(workload, 'code', () => [
+    workload.trial?.('key', Object.keys(workload.operations)),
+    workload.scratch?.('key', 1),
+  ])
+  return workload
+}
+
+function missingFrom({ check, finalRead, generator, model, operations, options }: Workload): string | undefined {
+  if (generator === undefined) return 'it sends no operations; add `*client({ send }) { … }`'
+  if (model === undefined && check === undefined) return 'it checks nothing; add `model` or `check`'
+  const names = Object.keys(operations)
+  if (finalRead !== undefined && !names.includes(finalRead))
+    return `finalRead is "${finalRead}"; expected one of ${names.join(', ')}`
+  const unweighted = names.find((f) => !Object.hasOwn(options, operations[f]?.weight ?? 'rate'))
+  return unweighted && `operations.${unweighted}.weight names no option`
+}
