@@ -52,7 +52,8 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
     found = violationOf(isInterrupted ? byModel : guarantee, recorded.map(opOf))
   } catch (error) {
     if (!(error instanceof WorkloadError)) throw error
-    return { ...spent(), verdict: 'unchecked', problem: error.message }
+    // Not `unchecked`: the history is complete, so `check RUN` can try a corrected workload on it.
+    return { ...spent(), verdict: 'unknown', problem: error.message }
   }
   if (typeof found === 'object')
     return { ...spent(), verdict: 'illegal', anomaly: anomalyOf(found, guarantee, recorded) }

@@ -57,7 +57,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...absenceFindings(result),
     ...recoveryFindings(result),
     ...(audited.invariant ? [finding('invariant', audited.invariant.sentence)] : []),
-    ...unknownFindings(verdict, guarantee),
+    ...(problem === undefined ? unknownFindings(verdict, guarantee) : []),
     ...(problem === undefined ? vacuousFindings(verdict, plan, result) : []),
     ...(workload.trial === undefined ? untriedFindings(recorded) : []),
   ]
