@@ -18,6 +18,7 @@ function twins(options: string, breaking: string, isShort = false): Case[] {
 }
 
 const store = '--system calibration/systems/store.ts'
+const storeWithFault = '--system calibration/systems/store-with-fault.ts'
 const redis = '--system calibration/systems/redis.ts'
 const diskStore = '--system calibration/systems/disk-store.yaml'
 const brief = '--time 6 --fault-length 0.7 --calm 0.5'
@@ -37,6 +38,7 @@ const faults = [
   ...twins(`${store} ${paced} --faults disk:slow`, 'bug=retries'),
   ...twins(`${store} ${paced} --faults disk:flip --set layout=shards`, 'bug=one-copy'),
   ...twins(`${store} ${paced} --faults disk:truncate --set layout=shards`, 'bug=one-copy'),
+  ...twins(`${storeWithFault} ${brief} --faults lose-log --nodes 1`, 'bug=one-copy', short),
 ]
 
 /** Each workload, with a store that forgets its data. */
@@ -111,12 +113,14 @@ const thirdParty = [
   correct('--system etcd --time 20 --calm 1'),
   correct('--system etcd --time 20 --calm 1 --faults power,weather'),
   correct('--system etcd --time 20 --calm 1 --faults disk'),
+  correct('--system etcd --time 20 --faults compact,defrag,move-leader,kill,pause --scenarios'),
   correct(`--system etcd --nodes 1 ${powerCuts}`),
   ...twins(`--system postgresql ${powerCuts}`, 'fsync=off'),
   correct('--system postgresql --time 15 --calm 3 --faults kill,pause,clock'),
   correct('--system postgresql --time 15 --calm 3 --faults disk:slow,disk:full,disk:error'),
   ...twins('--system mongodb --workload append --faults partition:isolate-leader --time 25', 'w=1'),
   correct('--system mongodb --time 25'),
+  correct('--system mongodb --time 25 --faults step-down'),
   correct('--system mongodb --time 25 --set arbiter=true --workload append'),
   correct('--system mongodb --time 25 --workload transactions'),
   correct('--system mongodb --time 25 --faults power,clock'),

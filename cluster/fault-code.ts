@@ -43,7 +43,7 @@ export interface FaultCode<Client = unknown> {
   /** Time limit of each call of `begin` and `end`. */
   readonly timeoutMs: number
   /** Exists if the fault consists only of commands, with placeholders. These run in the directory of `file`. */
-  readonly commands?: { readonly begin: string; readonly end?: string | undefined }
+  readonly commands?: Readonly<Record<'begin' | 'evidence' | 'end', string | undefined>>
   begin(context: FaultContext<Client>): Evidence | Promise<Evidence>
   end?(context: FaultContext<Client>): unknown
 }

@@ -39,8 +39,8 @@ export interface SystemKind {
   readonly nodes: { readonly default: number; readonly min: number; readonly max: number }
   /** The names of its nodes. Default: `n1`, `n2` … */
   readonly names?: readonly NodeId[]
-  /** What the tester will do to nodes that it has not started. It asks before the first run. */
-  warning?(options: RealSetup['options']): string
+  /** What the tester will do to nodes that it has not started. It asks before the first run. Default faults: its own. */
+  warning?(options: RealSetup['options'], faults?: readonly Fault[]): string
   /** Warnings about its definition, such as an unknown field. Each run has them in its notes. */
   definitionWarnings?(): readonly string[]
   readonly options: Readonly<Record<string, OptionSpec>>

@@ -4,6 +4,7 @@
  */
 import type { DefinedNode } from './defined-node.ts'
 import type { ReportedEvent, Unreachable } from './env.ts'
+import type { FaultCode } from './fault-code.ts'
 import type { NodeId, Reply, Request } from './operation.ts'
 
 export type { NodeId }
@@ -275,10 +276,10 @@ export interface NodeAccess {
   /** Opens a client of the system's definition. */
   open(node: DefinedNode): { readonly client: Promise<unknown>; close(): void }
   /**
-   * Exists if the nodes outlive the tester. Must be called before a fault begins, with the command that ends it. The
-   * returned function must be called when it has ended.
+   * Exists if the nodes outlive the tester. Must be called before a fault begins on a node, and the returned function
+   * when it has ended.
    */
-  record?(what: string, end?: { readonly command: readonly string[]; readonly directory: string }): () => void
+  record?(fault: { readonly name: string; readonly code: FaultCode }, node: DefinedNode): () => void
 }
 
 export interface System {

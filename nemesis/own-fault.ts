@@ -3,12 +3,10 @@
  * exception, and a call that hangs, is a mistake in the code, which ends the run.
  */
 import assert from 'node:assert/strict'
-import { dirname } from 'node:path'
 import { runInNewContext } from 'node:vm'
 import { setDeadline } from '../cluster/deadline.ts'
 import type { DefinedNode } from '../cluster/defined-node.ts'
 import { DefinitionError } from '../cluster/definition-error.ts'
-import { commandFor } from '../cluster/definitions/command-words.ts'
 import type { Cancel, Clock } from '../cluster/env.ts'
 import type { OwnFault } from '../cluster/fault.ts'
 import { AttemptFailed, type FaultContext, type Hold, isAttemptFailed } from '../cluster/fault-code.ts'
@@ -91,19 +89,12 @@ export class Occurrence {
 
   async #run(): Promise<void> {
     const { code } = this.#options.fault
-    const erasers = this.#nodes(this.#options.nodes).map((node) => this.#record(node))
+    const erasers = this.#nodes(this.#options.nodes).map((node) => this.#access.record?.(this.#options.fault, node))
     this.#learn(await this.#call('begin'))
     // A fault that leaves nothing to undo is over when `begin` returns.
     if (code.end !== undefined || this.#holds.length > 0) await this.#due
     if (code.end !== undefined && !(await this.#callEnd())) return
     for (const erase of erasers) erase?.()
-  }
-
-  #record(node: DefinedNode): (() => void) | undefined {
-    const { code, name } = this.#options.fault
-    const end = code.commands?.end
-    const command = end === undefined ? undefined : { command: commandFor(end, node), directory: dirname(code.file) }
-    return this.#access.record?.(`the fault ${name} on ${node.id}`, command)
   }
 
   #learn(called: Called): void {

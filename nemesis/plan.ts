@@ -88,7 +88,7 @@ export function faultsOf({ faults, scenarios }: Plan): readonly Pick<PlannedFaul
   return [...faults, ...steps.filter((step) => step.step === 'begin')]
 }
 
-export function nodeNames({ names, nodes }: Plan['system']): readonly NodeId[] {
+export function nodeNames({ names, nodes }: Pick<Plan['system'], 'names' | 'nodes'>): readonly NodeId[] {
   return names ?? Array.from({ length: nodes }, (_none, at) => `n${at + 1}`)
 }
 
@@ -109,11 +109,13 @@ export interface FaultEvidence {
   readonly beganUs?: number
   readonly endedUs?: number
   readonly resolved?: ResolvedTarget
+  /** The fault has code of a user or a definition, so the events of the system do not show it. */
+  readonly isOwn?: true
   /** The proof that the fault took effect; absent if there is no proof. */
   readonly effect?: string
   /** What shows that the fault did not happen, although its commands succeeded. */
   readonly refuted?: string
-  /** Why it is not known whether the fault happened, although its commands succeeded. */
+  /** Why it is not known whether the fault happened: its commands showed no effect, or an attempt of its code failed. */
   readonly unconfirmed?: string
   /** Why the fault never began, for example because the system has no such control or its trigger never came. */
   readonly skipped?: string

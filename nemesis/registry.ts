@@ -26,11 +26,13 @@ export function faultNamed(name: string): Fault {
 }
 
 /** The faults that a run of this system may use. Throws a `UsageError` if a name is taken, or a fault cannot run there. */
-export function faultsWith(system: SystemKind, given: readonly Fault[] = []): Readonly<Record<string, Fault>> {
-  const own = [...(system.faults ?? []), ...given].filter((fault) => 'code' in fault)
+export function faultsWith(system: SystemKind, more: readonly Fault[] = []): Readonly<Record<string, Fault>> {
+  const own = [...(system.faults ?? []), ...more].filter((fault) => 'code' in fault)
   for (const { code, name } of own) {
     const given = `the fault ${name} (${code.file})`
     if (Object.hasOwn(faults, name)) throw new UsageError({ given, expected: 'a name that no built-in fault has' })
+    if ((system.faults ?? []).filter((other) => other.name === name).length > 1)
+      throw new UsageError({ given, expected: 'a name that no other fault of the definition has' })
     if (system.warning === undefined || code.commands !== undefined) continue
     throw new UsageError({
       given: `${given} for a cluster that already runs`,

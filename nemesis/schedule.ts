@@ -6,7 +6,7 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../cluster/env.ts'
 import type { Action, Fault, OwnFault } from '../cluster/fault.ts'
 import type { Link, NodeId, System, SystemEvent } from '../cluster/system.ts'
-import { lookUp } from '../cluster/usage.ts'
+import { lookUp, UsageError } from '../cluster/usage.ts'
 import { Director } from './director.ts'
 import { Occurrence } from './own-fault.ts'
 import type { FaultEvidence, PlannedFault, ResolvedTarget, Trigger, TriggerEvent } from './plan.ts'
@@ -136,6 +136,7 @@ export class Schedule {
       const { planned, resolved, skipped, brokenUs = entry.beganUs, repairedUs = entry.endedUs } = entry
       return {
         planned,
+        ...(entry.occurrence && { isOwn: true as const }),
         ...(brokenUs === undefined ? {} : { beganUs: brokenUs - startUs }),
         ...(repairedUs === undefined ? {} : { endedUs: repairedUs - startUs }),
         ...(resolved === undefined ? {} : { resolved, ...(this.#effectOf(entry, resolved) ?? this.#failureOf(entry)) }),
@@ -199,7 +200,14 @@ export class Schedule {
   #entry(planned: PlannedFault): Entry {
     const fault = lookUp('fault', this.#options.known, planned.fault, '--faults')
     const entry: Entry = { planned, fault, state: 'planned', counted: 0, begun: [], cancel: () => {} }
-    if ('code' in fault) return entry
+    if ('code' in fault) {
+      if (this.#options.system.access !== undefined) return entry
+      throw new UsageError({
+        given: `the fault ${planned.fault} in a simulation`,
+        expected: 'built-in faults; own faults run only on real processes',
+        type: 'npx faultline run',
+      })
+    }
     const action = fault.action(planned.target)
     if (!this.#shared.supports(action)) skip(entry, `the system has no control '${action.control}'`)
     return entry

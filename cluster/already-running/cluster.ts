@@ -22,12 +22,13 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
     summary,
     nodes: { default: count, min: count, max: count },
     names,
-    warning: (given) => warningOf(definition, given),
+    warning: (given, faults = definition.faults) => warningOf({ ...definition, faults: faults ?? [] }, given),
     options,
     definitionWarnings: () => definitionWarnings(definition),
     supportsBugs: false,
     reportsLeaders: leads !== undefined,
     ...(defaults && { defaults }),
+    ...(definition.faults && { faults: definition.faults }),
     ...(definition.vary && { vary: definition.vary }),
     ...(definition.isolation && { isolation: definition.isolation }),
     ...(definition.isolationLevels && { isolationLevels: definition.isolationLevels }),
@@ -56,6 +57,11 @@ function warningOf(definition: ClusterDefinition, options: RealSetup['options'])
       ? []
       : [`  ${name.padEnd(8)} ${shown(commandFor(command, { ...node, other, start: 'START' }))}`]
   })
+  for (const fault of definition.faults ?? []) {
+    if (!('code' in fault)) continue
+    for (const [step, command] of Object.entries(fault.code.commands ?? {}))
+      if (command) commands.push(`  ${fault.name} (${step}) ${shown(commandFor(command, { ...node }))}`)
+  }
   return [
     'faultline will write to these nodes, which it has not started, and read from them:',
     ...nodes.map(({ address, id }) => `  ${id.padEnd(8)} ${address}`),

@@ -86,9 +86,9 @@ export class CommandControls {
     }
   }
 
-  /** Ends the faults that earlier runs have left. Must be called before the first fault. */
-  async endEarlierFaults(): Promise<void> {
-    const left = await endLeftFaults(this.#options.log, (fault) => this.#corrected(fault))
+  /** Ends the faults that earlier runs have left. Must be called before the first fault. `correctedOwn` knows the own faults. */
+  async endEarlierFaults(correctedOwn: (fault: OpenFault) => OpenFault | undefined): Promise<void> {
+    const left = await endLeftFaults(this.#options.log, (fault) => this.#corrected(fault, correctedOwn))
     if (left > 0) throw new Error('faults of an earlier run could not be ended; `npx faultline heal` says why')
     watchForEnd()
   }
@@ -242,13 +242,13 @@ export class CommandControls {
   }
 
   /** Faults of earlier runs on this cluster end by the present commands, as the earlier ones may have been wrong. */
-  #corrected(fault: OpenFault): OpenFault {
+  #corrected(fault: OpenFault, correctedOwn: (fault: OpenFault) => OpenFault | undefined): OpenFault {
     const { nodes } = this.#options.definition
     if (JSON.stringify(fault.nodes) !== JSON.stringify(nodes)) return fault
     const ids = Object.keys(nodes)
     const targets = [...ids.map(deathOf), ...ids.map(pauseOf), ...peerLinks(ids).map(cutOf)]
     const target = targets.find((each) => nameOf(each) === fault.what && this.#commandsOf(each).end !== '')
-    return target === undefined ? fault : this.#recordOf(target)
+    return target === undefined ? (correctedOwn(fault) ?? fault) : this.#recordOf(target)
   }
 
   #recordOf(target: Target): OpenFault {

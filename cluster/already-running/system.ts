@@ -5,6 +5,7 @@
 import { appendFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { ClientConnection } from '../clients/client-connection.ts'
+import { nodeAccess } from '../clients/node-access.ts'
 import { NodeMonitor } from '../clients/node-monitor.ts'
 import { prepareSystem } from '../clients/trial.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
@@ -16,6 +17,7 @@ import {
   type Controls,
   type FaultCommands,
   type Link,
+  type NodeAccess,
   type NodeId,
   peerLinks,
   type System,
@@ -25,6 +27,7 @@ import type { WorkloadSpec } from '../workload-spec.ts'
 import { CommandControls } from './command-controls.ts'
 import { asSystem, type ClusterDefinition, clusterNodes, withPrefix } from './definition.ts'
 import { observe, silentNodes } from './observe.ts'
+import { OwnFaultRecords } from './own-faults.ts'
 import { opensWithin } from './port.ts'
 import { Probes } from './probes.ts'
 
@@ -46,6 +49,7 @@ export class RunningSystem implements System {
   readonly servingNodes: readonly NodeId[]
   readonly links: readonly Link[]
   readonly controls: Partial<Controls>
+  readonly access: NodeAccess
   readonly commands: FaultCommands
   readonly status?: NonNullable<System['status']>
   readonly #options: RunningSystemOptions
@@ -54,6 +58,7 @@ export class RunningSystem implements System {
   readonly #events: SystemEvents
   readonly #monitor: NodeMonitor
   readonly #faults: CommandControls
+  readonly #ownFaults: OwnFaultRecords
   readonly #probes: Probes
   readonly #connections = new Set<Connection>()
   readonly #startTime = new Date()
@@ -82,10 +87,15 @@ export class RunningSystem implements System {
       emit: (event) => this.#emit(event),
       log: (text) => this.#log(text),
     })
+    this.#ownFaults = new OwnFaultRecords(definition.nodes, (text) => this.#log(text))
+    this.access = {
+      ...nodeAccess(this.#definition, this.#nodes),
+      record: (fault, node) => this.#ownFaults.record(fault, node),
+    }
     this.#probes = new Probes({
       workload: options.workload,
       ...{ definition: this.#definition, nodes: this.#nodes, clock, status: this.status },
-      isBeforeFaults: () => this.#faults.outages.length === 0,
+      isBeforeFaults: () => this.#faults.outages.length === 0 && !this.#ownFaults.hasBegun,
       onResponse: (node, sentUs) => this.#faults.responded(node, sentUs),
     })
     this.controls = this.#faults.controls
@@ -161,7 +171,9 @@ export class RunningSystem implements System {
   }
 
   async #prepare(): Promise<void> {
-    await this.#faults.endEarlierFaults()
+    await this.#faults.endEarlierFaults((fault) =>
+      this.#ownFaults.corrected(fault, this.#options.definition, this.#nodes),
+    )
     const areReady = await Promise.all(this.#nodes.map((node) => opensWithin(node, reachableMs, this.#stop.signal)))
     const silent = this.#nodes.filter((_node, at) => !areReady[at])
     if (silent.length > 0) {
@@ -179,6 +191,7 @@ export class RunningSystem implements System {
     this.#probes.close()
     for (const connection of this.#connections) connection.close()
     await this.#faults.endAll()
+    await this.#ownFaults.endAll()
     await Promise.all(this.#nodes.map((node) => this.#collectLog(node)))
   }
 

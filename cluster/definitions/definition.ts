@@ -149,7 +149,7 @@ export interface SystemDefinition<Client = unknown> {
   /** The levels that `isolation` returns for any options, so that `check-system` can verify all their names. */
   readonly isolationLevels?: readonly string[]
   /** Your own faults, made by `defineFault`. `--faults NAME` finds them, and campaigns draw them. */
-  readonly faults?: readonly Fault<Client>[]
+  readonly faults?: readonly Fault<NoInfer<Client>>[]
   /** Default settings of its runs: workload, faults, time. */
   readonly defaults?: RunSettings
   /** Values that campaigns try, such as small limits that make rare code run: `{ options: { snapshots: [10, 1000] } }`. */

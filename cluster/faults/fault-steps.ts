@@ -36,11 +36,13 @@ interface Client {
 export function codeOfSteps(steps: Steps): FaultCode<Client> {
   const { begin, end, evidence, file, timeoutMs } = steps
   const hasRequests = [begin, end, evidence.step].some((step) => step !== undefined && 'request' in step)
-  const commandOf = (step: Step): string => ('command' in step ? step.command : '')
+  const commandOf = (step: Step | undefined) => (step && 'command' in step ? step.command : undefined)
   return {
     file,
     timeoutMs: 3 * timeoutMs, // Each of at most two steps reaches its own limit first.
-    ...(!hasRequests && { commands: { begin: commandOf(begin), end: end && commandOf(end) } }),
+    ...(!hasRequests && {
+      commands: { begin: commandOf(begin), evidence: commandOf(evidence.step), end: commandOf(end) },
+    }),
     async begin(context) {
       const results = await atEach(context.nodes, async (node) => {
         const output = await perform(begin, node, context, steps)

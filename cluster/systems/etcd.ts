@@ -1,6 +1,9 @@
 import { http } from '../clients/http.ts'
 import { defineSystem } from '../definitions/definition.ts'
 import { externalSystem } from '../third-party/external-system.ts'
+import { compact } from './faults/etcd-compact.ts'
+import { defrag } from './faults/etcd-defrag.ts'
+import { moveLeader } from './faults/etcd-move-leader.ts'
 
 /** etcd 3 through its JSON gateway. With `reads=serializable` a node answers reads alone, so they may be stale. */
 export const etcd = defineSystem({
@@ -60,6 +63,7 @@ export const etcd = defineSystem({
     'snapshot-installed':
       /(?:raft applied incoming snapshot at index |"applied incoming Raft snapshot","snapshot-index":)(?<index>\d+)/,
   },
+  faults: [compact, defrag, moveLeader],
   // A minute with failing leaders then has more than 5,000 acknowledged operations.
   defaults: { workloadOptions: { rate: 60 } },
   vary: { options: { 'snapshot-count': [0, 10] } },

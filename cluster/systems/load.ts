@@ -58,7 +58,7 @@ export function withSecrets(kind: SystemKind): SystemKind {
     ...kind,
     options: Object.fromEntries(specs),
     ...(defaults?.options && { defaults: { ...defaults, options: storedOptions(defaults.options, 'DEFAULT') } }),
-    ...(warning && { warning: (stored) => warning(values(stored)) }),
+    ...(warning && { warning: (stored, faults) => warning(values(stored), faults) }),
     ...(withoutFaults && { withoutFaults: (stored, nodes) => withoutFaults(values(stored), nodes) }),
     ...(prepare && { prepare: (nodes, stored, faults) => prepare(nodes, values(stored), faults) }),
     real: (setup) => kind.real({ ...setup, options: values(setup.options) }),

@@ -4,6 +4,7 @@ import { DefinitionError } from '../definition-error.ts'
 import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import type { TxnPart, Value } from '../operation.ts'
 import { externalSystem } from '../third-party/external-system.ts'
+import { stepDown } from './faults/mongodb-step-down.ts'
 
 interface Stored {
   readonly _id: string
@@ -112,6 +113,7 @@ export const mongodb = defineSystem<Client>({
           why: 'it is the weakest level, and MongoDB promises snapshots only with w=majority',
         },
   logEvents: { 'leader-elected': /Election succeeded, assuming primary role.*"term":(?<term>\d+)/ },
+  faults: [stepDown],
   defaults: {
     workload: 'register',
     workloadOptions: { rate: 10 },

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Command } from 'commander'
 import pc from 'picocolors'
 import type { Clock } from '../../cluster/env.ts'
+import type { Fault } from '../../cluster/fault.ts'
 import type { Reply, Request } from '../../cluster/operation.ts'
 import { tailOf } from '../../cluster/processes/children.ts'
 import { realClock } from '../../cluster/processes/clock.ts'
@@ -21,6 +22,7 @@ import {
 import { scratchRequests } from '../../cluster/workload-spec.ts'
 import { type Baseline, baselineNotes, isSilent, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
 import { nodeNames } from '../../nemesis/plan.ts'
+import { tryFault } from '../../nemesis/trial.ts'
 import { plural } from '../../results/report/figures.ts'
 import { cleanDirectory } from '../../results/store/clean.ts'
 import { outcomes } from '../../results/store/outcome.ts'
@@ -113,7 +115,9 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       console.log('\nA run would prove nothing about these faults. Correct their commands, or leave them out.')
       return outcomes.harness.exitCode
     }
-    console.log(`\n${works ? 'Now break it' : 'The rest works'}: ${repeatCommand({ ...given, ...paceFor(events) })}`)
+    const pace = paceFor(events)
+    works = (await tryOwnFaults(kind.faults ?? [], system, clock)) && works
+    console.log(`\n${works ? 'Now break it' : 'The rest works'}: ${repeatCommand({ ...given, ...pace })}`)
     return 0
   } finally {
     await new Promise<void>((resolve) => system.stop(resolve))
@@ -121,6 +125,17 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     cleanDirectory(logDirectory)
     if (!works) console.log(`The logs of the nodes are in ${logDirectory}`)
   }
+}
+
+/** Begins and ends each fault of the definition, on a system that has recovered. Returns whether all took effect. */
+async function tryOwnFaults(faults: readonly Fault[], system: System, clock: Clock): Promise<boolean> {
+  let doAllWork = true
+  for (const fault of faults) {
+    await until(() => system.absentNodes?.().length === 0 && system.hasOneLeader?.() !== false, restartMs)
+    const { text, works } = await tryFault(fault, system, clock)
+    doAllWork = say(works, text) && doAllWork
+  }
+  return doAllWork
 }
 
 /** Says what a run cannot check on this system. Returns false if even a run without faults would be stuck. */

@@ -2,16 +2,28 @@
 import { Command } from 'commander'
 import { formats } from 'porcupine-ts/formats'
 import { models, objects } from 'porcupine-ts/models'
+import type { Fault } from '../../cluster/fault.ts'
 import type { OptionSpec } from '../../cluster/settings.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { workloads } from '../../workloads/index.ts'
+import { systemNamed } from '../plan/parts.ts'
 
 export function listCommand(): Command {
   return new Command('list')
     .description('list systems, workloads, faults, bugs, models, objects and formats, with their options')
-    .action(() => console.log(listText()))
+    .argument(
+      '[system]',
+      'list only this system, with its options and own faults: its name or the file of its definition',
+    )
+    .action((name: string | undefined) => console.log(name === undefined ? listText() : systemText(name)))
+}
+
+function systemText(name: string): string {
+  const lines: string[] = []
+  section(lines, 'system (options by --set)', { [name]: systemNamed(name) })
+  return lines.join('\n')
 }
 
 /** The printed text. */
@@ -30,15 +42,19 @@ function listText(): string {
 interface Listed {
   readonly summary: string
   readonly options?: Readonly<Record<string, OptionSpec>>
+  /** The own faults of a system, or the names of the faults that suit a workload. */
+  readonly faults?: readonly (Fault | string)[]
 }
 
 function section(lines: string[], title: string, registry: Readonly<Record<string, Listed>>): void {
   lines.push(title)
-  for (const [name, { summary, options }] of Object.entries(registry)) {
+  for (const [name, { summary, options, faults: own = [] }] of Object.entries(registry)) {
     lines.push(`  ${name.padEnd(34)} ${summary}`)
     for (const [option, spec] of Object.entries(options ?? {})) {
       lines.push(`      ${`${option}=${spec.default}`.padEnd(30)} ${spec.summary}`)
     }
+    for (const fault of own)
+      if (typeof fault !== 'string') lines.push(`      ${`--faults ${fault.name}`.padEnd(30)} ${fault.summary}`)
   }
   lines.push('')
 }

@@ -9,13 +9,13 @@ import type { SystemKind, UnsupportedFaults } from '../../cluster/system-kind.ts
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { type DrawFaultsOptions, drawFaults } from '../../nemesis/draw.ts'
-import { type Plan, planVersion } from '../../nemesis/plan.ts'
-import { faults, parseFault } from '../../nemesis/registry.ts'
+import { nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
+import { faults, nameIn, parseFault } from '../../nemesis/registry.ts'
 import { drawScenarios } from '../../nemesis/scenarios.ts'
 import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'
 import { workloadNamed, workloadsFor } from '../../workloads/index.ts'
 import { promisedIsolation } from './expected-isolation.ts'
-import { type Inline, requireLinux, systemNamed } from './parts.ts'
+import { faultsFor, type Inline, requireLinux, systemNamed } from './parts.ts'
 
 /** All options but the seed have defaults. */
 export interface PlanOptions {
@@ -119,13 +119,15 @@ export function drawPlan(options: PlanOptions): Plan {
     workloadNamed(workload).faults ??
     (system.simulatedLinks ? undefined : defaults.faults)
   const wantedFaults = chosenFaults ?? Object.keys(faults)
-  for (const name of wantedFaults) parseFault(name)
+  const faultNaming = { known: faultsFor(system, options.inline), names: nodeNames({ ...system, nodes }) }
+  for (const name of wantedFaults) parseFault(name, faultNaming)
   if (options.faults) refuseUnsupported(options.faults, unsupported)
   const supportedFaults = wantedFaults.filter((name) => whyUnsupported(name, unsupported) === undefined)
   const durationMs =
     options.durationMs ?? (reproduction?.timeLimitS ? reproduction.timeLimitS * 1000 : defaults.durationMs)
   const faultNames = chosenFaults ? supportedFaults : someFaults(supportedFaults, options.seed, durationMs)
   const drawn = {
+    ...faultNaming,
     faults: faultNames,
     random: seededRandom(options.seed).fork('nemesis'),
     durationMs,
@@ -185,9 +187,9 @@ export function leftOutOf(wanted: readonly string[], unsupported: UnsupportedFau
   return leftOut.length === 0 ? {} : { leftOut: Object.fromEntries(leftOut) }
 }
 
-/** `fault` is `NAME` or `NAME:TARGET`. */
+/** `fault` is `NAME`, `NAME:TARGET` or `NAME:TARGET:PLACE`. */
 export function whyUnsupported(fault: string, unsupported: UnsupportedFaults): string | undefined {
-  return unsupported[fault] ?? unsupported[fault.split(':', 1)[0] ?? '']
+  return unsupported[fault.split(':', 2).join(':')] ?? unsupported[nameIn(fault)]
 }
 
 /** Throws a `UsageError` for a fault that the system does not support. */

@@ -12,7 +12,7 @@ import { isDefinitionFile, loadDefinition, withSecrets } from '../../cluster/sys
 import { externalSystem } from '../../cluster/third-party/external-system.ts'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
-import { faults } from '../../nemesis/registry.ts'
+import { faultsWith } from '../../nemesis/registry.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { withUserModules } from './user-modules.ts'
@@ -72,8 +72,7 @@ export function workloadFor(system: SystemKind, name: string, inline: Inline = {
 }
 
 export function faultsFor(system: SystemKind, inline: Inline = {}): Parts['faults'] {
-  const own = Object.fromEntries((system.faults ?? []).map((fault) => [fault.name, fault]))
-  return { ...faults, ...own, ...inline.faults }
+  return faultsWith(system, Object.values(inline.faults ?? {}))
 }
 
 /**

@@ -42,9 +42,6 @@ function wrongPlan(file: string | undefined, what: string, cause?: unknown): Usa
   return new UsageError({ given, expected, type: '--plan results/runs/latest/plan.json' }, { cause })
 }
 
-/** The faults that support the pick `these`, which lists nodes by name. */
-const supportsThese = new Set(['partition', 'kill', 'pause', 'power'])
-
 function namesKnownNodes({ system }: Plan, nodes: unknown): boolean {
   const known = nodeNames(system)
   return Array.isArray(nodes) && nodes.length > 0 && nodes.every((node) => known.includes(node))
@@ -59,9 +56,10 @@ function withKnownNames(plan: Plan, inline: Inline): Plan {
   )
   for (const planned of [...plan.faults, ...steps]) {
     const { id, fault, target } = planned
-    const picks = Object.keys(lookUp('fault', known, fault, '--faults').picks)
+    const { picks: weights, places, takesNodes } = lookUp('fault', known, fault, '--faults')
+    const picks = Object.keys(weights)
     const hasNodes = 'on' in planned || namesKnownNodes(plan, target.nodes)
-    const namesNodes = target.pick === 'these' && supportsThese.has(fault) && hasNodes
+    const namesNodes = target.pick === 'these' && takesNodes && !places && hasNodes
     if (!picks.includes(target.pick) && !namesNodes) {
       throw new UsageError({
         given: `${id}: target '${target.pick}' of ${fault}`,

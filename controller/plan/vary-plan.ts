@@ -7,8 +7,8 @@ import type { KnownBug, RunSettings, Variations } from '../../cluster/settings.t
 import type { SystemKind, UnsupportedFaults } from '../../cluster/system-kind.ts'
 import { bugs, drawOptions } from '../../cluster/systems/raft-kv.ts'
 import { lookUp } from '../../cluster/usage.ts'
-import type { Plan } from '../../nemesis/plan.ts'
-import { faults, parseFault } from '../../nemesis/registry.ts'
+import { nodeNames, type Plan } from '../../nemesis/plan.ts'
+import { faults, nameIn, parseFault } from '../../nemesis/registry.ts'
 import {
   drawEach,
   drawNemesis,
@@ -22,7 +22,7 @@ import {
 } from '../../nemesis/swarm.ts'
 import { kvWorkloads, workloadNamed, workloads, workloadsFor } from '../../workloads/index.ts'
 import { defaults, drawPlan, leftOutOf, type PlanOptions, refuseUnsupported, whyUnsupported } from './draw-plan.ts'
-import { requireSimulated, systemNamed } from './parts.ts'
+import { faultsFor, requireSimulated, systemNamed } from './parts.ts'
 import { namingVary } from './vary-errors.ts'
 
 /** The options of a simulated run or campaign. */
@@ -76,7 +76,10 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   const random = seededRandom(given.seed).fork('swarm')
   const ranges = isSimulation ? simulationRanges(given, random) : rangesOf(kind, named, vary, given)
   const pick = isSimulation ? independentPicker(random) : stratifiedPicker(given.seed)
-  const drawn = drawSettings(pick, withGiven(ranges, given))
+  const drawn = drawSettings(
+    pick,
+    withGiven(withNamedNodes(ranges, given.faults ?? vary.faults ?? named.faults), given),
+  )
   const plan = drawPlan({
     ...given,
     ...drawn,
@@ -86,14 +89,16 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   })
   const { nodes, options } = plan.system
   const unsupported = given.isSimulated ? unsupportedInSimulation(kind) : (kind.withoutFaults?.(options, nodes) ?? {})
-  const wanted = given.faults ?? vary.faults ?? openFaults(kind, named, plan)
-  for (const name of wanted) parseFault(name)
+  const wanted = given.faults ?? vary.faults ?? withOwnFaults(kind, openFaults(kind, named, plan))
+  const naming = { known: faultsFor(kind, given.inline), names: nodeNames(plan.system) }
+  for (const name of wanted) parseFault(name, naming)
   refuseUnsupported(given.faults ?? [], unsupported)
   const usable = wanted.filter(
     (name) => whyUnsupported(name, unsupported) === undefined && (!given.isSimulated || nodes > 1 || !needsPeers(name)),
   )
   if (usable.length === 0) refuseUnsupported(vary.faults && !given.faults ? vary.faults : [], unsupported)
   const nemesis = drawNemesis(random, plan, {
+    ...naming,
     faults: usable,
     without: Object.keys(unsupported),
     hasScenarios: given.hasScenarios === true,
@@ -117,6 +122,18 @@ function unsupportedInSimulation({ blackBoxOf }: SystemKind): UnsupportedFaults 
 function openFaults(kind: SystemKind, { faults: named = [] }: RunSettings, { workload }: Plan): readonly string[] {
   if (named.length > 0) return named
   return workloadNamed(workload.name).faults ?? (kind.simulatedLinks ? Object.keys(faults) : usualFaults)
+}
+
+/** Adds the faults of the definition that are not there yet, with or without a target. */
+function withOwnFaults({ faults: own = [] }: SystemKind, chosen: readonly string[]): readonly string[] {
+  return [...chosen, ...own.map(({ name }) => name).filter((name) => !chosen.map(nameIn).includes(name))]
+}
+
+/** With `kill:n5`, only sizes of at least five nodes are drawn, if there are any. */
+function withNamedNodes(ranges: Ranges, chosen: readonly string[] = []): Ranges {
+  const fewest = Math.max(...chosen.map((choice) => Number(/:n(\d+)$/.exec(choice)?.[1] ?? 0)))
+  const nodes = ranges.nodes.filter((size) => size >= fewest)
+  return nodes.length === 0 ? ranges : { ...ranges, nodes }
 }
 
 function withGiven(ranges: Ranges, { clients, durationMs, nodes, opTimeoutMs, workload }: PlanOptions): Ranges {

@@ -85,7 +85,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
       faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`),
     ),
   )
-  await requireConsent(plan.system.name, kind.warning?.(systemOptions), {
+  await requireConsent(plan.system.name, kind.warning?.(systemOptions, Object.values(parts.faults)), {
     isGiven: options.mayTouch === true,
     mayAsk: !options.isLibrary,
   })

@@ -118,6 +118,27 @@ test.each<[string, Partial<Situation>, string]>([
     { faults: [fault('clock', 'n3: 2 s ahead', 9, 12)] },
     'n1 answered this read during a fault: clock, n3: 2 s ahead.',
   ],
+  [
+    'the nearest own fault that took effect is named with its evidence',
+    {
+      faults: [
+        { ...fault('compact', 'n3', 2, 2.1), isOwn: true, effect: 'up to 4' },
+        { ...fault('compact', 'n2', 8, 8.5), isOwn: true, effect: 'up to 9' },
+        { ...fault('defrag', 'n1', 9, 9.9), isOwn: true, unconfirmed: 'refused' },
+        { ...fault('compact', 'n1', 10.1, 10.2), isOwn: true, effect: 'after the anomaly' },
+      ],
+    },
+    'The fault compact on n2 had ended 1.5 s before n1 answered this read (up to 9).',
+  ],
+  [
+    'an own fault follows a write that is lost',
+    {
+      faults: [{ ...fault('flush', 'n1', 10.2, 11), isOwn: true, effect: '3 keys' }],
+      operations: [write, op('read', 'n2', 12)],
+      kind: 'lost acknowledged write',
+    },
+    'The fault flush on n1 began 200 ms after n1 acknowledged this write (3 keys).',
+  ],
   ['an invariant broke before', { invariant }, 'What broke first inside, at 2.000 s: n2 voted twice.'],
   ['an invariant broke afterwards, so it explains nothing', { invariant: { ...invariant, timeUs: 11e6 } }, ''],
   ['no fault had begun', { faults: [fault('kill', 'n1', 11, 12)] }, 'No fault had begun yet.'],

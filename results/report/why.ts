@@ -55,13 +55,15 @@ export function whyOf({ events, faults, operations, kind = '', isolation, invari
   const told = (tell: (answer: Answer) => string | undefined, most: number) =>
     answers.flatMap((answer) => (tell(answer) === undefined ? [] : [{ answer, text: tell(answer) }])).slice(-most)
   const isBroken = invariant !== undefined && invariant.timeUs <= lastUs
+  const builtIn = faults.filter(({ isOwn }) => !isOwn)
   let known = told((answer) => outdated(answer, events), 1)
   if (known.length === 0 && !isBroken) known = told((answer) => nearest(answer, events), 2)
-  if (known.length === 0 && !isBroken) known = told((answer) => underFault(answer, faults), 1)
+  if (known.length === 0 && !isBroken) known = told((answer) => underFault(answer, builtIn), 1)
   const [first] = known
   const sentences = [
     ...(isAboutLevel ? [`The isolation level was set to '${isolation}'`] : []),
     ...known.map(({ text }) => text),
+    ...nearestOwnFault(first?.answer ?? answers.at(-1), faults, lastUs),
     ...(isBroken ? [`What broke first inside, at ${moment(invariant.timeUs)}: ${invariant.sentence}`] : []),
     ...(faults.some(({ beganUs = lastUs }) => beganUs < lastUs)
       ? []
@@ -239,6 +241,23 @@ function afterWrite(event: SystemEvent, node: string, events: readonly SystemEve
   const lostBytes = (areAll ? together : [event]).reduce((sum, dead) => sum + (dead.lostBytes ?? 0), 0)
   const lost = lostBytes === 0 ? '' : ` and lost ${count(lostBytes)} unsynced bytes`
   return `${areAll ? 'all nodes' : 'it'} died (${how})${lost}`
+}
+
+/** No event shows what a fault of the user did to the nodes, so the one nearest to the answer is named with its evidence. */
+function nearestOwnFault(answer: Answer | undefined, faults: readonly FaultEvidence[], lastUs: number): string[] {
+  if (answer === undefined) return []
+  const [near] = faults
+    .filter(({ isOwn, effect, unconfirmed }) => isOwn && (effect ?? unconfirmed) !== undefined)
+    .flatMap(({ beganUs = lastUs, endedUs = lastUs, ...fault }) => {
+      const awayUs = Math.max(0, beganUs - answer.timeUs, answer.timeUs - endedUs)
+      return beganUs < lastUs ? [{ ...fault, awayUs, isLater: beganUs > answer.timeUs }] : []
+    })
+    .toSorted((a, b) => Number(a.effect === undefined) - Number(b.effect === undefined) || a.awayUs - b.awayUs)
+  if (near === undefined) return []
+  const { awayUs, effect = 'unconfirmed', isLater, planned, resolved } = near
+  const away = awayUs < 1000 ? 'just' : duration(awayUs)
+  const when = awayUs === 0 ? 'was active when' : isLater ? `began ${away} after` : `had ended ${away} before`
+  return [`The fault ${planned.fault} on ${resolved?.text ?? planned.target.pick} ${when} ${answer.text} (${effect})`]
 }
 
 function underFault({ timeUs, text }: Answer, faults: readonly FaultEvidence[]): string | undefined {

@@ -1,0 +1,71 @@
+/** Keeps the faults of a definition on record while they last, so that they end even if the tester dies. */
+import { dirname } from 'node:path'
+import type { DefinedNode } from '../defined-node.ts'
+import { commandFor } from '../definitions/command-words.ts'
+import type { OwnFault } from '../fault.ts'
+import type { ClusterDefinition } from './definition.ts'
+import { endFault, type OpenFault, writeDown } from './open-faults.ts'
+
+export class OwnFaultRecords {
+  /** Whether any fault has begun. */
+  hasBegun = false
+  readonly #addresses: ClusterDefinition['nodes']
+  readonly #log: (text: string) => void
+  /** The function that erases each record. */
+  readonly #open = new Map<OpenFault, () => void>()
+
+  constructor(addresses: ClusterDefinition['nodes'], log: (text: string) => void) {
+    this.#addresses = addresses
+    this.#log = log
+  }
+
+  /** See `NodeAccess.record`. */
+  record(fault: Pick<OwnFault, 'name' | 'code'>, node: DefinedNode): () => void {
+    this.hasBegun = true
+    this.#log(`${nameOf(fault, node)} begins`)
+    const record = this.#recordOf(fault, node)
+    if (record === undefined) return () => undefined
+    this.#open.set(record, writeDown(record))
+    return () => this.#erase(record)
+  }
+
+  /** Ends the faults that the run has not ended. */
+  async endAll(): Promise<void> {
+    for (const record of [...this.#open.keys()]) {
+      const { isOk, text } = await endFault(record)
+      this.#log(text)
+      if (isOk) this.#erase(record)
+      else console.error(`${record.what} has not ended. Try again: npx faultline heal`)
+    }
+  }
+
+  /** The present record for a fault that an earlier run has left, whose command may have been wrong. */
+  corrected(
+    { what }: OpenFault,
+    { faults = [] }: ClusterDefinition,
+    nodes: readonly DefinedNode[],
+  ): OpenFault | undefined {
+    for (const fault of faults) {
+      const node = nodes.find((each) => nameOf(fault, each) === what)
+      if (node !== undefined && 'code' in fault) return this.#recordOf(fault, node)
+    }
+    return undefined
+  }
+
+  #recordOf(fault: Pick<OwnFault, 'name' | 'code'>, node: DefinedNode): OpenFault | undefined {
+    const { commands, file } = fault.code
+    if (commands?.end === undefined) return undefined
+    const end = commandFor(commands.end, node)
+    return { what: nameOf(fault, node), end, directory: dirname(file), nodes: this.#addresses }
+  }
+
+  #erase(record: OpenFault): void {
+    this.#open.get(record)?.()
+    this.#open.delete(record)
+  }
+}
+
+/** Records contain these names, so they must not change. */
+function nameOf({ name }: { readonly name: string }, { id }: DefinedNode): string {
+  return `the fault ${name} on ${id}`
+}
