@@ -71,7 +71,7 @@ export default defineSystem({
   // These statuses say that a request surely had no effect. After any other error, it may have had one.
   connect: ({ listen }) => http(listen.http, { surelyFailed: [409] }),
 
-  // Leave out what your system cannot do. All but \`read\` are optional.
+  // Leave out what your system cannot do. Your own workload can use operations with other names.
   operations: {
     read: async (client, key) => (await client.call('GET', \`/kv/\${key}\`))?.value ?? null,
     write: (client, key, value) => client.call('PUT', \`/kv/\${key}\`, { value }),
@@ -99,7 +99,8 @@ start: my-store --name {id} --port {port.http} --peers {others.shown.http}
 # When a node is ready. Without this line: when all its ports accept connections.
 ready: { http: http, path: /health }
 
-# Leave out what your system cannot do. All but read are optional. \`value\` is the place of the result in the answer.
+# Leave out what your system cannot do. Your own workload can use operations with other names.
+# \`value\` is the path to the result in the response.
 # With a command-line client, write \`command: my-client --server {listen.http} get {key}\` instead of the request. To use
 # a client library of any language, see "A client in any language" in docs/your-system.md.
 operations:
