@@ -55,7 +55,7 @@ export function isCluster(definition: unknown): definition is ClusterDefinition 
 }
 
 /** Reads a definition in YAML or JSON. Returns `undefined` if it starts its nodes. */
-export function clusterTemplate(text: string, directory: string): ClusterDefinition | undefined {
+export function clusterTemplate(text: string, directory: string, file?: string): ClusterDefinition | undefined {
   const given = parseText(text)
   if (!describesCluster(given)) return undefined
   const fields = readFields(clusterFile, given)
@@ -65,7 +65,7 @@ export function clusterTemplate(text: string, directory: string): ClusterDefinit
     nodes: Object.fromEntries(
       Object.entries(fields.nodes).map(([id, url]) => [id, url.replace(/^https?:\/\/|\/$/g, '')]),
     ),
-    ...clientFields(fields, directory),
+    ...clientFields(fields, directory, file),
     ...Object.fromEntries(commandNames.flatMap((name) => (name in fields ? [[name, fields[name]]] : []))),
   }
   refuseSharedObjects(fields.operations)
@@ -93,6 +93,10 @@ export function checkCluster(definition: ClusterDefinition): void {
     logs: { start: '' },
   }
   for (const name of commandNames) if (definition[name]) commandFor(definition[name], { ...node, ...more[name] })
+  const own = (definition.faults ?? []).flatMap((fault) =>
+    'code' in fault ? Object.values(fault.code.commands ?? {}) : [],
+  )
+  for (const command of own) if (command) commandFor(command, { ...node })
 }
 
 /** The same clients, for functions that work with any system. */

@@ -28,7 +28,7 @@ export function loadDefinition(name: string): SystemDefinition | MaelstromDefini
   const text = isData ? readFileSync(path, 'utf8').replace(/\r\n?/g, '\n') : ''
   const directory = dirname(path)
   const definition = isData
-    ? (maelstromTemplate(text) ?? clusterTemplate(text, directory) ?? templateDefinition(text, directory))
+    ? (maelstromTemplate(text) ?? clusterTemplate(text, directory, path) ?? templateDefinition(text, directory, path))
     : defaultExportOf(path)
   return readDefinition(definition, directory)
 }

@@ -6,6 +6,7 @@ import * as v from 'valibot'
 import { described, object, record, scalar, wholeAbove0 } from '../../schema.ts'
 import type { LogEventName } from '../definition.ts'
 import { addresses, commandFields, names, ports, protocol, vary } from '../schema.ts'
+import { faultsField } from './faults.ts'
 
 export type ReadyFields = v.InferOutput<typeof ready>
 export type Sender = v.InferOutput<typeof sender>
@@ -109,6 +110,7 @@ const clientFields = {
     'The files of your own workloads, relative to this one. --workload finds them by name.',
     v.optional(v.array(v.string(), 'a list of paths')),
   ),
+  faults: faultsField,
   surelyFailed: described(
     'The HTTP statuses and exit codes which prove that an operation had no effect.',
     v.nullish(v.array(v.number(), 'a list of numbers')),

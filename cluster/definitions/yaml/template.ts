@@ -25,6 +25,7 @@ import {
   SurelyFailed,
   type SystemDefinition,
 } from '../definition.ts'
+import { faultsIn, patternOf } from './faults.ts'
 import { type HttpAccess, httpAccess } from './http-access.ts'
 import { isolationField } from './isolation.ts'
 import { parseText, readFields } from './read-fields.ts'
@@ -38,7 +39,7 @@ import {
 } from './schema.ts'
 
 /** Reads a definition. Throws a `DefinitionError` that names the wrong field. */
-export function templateDefinition(text: string, directory = process.cwd()): SystemDefinition {
+export function templateDefinition(text: string, directory = process.cwd(), file?: string): SystemDefinition {
   const fields = readFields(systemFile, parseText(text))
   const { hosts, logEvents, nodes, ports, ready } = fields
   const lists = fields.lists ?? {}
@@ -53,8 +54,8 @@ export function templateDefinition(text: string, directory = process.cwd()): Sys
     startsInOrder: fields.startsInOrder ?? false,
     ...(hosts !== undefined && { hosts: hosts ?? false }),
     ...(ready && { ready: readyOf(ready, ports, httpAccess(fields, directory)) }),
-    ...clientFields(fields, directory),
-    ...(logEvents && { logEvents: mapValues(logEvents, (text = '', name) => pattern(`logEvents.${name}`, text)) }),
+    ...clientFields(fields, directory, file),
+    ...(logEvents && { logEvents: mapValues(logEvents, (text = '', name) => patternOf(`logEvents.${name}`, text)) }),
   }
   return definition as SystemDefinition // Only the functions of this definition use its clients.
 }
@@ -63,6 +64,7 @@ export function templateDefinition(text: string, directory = process.cwd()): Sys
 export function clientFields(
   fields: ClientFields,
   directory: string,
+  file = resolve(directory, 'definition.yaml'),
 ): Omit<SystemDefinition<Client>, 'nodes' | 'ports' | 'start'> {
   const { applied, group, leads, operations, retries, servesClients, version, workload, workloads } = fields
   const surelyFailed = fields.surelyFailed ?? []
@@ -90,6 +92,7 @@ export function clientFields(
       : operationsOf(operations, surelyFailed),
     ...(workload !== undefined && { defaults: { workload } }),
     ...(workloads && { workloads: workloads.map((path) => resolve(directory, path)) }),
+    ...(fields.faults && { faults: faultsIn(fields.faults, file) }),
     ...(retries && { retries }),
     ...(leads && { leads: questionOf<Leadership>(leads) }),
     ...(group && { group: questionOf<Group>(group) }),
@@ -143,21 +146,13 @@ type Arguments = Readonly<Record<string, Json>>
 function readyOf(fields: ReadyFields, ports: SystemDefinition['ports'], access: HttpAccess): ReadyCheck {
   const { say, send = '', expect = '' } = fields
   if (fields.port !== undefined) return { port: fields.port }
-  if (say !== undefined) return { say, send: fillEnvironment(send), expect: pattern('ready.expect', expect) }
+  if (say !== undefined) return { say, send: fillEnvironment(send), expect: patternOf('ready.expect', expect) }
   const scheme = fields.https === undefined ? 'http' : 'https'
   const [port, path] = [fields[scheme] ?? '', fillEnvironment(fields.path ?? '')]
   if (!Object.hasOwn(ports, port)) throw new DefinitionError(`ready names the port '${port}', which is not in ports`)
   return async (node) => {
     await requireSuccess(`${scheme}://${node.listen[port]}`, path, access.options(node))
     return true
-  }
-}
-
-function pattern(field: string, text: string): RegExp {
-  try {
-    return new RegExp(text)
-  } catch (cause) {
-    throw new DefinitionError(`${field} is '${text}'; expected a regular expression (${String(cause)})`, { cause })
   }
 }
 

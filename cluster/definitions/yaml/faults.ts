@@ -1,0 +1,83 @@
+/** The field `faults` of a definition in YAML: its schema, and the faults that it describes. */
+import * as v from 'valibot'
+import { DefinitionError } from '../../definition-error.ts'
+import type { Fault } from '../../fault.ts'
+import { defaultTimeoutMs, ownFault } from '../../faults/define-fault.ts'
+import { codeOfSteps, type Step } from '../../faults/fault-steps.ts'
+import { described, object, record, wholeAbove0 } from '../../schema.ts'
+
+const text = (description: string) => described(description, v.optional(v.string()))
+
+const stepFields = {
+  command: text('A command. It runs without a shell, in the directory of this file.'),
+  request: text('The method and path of an HTTP request to the node: POST /compact.'),
+  body: described('The body of the request, sent as JSON.', v.optional(v.unknown())),
+}
+
+const step = v.union([v.string(), object(stepFields)], 'a command, or an object with request and body')
+
+const fault = object({
+  summary: text('One line about the fault, for faultline list.'),
+  targets: described(
+    'What plans draw from: leader, follower, one, minority, majority, all, or names of nodes. Default: one.',
+    v.optional(v.pipe(v.array(v.string(), 'a list of targets'), v.minLength(1, 'at least one target'))),
+  ),
+  begin: described('The command or request that causes the fault. It runs once for each node that is hit.', step),
+  end: described('The command or request that undoes the fault.', v.optional(step)),
+  evidence: described(
+    'Where the proof is that the fault took effect. Default: the output of begin, which must not be empty.',
+    v.optional(
+      object({
+        ...stepFields,
+        value: text('The path to a value in output that is JSON: header.revision.'),
+        pattern: text('A regular expression that the output, or that value, must match.'),
+      }),
+    ),
+  ),
+  timeoutMs: described('The time limit of each command or request. Default: 20000.', v.optional(wholeAbove0)),
+})
+
+export const faultsField = described(
+  'Your own faults by name. --faults NAME finds them, and campaigns draw them.',
+  v.nullish(record(fault)),
+)
+
+/** `file` is that of the definition. Throws a `DefinitionError` that names the wrong field. */
+export function faultsIn(faults: NonNullable<v.InferOutput<typeof faultsField>>, file: string): Fault[] {
+  return Object.entries(faults).map(([name, { begin, end, evidence = {}, timeoutMs = defaultTimeoutMs, ...named }]) => {
+    const { pattern, value, ...source } = evidence
+    const code = codeOfSteps({
+      file,
+      timeoutMs,
+      begin: stepOf(`faults.${name}.begin`, begin),
+      end: end === undefined ? undefined : stepOf(`faults.${name}.end`, end),
+      evidence: {
+        step: Object.keys(source).length === 0 ? undefined : stepOf(`faults.${name}.evidence`, source),
+        value,
+        pattern: pattern === undefined ? undefined : patternOf(`faults.${name}.evidence.pattern`, pattern),
+      },
+    })
+    return ownFault({ name, ...named }, code)
+  })
+}
+
+function stepOf(field: string, given: v.InferOutput<typeof step>): Step {
+  const { body, command, request } = typeof given === 'string' ? { command: given } : given
+  const isRequest = (words: string): boolean => /^[A-Z]+ +\//.test(words.trim())
+  if (request !== undefined && command === undefined) {
+    if (isRequest(request)) return { request, body }
+    throw new DefinitionError(`${field}.request is '${request}'; expected a method and a path: POST /compact`)
+  }
+  if (!command?.trim() || request !== undefined || body !== undefined)
+    throw new DefinitionError(`${field} needs either a command, or a request with an optional body`)
+  if (isRequest(command)) throw new DefinitionError(`${field} is a command; did you mean { request: '${command}' }?`)
+  return { command }
+}
+
+export function patternOf(field: string, text: string): RegExp {
+  try {
+    return new RegExp(text)
+  } catch (cause) {
+    throw new DefinitionError(`${field} is '${text}'; expected a regular expression (${String(cause)})`, { cause })
+  }
+}
