@@ -57,6 +57,8 @@ export interface Plan {
   readonly workload: {
     readonly name: string
     readonly options: Readonly<Record<string, Scalar>>
+    /** It is code of the user, even if a built-in workload has the same name. Default: false. */
+    readonly isOwn?: boolean
   }
   readonly clients: number
   /** Length of the main phase. */

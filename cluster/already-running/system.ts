@@ -180,7 +180,10 @@ export class RunningSystem implements System {
       const text = silent.map(({ address, id }) => `${id} at ${address}`).join(', ')
       throw new Error(`no connection to ${text} within ${reachableMs / 1000} s`)
     }
-    await prepareSystem({ definition: this.#definition, workload: this.#options.workload }, this.#nodes)
+    await prepareSystem(
+      { definition: this.#definition, workload: this.#options.workload, signal: this.#stop.signal },
+      this.#nodes,
+    )
     for (const node of this.#nodes) this.#follow(node)
     if (Object.keys(this.controls).length > 0 && this.#options.faults?.length !== 0) await this.#probes.start()
   }

@@ -20,6 +20,8 @@ import { operationNames } from './signatures.ts'
 interface Subject {
   readonly definition: SystemDefinition
   readonly workload: WorkloadSpec
+  /** Aborted when the system is stopped. */
+  readonly signal?: AbortSignal
 }
 
 const limitMs = 15_000
@@ -49,7 +51,7 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
     const failure = await attemptAt(subject, node, `faultline-trial-${attempt}`, () => missing.add(node))
     if (failure === undefined) return node
     lastError = `${node.id}: ${failure}`
-    await sleep(50)
+    await sleep(50, undefined, { signal: subject.signal })
   }
   throw new Error(`no node completed each operation once; the last error was at ${lastError}`)
 }

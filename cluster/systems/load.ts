@@ -93,7 +93,7 @@ function withFilesOf(directory: string, definition: SystemDefinition): SystemDef
   }
 }
 
-export function defaultExportOf(path: string): unknown {
+export function defaultExportOf(path: string, define = 'defineSystem'): unknown {
   let loaded: unknown
   try {
     // Unlike `import`, this returns at once, so a system can be looked up like a built-in one.
@@ -103,5 +103,5 @@ export function defaultExportOf(path: string): unknown {
     throw new DefinitionError(`it cannot be loaded: ${text.split('\n').slice(0, 6).join('\n')}`, { cause: error })
   }
   if (typeof loaded === 'object' && loaded !== null && 'default' in loaded) return loaded.default
-  throw new DefinitionError('it has no default export: write `export default defineSystem({ … })`')
+  throw new DefinitionError(`it has no default export: write \`export default ${define}({ … })\``)
 }

@@ -2,7 +2,8 @@
 
 import { existsSync, rmSync } from 'node:fs'
 import { basename } from 'node:path'
-import { faultsOf } from '../../nemesis/plan.ts'
+import { UsageError } from '../../cluster/usage.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { causeOf, findingNamed } from '../../results/findings/causes.ts'
 import type { Example, Finding, Sighting } from '../../results/findings/finding.ts'
 import { passesToExclude, withSighting } from '../../results/findings/findings.ts'
@@ -15,6 +16,7 @@ import type { FinishedRun } from '../batch/finished-run.ts'
 import type { Mode } from '../batch/planned-runs.ts'
 import { keepingOthers, type Trials } from '../batch/try-plans.ts'
 import { realExample, repeated, simulatedExample } from '../findings/example.ts'
+import { checkedPlan } from '../plan/read-plan.ts'
 import { showProgress } from '../run/display.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
@@ -177,7 +179,7 @@ export async function reviewFindings(findings: readonly Finding[], options: Look
 /** Repeats the example with new seeds until it fails, or until it has passed often enough to be gone. */
 async function lookAgain(finding: Finding, last: Sighting, options: LookOptions): Promise<Finding> {
   const { plan, rate } = finding.example
-  if (plan === undefined || rate === undefined || rate.hits === 0) return finding
+  if (plan === undefined || rate === undefined || rate.hits === 0 || !canRun(plan)) return finding
   const { bug, ...system } = plan.system
   const planNow = bug === undefined || options.bug?.split(',').includes(bug) ? plan : { ...plan, system }
   const enoughTries = passesToExclude(rate)
@@ -194,4 +196,16 @@ async function lookAgain(finding: Finding, last: Sighting, options: LookOptions)
   })
   if (hits.length > 0) return withSighting(finding, { ...last, status: 'known' })
   return hasFailed || tries < enoughTries ? finding : withSighting(finding, { ...last, status: 'gone' })
+}
+
+/** The file of an example's workload may have been moved or changed since. That must not end each later campaign. */
+function canRun(plan: Plan): boolean {
+  if (!plan.workload.isOwn) return true
+  try {
+    checkedPlan(plan)
+    return true
+  } catch (error) {
+    if (error instanceof UsageError) return false
+    throw error
+  }
 }

@@ -5,7 +5,6 @@ import { Command } from 'commander'
 import { UsageError } from '../../cluster/usage.ts'
 import { workloadsWith } from '../../nemesis/swarm.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
-import { workloadsFor } from '../../workloads/index.ts'
 import {
   type CampaignDefinition,
   planCampaign,
@@ -17,7 +16,7 @@ import {
 import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
 import { defaults, drawPlan, whyUnsupported } from '../plan/draw-plan.ts'
-import { systemNamed } from '../plan/parts.ts'
+import { systemNamed, usualWorkloads } from '../plan/parts.ts'
 import { addCampaign, type CampaignOptions, nameList, planOptionsFrom, whole, workloadsOption } from './options.ts'
 
 export interface CampaignCommandOptions extends Omit<CampaignOptions, 'faults'> {
@@ -87,9 +86,10 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
   }
   const [workload] = options.workloads ?? []
   const { system } = drawPlan({ ...common, ...(workload && { workload }), seed: '', faults: [] })
-  const { defaults: usual, operations, simulatedLinks, withoutFaults } = systemNamed(system.name)
+  const kind = systemNamed(system.name)
+  const { defaults: usual, simulatedLinks, withoutFaults } = kind
   // Our own systems get the same workloads as in simulation.
-  const supported = simulatedLinks ? workloadsWith(common.workloadOptions) : workloadsFor(operations)
+  const supported = simulatedLinks ? workloadsWith(common.workloadOptions) : usualWorkloads(kind)
   const unsupported = withoutFaults?.(system.options, system.nodes) ?? {}
   const usualFaults = (usual?.faults?.length ? usual.faults : defaults.faults).filter(
     (name) => whyUnsupported(name, unsupported) === undefined,

@@ -8,6 +8,7 @@ import { isRunName, resolveRun } from '../../results/store/load.ts'
 import { defaultRoot, latest } from '../../results/store/run.ts'
 import { workloads } from '../../workloads/index.ts'
 import { checkRun } from '../judge/check-run.ts'
+import { ownModel } from '../run/environment.ts'
 
 const helpOfRuns = `
 Runs of faultline
@@ -38,7 +39,7 @@ export async function check(given: readonly string[], output: Output): Promise<n
     { ...output, command: 'npx faultline check' },
     {
       help: helpOfRuns,
-      models: Object.values(workloads).map(({ modelName }) => modelName),
+      models: [ownModel, ...Object.values(workloads).map(({ modelName }) => modelName)],
       pathOf: (file) => (file === '-' || existsSync(file) || !isRunName(root, file) ? file : resolveRun(root, file)),
       check: checkRun,
     },

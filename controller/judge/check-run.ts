@@ -3,6 +3,7 @@ import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { type CheckedHistory, type CheckHistoryOptions, checkHistory } from 'porcupine-ts/cli'
 import type { History } from 'porcupine-ts/formats'
+import { UsageError } from '../../cluster/usage.ts'
 import { readSmallFiles } from '../../results/store/load.ts'
 import { operationsOf } from '../../results/store/operations.ts'
 import { files, type LoadedRun } from '../../results/store/run.ts'
@@ -10,14 +11,22 @@ import { type Guarantee, guaranteeOf, keyValueModelOf } from '../../workloads/de
 import { WorkloadError } from '../../workloads/definition/guard.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
 import { workloadNamed, workloads } from '../../workloads/index.ts'
+import { workloadOf } from '../plan/parts.ts'
 import { decide } from './decide.ts'
 
 /** Histories of other tools, and those for which the user names a model, go to the checker as they are. */
 export function checkRun(path: string, history: History, options: CheckHistoryOptions): CheckedHistory {
-  const { workload: name = '' } = history.header ?? {}
-  if (!Object.hasOwn(workloads, name) || options.model !== undefined) return checkHistory(history, options)
+  const name = history.header?.workload ?? ''
+  const isOwnWorkload = history.header?.isOwnWorkload === true
+  const isKnown = isOwnWorkload || Object.hasOwn(workloads, name)
+  if (!isKnown || options.model !== undefined) return checkHistory(history, options)
   const run = runAt(path)
-  const workload = workloadNamed(name)
+  if (isOwnWorkload && run === undefined)
+    throw new UsageError({
+      given: `a history of the workload ${name}, without its run`,
+      expected: `the ${files.plan} of the run beside it, or --model`,
+    })
+  const workload = run?.plan.workload.isOwn ? workloadOf(run.plan) : workloadNamed(name)
   const guarantee = guaranteeOf(workload, { ...workloadOptions(workload), ...run?.plan.workload.options })
   const checked = checkFor(guarantee, history, { ...options, run })
   const { cause, outcome = 'valid' } = run?.outcome ?? {}

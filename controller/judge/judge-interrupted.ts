@@ -11,6 +11,7 @@ import type { Outcome } from '../../results/store/outcome.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { DamagedRunError, files, readRun, writeOutcome } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
+import { defineWorkload } from '../../workloads/definition/workload.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { judge } from './judge.ts'
 import { decideKeyValue } from './key-value.ts'
@@ -45,6 +46,9 @@ export function judgeInterrupted(dir: string): boolean {
   }
 }
 
+/** Stands in for a user's workload, because looking at a run must not run code. `check` loads the workload. */
+const unchecked = defineWorkload({ name: 'unchecked', operations: {}, check: () => 'undecided' })
+
 /** `undefined` without operations. The history is freed when this returns, before the report reads it again. */
 function outcomeOfInterrupted(dir: string): Outcome | undefined {
   const { plan, history, events, evidence: written } = readRun(dir)
@@ -55,7 +59,7 @@ function outcomeOfInterrupted(dir: string): Outcome | undefined {
     event.type === 'node-dead' && !event.wanted ? [`${event.node}: ${event.how}`] : [],
   )
   const result = { history, evidence, crashes, harness: [], nodes: [], unread: [], recovery: undefined }
-  const workload = workloadNamed(plan.workload.name)
+  const workload = plan.workload.isOwn ? unchecked : workloadNamed(plan.workload.name)
   // Without evidence it is not known which faults were active, so the outcome does not say why.
   const known = written.length > 0 ? events : []
   return judge(plan, workload, { ...result, events: known, isInterrupted: true })

@@ -5,7 +5,7 @@
 
 import { seededRandom } from '../../cluster/random.ts'
 import { type KnownBug, optionsToStore, readOptions } from '../../cluster/settings.ts'
-import type { SystemKind, UnsupportedFaults } from '../../cluster/system-kind.ts'
+import type { UnsupportedFaults } from '../../cluster/system-kind.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { type DrawFaultsOptions, drawFaults } from '../../nemesis/draw.ts'
@@ -13,9 +13,8 @@ import { nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
 import { faults, nameIn, parseFault } from '../../nemesis/registry.ts'
 import { drawScenarios } from '../../nemesis/scenarios.ts'
 import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'
-import { workloadNamed, workloadsFor } from '../../workloads/index.ts'
 import { promisedIsolation } from './expected-isolation.ts'
-import { faultsFor, type Inline, requireLinux, systemNamed } from './parts.ts'
+import { faultsFor, type Inline, requireLinux, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
 
 /** All options but the seed have defaults. */
 export interface PlanOptions {
@@ -68,7 +67,7 @@ export function drawPlan(options: PlanOptions): Plan {
   if (!options.isSimulated) requireLinux()
   const bug: KnownBug | undefined = options.bug === undefined ? undefined : lookUp('bug', bugs, options.bug)
   const systemName = options.system ?? defaults.system
-  const system: SystemKind = systemNamed(systemName, options.inline)
+  const system = systemNamed(systemName, options.inline)
   const reproduction = bug?.reproduction ?? system.defaults
   if (bug && !system.supportsBugs) {
     throw new UsageError({
@@ -94,14 +93,16 @@ export function drawPlan(options: PlanOptions): Plan {
       type: `--clients ${defaults.clients}`,
     })
   }
-  const workload = options.workload ?? reproduction?.workload ?? workloadsFor(system.operations)[0] ?? defaults.workload
-  if (system.workloads?.includes(workload) === false) {
+  const usual = usualWorkloads(system)
+  const workloadName = options.workload ?? reproduction?.workload ?? usual[0] ?? defaults.workload
+  if (system.workloads?.includes(workloadName) === false) {
     throw new UsageError({
-      given: `the workload '${workload}' for the system '${systemName}'`,
+      given: `the workload '${workloadName}' for the system '${systemName}'`,
       expected: `one of ${system.workloads.join(', ')}`,
-      type: `--workload ${system.workloads.find((name) => name.endsWith(workload)) ?? system.workloads[0]}`,
+      type: `--workload ${system.workloads.find((name) => name.endsWith(workloadName)) ?? system.workloads[0]}`,
     })
   }
+  const workload = workloadFor(system, workloadName, options.inline)
   const givenOptions = readOptions(
     system.options,
     { ...reproduction?.options, ...options.systemOptions },
@@ -114,10 +115,7 @@ export function drawPlan(options: PlanOptions): Plan {
   const workloadGiven = { ...reproduction?.workloadOptions, ...options.workloadOptions, ...promised }
   const unsupported = options.isSimulated ? {} : (system.withoutFaults?.(givenOptions, nodes) ?? {})
   const chosenFaults =
-    options.faults ??
-    reproduction?.faults ??
-    workloadNamed(workload).faults ??
-    (system.simulatedLinks ? undefined : defaults.faults)
+    options.faults ?? reproduction?.faults ?? workload.faults ?? (system.simulatedLinks ? undefined : defaults.faults)
   const wantedFaults = chosenFaults ?? Object.keys(faults)
   const faultNaming = { known: faultsFor(system, options.inline), names: nodeNames({ ...system, nodes }) }
   for (const name of wantedFaults) parseFault(name, faultNaming)
@@ -150,15 +148,12 @@ export function drawPlan(options: PlanOptions): Plan {
       ...(options.bug === undefined ? {} : { bug: options.bug }),
     },
     workload: {
-      name: workload,
+      name: workloadName,
       options: workloadOptions(
-        workloadNamed(workload),
-        optionsFor(
-          workloadNamed(workload),
-          { operations: system.operations, others: workloadsFor(system.operations) },
-          workloadGiven,
-        ),
+        workload,
+        optionsFor(workload, { operations: system.operations, others: usual }, workloadGiven),
       ),
+      ...(workload.source !== undefined && { isOwn: true }),
     },
     clients,
     durationMs,

@@ -3,7 +3,7 @@ import { isolationLevels } from 'porcupine-ts'
 import type { SystemKind } from '../../cluster/system-kind.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
-import { workloadNamed } from '../../workloads/index.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
 
 /**
  * Returns the workload option `isolation` for a system with these settings; no option if the system declares no levels
@@ -12,9 +12,9 @@ import { workloadNamed } from '../../workloads/index.ts'
 export function promisedIsolation(
   kind: SystemKind,
   { name, nodes, options }: Plan['system'],
-  workload: string,
+  workload: Workload,
 ): { readonly isolation?: string } {
-  if (kind.isolation === undefined || !('isolation' in workloadNamed(workload).options)) return {}
+  if (kind.isolation === undefined || !('isolation' in workload.options)) return {}
   const level = kind.isolation(options, nodes)?.level
   const isolation = isolationLevels.find((known) => known === level)
   if (isolation !== undefined) return { isolation }

@@ -6,7 +6,7 @@ import { readDefinition } from '../../cluster/systems/load.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { faults as builtInFaults } from '../../nemesis/registry.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
-import { asUsage, type Inline, inlineSystem, systemOfDefinition } from './parts.ts'
+import { asUsage, checkedWorkload, type Inline, inlineSystem, systemOfDefinition } from './parts.ts'
 
 export interface Objects {
   readonly system?: string | object | undefined
@@ -33,12 +33,15 @@ function namedSystem(system: Objects['system']): Partial<Named> {
   if (typeof system === 'string') return { system }
   const [builtIn] = Object.entries(systems).find(([, kind]) => 'definition' in kind && kind.definition === system) ?? []
   if (builtIn !== undefined) return { system: builtIn }
-  const kind = asUsage(inlineSystem, () => systemOfDefinition(readDefinition(system, process.cwd())))
+  const kind = asUsage(inlineSystem, () => systemOfDefinition(readDefinition(system, process.cwd()), process.cwd()))
   return { system: inlineSystem, inline: { system: kind } }
 }
 
 function namedWorkload(workload: Objects['workload']): Partial<Named> {
-  return typeof workload === 'string' ? { workload } : {}
+  if (workload === undefined) return {}
+  if (typeof workload === 'string') return { workload }
+  const checked = checkedWorkload(workload, 'of the options')
+  return { workload: checked.name, inline: checked === workload ? {} : { workload: checked } }
 }
 
 function namedFaults(faults: Objects['faults']): Partial<Named> {

@@ -1,27 +1,35 @@
 /** Resolves the names in a plan to the system, workload and faults of a run. The later stages look nothing up by name. */
 import { existsSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { runningCluster } from '../../cluster/already-running/cluster.ts'
 import { isCluster } from '../../cluster/already-running/definition.ts'
 import { DefinitionError } from '../../cluster/definition-error.ts'
 import type { Fault } from '../../cluster/fault.ts'
 import { maelstromSystem } from '../../cluster/maelstrom/system.ts'
+import { isObject } from '../../cluster/schema.ts'
 import type { SystemKind } from '../../cluster/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
-import { isDefinitionFile, loadDefinition, withSecrets } from '../../cluster/systems/load.ts'
+import { defaultExportOf, isDefinitionFile, loadDefinition, withSecrets } from '../../cluster/systems/load.ts'
 import { externalSystem } from '../../cluster/third-party/external-system.ts'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { faultsWith } from '../../nemesis/registry.ts'
+import { WorkloadError } from '../../workloads/definition/guard.ts'
+import { readWorkload } from '../../workloads/definition/read-workload.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
-import { workloadNamed } from '../../workloads/index.ts'
+import { workloadNamed, workloads, workloadsFor } from '../../workloads/index.ts'
 import { withUserModules } from './user-modules.ts'
 
 export interface Parts {
-  readonly system: SystemKind
+  readonly system: SystemPart
   readonly workload: Workload
   /** All faults that the plan may name. */
   readonly faults: Readonly<Record<string, Fault>>
+}
+
+export interface SystemPart extends SystemKind {
+  /** The workloads that its definition lists. */
+  readonly listed?: readonly Workload[]
 }
 
 /** The parts that a program has passed to `run` as objects. They come before others of the same name. */
@@ -37,6 +45,15 @@ export function partsOf(plan: Plan, inline: Inline = {}): Parts {
   return { system, workload: workloadFor(system, plan.workload.name, inline), faults: faultsFor(system, inline) }
 }
 
+/** Loads the definition of the system only if the workload is listed there. */
+export function workloadOf(plan: Plan): Workload {
+  const { system, workload, inline = [] } = plan
+  if (inline.includes('workload') || (workload.isOwn && inline.includes('system') && !isDefinitionFile(workload.name)))
+    requireObjects(plan)
+  if (isDefinitionFile(workload.name)) return workloadIn(workload.name)
+  return workload.isOwn ? workloadFor(systemNamed(system.name), workload.name) : workloadNamed(workload.name)
+}
+
 /** Throws a `UsageError` if the plan was made from objects that are not given. */
 export function requireObjects({ inline: needed = [] }: Plan, inline: Inline = {}, file = 'RUN/plan.json'): void {
   const missing = needed.filter((part) => inline[part] === undefined)
@@ -48,27 +65,84 @@ export function requireObjects({ inline: needed = [] }: Plan, inline: Inline = {
   })
 }
 
-const loaded = new Map<string, SystemKind>()
+const loaded = new Map<string, SystemPart>()
 
 /** Throws a `UsageError` for an unknown name or a file with a mistake. */
-export function systemNamed(name: string, inline: Inline = {}): SystemKind {
+export function systemNamed(name: string, inline: Inline = {}): SystemPart {
   if (inline.system !== undefined) return inline.system
   if (!isDefinitionFile(name)) return withSecrets(lookUp<SystemKind>('system', systems, name))
   const path = resolve(name)
   const system =
-    loaded.get(path) ?? asUsage(name, () => systemOfDefinition(withUserModules(() => loadDefinition(name))))
+    loaded.get(path) ??
+    asUsage(name, () =>
+      systemOfDefinition(
+        withUserModules(() => loadDefinition(name)),
+        dirname(path),
+      ),
+    )
   loaded.set(path, system)
   return system
 }
 
-export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>): SystemKind {
+/** The paths of its workloads start in `directory`. */
+export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>, directory: string): SystemPart {
   if ('protocol' in definition) return withSecrets(maelstromSystem(definition))
-  return withSecrets(isCluster(definition) ? runningCluster(definition) : externalSystem(definition))
+  const listed = (definition.workloads ?? []).map((each, at) =>
+    typeof each === 'string' ? workloadIn(resolve(directory, each)) : checkedWorkload(each, `workloads[${at}]`),
+  )
+  const repeated = listed.find(({ name }, at) => listed.findIndex((other) => other.name === name) < at)
+  if (repeated) throw new DefinitionError(`two of its workloads have the name '${repeated.name}'`)
+  return { ...withSecrets(isCluster(definition) ? runningCluster(definition) : externalSystem(definition)), listed }
 }
 
 /** Finds a workload for a system: an object, a file, one that its definition lists, or a built-in one. */
-export function workloadFor(system: SystemKind, name: string, inline: Inline = {}): Workload {
-  return workloadNamed(name)
+export function workloadFor({ listed = [] }: SystemPart, name: string, inline: Inline = {}): Workload {
+  if (inline.workload?.name === name) return inline.workload
+  if (isDefinitionFile(name)) return workloadIn(name)
+  return lookUp<Workload>(
+    'workload',
+    { ...workloads, ...Object.fromEntries(listed.map((own) => [own.name, own])) },
+    name,
+  )
+}
+
+/** The names of the workloads that a system runs if none is chosen. The first one is its default. */
+export function usualWorkloads({ listed = [], operations }: SystemPart): string[] {
+  return listed.length > 0 ? listed.map(({ name }) => name) : workloadsFor(operations)
+}
+
+/** Checks a user's workload and guards its code. Returns a built-in one as it is. `place` says where it was given. */
+export function checkedWorkload(value: unknown, place: string): Workload {
+  const builtIn = Object.values<Workload>(workloads).find((each) => each === value)
+  const name = isObject(value) && typeof value.name === 'string' ? value.name : place
+  return builtIn ?? asWorkloadUsage(name, () => readWorkload(value, name))
+}
+
+const loadedWorkloads = new Map<string, Workload>()
+
+function workloadIn(file: string): Workload {
+  const path = resolve(file)
+  const workload =
+    loadedWorkloads.get(path) ??
+    asWorkloadUsage(file, () => {
+      if (!existsSync(path)) throw new DefinitionError(`there is no file ${path}`)
+      return readWorkload(
+        withUserModules(() => defaultExportOf(path, 'defineWorkload')),
+        file,
+      )
+    })
+  loadedWorkloads.set(path, workload)
+  return workload
+}
+
+function asWorkloadUsage(name: string, read: () => Workload): Workload {
+  try {
+    return read()
+  } catch (cause) {
+    if (!(cause instanceof DefinitionError || cause instanceof WorkloadError)) throw cause
+    const expected = 'a workload as docs/your-workload.md describes it'
+    throw new UsageError({ given: `the workload ${name}: ${cause.message}`, expected }, { cause })
+  }
 }
 
 export function faultsFor(system: SystemKind, inline: Inline = {}): Parts['faults'] {

@@ -20,9 +20,10 @@ import {
   stratifiedPicker,
   workloadsWith,
 } from '../../nemesis/swarm.ts'
-import { kvWorkloads, workloadNamed, workloads, workloadsFor } from '../../workloads/index.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
+import { kvWorkloads, workloads } from '../../workloads/index.ts'
 import { defaults, drawPlan, leftOutOf, type PlanOptions, refuseUnsupported, whyUnsupported } from './draw-plan.ts'
-import { faultsFor, requireSimulated, systemNamed } from './parts.ts'
+import { faultsFor, requireSimulated, type SystemPart, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
 import { namingVary } from './vary-errors.ts'
 
 /** The options of a simulated run or campaign. */
@@ -74,7 +75,7 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   const named: RunSettings = isSimulation ? {} : (reproduction ?? kind.defaults ?? {})
   const vary = reproduction ? {} : (kind.vary ?? {})
   const random = seededRandom(given.seed).fork('swarm')
-  const ranges = isSimulation ? simulationRanges(given, random) : rangesOf(kind, named, vary, given)
+  const ranges = isSimulation ? simulationRanges(kind, given, random) : rangesOf(kind, named, vary, given)
   const pick = isSimulation ? independentPicker(random) : stratifiedPicker(given.seed)
   const drawn = drawSettings(
     pick,
@@ -89,7 +90,10 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   })
   const { nodes, options } = plan.system
   const unsupported = given.isSimulated ? unsupportedInSimulation(kind) : (kind.withoutFaults?.(options, nodes) ?? {})
-  const wanted = given.faults ?? vary.faults ?? withOwnFaults(kind, openFaults(kind, named, plan))
+  const wanted =
+    given.faults ??
+    vary.faults ??
+    withOwnFaults(kind, openFaults(kind, named, workloadFor(kind, plan.workload.name, given.inline)))
   const naming = { known: faultsFor(kind, given.inline), names: nodeNames(plan.system) }
   for (const name of wanted) parseFault(name, naming)
   refuseUnsupported(given.faults ?? [], unsupported)
@@ -119,9 +123,9 @@ function unsupportedInSimulation({ blackBoxOf }: SystemKind): UnsupportedFaults 
 }
 
 /** A system that needs no fault to fail names an empty list. A campaign then tries all. */
-function openFaults(kind: SystemKind, { faults: named = [] }: RunSettings, { workload }: Plan): readonly string[] {
+function openFaults(kind: SystemKind, { faults: named = [] }: RunSettings, workload: Workload): readonly string[] {
   if (named.length > 0) return named
-  return workloadNamed(workload.name).faults ?? (kind.simulatedLinks ? Object.keys(faults) : usualFaults)
+  return workload.faults ?? (kind.simulatedLinks ? Object.keys(faults) : usualFaults)
 }
 
 /** Adds the faults of the definition that are not there yet, with or without a target. */
@@ -148,9 +152,12 @@ function withGiven(ranges: Ranges, { clients, durationMs, nodes, opTimeoutMs, wo
 }
 
 /** The ranges of real processes and of black boxes. `vary` comes before the settings that are `named`. */
-function rangesOf(kind: SystemKind, named: RunSettings, vary: Variations, given: PlanOptions): Ranges {
+function rangesOf(kind: SystemPart, named: RunSettings, vary: Variations, given: PlanOptions): Ranges {
   const sizes = vary.nodes?.length ? vary.nodes : [named.nodes ?? kind.nodes.default]
-  const known = Object.assign({}, ...Object.values(workloads).map(({ options }) => options))
+  const find = (name: string): Workload => workloadFor(kind, name, given.inline)
+  const others = [given.workload ?? [], named.workload ?? [], vary.workloads ?? []].flat().map(find)
+  const all = [...Object.values(workloads), ...(kind.listed ?? []), ...others]
+  const known = Object.assign({}, ...all.map(({ options }) => options))
   for (const name of Object.keys(vary.workloadOptions ?? {})) lookUp('workload option', known, name, '--with')
   return {
     nodes: sizes,
@@ -164,7 +171,7 @@ function rangesOf(kind: SystemKind, named: RunSettings, vary: Variations, given:
         ([name]) => !(name in (named.workloadOptions ?? {})),
       )
       // A transaction over many keys rarely meets another one.
-      return ofWorkload(workload, {
+      return ofWorkload(find(workload), {
         ...(workload !== 'transactions' && Object.fromEntries(open)),
         ...vary.workloadOptions,
       })
@@ -172,20 +179,21 @@ function rangesOf(kind: SystemKind, named: RunSettings, vary: Variations, given:
   }
 }
 
-/** `add` may mean a set or a counter, so only the default workload of such a system is open. */
-function openWorkloads({ operations, simulatedLinks }: SystemKind, { workloadOptions = {} }: PlanOptions): string[] {
-  const [first = defaults.workload, ...others] = workloadsFor(operations)
+/** `add` may mean a set or a counter, so only the default workload of such a system is open, or those that it lists. */
+function openWorkloads(kind: SystemPart, { workloadOptions = {} }: PlanOptions): string[] {
+  const { listed = [], simulatedLinks } = kind
+  const [first = defaults.workload, ...others] = usualWorkloads(kind)
   const clear = ['register', 'append', ...(simulatedLinks ? [] : ['transactions', 'queue'])]
-  const all = [first, ...others.filter((name) => clear.includes(name))]
+  const all = [first, ...others.filter((name) => listed.length > 0 || clear.includes(name))]
   const fit = all.filter((name) =>
-    Object.keys(workloadOptions).every((option) => option in workloadNamed(name).options),
+    Object.keys(workloadOptions).every((option) => option in workloadFor(kind, name).options),
   )
   // Later writes to a register hide a lost one, so appends are drawn more often.
   return (fit.length > 0 ? fit : all).flatMap((name) => (name === 'append' ? [name, name] : name))
 }
 
 /** The ranges of our own nodes in simulation. Changing them would change the plan of each seed. */
-function simulationRanges({ workloadOptions }: PlanOptions, random: Random): Ranges {
+function simulationRanges(kind: SystemPart, { inline, workloadOptions }: PlanOptions, random: Random): Ranges {
   const percent = { 3: 42, 5: 42, 4: 8, 7: 5, 1: 3 }
   return {
     nodes: ([3, 5, 4, 7, 1] as const).flatMap((size) => Array<number>(percent[size]).fill(size)),
@@ -197,7 +205,7 @@ function simulationRanges({ workloadOptions }: PlanOptions, random: Random): Ran
     workloadOptions: (workload) =>
       !Object.hasOwn(kvWorkloads, workload)
         ? {}
-        : ofWorkload(workload, {
+        : ofWorkload(workloadFor(kind, workload, inline), {
             rate: [5, 10, 20, 20, 40],
             keys: [1, 2, 4, 4, 8],
             // Keys are replaced after few ops, because the time to check a key can grow faster than its history.
@@ -214,8 +222,7 @@ function simulationRanges({ workloadOptions }: PlanOptions, random: Random): Ran
 }
 
 /** Keeps the options that the workload has. */
-function ofWorkload<Value>(workload: string, values: Readonly<Record<string, Value>>): Record<string, Value> {
-  const { options } = workloadNamed(workload)
+function ofWorkload<Value>({ options }: Workload, values: Readonly<Record<string, Value>>): Record<string, Value> {
   return Object.fromEntries(Object.entries(values).filter(([name]) => Object.hasOwn(options, name)))
 }
 

@@ -27,7 +27,7 @@ import { asUsage, type Parts, partsOf, requireLinux } from '../plan/parts.ts'
 import { Session, type SessionResult } from '../session/session.ts'
 import { requireConsent } from './consent.ts'
 import { type Display, type RunPhase, showRun } from './display.ts'
-import { describeEnvironment, repeatInline, repeatPlan, version } from './environment.ts'
+import { describeEnvironment, historyHeader, repeatInline, repeatPlan } from './environment.ts'
 import { type HistorySize, historyLimits, limitHeapGrowth, limitReached, monitoredLimits } from './history-limits.ts'
 
 export interface RunOptions {
@@ -125,12 +125,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   }
   const lag = monitorEventLoopDelay({ resolution: lagResolutionMs })
   lag.enable()
-  const history = stored.historyWriter({
-    workload: plan.workload.name,
-    model: workload.modelName,
-    seed: plan.seed,
-    version,
-  })
+  const history = stored.historyWriter(historyHeader(plan, workload))
   const eventsWriter = stored.eventsWriter()
   let fail = (_what: string): void => undefined
   let hasFailed = false

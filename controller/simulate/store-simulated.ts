@@ -8,7 +8,7 @@ import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { createRun, runName, writeAtomically } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { partsOf } from '../plan/parts.ts'
-import { describeEnvironment, repeatPlan, version } from '../run/environment.ts'
+import { describeEnvironment, historyHeader, repeatPlan } from '../run/environment.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 
 export interface StoreOptions {
@@ -28,8 +28,7 @@ export function storeSimulated(
     environment,
     repeat: (dir) => repeat ?? repeatPlan('sim', `${dir}/plan.json`),
   })
-  const { modelName: model } = partsOf(plan).workload
-  const history = stored.historyWriter({ workload: plan.workload.name, model, seed: plan.seed, version })
+  const history = stored.historyWriter(historyHeader(plan, partsOf(plan).workload))
   for (const event of run.history) history.add(event)
   history.close()
   const events = stored.eventsWriter()

@@ -1,0 +1,63 @@
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { defineCluster, defineFault, type RunOptions, run, UsageError } from 'faultline'
+import { etcd } from 'faultline/systems'
+import { afterAll, expect, test } from 'vitest'
+import { drawPlan } from '../plan/draw-plan.ts'
+import { named } from '../plan/inline.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'faultline-options-'))
+const root = join(folder, 'runs')
+afterAll(() => rmSync(folder, { recursive: true }))
+
+const faultNamed = (name: string) => defineFault({ name, begin: () => 'done' })
+const plan = drawPlan({ seed: '1' })
+
+test.each<[unknown, string]>([
+  [{ durationMS: 5 }, "given the option 'durationMS'; expected one of system, "],
+  [{ time: 5 }, 'Type: durationMs'],
+  [{ isSimulated: true }, "the option 'isSimulated'"],
+  [{ durationMs: '5s' }, "given durationMs: '5s'; expected whole milliseconds"],
+  [{ clients: 0 }, 'given clients: 0; expected a whole number of at least 1'],
+  [{ signal: new AbortController() }, 'expected an AbortSignal'],
+  [{ faults: 'kill' }, 'expected an array of faults or their names'],
+  [{ faults: ['kil'] }, "Type: faults: ['kill']"],
+  [{ faults: [{ name: 'x', begin: () => '' }] }, 'given faults[0]; expected the name of a fault, or the result of'],
+  [{ faults: [faultNamed('kill')] }, 'expected a name that no other fault has'],
+  [{ faults: [faultNamed('x'), faultNamed('x')] }, "given faults[1], named 'x'"],
+  [{ faults: ['kill'], durationMs: 500 }, 'Type: durationMs: 5000, or faults: []'],
+  [{ nodes: 99 }, 'given nodes: 99; expected raft-kv has 1 to 9 nodes. Type: nodes: 5'],
+  [{ workloadOptions: { rat: 1 } }, 'Type: workloadOptions: { rate: '],
+  [{ system: { ...etcd, start: 1 } }, 'start'],
+  [{ system: './absent.ts' }, 'there is no file'],
+  [{ workload: './absent.ts' }, 'there is no file'],
+  [{ workload: { name: 'empty' } }, 'operations'],
+  [{ plan, nodes: 3 }, 'given plan with nodes'],
+  [{ plan, system: 'etcd' }, "given the system 'etcd' with a plan"],
+  [{ plan, system: { ...etcd } }, 'given a definition with a plan for raft-kv'],
+  [{ plan: { ...plan, clients: 'many' } }, 'clients'],
+  [{ plan: { ...plan, inline: ['faults'] } }, 'Type: await run({ plan: "RUN/plan.json", faults })'],
+])('wrong input %# rejects before a run begins', async (options, message) => {
+  const rejected = expect(run({ root, ...(options as RunOptions) })).rejects
+  await rejected.toThrow(UsageError)
+  await rejected.toThrow(message)
+  expect(existsSync(root)).toBe(false)
+})
+
+test('a cluster that already runs is not touched without consent', async () => {
+  const system = defineCluster({
+    nodes: { a: '127.0.0.1:1' },
+    connect: () => undefined,
+    operations: { read: () => null, write: () => undefined },
+    kill: 'false',
+    restart: 'false',
+  })
+  await expect(run({ root, system, faults: ['kill'] })).rejects.toThrow('expected your consent. Type: yes: true')
+})
+
+test('a built-in definition keeps its name, and a changed one makes the plan inline', () => {
+  const planFor = (system: object) => drawPlan({ seed: '1', ...named({ system, faults: ['kill'] }) })
+  expect(planFor(etcd)).toEqual(drawPlan({ seed: '1', system: 'etcd', faults: ['kill'] }))
+  expect(planFor({ ...etcd, nodes: 5 })).toMatchObject({ system: { name: 'inline', nodes: 5 }, inline: ['system'] })
+})
