@@ -1,0 +1,35 @@
+import { run } from 'faultline'
+import { test } from 'vitest'
+import { compact } from './compact.ts'
+import inventory from './inventory.ts'
+import warehouse from './warehouse.ts'
+
+const timeoutMs = 60_000
+
+test.concurrent(
+  'the stock survives crashes and compactions',
+  async ({ expect, signal }) => {
+    const faults = ['kill', compact]
+    const result = await run({
+      system: warehouse,
+      workload: inventory,
+      faults,
+      durationMs: 6_000,
+      calmMs: 1_000,
+      signal,
+    })
+    expect(result.outcome, result.text).toBe('valid')
+  },
+  timeoutMs,
+)
+
+test.concurrent(
+  'an unsafe compaction loses changes',
+  async ({ expect, signal }) => {
+    const systemOptions = { compaction: 'unsafe' }
+    const result = await run({ system: warehouse, systemOptions, faults: [compact], durationMs: 6_000, signal })
+    expect(result.outcome, result.text).toBe('illegal')
+    expect(result.why).toContain('compact')
+  },
+  timeoutMs,
+)
