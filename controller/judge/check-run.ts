@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path'
 import { type CheckedHistory, type CheckHistoryOptions, checkHistory } from 'porcupine-ts/cli'
 import type { History } from 'porcupine-ts/formats'
 import { UsageError } from '../../cluster/usage.ts'
+import { faultsOf } from '../../nemesis/plan.ts'
 import { readSmallFiles } from '../../results/store/load.ts'
 import { operationsOf } from '../../results/store/operations.ts'
 import { files, type LoadedRun } from '../../results/store/run.ts'
@@ -27,7 +28,8 @@ export function checkRun(path: string, history: History, options: CheckHistoryOp
       expected: `the ${files.plan} of the run beside it, or --model`,
     })
   const workload = run?.plan.workload.isOwn ? workloadOf(run.plan) : workloadNamed(name)
-  const guarantee = guaranteeOf(workload, { ...workloadOptions(workload), ...run?.plan.workload.options })
+  const faults = run && faultsOf(run.plan).map(({ fault }) => fault)
+  const guarantee = guaranteeOf(workload, { ...workloadOptions(workload), ...run?.plan.workload.options }, { faults })
   const checked = checkFor(guarantee, history, { ...options, run })
   const { cause, outcome = 'valid' } = run?.outcome ?? {}
   const notes = [
@@ -74,13 +76,15 @@ function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptio
   const operations = operationsOf(history.events)
   const ownKey = operations[0]?.invocation.key
   const run = { events: history.events, recorded: operations, isInterrupted: isInterrupted(options) }
-  const { anomaly, checker, problem, verdict: found } = decide(guarantee, run)
+  const { anomaly, checker, problem, reason, verdict: found } = decide(guarantee, run)
   if (problem !== undefined) throw new WorkloadError(problem)
   const verdict = found === 'unchecked' ? 'unknown' : found
   const ignored = Object.entries({ initial, isolation, key: key === ownKey ? undefined : key }).filter(
     ([, value]) => value !== undefined,
   )
-  const why = run.isInterrupted ? 'the run ended before its final reads' : 'the history does not show'
+  const why = run.isInterrupted
+    ? 'the run ended before its final reads'
+    : (reason ?? `the history does not show whether ${guarantee.text}`)
   return {
     verdict,
     model: history.model,
@@ -100,7 +104,7 @@ function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptio
             weaker: undefined,
           }
         : undefined,
-    advice: verdict === 'unknown' ? [`Undecided: ${why}${run.isInterrupted ? '' : ` whether ${guarantee.text}`}.`] : [],
+    advice: verdict === 'unknown' ? [`Undecided: ${why}.`] : [],
     notes: [
       ...history.notes,
       `the guarantee is: ${guarantee.text}`,

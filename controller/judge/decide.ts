@@ -57,7 +57,10 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
   }
   if (typeof found === 'object')
     return { ...spent(), verdict: 'illegal', anomaly: anomalyOf(found, guarantee, recorded) }
-  return { ...spent(), verdict: isInterrupted && check ? 'unchecked' : found === 'undecided' ? 'unknown' : 'valid' }
+  if (isInterrupted && check) return { ...spent(), verdict: 'unchecked' }
+  if (found === undefined) return { ...spent(), verdict: 'valid' }
+  const reason = found.slice('undecided: '.length)
+  return { ...spent(), verdict: 'unknown', ...(reason !== '' && { reason }) }
 }
 
 function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly Matched[]): Anomaly {

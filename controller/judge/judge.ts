@@ -45,10 +45,10 @@ export interface Conditions {
 
 export function judge(plan: Plan, workload: Workload, result: SessionResult, conditions: Conditions = {}): Outcome {
   const { lagMs, audited = {}, kept = '', limits } = conditions
-  const guarantee = guaranteeOf(workload, plan.workload.options)
+  const guarantee = guaranteeOf(workload, plan.workload.options, { faults: faultsOf(plan).map(({ fault }) => fault) })
   const recorded = operationsOf(result.history)
   const { history, isInterrupted } = result
-  const { problem, ...verdict } = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
+  const { problem, reason, ...verdict } = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
   const { evidence } = result
   const findings: Finding[] = [
     ...anomalyFindings(verdict, recorded),
@@ -57,7 +57,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...absenceFindings(result),
     ...recoveryFindings(result),
     ...(audited.invariant ? [finding('invariant', audited.invariant.sentence)] : []),
-    ...(problem === undefined ? unknownFindings(verdict, guarantee) : []),
+    ...(problem === undefined ? unknownFindings(verdict, guarantee, reason) : []),
     ...(problem === undefined ? vacuousFindings(verdict, plan, result) : []),
     ...(workload.trial === undefined ? untriedFindings(recorded) : []),
   ]
@@ -218,9 +218,15 @@ function recoveryFindings({ recovery, unread }: SessionResult): Finding[] {
   ]
 }
 
-function unknownFindings({ verdict, checker, undecided }: Omit<Verdict, 'problem'>, guarantee: Guarantee): Finding[] {
+function unknownFindings(
+  { verdict, checker, undecided }: Omit<Verdict, 'problem'>,
+  guarantee: Guarantee,
+  reason?: string,
+): Finding[] {
   if (verdict !== 'unknown') return []
-  if (undecided === undefined) return [finding('unknown', `it could not be decided whether ${guarantee.text}`)]
+  if (undecided === undefined) {
+    return [finding('unknown', `it could not be decided whether ${guarantee.text}${reason ? `: ${reason}` : ''}`)]
+  }
   const cause = `the checker gave up after ${checker.configurations.toLocaleString('en-US')} configurations over ${checker.partitions} keys`
   const [first] = undecided
   return [finding('unknown', first === undefined ? cause : `${cause}. ${first.text}`)]

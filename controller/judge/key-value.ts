@@ -27,6 +27,8 @@ const maxUndecided = 3
 export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'checker' | 'counts'> & {
   /** The reason if the history could not be checked. */
   readonly problem?: string
+  /** Why the check of a workload has not decided. */
+  readonly reason?: string
 }
 
 type RunInput = ReturnType<typeof kvCheckInput>

@@ -48,8 +48,14 @@ export interface Violation {
   readonly confirmed?: boolean
 }
 
-/** `undefined`: the history is valid. `undecided`: it does not show whether it is. */
-export type Finding = Violation | 'undecided' | undefined
+/** `undefined`: the history is valid. `undecided`: it does not show whether it is; the reason may follow. */
+export type Finding = Violation | 'undecided' | `undecided: ${string}` | undefined
+
+/** What a check knows about the run, besides its operations. */
+export interface RunFacts {
+  /** The names of the faults in its plan, such as `clock`. Absent if a history is checked without its plan. */
+  readonly faults?: readonly string[] | undefined
+}
 
 /** A single copy of the object behind one key, which executes one request at a time. */
 export interface SequentialModel<

@@ -11,6 +11,7 @@ export {
   type NamedModel,
   type Op,
   opsOf,
+  type RunFacts,
   type SequentialModel,
   seconds,
   type Violation,

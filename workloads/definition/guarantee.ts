@@ -2,7 +2,7 @@
 import { isModelName } from 'porcupine-ts/models'
 import type { WorkloadOptions } from '../../cluster/workload-spec.ts'
 import { checkModel, checkSequential } from '../checking/model.ts'
-import type { Finding, NamedModel, Op } from '../checking/op.ts'
+import type { Finding, NamedModel, Op, RunFacts } from '../checking/op.ts'
 import { guarded, guardedCheck } from './guard.ts'
 import type { Workload } from './workload.ts'
 
@@ -17,17 +17,17 @@ export interface Guarantee {
 
 const linearizability = 'each key behaved as a single copy, in an order that respects real time'
 
-export function guaranteeOf(workload: Workload, options: WorkloadOptions): Guarantee {
+export function guaranteeOf(workload: Workload, options: WorkloadOptions, run: RunFacts = {}): Guarantee {
   const { check, name, operations } = workload
   const { guarantee = workload.model ? linearizability : `the check of ${name} found no violation` } = workload
   const { text, model } = guarded(workload, 'code', () => ({
-    text: typeof guarantee === 'function' ? guarantee(options) : guarantee,
-    model: typeof workload.model === 'function' ? workload.model(options) : workload.model,
+    text: typeof guarantee === 'function' ? guarantee(options, run) : guarantee,
+    model: typeof workload.model === 'function' ? workload.model(options, run) : workload.model,
   }))
   const isSequential = model !== undefined && 'step' in model
   const checkAll = (ops: readonly Op[]): Finding =>
     worstOf(isSequential ? checkSequential({ model, operations, options }, ops) : undefined, () =>
-      check?.(ops, options),
+      check?.(ops, options, run),
     )
   return {
     text,

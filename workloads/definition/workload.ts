@@ -7,7 +7,7 @@ import type { Request } from '../../cluster/operation.ts'
 import type { Random } from '../../cluster/random.ts'
 import type { OptionSpec } from '../../cluster/settings.ts'
 import type { OperationSpecs, WorkloadOptions, WorkloadSpec } from '../../cluster/workload-spec.ts'
-import type { Finding, NamedModel, Op, SequentialModel } from '../checking/op.ts'
+import type { Finding, NamedModel, Op, RunFacts, SequentialModel } from '../checking/op.ts'
 import { keyOptions } from '../generators/draw.ts'
 import { type Generator, readAll } from '../generators/generator.ts'
 import { type ClientScript, scripted } from '../generators/script.ts'
@@ -50,7 +50,7 @@ export interface WorkloadDefinition<
     | NamedModel
     | Bivariant<OptionsOf<Options>, NamedModel>
   /** Finds a violation in the operations of a finished run, which are in the order of their invocations. */
-  check?(operations: readonly Op<Specs>[], options: OptionsOf<Options>): Finding
+  check?(operations: readonly Op<Specs>[], options: OptionsOf<Options>, run: RunFacts): Finding
   /** The model that the history's file names for other tools. Default: that of `model`, or the workload's name. */
   readonly modelName?: string
   /**
@@ -63,7 +63,7 @@ export interface WorkloadDefinition<
 }
 
 /** Like a method, so that a workload with particular options is still a `Workload`. */
-type Bivariant<Given, Result> = { of(given: Given): Result }['of']
+type Bivariant<Given, Result> = { of(given: Given, run: RunFacts): Result }['of']
 
 export interface Workload<Specs extends OperationSpecs = OperationSpecs>
   extends Omit<WorkloadDefinition, 'client' | 'operations'> {
