@@ -49,9 +49,23 @@ const workloads = [
   'transactions',
   'counter --set sums=true',
   'pn-counter --set sums=true',
+  'bank',
+  'lock --with fencing=true',
+  'unique-ids',
 ]
   .map((workload) => `${store} ${paced} --faults partition,pause,kill:all --workload ${workload}`)
   .flatMap((options) => twins(options, 'bug=no-log'))
+
+/** The checks of `bank` and `lock`, each with the bug that only it finds. */
+const briefLocks = '--workload lock --with leaseMs=300 --with stalls=0.3 --with locks=1'
+const applications = [
+  ...twins(`${store} --time 2 --faults none --nodes 1 --workload bank`, 'bug=torn-reads', short),
+  ...twins(`${store} --time 3 --faults none --nodes 1 ${briefLocks} --with fencing=true`, 'bug=reused-tokens', short),
+  ...twins(`${store} ${paced} --faults pause ${briefLocks}`, 'bug=any-releases'),
+  ...twins(`${store} ${paced} --faults pause:leader --workload bank`, 'bug=retries'),
+  correct(`${store} ${paced} --faults clock --nodes 1 --workload lock --with fencing=true`),
+  correct(`${store} ${paced} --faults partition:isolate-leader --workload bank --set bug=stale-reads`),
+]
 
 /** Clusters in which not every node serves every request. */
 const layouts = [
@@ -114,11 +128,16 @@ const thirdParty = [
   correct('--system etcd --time 20 --calm 1 --faults power,weather'),
   correct('--system etcd --time 20 --calm 1 --faults disk'),
   correct('--system etcd --time 20 --faults compact,defrag,move-leader,kill,pause --scenarios'),
+  ...['bank', 'lock --with fencing=true', 'unique-ids'].map((workload) =>
+    correct(`--system etcd --time 20 --calm 1 --workload ${workload}`),
+  ),
   correct(`--system etcd --nodes 1 ${powerCuts}`),
   ...twins(`--system postgresql ${powerCuts}`, 'fsync=off'),
   correct('--system postgresql --time 15 --calm 3 --faults kill,pause,clock'),
+  correct('--system postgresql --time 15 --calm 3 --faults kill,pause --workload bank'),
   correct('--system postgresql --time 15 --calm 3 --faults disk:slow,disk:full,disk:error'),
   ...twins('--system mongodb --workload append --faults partition:isolate-leader --time 25', 'w=1'),
+  ...twins('--system mongodb --workload bank --faults partition:isolate-leader --time 25', 'w=1'),
   correct('--system mongodb --time 25'),
   correct('--system mongodb --time 25 --faults step-down'),
   correct('--system mongodb --time 25 --set arbiter=true --workload append'),
@@ -129,6 +148,7 @@ const thirdParty = [
 export const cases: readonly Case[] = [
   ...faults,
   ...workloads,
+  ...applications,
   ...layouts,
   ...durability,
   ...crashPoints,

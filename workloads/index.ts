@@ -1,15 +1,21 @@
 /** The built-in workloads by name. */
 import { lookUp } from '../cluster/usage.ts'
+import { bank } from './built-in/bank.ts'
 import { broadcast, gSet, pnCounter } from './built-in/convergent.ts'
 import { echo } from './built-in/echo.ts'
 import { append, counter, register } from './built-in/kv.ts'
+import { lock } from './built-in/lock.ts'
 import { queue } from './built-in/queue.ts'
 import { transactions } from './built-in/transactions.ts'
+import { uniqueIds } from './built-in/unique-ids.ts'
 import { suits } from './definition/options.ts'
 import type { Workload } from './definition/workload.ts'
 
 /** The workloads for key-value stores, which are checked for linearizability. */
 export const kvWorkloads = { register, append } satisfies Record<string, Workload>
+
+/** These test what is built on a store. A campaign runs them only on request, or if no other workload suits. */
+const applications = { bank, lock, 'unique-ids': uniqueIds } satisfies Record<string, Workload>
 
 /** The first one that suits a system is its default, so a new workload goes to the end. */
 export const workloads = {
@@ -21,6 +27,7 @@ export const workloads = {
   'pn-counter': pnCounter,
   transactions,
   echo,
+  ...applications,
 } satisfies Record<string, Workload>
 
 /** Returns the workload of this name. Throws a `UsageError` if there is no such workload. */
@@ -31,6 +38,13 @@ export function workloadNamed(name: string): Workload {
 /** Returns the names of the built-in workloads that suit a system with these operations. */
 export function workloadsFor(operations: readonly string[]): string[] {
   return Object.values<Workload>(workloads).flatMap((workload) => (suits(workload, operations) ? workload.name : []))
+}
+
+/** Returns the workloads of a campaign that names none. */
+export function usualWorkloadsFor(operations: readonly string[]): string[] {
+  const all = workloadsFor(operations)
+  const basic = all.filter((name) => !Object.hasOwn(applications, name))
+  return basic.length > 0 ? basic : all
 }
 
 /** A workload does without some operations, so a misspelled name would otherwise go unnoticed. */

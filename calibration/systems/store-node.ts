@@ -7,6 +7,7 @@ import { createServer, request as httpRequest } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { KvRequest, Value } from '../../cluster/operation.ts'
+import { changesOf, type Lease, type Transfer } from '../../cluster/systems/requests.ts'
 import { openLog } from './store-log.ts'
 
 export interface NodeConfig {
@@ -21,7 +22,9 @@ export interface NodeConfig {
 type Request =
   | KvRequest
   | { readonly f: 'add' | 'enqueue'; readonly key: string; readonly value: number }
-  | { readonly f: 'dequeue'; readonly key: string }
+  | { readonly f: 'dequeue' | 'balances' | 'generate'; readonly key: string }
+  | { readonly f: 'transfer'; readonly key: string; readonly value: Transfer }
+  | { readonly f: 'acquire' | 'release'; readonly key: string; readonly value: Lease }
   | { readonly f: 'echo'; readonly key: string; readonly value: string }
 
 interface Entry {
@@ -34,6 +37,9 @@ type Message = Request | { readonly f: 'status' } | { readonly f: 'pull'; readon
 const { bug, index, layout, members, port }: NodeConfig = JSON.parse(process.argv[2] ?? '')
 const values = new Map<string, Value>()
 const lists = new Map<string, number[]>()
+const banks = new Map<string, Readonly<Record<string, number>>>()
+const leases = new Map<string, { readonly owner: string; readonly untilMs: number }>()
+let lastNumber = 0n
 const changedMs = new Map<string, number>()
 const log = openLog<Entry>(bug)
 for (const entry of log.entries) apply(entry)
@@ -55,6 +61,7 @@ async function handle(message: Message): Promise<unknown> {
   if (message.f === 'status') return log.entries.length
   if (message.f === 'pull') return log.entries.slice(message.from)
   const owner = layout === 'shards' ? (Buffer.from(message.key).at(-1) ?? 0) % members.length : 0
+  if (owner === index && bug === 'torn-reads' && message.f === 'balances') return tornRead(message.key)
   if (owner === index) return execute(message)
   if (layout === 'refusing') return refused
   if (bug === 'stale-reads' && isRead(message)) return send(owner, message, 100).catch(() => execute(message))
@@ -63,7 +70,14 @@ async function handle(message: Message): Promise<unknown> {
 }
 
 function isRead(request: Request): boolean {
-  return request.f === 'read' || (request.f === 'txn' && request.value.every(([f]) => f === 'r'))
+  return ['read', 'balances'].includes(request.f) || (request.f === 'txn' && request.value.every(([f]) => f === 'r'))
+}
+
+/** Reads one account earlier than the others. */
+async function tornRead(key: string): Promise<unknown> {
+  const { a = 0 } = banks.get(key) ?? {}
+  await sleep(20)
+  return { ...banks.get(key), a }
 }
 
 function execute(request: Request): unknown {
@@ -105,9 +119,29 @@ function apply({ request, timeMs }: Entry): unknown {
       })
     case 'echo':
       return request.value
+    case 'transfer':
+      for (const [name, change] of changesOf(request.value)) {
+        banks.set(key, { ...banks.get(key), [name]: (banks.get(key)?.[name] ?? 0) + change })
+      }
+      return null
+    case 'balances':
+      return banks.get(key)
+    case 'acquire':
+      if (timeMs < (leases.get(key)?.untilMs ?? 0)) return false
+      leases.set(key, { owner: request.value.owner, untilMs: timeMs + request.value.leaseMs })
+      return bug === 'reused-tokens' ? Math.floor(timeMs / 1000) : nextId()
+    case 'release':
+      return (bug === 'any-releases' || leases.get(key)?.owner === request.value.owner) && leases.delete(key)
+    case 'generate':
+      return nextId()
     default:
       return request satisfies never
   }
+}
+
+/** As numbers, neighbouring ids would be rounded to the same one. */
+function nextId(): string {
+  return String(2n ** 63n + ++lastNumber)
 }
 
 /** Copies the log of the first node. */

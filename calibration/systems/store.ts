@@ -6,6 +6,7 @@ import type { NodeConfig } from './store-node.ts'
 
 /** The store has no `write`, as some systems can only append. Registers change by compare-and-set. */
 const names = ['read', 'cas', 'delete', 'append', 'add', 'enqueue', 'dequeue', 'txn', 'echo']
+names.push('transfer', 'balances', 'acquire', 'release', 'generate')
 const operations = operationsFor(names, (client: ClientProgram, request) => client.call(request))
 
 export default defineSystem({
@@ -15,7 +16,11 @@ export default defineSystem({
     arbiter: { summary: 'the last node keeps no data, and refuses all requests', default: false },
     declared: { summary: 'the definition names the arbiter and the shards', default: true },
     sums: { summary: 'a read returns the sum of what was added, for counters', default: false },
-    bug: { summary: 'stale-reads, retries, no-log, no-fsync, ignores-errors, one-copy or wall-clock', default: 'none' },
+    bug: {
+      summary:
+        'stale-reads, retries, no-log, no-fsync, ignores-errors, one-copy, wall-clock, torn-reads, any-releases or reused-tokens',
+      default: 'none',
+    },
   },
   ports: { http: 'both' },
   start({ all, index, options, port }) {

@@ -27,7 +27,15 @@ test.each([
     if (text === statement) throw Object.assign(new Error('error'), fields)
     return []
   }
-  const sql = { begin: ['begin'], read: 'read', append: 'append', rolledBack: rollbackStates, query }
+  const sql = {
+    begin: ['begin'],
+    read: 'read',
+    append: 'append',
+    balances: '',
+    credit: '',
+    rolledBack: rollbackStates,
+    query,
+  }
   expect(await replyTo(transact(sql, [['append', 'x', 1]]))).toBe(type)
 })
 

@@ -1,9 +1,10 @@
-import { http } from '../clients/http.ts'
-import { defineSystem } from '../definitions/definition.ts'
+import { type HttpClient, http } from '../clients/http.ts'
+import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { externalSystem } from '../third-party/external-system.ts'
 import { compact } from './faults/etcd-compact.ts'
 import { defrag } from './faults/etcd-defrag.ts'
 import { moveLeader } from './faults/etcd-move-leader.ts'
+import { changesOf, type Lease, type Transfer } from './requests.ts'
 
 /** etcd 3 through its JSON gateway. With `reads=serializable` a node answers reads alone, so they may be stale. */
 export const etcd = defineSystem({
@@ -48,6 +49,42 @@ export const etcd = defineSystem({
       return succeeded
     },
     delete: ({ http }, key) => http.call('POST', '/v3/kv/deleterange', { key: encode(key) }),
+    async transfer({ http }, bank: string, transfer: Transfer) {
+      const stored = await readAccounts(http, bank).catch((error: unknown) => {
+        throw new SurelyFailed(String(error)) // No change was sent.
+      })
+      const changes = changesOf(transfer).map(([name, change]) => {
+        const { balance = 0, revision = 0 } = stored.find((account) => account.name === name) ?? {}
+        return { key: encode(`${bank}/${name}`), value: encode(balance + change), revision }
+      })
+      const { succeeded } = await http.call('POST', '/v3/kv/txn', {
+        compare: changes.map(({ key, revision }) => ({ key, target: 'MOD', mod_revision: revision })),
+        success: changes.map(({ key, value }) => ({ request_put: { key, value } })),
+      })
+      if (!succeeded) throw new SurelyFailed('conflict')
+    },
+    async balances({ http, serializable }, bank: string) {
+      const accounts = await readAccounts(http, bank, serializable)
+      return Object.fromEntries(accounts.map(({ name, balance }) => [name, balance]))
+    },
+    // The lock is a key that is deleted when its lease expires. Its revision is the fencing token.
+    async acquire({ http }, lock: string, { owner, leaseMs }: Lease) {
+      const { ID: lease } = await http.call('POST', '/v3/lease/grant', { TTL: Math.ceil(leaseMs / 1000) })
+      const { header, succeeded = false } = await http.call('POST', '/v3/kv/txn', {
+        compare: [{ key: encode(lock), target: 'CREATE', create_revision: 0 }],
+        success: [{ request_put: { key: encode(lock), value: encode(owner), lease } }],
+      })
+      return succeeded && header.revision
+    },
+    async release({ http }, lock: string, { owner }: Pick<Lease, 'owner'>) {
+      const { succeeded = false } = await http.call('POST', '/v3/kv/txn', {
+        compare: [{ key: encode(lock), target: 'VALUE', value: encode(owner) }],
+        success: [{ request_delete_range: { key: encode(lock) } }],
+      })
+      return succeeded
+    },
+    generate: async ({ http }, key: string) =>
+      (await http.call('POST', '/v3/kv/put', { key: encode(key) })).header.revision,
   },
   async leads({ http }) {
     const { header, leader, raftTerm } = await http.call('POST', '/v3/maintenance/status', {})
@@ -72,6 +109,21 @@ export const etcd = defineSystem({
 })
 
 export const etcdSystem = externalSystem(etcd)
+
+/** Reads all keys that begin with `BANK/`, at one revision. */
+async function readAccounts(http: HttpClient, bank: string, serializable = false) {
+  const range = { key: encode(`${bank}/`), range_end: encode(`${bank}0`), serializable }
+  const { kvs = [] }: { kvs?: Record<'key' | 'value' | 'mod_revision', string>[] } = await http.call(
+    'POST',
+    '/v3/kv/range',
+    range,
+  )
+  return kvs.map(({ key, value, mod_revision: revision }) => ({
+    name: String(decode(key)).slice(bank.length + 1),
+    balance: Number(decode(value)),
+    revision,
+  }))
+}
 
 /** Values are stored as JSON, so that a number is still a number when it is read. */
 export const encode = (value: string | number): string => Buffer.from(JSON.stringify(value)).toString('base64')

@@ -2,7 +2,8 @@ import { type DefinedNode, defineSystem } from '../definitions/definition.ts'
 import { findProgram } from '../definitions/programs.ts'
 import type { PromisedIsolation } from '../system-kind.ts'
 import { externalSystem } from '../third-party/external-system.ts'
-import { asOrdinaryUser, rollbackStates, type SqlTransaction, sqlLevel, transact } from './sql.ts'
+import type { Transfer } from './requests.ts'
+import { asOrdinaryUser, balances, rollbackStates, type SqlTransaction, sqlLevel, transact, transfer } from './sql.ts'
 
 /** Debian installs the server here, which is not on the `PATH` of ordinary users. */
 const serverFolder = '/usr/sbin'
@@ -33,6 +34,9 @@ const mariadb = defineSystem({
     const client = await connect(node)
     await client.query('create database if not exists test')
     await client.query('create table if not exists test.lists (id varchar(99) primary key, items text not null)')
+    await client.query(
+      'create table if not exists test.accounts (bank varchar(99), name varchar(9), balance bigint, primary key (bank, name))',
+    )
     client.destroy()
   },
   async connect(node) {
@@ -42,6 +46,8 @@ const mariadb = defineSystem({
       begin: [`set transaction isolation level ${options.isolation}`, 'begin'],
       read: 'select items from test.lists where id = ?',
       append: `insert into test.lists values (?, ?) on duplicate key update items = concat(items, ',', values(items))`,
+      balances: 'select name, balance from test.accounts where bank = ?',
+      credit: 'insert into test.accounts values (?, ?, ?) on duplicate key update balance = balance + values(balance)',
       rolledBack: rollbackStates,
       async query(text, values = []) {
         const [rows] = await client.query({ sql: text, rowsAsArray: true }, [...values])
@@ -53,6 +59,8 @@ const mariadb = defineSystem({
   operations: {
     read: async ({ sql }, key) => String((await sql.query(sql.read, [key]))[0]?.[0] ?? ''),
     txn: ({ sql }, parts) => transact(sql, parts),
+    transfer: ({ sql }, bank: string, request: Transfer) => transfer(sql, bank, request),
+    balances: ({ sql }, bank: string) => balances(sql, bank),
   },
   isolation: (options) => promises.get(sqlLevel(options)),
   version: ['sh', '-c', `PATH="$PATH:${serverFolder}" exec mariadbd --version`],

@@ -5,6 +5,7 @@ import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/def
 import type { TxnPart, Value } from '../operation.ts'
 import { externalSystem } from '../third-party/external-system.ts'
 import { stepDown } from './faults/mongodb-step-down.ts'
+import { changesOf, type Transfer } from './requests.ts'
 
 interface Stored {
   readonly _id: string
@@ -12,6 +13,8 @@ interface Stored {
   /** Makes each update change the document. An update that changes nothing is not replicated, so it proves no quorum. */
   readonly updates?: number
   readonly items?: number[]
+  readonly bank?: string
+  readonly balance?: number
 }
 
 export interface Client {
@@ -84,21 +87,17 @@ export const mongodb = defineSystem<Client>({
       const value = { $concat: [{ $ifNull: ['$value', ''] }, { $literal: text }] }
       return kv.updateOne({ _id }, [{ $set: { value } }], { upsert: true }).catch(classify)
     },
-    async txn({ mongo, kv, writeConcern }, parts) {
-      const session = mongo.startSession()
-      try {
-        session.startTransaction({ readConcern: { level: 'snapshot' }, writeConcern })
-        const done = await execute(kv, session, parts).catch((error: DriverError) => {
-          throw new SurelyFailed(isRefusal(error) ? 'not_leader' : String(error)) // No commit was sent.
-        })
-        // The driver repeats a commit once, so even a refusal does not prove that the first attempt failed.
-        await session.commitTransaction().catch((error: unknown) => {
-          throw new Error(String(error))
-        })
-        return done
-      } finally {
-        await session.endSession()
-      }
+    txn: (client, parts) => inTransaction(client, (session) => execute(client.kv, session, parts)),
+    transfer: (client, bank: string, transfer: Transfer) =>
+      inTransaction(client, async (session) => {
+        for (const [name, balance] of changesOf(transfer)) {
+          const update = { $set: { bank }, $inc: { balance } }
+          await client.kv.updateOne({ _id: `${bank}/${name}` }, update, { upsert: true, session })
+        }
+      }),
+    async balances(client, bank: string) {
+      const accounts = await inTransaction(client, (session) => client.kv.find({ bank }, { session }).toArray())
+      return Object.fromEntries(accounts.map(({ _id, balance }) => [_id.slice(bank.length + 1), balance]))
     },
   },
   async leads({ mongo }) {
@@ -184,6 +183,26 @@ async function read({ kv, level }: Client, _id: string): Promise<Value> {
  */
 async function confirm(client: Client, key: string, isExpected: (found: Value) => boolean): Promise<void> {
   if (!isExpected(await read(client, key))) throw new SurelyFailed('the write matched nothing, but a later read did')
+}
+
+async function inTransaction<Result>(
+  { mongo, writeConcern }: Client,
+  work: (session: ClientSession) => Promise<Result>,
+): Promise<Result> {
+  const session = mongo.startSession()
+  try {
+    session.startTransaction({ readConcern: { level: 'snapshot' }, writeConcern })
+    const result = await work(session).catch((error: DriverError) => {
+      throw new SurelyFailed(isRefusal(error) ? 'not_leader' : String(error)) // No commit was sent.
+    })
+    // The driver repeats a commit once, so even a refusal does not prove that the first attempt failed.
+    await session.commitTransaction().catch((error: unknown) => {
+      throw new Error(String(error))
+    })
+    return result
+  } finally {
+    await session.endSession()
+  }
 }
 
 async function execute(kv: Collection<Stored>, session: ClientSession, parts: readonly TxnPart[]): Promise<TxnPart[]> {

@@ -2,7 +2,8 @@ import { dirname } from 'node:path'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { externalSystem } from '../third-party/external-system.ts'
 import { isolationOption, postgresProgram, postgresql } from './postgresql.ts'
-import { asOrdinaryUser, type SqlTransaction, transact } from './sql.ts'
+import type { Transfer } from './requests.ts'
+import { asOrdinaryUser, balances, type SqlTransaction, transact, transfer } from './sql.ts'
 
 /** PostgreSQL with Patroni, which keeps its lease in a Raft store of its own. A commit waits for a standby. */
 export const patroniSystem = externalSystem(
@@ -53,10 +54,9 @@ export const patroniSystem = externalSystem(
     connect: (node) => postgresql.connect({ ...node, index: 0 }),
     operations: {
       ...postgresql.operations,
-      async txn({ sql }, parts) {
-        if (!(await isPrimary(sql))) throw new SurelyFailed('not_leader')
-        return transact(sql, parts)
-      },
+      txn: async ({ sql }, parts) => transact(await atPrimary(sql), parts),
+      transfer: async ({ sql }, bank: string, request: Transfer) => transfer(await atPrimary(sql), bank, request),
+      balances: async ({ sql }, bank: string) => balances(await atPrimary(sql), bank),
     },
     leads: ({ sql }) => isPrimary(sql),
     // Only the primary executes transactions.
@@ -76,6 +76,11 @@ export const patroniSystem = externalSystem(
     install: 'apt-get install patroni python3-pysyncobj postgresql',
   }),
 )
+
+async function atPrimary(sql: SqlTransaction): Promise<SqlTransaction> {
+  if (!(await isPrimary(sql))) throw new SurelyFailed('not_leader')
+  return sql
+}
 
 async function isPrimary(sql: SqlTransaction): Promise<boolean> {
   return (await sql.query('select pg_is_in_recovery()'))[0]?.[0] === false

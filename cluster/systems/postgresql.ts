@@ -4,7 +4,8 @@ import { type DefinedNode, defineSystem } from '../definitions/definition.ts'
 import { findProgram } from '../definitions/programs.ts'
 import type { PromisedIsolation } from '../system-kind.ts'
 import { externalSystem } from '../third-party/external-system.ts'
-import { asOrdinaryUser, rollbackStates, type SqlTransaction, sqlLevel, transact } from './sql.ts'
+import type { Transfer } from './requests.ts'
+import { asOrdinaryUser, balances, rollbackStates, type SqlTransaction, sqlLevel, transact, transfer } from './sql.ts'
 
 export const isolationOption = { summary: 'read committed, repeatable read or serializable', default: 'serializable' }
 
@@ -48,6 +49,9 @@ export const postgresql = defineSystem({
     const client = await connect(primary)
     try {
       await client.query('create table if not exists lists (key text primary key, items text not null)')
+      await client.query(
+        'create table if not exists accounts (bank text, name text, balance bigint, primary key (bank, name))',
+      )
     } finally {
       client.connection.stream.destroy()
     }
@@ -61,6 +65,9 @@ export const postgresql = defineSystem({
       begin: [`begin isolation level ${level}`],
       read: 'select items from lists where key = $1',
       append: `insert into lists values ($1, $2) on conflict (key) do update set items = lists.items || ',' || $2`,
+      balances: 'select name, balance from accounts where bank = $1',
+      credit:
+        'insert into accounts values ($1, $2, $3) on conflict (bank, name) do update set balance = accounts.balance + $3',
       rolledBack: rollbackStates,
       query: async (text, values = []) => (await client.query({ text, values: [...values], rowMode: 'array' })).rows,
     }
@@ -69,6 +76,8 @@ export const postgresql = defineSystem({
   operations: {
     read: async ({ sql }, key) => String((await sql.query(sql.read, [key]))[0]?.[0] ?? ''),
     txn: ({ sql }, parts) => transact(sql, parts),
+    transfer: ({ sql }, bank: string, request: Transfer) => transfer(sql, bank, request),
+    balances: ({ sql }, bank: string) => balances(sql, bank),
   },
   leads: (_client, { index }) => index === 0,
   isolation: (options, nodes) =>

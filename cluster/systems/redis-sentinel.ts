@@ -1,5 +1,6 @@
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { externalSystem } from '../third-party/external-system.ts'
+import type { Lease } from './requests.ts'
 
 /**
  * Redis with one Sentinel per node. The Sentinels replace a master that does not answer. Masters acknowledge writes
@@ -91,6 +92,11 @@ export const redisSentinelSystem = externalSystem(
         Number(await send('EVAL', compareAndSet, '1', key, String(from ?? ''), String(to))) === 1,
       delete: ({ send }, key) => send('DEL', key),
       append: ({ send }, key, text) => send('APPEND', key, text),
+      acquire: async ({ send }, lock: string, { owner, leaseMs }: Lease) =>
+        Number(await send('EVAL', acquire, '2', lock, `${lock}:token`, owner, String(leaseMs))) || false,
+      release: async ({ send }, lock: string, { owner }: Pick<Lease, 'owner'>) =>
+        Number(await send('EVAL', release, '1', lock, owner)) === 1,
+      generate: async ({ send }, key: string) => Number(await send('INCR', key)),
     },
     // A master that its own Sentinel does not name has been replaced, or its promotion has not ended. It answers clients
     // all the same, so it counts as a leader, but of term 0, so that faults hit the real one.
@@ -142,6 +148,15 @@ const compareAndSet = `
   if (redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return 0 end
   redis.call('SET', KEYS[1], ARGV[2])
   return 1`
+
+/** The lock is a key that expires, and a counter gives the fencing tokens. */
+const acquire = `
+  if not redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return 0 end
+  return redis.call('INCR', KEYS[2])`
+
+const release = `
+  if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
+  return redis.call('DEL', KEYS[1])`
 
 /** Redis stores only texts. Workloads write numbers, and texts with spaces. */
 function decode(stored: unknown): string | number | null {

@@ -1,6 +1,7 @@
-/** What the SQL databases have in common: their start by an ordinary user, their levels, and transactions over lists. */
+/** What the SQL databases have in common: their start by an ordinary user, their levels, and their transactions. */
 import { type CommandLine, type DefinedNode, SurelyFailed } from '../definitions/definition.ts'
 import type { TxnPart } from '../operation.ts'
+import { changesOf, type Transfer } from './requests.ts'
 
 /** The servers refuse to run as root. In a user namespace, root has another number. */
 export function asOrdinaryUser(command: CommandLine): CommandLine {
@@ -19,6 +20,10 @@ export interface SqlTransaction {
   readonly read: string
   /** Adds an item to a list. */
   readonly append: string
+  /** Returns the name and balance of each account of a bank. */
+  readonly balances: string
+  /** Adds an amount to an account of a bank. */
+  readonly credit: string
   /** The SQLSTATEs that prove a rollback if `commit` returns them. */
   readonly rolledBack: readonly string[]
   query(sql: string, values?: readonly (string | number)[]): Promise<readonly (readonly unknown[])[]>
@@ -30,20 +35,39 @@ export interface SqlTransaction {
  */
 export const rollbackStates: readonly string[] = ['40001', '40002', '40P01']
 
-/**
- * Executes the parts. Lists are strings such as `1,2,3`. Nothing was changed if there was an error before the commit, or
- * if the commit reported a rollback.
- */
-export async function transact(sql: SqlTransaction, parts: readonly TxnPart[]): Promise<readonly TxnPart[]> {
-  const answers: TxnPart[] = []
-  try {
-    for (const statement of sql.begin) await sql.query(statement)
+/** Executes the parts. Lists are strings such as `1,2,3`. */
+export function transact(sql: SqlTransaction, parts: readonly TxnPart[]): Promise<readonly TxnPart[]> {
+  return inTransaction(sql, async () => {
+    const answers: TxnPart[] = []
     for (const part of parts) {
       const [f, key, item] = part
       if (f === 'append') await sql.query(sql.append, [key, String(item)])
       const rows = f === 'r' ? await sql.query(sql.read, [key]) : []
       answers.push(f === 'r' ? [f, key, listIn(rows[0]?.[0])] : part)
     }
+    return answers
+  })
+}
+
+/** The database does the additions, so a transfer is correct also at levels that allow lost updates. */
+export function transfer(sql: SqlTransaction, bank: string, request: Transfer): Promise<void> {
+  return inTransaction(sql, async () => {
+    for (const change of changesOf(request)) await sql.query(sql.credit, [bank, ...change])
+  })
+}
+
+/** One statement sees one snapshot, from read committed on. */
+export async function balances(sql: SqlTransaction, bank: string): Promise<Record<string, number>> {
+  const rows = await inTransaction(sql, () => sql.query(sql.balances, [bank]))
+  return Object.fromEntries(rows.map(([name, balance]) => [name, Number(balance)]))
+}
+
+/** Nothing was changed if there was an error before the commit, or if the commit reported a rollback. */
+async function inTransaction<Result>(sql: SqlTransaction, execute: () => Promise<Result>): Promise<Result> {
+  let result: Result
+  try {
+    for (const statement of sql.begin) await sql.query(statement)
+    result = await execute()
   } catch (error) {
     await sql.query('rollback')
     throw new SurelyFailed(error instanceof Error ? error.message : String(error))
@@ -55,7 +79,7 @@ export async function transact(sql: SqlTransaction, parts: readonly TxnPart[]): 
     if (sql.rolledBack.includes(sqlState ?? code ?? '')) throw new SurelyFailed(message)
     throw error
   }
-  return answers
+  return result
 }
 
 function listIn(text: unknown): readonly number[] {

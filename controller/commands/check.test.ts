@@ -19,7 +19,11 @@ type Row = readonly [f: string, value?: unknown, result?: unknown]
 let runs = 0
 
 /** Stores a run whose operations take one second each, one after the other. */
-function stored(workload: string, rows: readonly Row[], { options = {}, isInterrupted = false } = {}) {
+function stored(
+  workload: string,
+  rows: readonly Row[],
+  { options = {}, isInterrupted = false, faults = [] as string[] } = {},
+) {
   const history = rows.flatMap(([f, value, result], at) => {
     const event = { process: 0, client: 0, node: 'n1', key: 'k', f, ...(value === undefined ? {} : { value }) }
     const output = result === undefined ? {} : { value: result }
@@ -28,7 +32,7 @@ function stored(workload: string, rows: readonly Row[], { options = {}, isInterr
       { ...event, type: 'ok', index: 2 * at + 1, timeUs: at * 1e6 + 1, output },
     ] as HistoryEvent[]
   })
-  const drawn = drawPlan({ seed: '1', faults: [] })
+  const drawn = drawPlan({ seed: '1', faults })
   const plan = { ...drawn, workload: { name: workload, options: workloadOptions(workloadNamed(workload), options) } }
   const { modelName: model } = workloadNamed(workload)
   const run = createRun(root, `run-${++runs}-${workload}`, { plan, environment: describeEnvironment('real') })
@@ -64,6 +68,10 @@ const reordered: Row[] = [...twoItems, ['dequeue', undefined, 1], ...empty]
 const appended: Row = ['txn', [['append', 'x', 1]], [['append', 'x', 1]]]
 const readOf = (list: number[]): Row => ['txn', [['r', 'x', null]], [['r', 'x', list]]]
 const read = (result: unknown): Row => ['read', undefined, result]
+const transfer: Row = ['transfer', { from: 'a', to: 'e', amount: 1 }]
+const balances = (result: unknown): Row => ['balances', undefined, result]
+const acquire = (owner: string, result: boolean): Row => ['acquire', { owner, leaseMs: 9000 }, result]
+const generate = (id: number): Row => ['generate', undefined, id]
 
 /** A valid and an illegal history of each workload. */
 const examples: Record<keyof typeof workloads, readonly [Row[], Row[]]> = {
@@ -93,6 +101,18 @@ const examples: Record<keyof typeof workloads, readonly [Row[], Row[]]> = {
     [appended, readOf([1])],
     [appended, readOf([])],
   ],
+  bank: [
+    [balances(null), transfer, balances({ a: -1, e: 1 })],
+    [transfer, balances({ a: -1 })],
+  ],
+  lock: [
+    [acquire('a', true), acquire('b', false), ['release', { owner: 'a' }, true], acquire('c', true)],
+    [acquire('a', true), acquire('b', true), ['release', { owner: 'a' }, true]],
+  ],
+  'unique-ids': [
+    [generate(1), generate(2)],
+    [generate(1), generate(1)],
+  ],
   echo: [[['echo', 'a', 'a']], [['echo', 'a', 'b']]],
 }
 
@@ -115,6 +135,13 @@ test('the options of the plan apply, unless the command line gives others', asyn
   stored('transactions', [appended, readOf([])], { options: { isolation: 'serializable' } })
   expect((await checked('latest')).exitCode).toBe(0)
   expect((await checked('latest', '--isolation', 'strict-serializable')).exitCode).toBe(1)
+})
+
+test('a run and its check both know that the plan has a clock fault', async () => {
+  const rows = [acquire('a', true), acquire('b', true), acquire('c', false)]
+  expect([stored('lock', rows).verdict, (await checked('latest')).exitCode]).toEqual(['illegal', 1])
+  expect(stored('lock', rows, { faults: ['clock'] }).verdict).toBe('unknown')
+  expect(await checked('latest')).toEqual({ exitCode: 2, text: expect.stringContaining('no client certainly held') })
 })
 
 test('a set without its final reads is unknown', async () => {

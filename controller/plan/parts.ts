@@ -17,7 +17,7 @@ import { faultsWith } from '../../nemesis/registry.ts'
 import { WorkloadError } from '../../workloads/definition/guard.ts'
 import { readWorkload } from '../../workloads/definition/read-workload.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
-import { workloadNamed, workloads, workloadsFor } from '../../workloads/index.ts'
+import { usualWorkloadsFor, workloadNamed, workloads } from '../../workloads/index.ts'
 import { withUserModules } from './user-modules.ts'
 
 export interface Parts {
@@ -108,7 +108,7 @@ export function workloadFor({ listed = [] }: SystemPart, name: string, inline: I
 
 /** The names of the workloads that a system runs if none is chosen. The first one is its default. */
 export function usualWorkloads({ listed = [], operations }: SystemPart): string[] {
-  return listed.length > 0 ? listed.map(({ name }) => name) : workloadsFor(operations)
+  return listed.length > 0 ? listed.map(({ name }) => name) : usualWorkloadsFor(operations)
 }
 
 /** Checks a user's workload and guards its code. Returns a built-in one as it is. `place` says where it was given. */
