@@ -96,6 +96,7 @@ test.each<[string, (context: FaultContext) => unknown, RegExp]>([
   )
   await at(21_000)
   expect(mistakes).toEqual([expect.stringMatching(text)])
+  expect(schedule.evidence()[1]?.mistake).toBe(mistakes[0])
   expect(mistakes[0]).toContain(`the fault own (${import.meta.filename}) `)
   expect(system.actions).toEqual(['kill n2', 'pause n1', 'restart n2', 'end', 'resume n1'])
   expect(schedule.hasOpenFaults()).toBe(false)
@@ -141,6 +142,7 @@ test.each([
   isDown = downMs > 40_000
   await at(52_000)
   expect([schedule.hasOpenFaults(), mistakes]).toEqual([false, expected])
+  expect(schedule.evidence()[0]?.mistake).toBeUndefined()
 })
 
 test('a node that an own fault and a kill both hold restarts when both have ended, and both took effect', async () => {

@@ -41,7 +41,7 @@ const controls = { kill: 'crash', pause: 'pause', partition: 'links' } as const
 
 /** One occurrence of a fault. It begins when it is created. */
 export class Occurrence {
-  evidence: Pick<FaultEvidence, 'effect' | 'unconfirmed'> | undefined
+  evidence: Pick<FaultEvidence, 'effect' | 'unconfirmed' | 'mistake'> | undefined
   readonly #options: OccurrenceOptions
   /** Aborted when the fault has ended, or was abandoned. */
   readonly #over = new AbortController()
@@ -111,7 +111,8 @@ export class Occurrence {
       const called = await this.#call('end')
       if ('returned' in called) return true
       if ('mistake' in called || this.#isEndLate) {
-        this.#report('mistake' in called ? called.mistake : `could not be ended: ${called.failure}`)
+        if ('mistake' in called) this.#report(called.mistake)
+        else this.#report(`could not be ended: ${called.failure}`, false)
         break
       }
       await this.#sleep(retryUs)
@@ -126,9 +127,13 @@ export class Occurrence {
     this.#options.onEnded()
   }
 
-  #report(problem: string): void {
+  /** Ends the run. A failed `end` is no mistake of the code: a crash of the node may be its cause. */
+  #report(problem: string, isInCode = true): void {
+    if (!this.isOpen) return
     const { code, name } = this.#options.fault
-    if (this.isOpen) this.#options.onMistake(readable(`the fault ${name} (${code.file}) ${problem}`))
+    const mistake = readable(`the fault ${name} (${code.file}) ${problem}`)
+    if (isInCode) this.evidence = { mistake, ...this.evidence }
+    this.#options.onMistake(mistake)
   }
 
   async #call(step: 'begin' | 'end'): Promise<Called> {
@@ -162,12 +167,15 @@ export class Occurrence {
   #context(signal: AbortSignal, attempts: Set<unknown>): FaultContext {
     const { draw, leader } = this.#options
     const nodes = this.#nodes(this.#options.nodes)
-    const counted = async <Result>(work: () => Promise<Result>): Promise<Result> => {
+    const counted = <Result>(work: () => Promise<Result>): Promise<Result> => {
       // Code that has outlived its call must not do more damage. An error would make a loop of retries spin.
       if (signal.aborted) return new Promise(() => {})
       const pending = work()
       attempts.add(pending)
-      return pending.finally(() => attempts.delete(pending))
+      // This also handles the rejection, so a forgotten `await` does not crash the tester.
+      const forget = (): void => void attempts.delete(pending)
+      pending.then(forget, forget)
+      return pending
     }
     return {
       ...{ nodes, draw, signal, node: nodes[0] as DefinedNode, all: this.#access.nodes }, // A fault without nodes is skipped.

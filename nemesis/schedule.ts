@@ -24,7 +24,7 @@ export interface ScheduleOptions {
   readonly clock: Clock
   /** Time 0 of the main phase and of the history, on `clock`. */
   readonly startUs: number
-  /** Called when the code of a fault throws or hangs. Default: nothing; the evidence still says so. */
+  /** Called when the code of a fault throws, hangs, or cannot end it. It must end the run. */
   readonly onMistake?: (what: string) => void
 }
 
@@ -148,7 +148,7 @@ export class Schedule {
   #effectOf(
     entry: Entry,
     resolved: ResolvedTarget,
-  ): Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed'> | undefined {
+  ): Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed' | 'mistake'> | undefined {
     const { clock, system } = this.#options
     const { fault, planned } = entry
     if ('code' in fault) return entry.occurrence?.evidence

@@ -20,11 +20,12 @@ export interface Ended {
   readonly output: string
 }
 
-/** A command that takes longer than `limitMs` is killed, with all that it has started. */
+/** A command that takes longer than `limitMs` is killed, with all that it has started. So is one that is aborted. */
 export async function runCommand(
   command: readonly string[],
   directory: string,
   limitMs = defaultLimitMs,
+  abort?: AbortSignal,
 ): Promise<Ended> {
   let filled: string[]
   try {
@@ -44,12 +45,17 @@ export async function runCommand(
     const child = execa(file, words, { cwd: directory, detached: true, reject: false, stdio })
     // execa's `timeout` would kill the command first, and its children in other sessions could no longer be found.
     let isLate = false
+    const kill = (): void => {
+      for (const pid of processTree(child.pid === undefined ? [] : [child.pid])) signalTo(pid, 'SIGKILL')
+    }
     const timer = setTimeout(() => {
       isLate = true
-      for (const pid of processTree(child.pid === undefined ? [] : [child.pid])) signalTo(pid, 'SIGKILL')
+      kill()
     }, limitMs)
+    abort?.addEventListener('abort', kill)
     const { exitCode, failed, originalMessage, signal } = await child
     clearTimeout(timer)
+    abort?.removeEventListener('abort', kill)
     const text = masked(readFileSync(path, 'utf8'))
     const ended = signal ?? (exitCode === undefined ? `an error: ${originalMessage}` : `exit ${exitCode}`)
     const how = isLate ? `did not end within ${limitMs / 1000} s` : `ended with ${ended}`

@@ -191,6 +191,13 @@ operations: { read: { request: 'GET /{key}' } }`,
   expect([openFaults(), existsSync(join(directory, 'half-cut'))]).toEqual([[], false])
 })
 
+test('a command that is aborted is killed', async () => {
+  const abort = new AbortController()
+  const ended = runCommand(['sleep', '1000'], directory, 1_000_000, abort.signal)
+  abort.abort()
+  expect((await ended).text).toBe('sleep 1000 ended with SIGKILL')
+})
+
 test('a command that hangs is killed with all that it has started', async () => {
   const { isOk, text } = await runCommand(['sh', '-c', 'echo begun; sleep 1000 & wait'], directory, 300)
   expect(isOk).toBe(false)

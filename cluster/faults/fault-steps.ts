@@ -82,7 +82,9 @@ async function perform(step: Step, node: DefinedNode, context: FaultContext<Clie
     return textOf(await context.withClient(node, ({ http }) => http.call(method, path, body), steps.timeoutMs))
   }
   const { runCommand } = await import('../already-running/run-command.ts') // It loads execa.
-  const { isOk, output, text } = await runCommand(commandFor(step.command, node), dirname(steps.file), steps.timeoutMs)
+  context.signal.throwIfAborted()
+  const command = commandFor(step.command, node)
+  const { isOk, output, text } = await runCommand(command, dirname(steps.file), steps.timeoutMs, context.signal)
   if (isOk) return output
   // The program does not exist or cannot be executed, which no other fault causes.
   if (/ ended with (exit 12[67]\b|an error: )/.test(text)) throw new DefinitionError(text)

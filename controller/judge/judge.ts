@@ -50,10 +50,14 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const { history, isInterrupted } = result
   const { problem, reason, ...verdict } = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
   const { evidence } = result
+  const mistakes = evidence.flatMap(({ mistake }) => mistake ?? [])
   const findings: Finding[] = [
+    ...mistakes.map((cause) => finding('harness', cause)),
     ...anomalyFindings(verdict, recorded),
     ...result.crashes.map((crash) => finding('node-crash', `a node died that the tester had not killed (${crash})`)),
-    ...[result.harness, problem ?? []].flat().map((cause) => finding('harness', cause)),
+    ...[result.harness.filter((cause) => !mistakes.includes(cause)), problem ?? []]
+      .flat()
+      .map((cause) => finding('harness', cause)),
     ...absenceFindings(result),
     ...recoveryFindings(result),
     ...(audited.invariant ? [finding('invariant', audited.invariant.sentence)] : []),

@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { faultsOf } from '../../nemesis/plan.ts'
+import { judge } from '../judge/judge.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { drawPlan } from './draw-plan.ts'
-import { faultsFor, systemNamed } from './parts.ts'
+import { faultsFor, partsOf, systemNamed } from './parts.ts'
 import { checkedPlan } from './read-plan.ts'
 import { planOf } from './vary-plan.ts'
 
@@ -89,6 +90,16 @@ test('campaigns draw the faults of a definition, and scenarios begin them during
     })
   expect(overlapped).toEqual(expect.arrayContaining(['partition', 'kill', 'pause']))
   expect(faultsOf(drawPlan({ seed: '1', system })).map(({ fault }) => fault)).not.toContain('flush')
+})
+
+test('an anomaly in a run whose fault threw is a note, and no finding', () => {
+  const plan = drawPlan({ seed: '1', system: 'stale-replica', isSimulated: true, durationMs: 4000, faults: ['pause'] })
+  const result = runSimulated(plan)
+  expect(result.outcome.outcome).toBe('illegal')
+  const evidence = result.evidence.map((each) => ({ ...each, mistake: 'it threw' })).slice(0, 1)
+  const { cause, notes, outcome } = judge(plan, partsOf(plan).workload, { ...result, evidence, harness: ['it threw'] })
+  expect([outcome, cause]).toEqual(['harness', 'it threw'])
+  expect(notes.filter((note) => note.startsWith('also '))).toEqual([expect.stringMatching(/^also illegal: /)])
 })
 
 test('a campaign draws only sizes that have the named node', () => {
