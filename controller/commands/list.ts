@@ -22,7 +22,10 @@ export function listCommand(): Command {
 
 function systemText(name: string): string {
   const lines: string[] = []
-  section(lines, 'system (options by --set)', { [name]: systemNamed(name) })
+  const system = systemNamed(name)
+  const listed = Object.fromEntries((system.listed ?? []).map((workload) => [workload.name, workload]))
+  section(lines, 'system (options by --set)', { [name]: system })
+  if (system.listed?.length) section(lines, 'its workloads (--workload NAME, options by --with)', listed)
   return lines.join('\n')
 }
 

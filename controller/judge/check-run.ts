@@ -13,6 +13,7 @@ import { WorkloadError } from '../../workloads/definition/guard.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
 import { workloadNamed, workloads } from '../../workloads/index.ts'
 import { workloadOf } from '../plan/parts.ts'
+import { ownModel } from '../run/environment.ts'
 import { decide } from './decide.ts'
 
 /** Histories of other tools, and those for which the user names a model, go to the checker as they are. */
@@ -41,7 +42,7 @@ export function checkRun(path: string, history: History, options: CheckHistoryOp
       ? [`the run ended as ${outcome}: ${cause}`]
       : []),
   ]
-  return { ...checked, notes }
+  return { ...checked, ...(history.model === ownModel && { model: workload.name }), notes }
 }
 
 interface RunCheckOptions extends CheckHistoryOptions {

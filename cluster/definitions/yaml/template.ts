@@ -80,10 +80,12 @@ export function clientFields(
   return {
     connect: (node) => ({
       node,
+      closing: new AbortController(),
       http: http(access.origin(node), { ...access.options(node), surelyFailed }),
       program: program([...client.map((word) => fill(word, node)), node.address], directory),
     }),
-    close({ http, program }) {
+    close({ closing, http, program }) {
+      closing.abort()
       http.close()
       program.close()
     },
@@ -135,6 +137,8 @@ export function generalFields({
 
 interface Client {
   readonly node: DefinedNode
+  /** Kills the command of an operation that has timed out. */
+  readonly closing: AbortController
   readonly http: HttpClient
   /** Has no process unless the definition names a `client`. */
   readonly program: ClientProgram
@@ -197,9 +201,11 @@ function senderOf(
   const { body, request = '', value: path = '' } = fields
   if (fields.command !== undefined) {
     const command = words(fields.command)
-    return async ({ node }, args) => {
+    return async ({ closing, node }, args) => {
       const [file = '', ...rest] = command.map((word) => fill(word, { ...node, ...args }))
-      const { exitCode, failed, stderr, stdout } = await execa(file, rest, { reject: false })
+      // With `cleanup`, execa would install signal handlers in a program that calls `run`.
+      const ending = { cancelSignal: closing.signal, killSignal: 'SIGKILL', cleanup: false } as const
+      const { exitCode, failed, stderr, stdout } = await execa(file, rest, { ...ending, reject: false })
       if (!failed) return extract(stdout.trim() === '' ? null : parsed(stdout), path) // No output: an absent key.
       const why = `${file} ended with exit ${exitCode}: ${masked(stderr).slice(0, 200)}`
       throw exitCode !== undefined && surelyFailed.includes(exitCode) ? new SurelyFailed(why) : new Error(why)
