@@ -70,8 +70,9 @@ function optionsOf({ bands, endUs }: PageData, width: number, setSelect: (plot: 
     for (const { fromUs, toUs, tint } of bands) {
       const [left, right] = [valToPos(fromUs / 1e6, 'x', true), valToPos(toUs / 1e6, 'x', true)]
       context.fillStyle = colour(`tint${tint}`)
-      context.globalAlpha = 0.1
-      context.fillRect(left, bbox.top, right - left, bbox.height)
+      // A fault that is over at once, such as a compaction, is drawn as a line.
+      context.globalAlpha = right - left < 2 ? 0.6 : 0.1
+      context.fillRect(left, bbox.top, Math.max(2, right - left), bbox.height)
       context.globalAlpha = 1
     }
   }

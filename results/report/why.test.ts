@@ -133,7 +133,10 @@ test.each<[string, Partial<Situation>, string]>([
   [
     'an own fault follows a write that is lost',
     {
-      faults: [{ ...fault('flush', 'n1', 10.2, 11), isOwn: true, effect: '3 keys' }],
+      faults: [
+        { ...fault('compact', 'n1', 9.9, 9.95), isOwn: true, effect: 'before the write' },
+        { ...fault('flush', 'n1', 10.2, 11), isOwn: true, effect: '3 keys' },
+      ],
       operations: [write, op('read', 'n2', 12)],
       kind: 'lost acknowledged write',
     },

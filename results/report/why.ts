@@ -250,9 +250,13 @@ function nearestOwnFault(answer: Answer | undefined, faults: readonly FaultEvide
     .filter(({ isOwn, effect, unconfirmed }) => isOwn && (effect ?? unconfirmed) !== undefined)
     .flatMap(({ beganUs = lastUs, endedUs = lastUs, ...fault }) => {
       const awayUs = Math.max(0, beganUs - answer.timeUs, answer.timeUs - endedUs)
-      return beganUs < lastUs ? [{ ...fault, awayUs, isLater: beganUs > answer.timeUs }] : []
+      const isLater = beganUs > answer.timeUs
+      // Faults after a write can lose it, and faults before a read can make it wrong.
+      const isOnOtherSide = awayUs > 0 && isLater === answer.isRead
+      const doubt = 2 * Number(fault.effect === undefined) + Number(isOnOtherSide)
+      return beganUs < lastUs ? [{ ...fault, awayUs, doubt, isLater }] : []
     })
-    .toSorted((a, b) => Number(a.effect === undefined) - Number(b.effect === undefined) || a.awayUs - b.awayUs)
+    .toSorted((a, b) => a.doubt - b.doubt || a.awayUs - b.awayUs)
   if (near === undefined) return []
   const { awayUs, effect = 'unconfirmed', isLater, planned, resolved } = near
   const away = awayUs < 1000 ? 'just' : duration(awayUs)
