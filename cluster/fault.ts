@@ -17,6 +17,8 @@ export interface ClusterView {
   readonly leader: NodeId | undefined
   /** Former leaders. While no leader is known, one of the other nodes stands in for it. */
   readonly steppedDown?: readonly NodeId[] | undefined
+  /** The nodes that are dead. Only own faults avoid them. */
+  readonly dead?: readonly NodeId[]
 }
 
 /** What a fault does to its nodes or links until it ends, named after the control of the system that it uses. */

@@ -177,6 +177,15 @@ test('release ends what is held on some nodes, and the end of the fault all else
   expect(system.actions.slice(9)).toEqual(['resume n2'])
 })
 
+test.each(['leader', 'follower', 'one'])('the target %s is a living node, if there is one', async (pick) => {
+  const own = [0, 1, 2, 3].map((draw) => ({ ...planned('own', 100 * (draw + 1), 1), target: { pick, draw } }))
+  const kills = [planned('kill', 0, 900, 'n1'), planned('kill', 1, 900, 'n3'), planned('kill', 380, 900, 'n2')]
+  const { at, schedule } = run({ begin: ({ node }) => node.id }, [...own, ...kills])
+  await at(500)
+  const hit = schedule.evidence().map(({ effect }) => effect)
+  expect(hit.slice(0, 4)).toEqual(['n2', 'n2', 'n2', expect.stringMatching(/^n\d$/)])
+})
+
 test('the simulation refuses an own fault', () => {
   const clock = new Scheduler()
   const system = new ScriptedSystem({ nodes: ['n1'], scheduler: clock })

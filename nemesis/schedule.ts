@@ -271,6 +271,7 @@ export class Schedule {
       links: system.links,
       steppedDown: system.steppedDown?.(),
       leader: this.#leader(planned),
+      dead: system.nodes.filter((node) => this.#shared.isDead(node)),
     })
     if (resolved.nodes.length === 0 && resolved.links.length === 0) return skip(entry, resolved.text)
     Object.assign(entry, { state: 'active', resolved, beganUs: clock.monotonicUs() })

@@ -72,6 +72,12 @@ export function ownFault<Client>(named: Named, code: FaultCode<Client>): OwnFaul
     ),
     takesNodes: true,
     resolve(target, view) {
+      // Most own faults send a request to their node, so a single node is drawn among the living ones.
+      const living = view.nodes.filter((node) => !view.dead?.includes(node))
+      if (['leader', 'follower', 'one'].includes(target.pick)) {
+        const candidates = target.pick === 'follower' ? living.filter((node) => node !== view.leader) : living
+        return resolveNodes(target, candidates.length === 0 ? view : { ...view, nodes: candidates })
+      }
       const isName = target.pick !== 'these' && !nodePicks.some((pick) => pick === target.pick)
       const resolved = resolveNodes(isName ? { ...target, pick: 'these', nodes: [target.pick] } : target, view)
       return resolved.nodes.length > 0 ? resolved : { ...resolved, text: 'the system has no such node' }
