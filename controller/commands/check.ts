@@ -8,6 +8,7 @@ import { isRunName, resolveRun } from '../../results/store/load.ts'
 import { defaultRoot, latest } from '../../results/store/run.ts'
 import { workloads } from '../../workloads/index.ts'
 import { checkRun } from '../judge/check-run.ts'
+import { asWorkloadUsage } from '../plan/parts.ts'
 import { ownModel } from '../run/environment.ts'
 
 const helpOfRuns = `
@@ -41,7 +42,7 @@ export async function check(given: readonly string[], output: Output): Promise<n
       help: helpOfRuns,
       models: [ownModel, ...Object.values(workloads).map(({ modelName }) => modelName)],
       pathOf: (file) => (file === '-' || existsSync(file) || !isRunName(root, file) ? file : resolveRun(root, file)),
-      check: checkRun,
+      check: (path, history, options) => asWorkloadUsage(`of ${path}`, () => checkRun(path, history, options)),
     },
   )
 }

@@ -6,6 +6,9 @@ import { etcd } from 'faultline/systems'
 import { afterAll, expect, test } from 'vitest'
 import { drawPlan } from '../plan/draw-plan.ts'
 import { named } from '../plan/inline.ts'
+import { partsOf } from '../plan/parts.ts'
+import { planOf } from '../plan/vary-plan.ts'
+import notes from './fixtures/notes.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-options-'))
 const root = join(folder, 'runs')
@@ -33,6 +36,8 @@ test.each<[unknown, string]>([
   [{ system: './absent.ts' }, 'there is no file'],
   [{ workload: './absent.ts' }, 'there is no file'],
   [{ workload: { name: 'empty' } }, 'operations'],
+  [{ workload: { ...notes, guarantee: () => JSON.parse('{') } }, 'the workload register threw SyntaxError'],
+  [{ system: { ...etcd, workloads: [notes, notes] } }, "two of its workloads have the name 'register'"],
   [{ plan, nodes: 3 }, 'given plan with nodes'],
   [{ plan, system: 'etcd' }, "given the system 'etcd' with a plan"],
   [{ plan, system: { ...etcd } }, 'given a definition with a plan for raft-kv'],
@@ -60,4 +65,13 @@ test('a built-in definition keeps its name, and a changed one makes the plan inl
   const planFor = (system: object) => drawPlan({ seed: '1', ...named({ system, faults: ['kill'] }) })
   expect(planFor(etcd)).toEqual(drawPlan({ seed: '1', system: 'etcd', faults: ['kill'] }))
   expect(planFor({ ...etcd, nodes: 5 })).toMatchObject({ system: { name: 'inline', nodes: 5 }, inline: ['system'] })
+})
+
+test('a workload that the definition lists is the default, and comes before a built-in one of its name', () => {
+  const { inline, ...names } = named({ system: { ...etcd, workloads: [notes], defaults: {} } })
+  for (const isVaried of [false, true]) {
+    const drawn = planOf({ seed: '1', ...names, inline, isVaried })
+    expect(drawn.workload).toMatchObject({ name: 'register', isOwn: true, options: { isFussy: false } })
+    expect(partsOf(drawn, inline).workload.check).toBe(notes.check)
+  }
 })

@@ -68,8 +68,13 @@ test.concurrent('commands load the file of a workload, and a report needs no cod
   expect((await typed('replay')).stdout).toContain('identical')
   expect(await typed('check latest')).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('A client wrote.') })
 
+  const source = join(import.meta.dirname, 'fixtures/notes.ts')
+  writeFileSync(join(cwd, file), `import notes from '${source}'\nexport default { ...notes, check: () => absent }`)
+  expect(await typed('check latest')).toMatchObject({
+    exitCode: 254,
+    stderr: expect.stringContaining('ReferenceError'),
+  })
   writeFileSync(join(cwd, file), "throw new Error('it was loaded')")
-  expect(await typed('check latest')).toMatchObject({ exitCode: 254, stderr: expect.stringContaining('it was loaded') })
   rmSync(join(dir, 'outcome.json')) // As if the tester had been killed.
   expect(await typed('report')).toMatchObject({ stderr: '' })
   expect(stored(dir, 'summary.json').outcome).toBe('vacuous')

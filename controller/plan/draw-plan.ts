@@ -14,7 +14,15 @@ import { faults, nameIn, parseFault } from '../../nemesis/registry.ts'
 import { drawScenarios } from '../../nemesis/scenarios.ts'
 import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'
 import { promisedIsolation } from './expected-isolation.ts'
-import { faultsFor, type Inline, requireLinux, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
+import {
+  asWorkloadUsage,
+  faultsFor,
+  type Inline,
+  requireLinux,
+  systemNamed,
+  usualWorkloads,
+  workloadFor,
+} from './parts.ts'
 
 /** All options but the seed have defaults. */
 export interface PlanOptions {
@@ -149,9 +157,11 @@ export function drawPlan(options: PlanOptions): Plan {
     },
     workload: {
       name: workloadName,
-      options: workloadOptions(
-        workload,
-        optionsFor(workload, { operations: system.operations, others: usual }, workloadGiven),
+      options: asWorkloadUsage(workloadName, () =>
+        workloadOptions(
+          workload,
+          optionsFor(workload, { operations: system.operations, others: usual }, workloadGiven),
+        ),
       ),
       ...(workload.source !== undefined && { isOwn: true }),
     },

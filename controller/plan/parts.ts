@@ -14,7 +14,6 @@ import { externalSystem } from '../../cluster/third-party/external-system.ts'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { faultsWith } from '../../nemesis/registry.ts'
-import { WorkloadError } from '../../workloads/definition/guard.ts'
 import { readWorkload } from '../../workloads/definition/read-workload.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { usualWorkloadsFor, workloadNamed, workloads } from '../../workloads/index.ts'
@@ -135,11 +134,12 @@ function workloadIn(file: string): Workload {
   return workload
 }
 
-function asWorkloadUsage(name: string, read: () => Workload): Workload {
+/** Turns a mistake in a user's workload into a `UsageError`. */
+export function asWorkloadUsage<Result>(name: string, read: () => Result): Result {
   try {
     return read()
   } catch (cause) {
-    if (!(cause instanceof DefinitionError || cause instanceof WorkloadError)) throw cause
+    if (!(cause instanceof DefinitionError)) throw cause
     const expected = 'a workload as docs/your-workload.md describes it'
     throw new UsageError({ given: `the workload ${name}: ${cause.message}`, expected }, { cause })
   }
