@@ -103,13 +103,19 @@ export function coreLanes(core: readonly ShownOperation[]): string[] {
   const nameWidth = Math.max(...names.map((name) => name.length))
   const lines = inOrder.map((operation, place) => {
     const name = (names[place] ?? '').padEnd(nameWidth)
-    const text = shortened(visible(operation.text), textWidth).padEnd(textWidth)
+    const text = laneText(visible(operation.text)).padEnd(textWidth)
     return `  ${name}  ${text} │${bar(operation, column)}│ ${timesOf(operation, at)}`
   })
   const start = at(from)
   const end = at(to)
   const indent = ' '.repeat(nameWidth + textWidth + 6)
   return [...lines, `${indent}${start}${' '.repeat(Math.max(1, barWidth - start.length - end.length))}${end}`]
+}
+
+/** If the request has an object as its value, that is cut, so that a short result stays visible. */
+function laneText(text: string): string {
+  const [, request = text, result = ''] = /^(\S+ \{.*\})(: .{1,14})$/.exec(text) ?? []
+  return shortened(request, textWidth - result.length) + result
 }
 
 function bar({ callUs, returnUs }: ShownOperation, column: (us: number) => number): string {
