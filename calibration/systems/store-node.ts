@@ -129,7 +129,7 @@ function apply({ request, timeMs }: Entry): unknown {
     case 'acquire':
       if (timeMs < (leases.get(key)?.untilMs ?? 0)) return false
       leases.set(key, { owner: request.value.owner, untilMs: timeMs + request.value.leaseMs })
-      return bug === 'reused-tokens' ? Math.floor(timeMs / 1000) : nextId()
+      return bug === 'reused-tokens' ? 1 : nextId()
     case 'release':
       return (bug === 'any-releases' || leases.get(key)?.owner === request.value.owner) && leases.delete(key)
     case 'generate':

@@ -110,8 +110,8 @@ function wrongFinalBalance(history: readonly BankOp[], reads: readonly Read[]): 
   const { balance, high, low, name } = wrong
   const isLost = low > 0 ? balance < low : high < 0 && balance > high
   const text =
-    `${last.node} showed ${name}=${balance} in the final read at ${seconds(last.endUs)}, but the transfers leave ` +
-    `${low === high ? low : `between ${low} and ${high}`} in this account: ` +
+    `${last.node} showed ${balance} in account ${name} in the final read at ${seconds(last.endUs)}, but the ` +
+    `transfers add up to ${low === high ? low : `between ${low} and ${high}`}: ` +
     (isLost ? 'an acknowledged transfer was lost.' : 'a transfer took effect twice, or although it had failed.')
   return { kind: isLost ? 'lost transfer' : 'extra transfer', text, operations: [last] }
 }

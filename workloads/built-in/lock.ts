@@ -56,7 +56,7 @@ export const lock = defineWorkload({
     yield* send.release(key, { owner })
   },
   guarantee: ({ earlyExpiry, fencing }, run) =>
-    'no lock had two holders at once' +
+    'each lock had one holder at a time' +
     (mayExpireEarly(earlyExpiry, run) ? ' (leases were allowed to expire early)' : '') +
     (fencing ? ', and fencing tokens increased' : ''),
   check(history, { earlyExpiry, fencing }, run): Finding {
@@ -125,7 +125,7 @@ function twoHolders(holds: readonly Hold[]): Violation | undefined {
       release?.result === true
         ? `${release.node} confirmed that c${grant.client} still held it at ${seconds(release.startUs)}`
         : `c${grant.client} had not released it, and its lease of ${grant.value.leaseMs} ms had not expired`
-    const text = `${grant.key} had two holders at once: ${granted(grant)}, and ${granted(second.grant)}. But ${proof}.`
+    const text = `${grant.key} had two holders at once: ${granted(grant)}, and ${granted(second.grant)}. ${proof}.`
     const releases = [first, second].flatMap((hold) => (hold.release?.result === true ? hold.release : []))
     return { kind: 'two holders', text, operations: [grant, second.grant, ...releases] }
   }

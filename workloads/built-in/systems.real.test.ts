@@ -34,7 +34,8 @@ async function started(
   const directory = mkdtempSync(join(tmpdir(), `faultline-${name}-`))
   const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
   const usual = workloadNamed(kind.defaults?.workload ?? workloadsFor(kind.operations)[0] ?? '')
-  const others = { ...workloadNamed('register').operations, ...workloadNamed('transactions').operations }
+  const tested = ['register', 'transactions', 'bank', 'lock', 'unique-ids']
+  const others = Object.fromEntries(tested.flatMap((each) => Object.entries(workloadNamed(each).operations)))
   const workload = { ...usual, operations: { ...others, ...usual.operations } }
   const system = await kind.real({
     workload,
@@ -112,6 +113,24 @@ const queue: Exchange = {
   output: { value: 7 },
 }
 
+const bank: Exchange = {
+  requests: [
+    { f: 'transfer', key: 'bank', value: { from: 'a', to: 'e', amount: 2 } },
+    { f: 'transfer', key: 'bank', value: { from: 'a', to: 'f', amount: 3 } },
+    { f: 'transfer', key: 'bank0', value: { from: 'b', to: 'e', amount: 1 } },
+    { f: 'balances', key: 'bank' },
+  ],
+  output: { value: { a: -5, e: 2, f: 3 } },
+}
+
+const acquire = (owner: string): Request => ({ f: 'acquire', key: 'lock', value: { owner, leaseMs: 600_000 } })
+const release = (owner: string): Request => ({ f: 'release', key: 'lock', value: { owner } })
+const locksAndIds: readonly Exchange[] = [
+  { requests: [acquire('a'), release('b'), acquire('b')], output: { value: false } },
+  { requests: [release('a'), acquire('b'), release('b')], output: { value: true } },
+  { requests: [{ f: 'generate', key: 'ids' }], output: { value: expect.toSatisfy((id) => Number(id) > 0) } },
+]
+
 const linKv = join(import.meta.dirname, '../../cluster/maelstrom/fixtures/lin-kv.js')
 
 /** The smoke test of each system. Systems that start slowly have as few nodes as still replicate. */
@@ -120,17 +139,17 @@ const smokeTests: Record<keyof typeof systems, { readonly setup?: Setup; readonl
   'raft-kv-blind': { exchanges: [register] },
   'single-copy': { setup: { nodes: 1 }, exchanges: [register] },
   'stale-replica': { exchanges: [register] },
-  antietcd: { exchanges: [register] },
+  antietcd: { exchanges: [register, bank, ...locksAndIds] },
   etcd: { exchanges: [register] },
-  galera: { setup: { nodes: 2 }, exchanges: [transactions] },
+  galera: { setup: { nodes: 2 }, exchanges: [transactions, bank] },
   maelstrom: { setup: { nodes: 1, command: `${process.execPath} ${linKv}` }, exchanges: [register] },
-  mariadb: { setup: { nodes: 1 }, exchanges: [transactions] },
-  mongodb: { setup: { arbiter: true }, exchanges: [register, transactions] },
+  mariadb: { setup: { nodes: 1 }, exchanges: [transactions, bank] },
+  mongodb: { setup: { arbiter: true }, exchanges: [register, transactions, bank] },
   nats: { exchanges: [register] },
-  patroni: { exchanges: [transactions] },
-  postgresql: { setup: { nodes: 2 }, exchanges: [transactions] },
+  patroni: { exchanges: [transactions, bank] },
+  postgresql: { setup: { nodes: 2 }, exchanges: [transactions, bank] },
   rabbitmq: { setup: { nodes: 2 }, exchanges: [queue] },
-  'redis-sentinel': { exchanges: [register] },
+  'redis-sentinel': { exchanges: [register, ...locksAndIds] },
   zookeeper: { exchanges: [swaps, set] },
 }
 
