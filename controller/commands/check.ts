@@ -8,8 +8,8 @@ import { isRunName, resolveRun } from '../../results/store/load.ts'
 import { defaultRoot, latest } from '../../results/store/run.ts'
 import { workloads } from '../../workloads/index.ts'
 import { checkRun } from '../judge/check-run.ts'
+import { ownModel } from '../judge/history-header.ts'
 import { asWorkloadUsage } from '../plan/parts.ts'
-import { ownModel } from '../run/environment.ts'
 
 const helpOfRuns = `
 Runs of faultline

@@ -13,8 +13,8 @@ import { WorkloadError } from '../../workloads/definition/guard.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
 import { workloadNamed, workloads } from '../../workloads/index.ts'
 import { workloadOf } from '../plan/parts.ts'
-import { ownModel } from '../run/environment.ts'
 import { decide } from './decide.ts'
+import { ownModel } from './history-header.ts'
 
 /** Histories of other tools, and those for which the user names a model, go to the checker as they are. */
 export function checkRun(path: string, history: History, options: CheckHistoryOptions): CheckedHistory {

@@ -6,8 +6,6 @@ import { masked, storedOption, storedOptions } from '../../cluster/secrets.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
-import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
-import type { Workload } from '../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../plan/draw-plan.ts'
 import type { SimPlanOptions } from '../plan/vary-plan.ts'
 
@@ -28,16 +26,6 @@ export function describeEnvironment(mode: Environment['mode'], repeat = ''): Env
     command: typedCommand(),
     repeat,
   }
-}
-
-/** The model in the header of a history that only the code of its workload can check. */
-export const ownModel = 'own'
-
-/** For readers who have only the history. A user's workload may have the name of one of the checker's models. */
-export function historyHeader(plan: Plan, workload: Workload) {
-  const { name, options, isOwn } = plan.workload
-  const model = isOwn ? (guaranteeOf(workload, options).model?.name ?? ownModel) : workload.modelName
-  return { workload: name, ...(isOwn && { isOwnWorkload: true }), model, seed: plan.seed, version }
 }
 
 /** The version with the commit of a clone. Two machines simulate a seed in the same way only if this is equal. */

@@ -21,13 +21,14 @@ import { createRun, maskedOutcome, runName, StoreError } from '../../results/sto
 import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'
 import { misspellingNotes } from '../../workloads/index.ts'
 import { watchedModel } from '../judge/decide.ts'
+import { historyHeader } from '../judge/history-header.ts'
 import { judge } from '../judge/judge.ts'
 import { isolationNotes } from '../plan/expected-isolation.ts'
 import { asUsage, type Parts, partsOf, requireLinux } from '../plan/parts.ts'
 import { Session, type SessionResult } from '../session/session.ts'
 import { requireConsent } from './consent.ts'
 import { type Display, type RunPhase, showRun } from './display.ts'
-import { describeEnvironment, historyHeader, repeatInline, repeatPlan } from './environment.ts'
+import { describeEnvironment, repeatInline, repeatPlan, version } from './environment.ts'
 import { type HistorySize, historyLimits, limitHeapGrowth, limitReached, monitoredLimits } from './history-limits.ts'
 
 export interface RunOptions {
@@ -125,7 +126,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   }
   const lag = monitorEventLoopDelay({ resolution: lagResolutionMs })
   lag.enable()
-  const history = stored.historyWriter(historyHeader(plan, workload))
+  const history = stored.historyWriter({ ...historyHeader(plan, workload), version })
   const eventsWriter = stored.eventsWriter()
   let fail = (_what: string): void => undefined
   let hasFailed = false

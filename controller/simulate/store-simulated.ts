@@ -7,8 +7,9 @@ import { brokeAt, type Failure, isNear, nearest, type StoredMessage } from '../.
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { createRun, runName, writeAtomically } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
+import { historyHeader } from '../judge/history-header.ts'
 import { partsOf } from '../plan/parts.ts'
-import { describeEnvironment, historyHeader, repeatPlan } from '../run/environment.ts'
+import { describeEnvironment, repeatPlan, version } from '../run/environment.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 
 export interface StoreOptions {
@@ -28,7 +29,7 @@ export function storeSimulated(
     environment,
     repeat: (dir) => repeat ?? repeatPlan('sim', `${dir}/plan.json`),
   })
-  const history = stored.historyWriter(historyHeader(plan, partsOf(plan).workload))
+  const history = stored.historyWriter({ ...historyHeader(plan, partsOf(plan).workload), version })
   for (const event of run.history) history.add(event)
   history.close()
   const events = stored.eventsWriter()
