@@ -68,6 +68,7 @@ describe('bank', () => {
     ['stale reads', [pay(1), read(30, null), ...ending(1), read(3e6, null)], 'valid'],
     ['half of a transfer', [pay(1), read(15, { a: -1 }), ...ending(1)], 'wrong total'],
     ['a lost transfer', [pay(4), pay(1), pay(2, 'info'), ...ending(3)], 'lost transfer'],
+    ['a transfer that is lost after a read has shown it', [pay(1), read(30, moved(1)), ...ending(0)], 'lost transfer'],
     ['a failed transfer that took effect', [pay(1), pay(2, 'fail'), ...ending(3)], 'extra transfer'],
     ['final reads that were stale only briefly', [pay(1), read(0, null), read(30, null), read(99, null)], 'undecided'],
     ['no final read', [pay(1), read(0, null)], 'undecided'],

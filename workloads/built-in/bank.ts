@@ -93,20 +93,22 @@ function wrongTotal(reads: readonly Read[]): Violation | undefined {
   return { kind: 'wrong total', text, operations: [first] }
 }
 
-/** One final read that fits is enough, as other nodes may be stale. */
+/** One final read that fits is enough, as other nodes may be stale, unless all reads after it are wrong for long. */
 function wrongFinalBalance(history: readonly BankOp[], reads: readonly Read[]): Finding {
   const transfers = history.filter((op) => op.f === 'transfer')
   const lastIndex = transfers.reduce((last, op) => Math.max(last, op.type === 'ok' ? op.endIndex : op.index), 0)
   const finals = reads.filter(({ index }) => index > lastIndex)
   const ranges = rangesOf(history)
-  if (finals.some(({ result }) => misfit(result, ranges) === undefined)) {
+  const fit = finals.findLast(({ result }) => misfit(result, ranges) === undefined)
+  // The last fault may lose transfers after a read of the main phase has shown them all.
+  const later = finals.filter(({ index }) => index > (fit?.endIndex ?? 0))
+  const [first, last] = [later[0], later.at(-1)]
+  const wrong = last && misfit(last.result, ranges)
+  if (!first || !last || !wrong || last.startUs - first.endUs < lastingUs) {
+    if (fit === undefined) return 'undecided: the final reads are missing'
     if (!transfers.some(({ type }) => type === 'ok')) return 'undecided: no transfer was acknowledged'
     return finals.length === reads.length ? 'undecided: no read succeeded while clients made transfers' : undefined
   }
-  const [first, last] = [finals[0], finals.at(-1)]
-  const wrong = last && misfit(last.result, ranges)
-  if (!first || !last || !wrong || last.startUs - first.endUs < lastingUs)
-    return 'undecided: the final reads are missing'
   const { balance, high, low, name } = wrong
   const isLost = low > 0 ? balance < low : high < 0 && balance > high
   const text =
