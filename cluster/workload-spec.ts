@@ -108,3 +108,9 @@ export function isJson(value: unknown): value is Json {
   const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null
   return isPlain && Object.values(value).every((each) => each === undefined || isJson(each))
 }
+
+/** A copy of the value as a stored history has it: with plain objects, and without `-0` or fields that are `undefined`. */
+export function asStored(value: Json): Json {
+  if (typeof value === 'object') return JSON.parse(JSON.stringify(value))
+  return value === 0 ? 0 : value
+}

@@ -8,7 +8,7 @@ import type { Output, Reply, Request } from '../operation.ts'
 import { readable } from '../processes/foreign-text.ts'
 import type { Connection } from '../system.ts'
 import { describeThrown } from '../user-code.ts'
-import { conform, isJson, type WorkloadSpec } from '../workload-spec.ts'
+import { asStored, conform, isJson, type WorkloadSpec } from '../workload-spec.ts'
 import { callOperation, outputOf } from './signatures.ts'
 
 export interface ClientConnectionOptions {
@@ -90,7 +90,7 @@ export class ClientConnection implements Connection {
     if (returns === undefined) return {}
     try {
       const result = conform(returns, returned, request) ?? null
-      if (isJson(result)) return outputOf(request, result)
+      if (isJson(result)) return outputOf(request, asStored(result))
       throw new Error('a history stores only JSON. Write a bigint or a date as a string, and a set as a list')
     } catch (error) {
       const shown = isJson(returned) ? JSON.stringify(returned) : inspect(returned, { breakLength: Infinity, depth: 1 })

@@ -1,8 +1,8 @@
 /** Checks operations for linearizability with respect to a model: one of the checker, or a sequential one of a workload. */
-import { isDeepStrictEqual } from 'node:util'
+import { inspect, isDeepStrictEqual } from 'node:util'
 import { check, checkInputOf, diagnose, longestPrefix, type Model, type Operation } from 'porcupine-ts'
 import type { Json } from '../../cluster/operation.ts'
-import type { OperationSpecs, WorkloadOptions } from '../../cluster/workload-spec.ts'
+import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../../cluster/workload-spec.ts'
 import { batchesOf } from './batches.ts'
 import {
   eventsOfOps,
@@ -59,7 +59,11 @@ export function checkSequential(specification: Specification, operations: readon
   const matters = ({ f, type }: Op): boolean =>
     type === 'ok' || (type === 'info' && !specification.operations[f]?.readOnly)
   return inEachBatch(operations.filter(matters), (batch) => {
-    const { partitions, verdict } = check(model, batch.map(checkedOf), { timeLimitMs })
+    const { partitions, verdict } = check(
+      model,
+      batch.map((op) => checkedOf(op, specification)),
+      { timeLimitMs },
+    )
     if (verdict === 'unknown') return 'undecided'
     const illegal = partitions.find((each) => each.verdict === 'illegal')
     return illegal && wrongResult(specification, illegal.operations)
@@ -77,9 +81,10 @@ function inEachBatch(operations: readonly Op[], find: (batch: readonly Op[]) => 
 }
 
 /** The places in the history serve as times, because they also order events of the same microsecond. */
-function checkedOf(op: Op): Checked {
+function checkedOf(op: Op, { operations }: Specification): Checked {
   const { endIndex, f, index, key, process, result, type, value } = op
-  const output = type === 'ok' ? { result } : undefined
+  // Our own store also reports results that the workload does not declare.
+  const output = type === 'ok' ? { result: operations[f]?.returns && result } : undefined
   return { id: index, process, input: { f, key, value }, output, call: index, return: endIndex, op }
 }
 
@@ -109,10 +114,13 @@ function transitionsOf(
   return [returned].flat().map((each: unknown) => {
     if (typeof each !== 'object' || each === null || !('state' in each) || (hasResult && !('result' in each))) {
       const expected = hasResult ? '{ state, result }' : '{ state }'
-      throw new TypeError(`step returned ${JSON.stringify(each)} for ${input.f}; expected ${expected}`)
+      throw new TypeError(`step returned ${inspect(each)} for ${input.f}; expected ${expected}`)
     }
-    const result = 'result' in each ? (each.result ?? null) : null
-    return { state: each.state, result: typeof result === 'object' ? JSON.parse(JSON.stringify(result)) : result }
+    const result = hasResult && 'result' in each ? (each.result ?? null) : null
+    // No response could equal such a result, so the system would be blamed for it.
+    if (!isJson(result))
+      throw new TypeError(`step returned the result ${inspect(result)} for ${input.f}; expected JSON`)
+    return { state: each.state, result: asStored(result) }
   })
 }
 
@@ -124,7 +132,8 @@ function wrongResult(specification: Specification, operations: readonly Checked[
     const last = operations.slice(-shownBefore).map(({ op }) => op)
     return { kind: 'no order', text: `no order of the operations on ${last[0]?.key} fits the model.`, operations: last }
   }
-  const { client, endUs, f, key, node, result, value } = stuck.op
+  const { client, endUs, f, key, node, value } = stuck.op
+  const result = stuck.output?.result
   let states = [model.init()]
   for (const { input, output } of linearization)
     states = states.flatMap((state) => model.step(state, input, output)).slice(0, 100)
