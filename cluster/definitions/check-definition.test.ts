@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { DefinitionError } from '../definition-error.ts'
+import { readDefinition } from '../systems/load.ts'
+import { collectingWarnings } from '../warnings.ts'
 import { checkForm, definitionWarnings } from './check-definition.ts'
 import { clusterSchema, maelstromSchema, systemSchema } from './schema.ts'
+import { templateDefinition } from './yaml/template.ts'
 
 const clients = { connect: () => ({}), operations: { transfer: () => true } }
 const system = { ports: { http: 'both' }, start: () => ['store'], ...clients }
@@ -27,9 +30,6 @@ test.each([
   [{ operations: {} }, 'operations is an empty object; expected at least one operation'],
   [{ operations: ['read'] }, 'operations is a list; expected an object'],
   [{ operations: { read: 'GET /' } }, 'operations.read is "GET /"; expected a function'],
-  [{ options: { level: 3 } }, 'options.level is 3; expected an object'],
-  [{ options: { level: { summary: '' } } }, 'options.level.default is missing; expected a string, a number'],
-  [{ options: { password: 'made-up' } }, 'options.password is a string; expected an object'],
   [{ ready: { http: 'http' } }, 'ready.path is missing; expected a string'],
   [{ ready: { a: { say: 'http', send: '', expect: 'ok' } } }, 'ready.a.expect is "ok"; expected a regular expression'],
   [{ logEvents: { elected: /x/ } }, 'logEvents.elected is unknown; expected one of leader-elected'],
@@ -43,14 +43,50 @@ test.each([
 })
 
 test.each([
+  [{ options: { level: 3 } }, 'options.level is 3; expected an object'],
+  [{ options: { level: { summary: '' } } }, 'options.level.default is missing; expected a string, a number'],
+  [{ options: { password: 'made-up' } }, 'options.password is a string; expected an object'],
+  [{ retries: 'yes' }, 'retries is "yes"; expected true or false'],
+  [{ defaults: { timeLimitS: '5' } }, 'defaults.timeLimitS is "5"; expected a number'],
+])('%o ran in earlier versions, so it is kept with a warning', (fields, message) => {
+  const warnings: string[] = []
+  expect(collectingWarnings(warnings, () => readDefinition({ ...system, ...fields }, '/'))).toMatchObject(fields)
+  expect(warnings).toEqual([expect.stringContaining(message)])
+})
+
+test.each([
+  [system, 'faults', ['kill']],
+  [cluster, 'faults', ['kill']],
+  [system, 'faults', { kill: true }],
+  [system, 'workloads', ['kv']],
+  [system, 'workloads', 'kv'],
+  [system, 'packages', null],
+  [cluster, 'pause', false],
+])('stray field %# is ignored with a warning, as earlier versions ignored it', (definition, name, value) => {
+  const warnings: string[] = []
+  const read = collectingWarnings(warnings, () => readDefinition({ ...definition, [name]: value }, '/'))
+  expect(read).not.toHaveProperty(name)
+  expect(warnings).toEqual([expect.stringMatching(`^In the definition, ${name}.* is ignored.$`)])
+})
+
+test('retries: yes in YAML counts as false, with a warning', () => {
+  const text = '{ start: store, ports: { http: both }, operations: { read: { request: GET / } }, retries: yes }'
+  const warnings: string[] = []
+  expect(collectingWarnings(warnings, () => templateDefinition(text)).retries).toBeUndefined()
+  expect(warnings).toEqual([expect.stringContaining('retries is "yes"; expected true or false')])
+})
+
+test.each([
   ['a system', system, systemSchema],
   ['a running cluster', cluster, clusterSchema],
   ['a program for Maelstrom', maelstrom, maelstromSchema],
-])('each field of %s refuses a value of the wrong type by its name', (_kind, definition, schema) => {
+])('each field of %s reports a value of the wrong type by its name', (_kind, definition, schema) => {
   for (const name of Object.keys(schema.pipe[1].entries)) {
-    const check = () => checkForm({ ...definition, [name]: Symbol('wrong') })
-    expect(check, name).toThrow(DefinitionError)
-    expect(check, name).toThrow(`${name} is Symbol(wrong); expected `)
+    const wrong = { ...definition, [name]: Symbol('wrong') }
+    const message = `${name} is Symbol(wrong); expected `
+    if (definitionWarnings(wrong).some((warning) => warning.includes(message))) continue
+    expect(() => checkForm(wrong), name).toThrow(DefinitionError)
+    expect(() => checkForm(wrong), name).toThrow(message)
   }
 })
 

@@ -2,9 +2,12 @@
 import { accessSync, constants } from 'node:fs'
 import { createRequire } from 'node:module'
 import { delimiter, join } from 'node:path'
+import * as v from 'valibot'
 import { DefinitionError } from '../definition-error.ts'
 import { isObject, problemOf, unknownFields } from '../schema.ts'
 import { nearest } from '../usage.ts'
+import { describeThrown } from '../user-code.ts'
+import { warn } from '../warnings.ts'
 import type { CommandLine, DefinedNode, MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
 import { assignPorts, definedNodes, servingNodes } from './nodes.ts'
 import { clusterSchema, commandFields, maelstromSchema, systemSchema } from './schema.ts'
@@ -16,7 +19,7 @@ export function checkDefinition(value: unknown): asserts value is SystemDefiniti
 
 /** The same for a definition of any kind, also that of a running cluster. */
 export function checkForm(value: unknown): void {
-  const problem = problemOf(schemaOf(value), value, 'the definition')
+  const problem = problemOf(schemaOf(value), without(value, toleratedFields(value)), 'the definition')
   // A misspelled name may be the reason why a field is missing.
   if (problem !== undefined) throw new DefinitionError([problem, ...definitionWarnings(value)].join('\n'))
   const { options = {}, vary } = value as Pick<SystemDefinition, 'options' | 'vary'>
@@ -29,10 +32,67 @@ export function checkForm(value: unknown): void {
 
 /** Unknown fields are no errors, because the functions of a definition may use them through `this`. */
 export function definitionWarnings(value: unknown): string[] {
-  return unknownFields(schemaOf(value), value, 'the definition').map(
+  const unknown = unknownFields(schemaOf(value), value, 'the definition').map(
     ({ field, owner, similar }) =>
       `The unknown field '${field}' of ${owner} is ignored. Did you mean '${jepsenNames.get(field) ?? similar}'?`,
   )
+  return [...unknown, ...toleratedFields(value).map(({ problem }) => `In the definition, ${problem}.`)]
+}
+
+/**
+ * Earlier versions ignored `faults` and `workloads`, and most fields that are `null`. Removes such a field with a warning,
+ * unless it has something that only later versions know.
+ */
+export function withoutStrayFields(value: unknown): unknown {
+  const stray = wrongFields(value, isStray)
+  const { workloads } = isObject(value) ? value : {}
+  if (Array.isArray(workloads) && workloads.length > 0 && workloads.every(isBareName))
+    stray.push({ name: 'workloads', problem: 'workloads is a list of names; expected workloads or their files' })
+  for (const { problem } of stray) warn(`In the definition, ${problem}. The field is ignored.`)
+  return without(value, stray)
+}
+
+function isStray(name: string, given: unknown): boolean {
+  if (name === 'faults') return ![given].flat().some((each) => isObject(each) && 'resolve' in each)
+  if (name === 'workloads') return !isObject(given)
+  const isOff = given === null || (given === false && Object.hasOwn(commandFields, name))
+  return isOff && !plainFields.includes(name)
+}
+
+function isBareName(given: unknown): boolean {
+  return typeof given === 'string' && /^[\w-]+$/.test(given)
+}
+
+/** Earlier versions ran with any value in these fields. So a wrong type is only a warning, and the value is used. */
+const plainFields = ['summary', 'install', 'retries', 'startsInOrder', 'hosts', 'amnesia', 'minNodes', 'startTimeoutMs']
+
+function toleratedFields(value: unknown): WrongField[] {
+  return wrongFields(value, (name, given) => {
+    if (name === 'options')
+      return isObject(given) && !Object.values(given).some((spec) => spec === null || spec === undefined)
+    if (name === 'defaults') return isObject(given) && Array.isArray(given.faults ?? [])
+    return plainFields.includes(name)
+  })
+}
+
+interface WrongField {
+  readonly name: string
+  readonly problem: string
+}
+
+/** The optional fields that are among the chosen ones, and do not fit their schema. */
+function wrongFields(value: unknown, isChosen: (name: string, given: unknown) => boolean): WrongField[] {
+  if (!isObject(value)) return []
+  return Object.entries<v.GenericSchema>(schemaOf(value).pipe[1].entries).flatMap(([name, field]) => {
+    if (!v.is(field, undefined) || !isChosen(name, value[name])) return []
+    const problem = problemOf(v.object({ [name]: field }), { [name]: value[name] }, 'the definition')
+    return problem === undefined ? [] : { name, problem }
+  })
+}
+
+function without(value: unknown, fields: readonly WrongField[]): unknown {
+  if (!isObject(value) || fields.length === 0) return value
+  return Object.fromEntries(Object.entries(value).filter(([name]) => !fields.some((field) => field.name === name)))
 }
 
 const jepsenNames = new Map([['nemesis', 'faults']])
@@ -96,8 +156,7 @@ function described<Result>(name: string, call: () => Result): Result {
     return call()
   } catch (cause) {
     if (cause instanceof DefinitionError) throw cause
-    const [text, place = ''] = (cause instanceof Error ? (cause.stack ?? cause.message) : String(cause)).split('\n')
-    throw new DefinitionError(`${name} threw ${text} ${place.trim()}`.trim(), { cause })
+    throw new DefinitionError(`${name} threw ${describeThrown(cause)}`, { cause })
   }
 }
 

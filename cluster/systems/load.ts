@@ -4,7 +4,7 @@ import { createRequire } from 'node:module'
 import { dirname, extname, resolve } from 'node:path'
 import { type ClusterDefinition, checkCluster, clusterTemplate, isCluster } from '../already-running/definition.ts'
 import { DefinitionError } from '../definition-error.ts'
-import { checkDefinition, commandsOf, definitionWarnings } from '../definitions/check-definition.ts'
+import { checkDefinition, commandsOf, definitionWarnings, withoutStrayFields } from '../definitions/check-definition.ts'
 import type { MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
 import { maelstromTemplate, templateDefinition } from '../definitions/yaml/template.ts'
 import { storedOption, storedOptions } from '../secrets.ts'
@@ -35,9 +35,10 @@ export function loadDefinition(name: string): SystemDefinition | MaelstromDefini
 
 /** Checks a definition whose files are in `directory`. Throws a `DefinitionError` that says what is wrong. */
 export function readDefinition(
-  definition: unknown,
+  given: unknown,
   directory: string,
 ): SystemDefinition | MaelstromDefinition | ClusterDefinition {
+  const definition = withoutStrayFields(given)
   if (isCluster(definition)) checkCluster(definition)
   else checkDefinition(definition)
   for (const warning of definitionWarnings(definition)) warn(warning)

@@ -5,6 +5,7 @@ import { yaml } from '../../lazy-packages.ts'
 import { fillEnvironment } from '../../placeholders.ts'
 import { isObject, problemOf, unknownFields } from '../../schema.ts'
 import { maskedDefinition, withoutPasswords } from '../../secrets.ts'
+import { warn } from '../../warnings.ts'
 
 export function parseText(text: string): unknown {
   try {
@@ -17,7 +18,8 @@ export function parseText(text: string): unknown {
 }
 
 /** Throws a `DefinitionError` for a wrong or unknown field, and a `UsageError` for a variable that is not set. */
-export function readFields<Schema extends v.GenericSchema>(schema: Schema, value: unknown): v.InferOutput<Schema> {
+export function readFields<Schema extends v.GenericSchema>(schema: Schema, given: unknown): v.InferOutput<Schema> {
+  const value = withBooleanRetries(given)
   // A misspelled name is reported before the right one is found missing.
   const [unknown] = unknownFields(schema, value, 'the definition')
   if (unknown !== undefined) {
@@ -30,6 +32,13 @@ export function readFields<Schema extends v.GenericSchema>(schema: Schema, value
   const problem = problemOf(schema, value, 'the definition')
   if (problem !== undefined) throw new DefinitionError(problem)
   return value
+}
+
+/** Earlier versions read every value but `true` as false, also `yes`. */
+function withBooleanRetries(value: unknown): unknown {
+  if (!isObject(value) || typeof (value.retries ?? false) === 'boolean') return value
+  warn(`In the definition, retries is ${JSON.stringify(value.retries)}; expected true or false. It counts as false.`)
+  return { ...value, retries: false }
 }
 
 /** Makes the secrets of a definition known before a node or command can print them. */

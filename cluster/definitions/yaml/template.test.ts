@@ -124,7 +124,6 @@ test.each([
   ],
   ['options:', 'ready: { http: http }\noptions:', 'ready is an object with http; expected one of { http, path }'],
   ['options:', 'client: ./client\noptions:', 'expected a list of names, because client executes them'],
-  ['options:', 'retries: yes\noptions:', 'retries is "yes"; expected true or false'],
   ['options:', 'surelyFailed: [409, x]\noptions:', 'surelyFailed[1] is "x"; expected a number'],
   [
     'options:',
@@ -159,7 +158,7 @@ test('an exception of a function that describes a node is a mistake in the defin
     throw new TypeError('node.show is undefined')
   }
   expect(() => checkCommands({ ports: { http: 'both' }, start }, {}, 1)).toThrow(
-    /^start threw TypeError: node\.show is undefined at .*template\.test\.ts/,
+    /^start threw TypeError: node\.show is undefined \(.*template\.test\.ts/,
   )
 })
 
