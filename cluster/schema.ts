@@ -22,6 +22,13 @@ export function problemOf(schema: v.GenericSchema, value: unknown, name: string)
   return `${pathText(path) || name} is ${shown(issue.input, path)}; expected ${message}`
 }
 
+/** The same, but an unknown field is an error too. It comes first, as it may be the misspelled name of a missing one. */
+export function strictProblemOf(schema: v.GenericSchema, value: unknown, name: string): string | undefined {
+  const [unknown] = unknownFields(schema, value, name)
+  if (unknown === undefined) return problemOf(schema, value, name)
+  return `${unknown.owner} has no field '${unknown.field}'; did you mean '${unknown.similar}'?`
+}
+
 export interface UnknownField {
   /** The path to its object. */
   readonly owner: string

@@ -205,11 +205,11 @@ test('an own fault never overlaps itself', async () => {
 
 test.each<[object, string]>([
   [{ name: 'a:b' }, `a fault has the name "a:b"; expected a word such as 'step-down'`],
-  [{ begin: undefined }, 'the fault own: begin must be a function or a command'],
-  [{ end: 'true' }, 'the fault own: end must be a function, as begin is'],
-  [{ targets: [] }, 'the fault own: targets must be a list of one, minority'],
-  [{ timeoutMs: 0 }, 'the fault own: timeoutMs must be a number above 0'],
-  [{ target: 'one' }, "the fault own: the field 'target' is not known; did you mean 'targets'?"],
+  [{ begin: undefined }, 'the fault own: begin is missing; expected a function or a command'],
+  [{ end: 'true' }, 'the fault own: end is "true"; expected a function, as begin is'],
+  [{ targets: [] }, 'the fault own: targets is an empty list; expected a list of one, minority'],
+  [{ timeoutMs: 0 }, 'the fault own: timeoutMs is 0; expected a number above 0'],
+  [{ target: 'one' }, "the fault own: it has no field 'target'; did you mean 'targets'?"],
 ])('defineFault refuses %j', (wrong, text) => {
   expect(() => defineFault({ name: 'own', begin: () => 'done', ...wrong })).toThrow(text)
 })

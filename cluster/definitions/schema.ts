@@ -42,7 +42,7 @@ export const vary = object({
   faults: described('Each run uses some of these faults, given as NAME or NAME:TARGET.', v.optional(names)),
 } satisfies FieldsOf<Variations>)
 
-const option = object({
+export const option = object({
   summary: v.optional(v.string()),
   default: scalar,
   min: v.optional(v.number()),

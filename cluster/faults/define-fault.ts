@@ -1,9 +1,10 @@
 /** `defineFault`, through which the built-in faults and those of users are made. */
 import { fileURLToPath } from 'node:url'
+import * as v from 'valibot'
 import { DefinitionError } from '../definition-error.ts'
 import { type ControlFault, type Fault, type NodePick, nodePicks, type OwnFault, resolveNodes } from '../fault.ts'
 import type { Evidence, FaultCode, FaultContext } from '../fault-code.ts'
-import { nearest } from '../usage.ts'
+import { object, strictProblemOf } from '../schema.ts'
 import { codeOfSteps, type EvidenceRule } from './fault-steps.ts'
 
 interface Named {
@@ -89,28 +90,30 @@ function hasCommands(definition: FaultDefinition | CommandFaultDefinition): defi
   return typeof definition.begin === 'string'
 }
 
+const someTargets = `a list of ${nodePicks.join(', ')}, or names of nodes`
+const above0 = 'a number above 0'
+const namedFields = {
+  name: v.optional(v.unknown()), // `ownFault` checks it.
+  summary: v.optional(v.string()),
+  targets: v.optional(v.pipe(v.array(v.string(), someTargets), v.minLength(1, someTargets))),
+  timeoutMs: v.optional(v.pipe(v.number(above0), v.finite(above0), v.gtValue(0, above0))),
+}
+const functionFault = object({
+  ...namedFields,
+  begin: v.function('a function or a command'),
+  end: v.optional(v.function('a function, as begin is')),
+})
+const commandFault = object({
+  ...namedFields,
+  begin: v.string(),
+  end: v.optional(v.string('a command, as begin is')),
+  evidence: v.optional(v.looseObject({ command: v.optional(v.string()) })),
+})
+
 /** Node.js runs TypeScript without checking its types. */
 function checkFields(definition: FaultDefinition | CommandFaultDefinition): void {
-  const { begin, end, name, targets = ['one'], timeoutMs = defaultTimeoutMs } = definition
-  const require = (isTrue: boolean, problem: string): void => {
-    if (!isTrue) throw new DefinitionError(`the fault ${name}: ${problem}`)
-  }
-  require(['function', 'string'].includes(typeof begin), 'begin must be a function or a command')
-  require(end === undefined || typeof end === typeof begin, `end must be a ${typeof begin}, as begin is`)
-  const isList = Array.isArray(targets) && targets.length > 0 && targets.every((each) => typeof each === 'string')
-  require(isList, `targets must be a list of ${nodePicks.join(', ')}, or names of nodes`)
-  require(Number.isFinite(timeoutMs) && timeoutMs > 0, 'timeoutMs must be a number above 0')
-  const known = [
-    'name',
-    'summary',
-    'targets',
-    'timeoutMs',
-    'begin',
-    'end',
-    ...(hasCommands(definition) ? ['evidence'] : []),
-  ]
-  for (const field of Object.keys(definition))
-    require(known.includes(field), `the field '${field}' is not known; did you mean '${nearest(field, known)}'?`)
+  const problem = strictProblemOf(hasCommands(definition) ? commandFault : functionFault, definition, 'it')
+  if (problem !== undefined) throw new DefinitionError(`the fault ${definition.name}: ${problem}`)
 }
 
 /** The file that has called `defineFault`. */

@@ -1,7 +1,8 @@
 /** Checks the form of a user's workload before a run begins. */
 import * as v from 'valibot'
 import { DefinitionError } from '../../cluster/definition-error.ts'
-import { isObject, object, problemOf, record, scalar, unknownFields } from '../../cluster/schema.ts'
+import { option } from '../../cluster/definitions/schema.ts'
+import { isObject, object, record, strictProblemOf } from '../../cluster/schema.ts'
 import { guarded } from './guard.ts'
 import { defineWorkload, type Workload, type WorkloadDefinition } from './workload.ts'
 
@@ -14,13 +15,6 @@ const operation = object({
   returns: shape,
   readOnly: v.optional(v.boolean()),
   weight: v.optional(v.string()),
-})
-const option = object({
-  summary: v.optional(v.string()),
-  default: scalar,
-  min: v.optional(v.number()),
-  max: v.optional(v.number()),
-  whole: v.optional(v.boolean()),
 })
 const sequentialModel = object({ init: v.function(), step: v.function() })
 const namedModel = object({
@@ -61,11 +55,8 @@ const schema = object({
 
 /** Returns the workload with its code guarded. `source` is its file or name. Throws a `DefinitionError` for a mistake. */
 export function readWorkload(value: unknown, source: string): Workload {
-  const problem = problemOf(schema, value, 'the workload')
+  const problem = strictProblemOf(schema, value, 'the workload')
   if (problem !== undefined) throw new DefinitionError(problem)
-  const [unknown] = unknownFields(schema, value, 'the workload')
-  if (unknown)
-    throw new DefinitionError(`${unknown.owner} has no field '${unknown.field}'; did you mean '${unknown.similar}'?`)
   const workload: Workload = { ...defineWorkload(value as WorkloadDefinition), source } // The schema has checked it.
   const missing = missingFrom(workload)
   if (missing !== undefined) throw new DefinitionError(missing)
