@@ -3,7 +3,14 @@
 import { DefinitionError } from '../definition-error.ts'
 import { checkForm, describesCluster } from '../definitions/check-definition.ts'
 import { commandFor } from '../definitions/command-words.ts'
-import type { DefinedNode, DefinitionFor, Operations, SystemDefinition } from '../definitions/definition.ts'
+import type {
+  DefinedNode,
+  DefinitionFor,
+  Operations,
+  SystemDefinition,
+  TypedDefinition,
+  Untyped,
+} from '../definitions/definition.ts'
 import { parseText, readFields } from '../definitions/yaml/read-fields.ts'
 import { clusterFile } from '../definitions/yaml/schema.ts'
 import { clientFields, generalFields } from '../definitions/yaml/template.ts'
@@ -42,8 +49,8 @@ export interface ClusterDefinition<Client = unknown> extends ClientSide<Client>,
 /** Returns the definition unchanged. Its types check a definition while you write it. */
 export function defineCluster<Client, const Workloads extends readonly WorkloadSpec[]>(
   definition: DefinitionFor<ClusterDefinition<Client>, Client, Workloads>,
-): ClusterDefinition<Client>
-export function defineCluster<Client>(definition: ClusterDefinition<Client>): ClusterDefinition<Client>
+): TypedDefinition<ClusterDefinition<Client>, Client, Workloads>
+export function defineCluster<Client>(definition: ClusterDefinition<Client> & Untyped): ClusterDefinition<Client>
 export function defineCluster(definition: object): object {
   return definition
 }

@@ -58,7 +58,9 @@ export interface Operations<Client> {
 }
 
 /** Operations with any names. Each takes the client, the key, and the value of the request if it has one. */
-export interface AnyOperations<Client> extends Partial<Operations<Client>> {
+export interface AnyOperations<Client> extends Partial<Operations<Client>>, OtherOperations<Client> {}
+
+interface OtherOperations<Client> {
   // biome-ignore lint/suspicious/noExplicitAny: only the workload knows the types; see `DefinitionFor`
   readonly [name: string]: ((client: Client, key: any, ...values: any[]) => unknown) | undefined
 }
@@ -206,16 +208,29 @@ type SpecsOf<Workloads> = Workloads extends readonly [{ readonly operations: inf
 export type DefinitionFor<Definition, Client, Workloads> = Omit<Definition, 'operations' | 'workloads'> & {
   readonly workloads: Workloads
   readonly operations: NoInfer<
-    OperationsFor<Client, SpecsOf<Workloads>> & Partial<Omit<Operations<Client>, keyof SpecsOf<Workloads>>>
+    OperationsFor<Client, SpecsOf<Workloads>> &
+      Partial<Omit<Operations<Client>, keyof SpecsOf<Workloads>>> &
+      OtherOperations<Client>
   >
+}
+
+/** Excludes a definition with typed workloads, so that its mistakes do not pass as those of an untyped one. */
+export interface Untyped {
+  readonly workloads?: { readonly length: number; readonly 0?: string }
+}
+
+/** A checked `DefinitionFor`. It keeps the types of its workloads for a definition that extends it. */
+export type TypedDefinition<Definition, Client, Workloads> = Omit<Definition, 'operations' | 'workloads'> & {
+  readonly workloads: { readonly [At in keyof Workloads]: Workloads[At] & Omit<ListedWorkload, keyof WorkloadSpec> }
+  readonly operations: DefinitionFor<Definition, Client, Workloads>['operations'] & AnyOperations<Client>
 }
 
 /** Returns the definition unchanged. Its types check a definition while you write it. */
 export function defineSystem<Client, const Workloads extends readonly WorkloadSpec[]>(
   definition: DefinitionFor<SystemDefinition<Client>, Client, Workloads>,
-): SystemDefinition<Client>
-export function defineSystem<Client>(definition: ReadableDefinition<Client>): ReadableDefinition<Client>
-export function defineSystem<Client>(definition: SystemDefinition<Client>): SystemDefinition<Client>
+): TypedDefinition<SystemDefinition<Client>, Client, Workloads>
+export function defineSystem<Client>(definition: ReadableDefinition<Client> & Untyped): ReadableDefinition<Client>
+export function defineSystem<Client>(definition: SystemDefinition<Client> & Untyped): SystemDefinition<Client>
 export function defineSystem(definition: object): object {
   return definition
 }
