@@ -1,5 +1,6 @@
-/** Errors in the code of users: their definitions, workloads and faults. */
+/** Errors and endless loops in the code of users: their definitions, workloads and faults. */
 import { fileURLToPath } from 'node:url'
+import { createContext, Script } from 'node:vm'
 
 /** Frames of Node.js and of installed packages do not show where a mistake is. */
 const foreignFrame = /node:|[/\\]node_modules[/\\]|<anonymous>\)?$/
@@ -12,4 +13,24 @@ export function describeThrown(error: unknown): string {
   if (place === null) return `${error.name}: ${error.message}`
   const [, file = '', line] = place
   return `${error.name}: ${error.message} (${file.startsWith('file:') ? fileURLToPath(file) : file}:${line})`
+}
+
+let caller: { readonly script: Script; readonly context: { call?: () => unknown } } | undefined
+
+/**
+ * Stops synchronous code after `timeoutMs`, with an error for `isOverTime`. Only V8 itself can stop an endless loop. It
+ * does so for all code that a script with a timeout calls. Each call starts a thread.
+ */
+export function withinTime<Result>(call: () => Result, timeoutMs: number): Result {
+  caller ??= { script: new Script('call()'), context: createContext({}) }
+  caller.context.call = call
+  try {
+    return caller.script.runInContext(caller.context, { timeout: Math.ceil(timeoutMs) })
+  } finally {
+    delete caller.context.call
+  }
+}
+
+export function isOverTime(error: unknown): boolean {
+  return Object(error).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT'
 }

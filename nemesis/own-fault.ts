@@ -3,7 +3,6 @@
  * exception, and a call that hangs, is a mistake in the code, which ends the run.
  */
 import assert from 'node:assert/strict'
-import { runInNewContext } from 'node:vm'
 import { setDeadline } from '../cluster/deadline.ts'
 import type { DefinedNode } from '../cluster/defined-node.ts'
 import { DefinitionError } from '../cluster/definition-error.ts'
@@ -12,7 +11,7 @@ import type { OwnFault } from '../cluster/fault.ts'
 import { AttemptFailed, type FaultContext, type Hold, isAttemptFailed } from '../cluster/fault-code.ts'
 import { readable } from '../cluster/processes/foreign-text.ts'
 import type { NodeAccess, NodeId, System } from '../cluster/system.ts'
-import { describeThrown } from '../cluster/user-code.ts'
+import { describeThrown, isOverTime, withinTime } from '../cluster/user-code.ts'
 import type { FaultEvidence } from './plan.ts'
 import type { BegunFault, SharedControls } from './shared-controls.ts'
 
@@ -146,11 +145,11 @@ export class Occurrence {
     const run = async (): Promise<Called> => {
       const call = () => code[step]?.(this.#context(signal, attempts))
       try {
-        // The limit of `vm` also stops an endless loop before the first `await`.
-        return { returned: await runInNewContext('call()', { call }, { timeout: Math.ceil(code.timeoutMs) }) }
+        // This limit stops an endless loop before the first `await`.
+        return { returned: await withinTime(call, code.timeoutMs) }
       } catch (error) {
         if (isAttemptFailed(error)) return { failure: error.message }
-        if (Object(error).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return hung
+        if (isOverTime(error)) return hung
         const what = error instanceof DefinitionError ? error.message : describeThrown(error)
         return { mistake: `threw in ${step}: ${what}` }
       }

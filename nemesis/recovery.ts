@@ -167,13 +167,14 @@ class Check {
   }
 
   #finish(caughtUpMs?: number): void {
-    const { boundMs, done } = this.#options
+    const { awaitOp, boundMs, done } = this.#options
+    const unserved = awaitOp ? 'no op of the clients succeeded' : `no node answered; last error: ${this.#lastError}`
     const servedMs = this.#servedMs
     this.cancel()
     done({
       ...(servedMs === undefined ? {} : { servedMs }),
       ...(caughtUpMs === undefined ? {} : { caughtUpMs }),
-      behind: servedMs === undefined ? [`no node answered; last error: ${this.#lastError}`] : this.#behind,
+      behind: servedMs === undefined ? [unserved] : this.#behind,
       boundMs,
     })
   }

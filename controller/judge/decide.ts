@@ -26,7 +26,7 @@ const maxShown = 50
 /** `limits` apply to the model of a key-value store. */
 export function decide(guarantee: Guarantee, history: RunHistory, limits?: CheckOptions): Verdict {
   const { model, ...own } = guarantee
-  if (model === undefined || !isModelName(model.name)) return decideByOperations(guarantee, history)
+  if (model === undefined || model.adapt || !isModelName(model.name)) return decideByOperations(guarantee, history)
   const verdict = decideKeyValue(model.name, history.events, limits, history.recorded)
   return verdict.verdict === 'valid' && own.check ? decideByOperations(own, history) : verdict
 }

@@ -85,6 +85,11 @@ export class Clients {
     this.#atEnd.push(() => this.#awaited === awaited && served())
   }
 
+  /** Whether `awaitOp` still waits, and no client has begun an op since. */
+  get isIdle(): boolean {
+    return this.#awaited?.begun.size === 0
+  }
+
   /** Must be called with each event of the history. */
   observe({ client, type }: HistoryEvent): void {
     const awaited = this.#awaited

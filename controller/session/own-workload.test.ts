@@ -1,7 +1,7 @@
 import * as v from 'valibot'
 import { describe, expect, expectTypeOf, onTestFinished, test } from 'vitest'
 import { Scheduler } from '../../cluster/sim/scheduler.ts'
-import { defineSystem, defineWorkload, type WorkloadDefinition } from '../../index.ts'
+import { defineSystem, defineWorkload, type SystemDefinition, type WorkloadDefinition } from '../../index.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { timeLimitsMs } from '../../workloads/definition/guard.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
@@ -107,6 +107,22 @@ test('a script that sleeps sends its next op after that time', () => {
   expect(times[1]! - times[0]!).toBeLessThan(900_000)
 })
 
+test('a script cannot change a value that it has sent', () => {
+  const { history } = run(
+    {
+      *client({ send }) {
+        const list = [1]
+        yield* send.take!('k', list)
+        list.push(2)
+      },
+      model: undefined as never,
+      check: () => undefined,
+    },
+    () => ({ type: 'ok', output: { value: 0 } }),
+  )
+  expect(history[0]?.value).toEqual([1])
+})
+
 describe('the run ends as harness, with its history, if', () => {
   const fails = (): never => {
     throw new RangeError('oops')
@@ -141,6 +157,8 @@ describe('the run ends as harness, with its history, if', () => {
       /sent take, but its value is not JSON/,
     ],
     ['a key is missing', afterOneOp(({ send }) => send.take!(undefined as never)), /its key is undefined/],
+    ['the clients sleep through the recovery', afterOneOp(({ sleep }) => sleep(1e9)), /sent no op after the faults/],
+    ['a named model throws', { model: { name: 'cas-register', adapt: fails } }, /threw RangeError: oops/],
     ['the final ops throw', { final: fails }, /threw RangeError: oops/],
     ['the check throws', { check: fails }, /check of the workload tickets.ts threw RangeError: oops/],
     ['the check hangs', { model: undefined as never, check: hangs }, /check of the workload tickets.ts did not return/],
@@ -176,7 +194,7 @@ test.each<[object, string]>([
 
 test('the operations of a definition get their types from its workloads', () => {
   const start = { ports: {}, start: () => [], connect: () => new Map<string, number>() }
-  const { operations } = defineSystem({
+  const system = defineSystem({
     ...start,
     workloads: [tickets],
     operations: { take: (map, key, count) => (map.get(key) ?? 0) + count, peek: async (map, key) => map.get(key) ?? 0 },
@@ -184,5 +202,20 @@ test('the operations of a definition get their types from its workloads', () => 
   // @ts-expect-error: `peek` must return a number.
   defineSystem({ ...start, workloads: [tickets], operations: { take: () => 1, peek: () => 'one' } })
   defineSystem({ ...start, operations: { read: (map, key) => map.get(key), other: (map, key) => map.has(key) } })
+  const { operations } = defineSystem({
+    ...system,
+    operations: {
+      ...system.operations,
+      take: (_map, _key, count) => {
+        expectTypeOf(count).toEqualTypeOf<number>()
+        return count
+      },
+    },
+  })
+  const untyped: SystemDefinition<Map<string, number>> = system
+  defineSystem({ ...untyped, operations: { ...untyped.operations, other: (map, key) => map.has(key) } })
+  defineSystem({ ...system, operations: { ...system.operations, other: (map, key) => map.has(key) } })
+  // @ts-expect-error: also in a definition that extends another one.
+  defineSystem({ ...system, operations: { ...system.operations, peek: () => 'one' } })
   expect(Object.keys(operations)).toEqual(['take', 'peek'])
 })

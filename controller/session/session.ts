@@ -62,6 +62,8 @@ const quietMs = 1_000
 const statusTimeoutMs = 2_000
 /** Interval of the checks that run while all clients are silent, or while commands still end the faults. */
 const watchMs = 100
+const untestedRecovery =
+  'the clients sent no op after the faults, so it is unknown whether the system has recovered. Give the workload a `probe`'
 
 export class Session {
   readonly leaders = new LeaderTracker()
@@ -256,6 +258,7 @@ export class Session {
     if (this.#isInterrupted) return this.#collectStatuses()
     this.#awaitRecovery((recovery) => {
       if (this.#isInterrupted) return
+      if (this.#clients?.isIdle) return this.fail(untestedRecovery)
       this.#recovery = recovery
       this.#clients?.finish(() => {
         if (!this.#isInterrupted) this.#cancelTimer = this.#options.clock.after(quietMs * 1000, () => this.#final())

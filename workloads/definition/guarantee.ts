@@ -31,7 +31,7 @@ export function guaranteeOf(workload: Workload, options: WorkloadOptions, run: R
     )
   return {
     text,
-    ...(model !== undefined && !isSequential && { model }),
+    ...(model !== undefined && !isSequential && { model: withGuardedAdapt(workload, model) }),
     ...((isSequential || check) && { check: guardedCheck(workload, checkAll) }),
   }
 }
@@ -43,7 +43,14 @@ export function violationOf({ check, model }: Guarantee, operations: readonly Op
 
 /** The name of the workload's model, if it is one of a key-value store. Such runs get more checks and explanations. */
 export function keyValueModelOf({ model }: Pick<Workload, 'model'>): string | undefined {
-  return typeof model === 'object' && 'name' in model && isModelName(model.name) ? model.name : undefined
+  return typeof model === 'object' && 'name' in model && !model.adapt && isModelName(model.name)
+    ? model.name
+    : undefined
+}
+
+function withGuardedAdapt(workload: Workload, model: NamedModel): NamedModel {
+  const { adapt } = model
+  return adapt ? { ...model, adapt: (event) => guarded(workload, 'check', () => adapt(event), false) } : model
 }
 
 function worstOf(first: Finding, next: () => Finding): Finding {

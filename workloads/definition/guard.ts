@@ -1,10 +1,10 @@
 /** Guards the code of a user's workload: if it throws, hangs or returns nonsense, the error names its file. */
-import { createContext, Script } from 'node:vm'
 import { DefinitionError } from '../../cluster/definition-error.ts'
-import { describeThrown } from '../../cluster/user-code.ts'
-import { isJson } from '../../cluster/workload-spec.ts'
+import { describeThrown, isOverTime, withinTime } from '../../cluster/user-code.ts'
+import { asStored, isJson } from '../../cluster/workload-spec.ts'
 import type { Finding, Op } from '../checking/op.ts'
 import type { DrawnOp, Generator } from '../generators/generator.ts'
+import { isScripted } from '../generators/script.ts'
 import type { Workload } from './workload.ts'
 
 /** A mistake in a user's workload. It is never a finding about the system. */
@@ -13,19 +13,20 @@ export class WorkloadError extends DefinitionError {}
 /** A check may take longer than the search of a model, which gives up after a minute. */
 export const timeLimitsMs = { client: 5_000, check: 120_000 }
 
-/** Calls a function of a user's workload. `part` names it for the error. */
+/** Calls a function of a user's workload. `part` names it for the error. Without `isLimited`, it may take any time. */
 export function guarded<Result>(
   { source }: Pick<Workload, 'source'>,
   part: keyof typeof timeLimitsMs | 'code',
   call: () => Result,
+  isLimited = true,
 ): Result {
   if (source === undefined) return call()
   const timeout = timeLimitsMs[part === 'code' ? 'client' : part]
   try {
-    return withinTime(call, timeout)
+    return isLimited ? withinTime(call, timeout) : call()
   } catch (error) {
     if (error instanceof WorkloadError) throw error
-    const what = isTimeout(error)
+    const what = isOverTime(error)
       ? `did not return within ${timeout / 1000} s`
       : `threw ${describeThrown(causeOf(error))}`
     throw new WorkloadError(`the ${part} of the workload ${source} ${what}`, { cause: error })
@@ -37,35 +38,41 @@ export function withGuardedClients(workload: Workload, onError: (what: string) =
   const { final, generator, source } = workload
   if (source === undefined) return workload
   let hasFailed = false
-  const attempt = <Result>(call: () => Result): Result | undefined => {
+  const attempt = <Result>(call: () => Result, isLimited = true): Result | undefined => {
     try {
-      return hasFailed ? undefined : guarded(workload, 'client', call)
+      return hasFailed ? undefined : guarded(workload, 'client', call, isLimited)
     } catch (error) {
       hasFailed = true
       return void onError(error instanceof Error ? error.message : String(error))
     }
   }
-  const guard = (inner: Generator | undefined): Generator => {
+  const guard = (inner: Generator | undefined, isLimited = true): Generator => {
     const self: Generator = {
       next(context) {
         const next = attempt(() => {
           const drawn = inner?.next(context)
-          if (drawn?.type === 'op') requireValid(drawn.op, workload)
-          return drawn
-        })
+          return drawn?.type === 'op' ? { ...drawn, op: checkedOp(drawn.op, workload) } : drawn
+        }, isLimited)
         if (next === undefined || next.type === 'done') return { type: 'done' }
-        return { ...next, next: next.next === inner ? self : guard(next.next) }
+        return { ...next, next: next.next === inner ? self : guard(next.next, isLimited) }
       },
       update(event) {
-        const updated = attempt(() => inner?.update(event))
-        return updated === inner ? self : guard(updated)
+        const updated = attempt(() => inner?.update(event), isLimited)
+        return updated === inner ? self : guard(updated, isLimited)
       },
     }
     return self
   }
   return {
     ...workload,
-    generator: (...given) => guard(attempt(() => generator(...given))),
+    // A time limit is expensive, and only the steps of a script are the user's code.
+    generator: (options, random) =>
+      isScripted(generator)
+        ? guard(
+            generator(options, random, (step) => withinTime(step, timeLimitsMs.client)),
+            false,
+          )
+        : guard(attempt(() => generator(options, random))),
     ...(final && { final: (...given) => guard(attempt(() => final(...given))) }),
   }
 }
@@ -90,7 +97,8 @@ function isFinding(found: unknown): found is Finding {
   return typeof kind === 'string' && typeof text === 'string' && Array.isArray(operations) && operations.every(isOp)
 }
 
-function requireValid({ destination, request }: DrawnOp, { operations, source }: Workload): void {
+/** The op gets a copy of its value, so that the client cannot change the history later. */
+function checkedOp({ destination, request }: DrawnOp, { operations, source }: Workload): DrawnOp {
   const refuse = (why: string): never => {
     throw new WorkloadError(`the client of the workload ${source} sent ${request.f}, but ${why}`)
   }
@@ -98,26 +106,13 @@ function requireValid({ destination, request }: DrawnOp, { operations, source }:
   if (typeof request.key !== 'string') refuse(`its key is ${request.key}, not a string`)
   if (request.value !== undefined && !isJson(request.value)) refuse('its value is not JSON')
   if (!['leader', 'previous', 'any'].includes(destination?.at)) refuse("without a destination such as { at: 'leader' }")
+  return {
+    destination,
+    request: { ...request, ...(request.value !== undefined && { value: asStored(request.value) }) },
+  }
 }
 
 /** The checker wraps the errors of a model. */
 function causeOf(error: unknown): unknown {
   return error instanceof Error && error.name === 'ModelError' ? (error.cause ?? error) : error
-}
-
-let caller: { readonly script: Script; readonly context: { call?: () => unknown } } | undefined
-
-/** Only V8 itself can stop an endless loop. It does so for all code that a script with a timeout calls. */
-function withinTime<Result>(call: () => Result, timeout: number): Result {
-  caller ??= { script: new Script('call()'), context: createContext({}) }
-  caller.context.call = call
-  try {
-    return caller.script.runInContext(caller.context, { timeout })
-  } finally {
-    delete caller.context.call
-  }
-}
-
-function isTimeout(error: unknown): boolean {
-  return typeof error === 'object' && error !== null && 'code' in error && error.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT'
 }

@@ -43,8 +43,18 @@ export type ClientScript<Specs extends OperationSpecs = OperationSpecs, Options 
 const idleUs = 10_000
 const defaults = Object.fromEntries(Object.entries(keyOptions).map(([name, spec]) => [name, spec.default]))
 
-export function scripted(script: ClientScript, operations: OperationSpecs) {
-  return (options: WorkloadOptions, random: Random): Generator => {
+/** `runStep` calls each step of the script, and may limit its time. */
+interface Scripted {
+  (options: WorkloadOptions, random: Random, runStep?: <Result>(step: () => Result) => Result): Generator
+  readonly isScripted: true
+}
+
+export function isScripted(generator: object): generator is Scripted {
+  return 'isScripted' in generator
+}
+
+export function scripted(script: ClientScript, operations: OperationSpecs): Scripted {
+  const generator = (...[options, random, runStep = (step) => step()]: Parameters<Scripted>): Generator => {
     const clients = new Map<number, ScriptedClient>()
     // Unlike other generators it changes, because a running script cannot be copied.
     const self: Generator = {
@@ -53,7 +63,7 @@ export function scripted(script: ClientScript, operations: OperationSpecs) {
           clients.get(client) ??
           new ScriptedClient({ client, operations, options, script }, random.fork(`client/${client}`))
         clients.set(client, running)
-        const next = running.resume(timeUs)
+        const next = runStep(() => running.resume(timeUs))
         return typeof next === 'number'
           ? { type: 'pending', untilUs: next, next: self }
           : { type: 'op', op: next, next: self }
@@ -65,6 +75,7 @@ export function scripted(script: ClientScript, operations: OperationSpecs) {
     }
     return rate(Number(options.rate), random.fork('rate'), self)
   }
+  return Object.assign(generator, { isScripted: true as const })
 }
 
 interface ClientOptions {
