@@ -5,7 +5,6 @@ import type { RunResult } from './controller/library/run.ts'
 export { type ClusterDefinition, defineCluster } from './cluster/already-running/definition.ts'
 export { type ClientProgram, program } from './cluster/clients/client-program.ts'
 export { type HttpClient, HttpError, type HttpOptions, http } from './cluster/clients/http.ts'
-export type { OperationsFor } from './cluster/definitions/definition.ts'
 export {
   type CommandLine,
   type DefinedNode,
@@ -14,11 +13,13 @@ export {
   type Leadership,
   type MaelstromDefinition,
   type Operations,
+  type OperationsFor,
   type ReadableDefinition,
   type ReadyCheck,
   type StoredValue,
   SurelyFailed,
   type SystemDefinition,
+  type TypedDefinition,
 } from './cluster/definitions/definition.ts'
 export type { Fault } from './cluster/fault.ts'
 export { AttemptFailed, type FaultContext } from './cluster/fault-code.ts'
