@@ -4,10 +4,11 @@
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../cluster/env.ts'
-import type { Action, Fault, OwnFault } from '../cluster/fault.ts'
-import type { Link, NodeId, System, SystemEvent } from '../cluster/system.ts'
+import type { Fault, OwnFault } from '../cluster/fault.ts'
+import type { NodeId, System, SystemEvent } from '../cluster/system.ts'
 import { lookUp, UsageError } from '../cluster/usage.ts'
 import { Director } from './director.ts'
+import { eventsOfFault } from './fault-events.ts'
 import { Occurrence } from './own-fault.ts'
 import type { FaultEvidence, PlannedFault, ResolvedTarget, Trigger, TriggerEvent } from './plan.ts'
 import { PlanClock } from './plan-clock.ts'
@@ -48,9 +49,6 @@ interface Entry {
   repairedUs?: number
   cancel: Cancel
 }
-
-/** Events of a fault may arrive up to this time after its end, for example the number of frames that a cut link held. */
-const graceUs = 1_000_000
 
 export class Schedule {
   readonly #options: ScheduleOptions
@@ -154,7 +152,11 @@ export class Schedule {
     if ('code' in fault) return entry.occurrence?.evidence
     const action = fault.action(planned.target)
     if (system.commands === undefined) {
-      const effect = fault.effect(resolved, this.#eventsOf(entry, action), planned.target)
+      const effect = fault.effect(
+        resolved,
+        eventsOfFault(entry, action, { faults: this.#entries, events: this.#events }),
+        planned.target,
+      )
       return effect === undefined ? undefined : { effect }
     }
     const { endedUs: untilUs = clock.monotonicUs(), brokenUs: fromUs = untilUs } = entry
@@ -170,31 +172,6 @@ export class Schedule {
       .filter(({ timeUs }) => timeUs >= beganUs)
       .find(({ node }) => resolved?.nodes.includes(node) || resolved?.links.some(({ to }) => to === node))
     return failure === undefined ? {} : { skipped: failure.what }
-  }
-
-  /**
-   * The events that may prove that a fault took effect. If overlapping faults broke the same node or link, the first one
-   * broke it and the last one repaired it, so the time of all of them counts.
-   */
-  #eventsOf({ begun: [begun], resolved, ...times }: Entry, action: Action): SystemEvent[] {
-    let { beganUs: fromUs = 0, endedUs: untilUs = Number.POSITIVE_INFINITY } = times
-    const same = this.#entries
-      .filter((other) => other.begun.flatMap(({ broken }) => [...broken]).some((thing) => begun?.broken.has(thing)))
-      .map(({ beganUs = 0, endedUs = Number.POSITIVE_INFINITY }) => ({ beganUs, endedUs }))
-      .sort((a, b) => a.beganUs - b.beganUs)
-    for (const { beganUs, endedUs } of same.toReversed()) if (beganUs < fromUs && endedUs >= fromUs) fromUs = beganUs
-    for (const { beganUs, endedUs } of same) if (beganUs <= untilUs) untilUs = Math.max(untilUs, endedUs)
-    const events = this.#events.filter(({ timeUs }) => timeUs >= fromUs && timeUs <= untilUs + graceUs)
-    if (resolved === undefined) return events
-    const later = this.#events.filter(({ timeUs }) => timeUs > untilUs + graceUs)
-    if (action.control === 'links' || action.control === 'weather') {
-      const type = action.control === 'links' ? 'link-healed' : 'link-weather'
-      const afterEnd = events.filter(({ timeUs }) => timeUs >= untilUs)
-      return [...events, ...resolved.links.flatMap((link) => lateCount({ type, link }, afterEnd, later) ?? [])]
-    }
-    if (action.control !== 'disk' && action.control !== 'power') return events
-    const lateEvent = action.control === 'disk' ? endOfStart : lateDeath
-    return [...events, ...resolved.nodes.flatMap((node) => lateEvent(node, events, later) ?? [])]
   }
 
   #entry(planned: PlannedFault): Entry {
@@ -320,40 +297,6 @@ export class Schedule {
       release()
     })
   }
-}
-
-/** A link counts what it stopped when it is repaired, which can take long on a busy machine. */
-function lateCount(
-  { link, type }: { readonly link: Link; readonly type: SystemEvent['type'] },
-  events: readonly SystemEvent[],
-  later: readonly SystemEvent[],
-): SystemEvent | undefined {
-  const isCount = (event: SystemEvent): boolean =>
-    event.type === type && 'link' in event && event.link.from === link.from && event.link.to === link.to
-  return events.some(isCount) ? undefined : later.find(isCount)
-}
-
-/** A node may need long to start with a damaged disk. Returns how a start ended that was not over in time, if any did. */
-function endOfStart(
-  node: NodeId,
-  events: readonly SystemEvent[],
-  later: readonly SystemEvent[],
-): SystemEvent | undefined {
-  const isStep = (event: SystemEvent): boolean =>
-    (event.type === 'node-started' || event.type === 'node-ready' || event.type === 'node-dead') && event.node === node
-  return events.findLast(isStep)?.type === 'node-started' ? later.find(isStep) : undefined
-}
-
-/** A power cut reports the death of a node after it has rolled back its files, which can outlast the fault. */
-function lateDeath(
-  node: NodeId,
-  events: readonly SystemEvent[],
-  later: readonly SystemEvent[],
-): SystemEvent | undefined {
-  const isStep = (event: SystemEvent): boolean =>
-    (event.type === 'node-started' || event.type === 'node-dead') && event.node === node
-  const next = events.some(isStep) ? undefined : later.find(isStep)
-  return next?.type === 'node-dead' && next.lostBytes !== undefined ? next : undefined
 }
 
 function skip(entry: Entry, why: string): void {
