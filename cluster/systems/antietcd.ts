@@ -7,6 +7,8 @@ import { encode, etcd } from './etcd.ts'
 /** Finds the files of the package where npm has installed it. */
 const { resolve } = createRequire(import.meta.url)
 
+const { read, write, delete: remove } = etcd.operations
+
 /**
  * A small store with the interface of etcd, which npm installs. Runs find two faults in version 1.3.1:
  * - A leader that was cut off answers old values. It should step down after half the sum of two time-outs, but they come
@@ -45,7 +47,9 @@ export const antietcdSystem = externalSystem(
     connect: ({ listen }) => ({ http: http(listen.http ?? ''), serializable: false }),
     close: ({ http }) => http.close(),
     operations: {
-      ...etcd.operations,
+      // Its interface lacks what the other workloads of etcd need.
+      read,
+      ...(write && remove && { write, delete: remove }),
       /** antietcd compares revisions. */
       async cas({ http }, key, from, to) {
         const { kvs } = await http.call('POST', '/v3/kv/range', { key: encode(key) })

@@ -142,7 +142,7 @@ interface Convergent
 }
 
 function convergent({ draw, key, returns, ...fields }: Convergent): Workload {
-  const operations: Workload['operations'] = { add: { takes: Number }, read: { returns, readOnly: true } }
+  const operations: Workload['operations'] = { read: { returns, readOnly: true }, add: { takes: Number } }
   return defineWorkload({
     ...fields,
     operations,

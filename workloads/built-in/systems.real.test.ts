@@ -139,7 +139,7 @@ const smokeTests: Record<keyof typeof systems, { readonly setup?: Setup; readonl
   'raft-kv-blind': { exchanges: [register] },
   'single-copy': { setup: { nodes: 1 }, exchanges: [register] },
   'stale-replica': { exchanges: [register] },
-  antietcd: { exchanges: [register, bank, ...locksAndIds] },
+  antietcd: { exchanges: [register] },
   etcd: { exchanges: [register] },
   galera: { setup: { nodes: 2 }, exchanges: [transactions, bank] },
   maelstrom: { setup: { nodes: 1, command: `${process.execPath} ${linKv}` }, exchanges: [register] },
