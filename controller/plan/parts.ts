@@ -91,7 +91,18 @@ export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>
   )
   const repeated = listed.find(({ name }, at) => listed.findIndex((other) => other.name === name) < at)
   if (repeated) throw new DefinitionError(`two of its workloads have the name '${repeated.name}'`)
-  return { ...withSecrets(isCluster(definition) ? runningCluster(definition) : externalSystem(definition)), listed }
+  const kind = withSecrets(isCluster(definition) ? runningCluster(definition) : externalSystem(definition))
+  // A definition that extends a built-in one inherits its default workload, which must not hide the listed ones.
+  const [first] = listed
+  const named = kind.defaults?.workload
+  if (
+    first === undefined ||
+    named === undefined ||
+    isDefinitionFile(named) ||
+    listed.some(({ name }) => name === named)
+  )
+    return { ...kind, listed }
+  return { ...kind, listed, defaults: { ...kind.defaults, workload: first.name } }
 }
 
 /** Finds a workload for a system: an object, a file, one that its definition lists, or a built-in one. */
