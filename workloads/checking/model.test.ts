@@ -95,3 +95,27 @@ test('a result that the workload does not declare is ignored', () => {
 test.each([Number.NaN, 1n, new Set([1]), { sum: Number.NaN }])('the result %o is a mistake of the model', (result) => {
   expect(() => checkOne(opOf('take', { result: 1 }), result)).toThrow('expected JSON')
 })
+
+function checkTakes(results: readonly number[], start: object = { count: 0 }) {
+  const model: SequentialModel = {
+    init: () => start,
+    step(state) {
+      const count = (state as { count: number }).count + 1
+      return { state: { count }, result: count }
+    },
+  }
+  const takes = results.map((result, at) => opOf('take', { result, index: 2 * at, endIndex: 2 * at + 1 }))
+  return checkSequential({ model, operations, options: {} }, takes)
+}
+
+test('a wrong result names the state before the operations shown, if earlier ones are left out', () => {
+  expect(checkTakes([1, 2, 3, 4, 5, 6, 7, 8, 1])).toMatchObject({
+    text: expect.stringMatching(/the model returns 9\. The operations shown start from the state \{ count: 2 \}\.$/),
+    operations: { length: 7 },
+  })
+  expect(checkTakes([1, 1])).toMatchObject({ text: expect.stringMatching(/returns 2\.$/) })
+})
+
+test('a state with a Map is a mistake of the model', () => {
+  expect(() => checkTakes([1], { count: 0, held: [new Map()] })).toThrow('init returned a state with a Map')
+})

@@ -92,7 +92,7 @@ function checkedOf(op: Op, { operations }: Specification): Checked {
 function searchModel(specification: Specification): Model<unknown, Input, NonNullable<Checked['output']>> {
   const { model, operations, options } = specification
   return {
-    init: () => model.init(options),
+    init: () => plainState(model.init(options)),
     key: ({ key }) => key,
     step: (state, input, output) =>
       transitionsOf(specification, state, input)
@@ -100,6 +100,16 @@ function searchModel(specification: Specification): Model<unknown, Input, NonNul
         .map((next) => next.state),
     readOnly: ({ f }) => operations[f]?.readOnly === true,
   }
+}
+
+/** States are copied and compared by their fields, which a Map, a Set or an instance of a class does not survive. */
+function plainState(state: unknown): unknown {
+  if (typeof state !== 'object' || state === null) return state
+  const prototype: unknown = Object.getPrototypeOf(state)
+  if (!Array.isArray(state) && prototype !== null && Object.getPrototypeOf(prototype) !== null)
+    throw new TypeError(`init returned a state with a ${state.constructor.name}; use plain objects and arrays`)
+  for (const part of Object.values(state)) plainState(part)
+  return state
 }
 
 /** Each result has the form in which a history would store it. */
@@ -134,10 +144,15 @@ function wrongResult(specification: Specification, operations: readonly Checked[
   }
   const { client, endUs, f, key, node, value } = stuck.op
   const result = stuck.output?.result
-  let states = [model.init()]
-  for (const { input, output } of linearization)
-    states = states.flatMap((state) => model.step(state, input, output)).slice(0, 100)
-  const results = states
+  const after = (start: unknown[], steps: readonly Checked[]): unknown[] =>
+    steps.reduce(
+      (states, { input, output }) => states.flatMap((state) => model.step(state, input, output)).slice(0, 100),
+      start,
+    )
+  const hidden = linearization.slice(0, -shownBefore)
+  const latest = linearization.slice(-shownBefore)
+  const starts = after([model.init()], hidden)
+  const results = after(starts, latest)
     .flatMap((state) => transitionsOf(specification, state, stuck.input))
     .map((next) => shown(next.result))
   const request = `${f}${value === undefined ? '' : ` ${shown(value)}`} on ${key}`
@@ -148,17 +163,24 @@ function wrongResult(specification: Specification, operations: readonly Checked[
   const allowed =
     results.length === 0 ? 'does not allow it' : `returns ${[...new Set(results)].slice(0, 3).join(' or ')}`
   const before = linearization.length === 0 ? 'In its initial state' : 'After one legal order of the others'
-  const text = `${node} ${did} at ${seconds(endUs)}, which no order of the operations explains. ${before}, the model ${allowed}.`
-  const near = [
-    ...linearization.slice(-shownBefore),
-    ...blocked.filter(({ op }) => op.type === 'ok').slice(0, shownBefore),
-    stuck,
-  ]
+  // Without this state, a reader cannot work out the result from the few operations that are shown.
+  const start =
+    hidden.length > 0 && starts.length === 1 ? ` The operations shown start from ${shownState(starts[0])}.` : ''
+  const text = `${node} ${did} at ${seconds(endUs)}, which no order of the operations explains. ${before}, the model ${allowed}.${start}`
+  const near = [...latest, ...blocked.filter(({ op }) => op.type === 'ok').slice(0, shownBefore), stuck]
   const ops = [...new Set(near.map(({ op }) => op))].sort((a, b) => a.index - b.index)
   return { kind: `wrong result of ${f}`, text, operations: ops }
 }
 
 function shown(value: unknown): string {
-  const text = JSON.stringify(value)
+  return shortened(JSON.stringify(value))
+}
+
+/** A state need not be JSON. */
+function shownState(state: unknown): string {
+  return `the state ${shortened(inspect(state, { breakLength: Number.POSITIVE_INFINITY, compact: true }))}`
+}
+
+function shortened(text: string): string {
   return text.length <= 80 ? text : `${text.slice(0, 40)}…${text.slice(-39)}`
 }
