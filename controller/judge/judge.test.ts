@@ -215,6 +215,11 @@ describe('if a run has several problems', () => {
     ['vacuous', { evidence: [missed] }, {}],
   ]
 
+  test('a mistake that several clients have met is named once', () => {
+    const judged = judge(plan, workloads.register, left({ harness: ['wrong result', 'wrong result'] }), calm)
+    expect(judged).toMatchObject({ cause: 'wrong result', notes: [lagNote] })
+  })
+
   test.each(wrongs.slice(0, -1).map(([name], at) => [name, at] as const))(
     '%s is the outcome, and less severe problems are notes',
     (name, at) => {

@@ -55,7 +55,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...mistakes.map((cause) => finding('harness', cause)),
     ...anomalyFindings(verdict, recorded),
     ...result.crashes.map((crash) => finding('node-crash', `a node died that the tester had not killed (${crash})`)),
-    ...[result.harness.filter((cause) => !mistakes.includes(cause)), problem ?? []]
+    ...[[...new Set(result.harness)].filter((cause) => !mistakes.includes(cause)), problem ?? []]
       .flat()
       .map((cause) => finding('harness', cause)),
     ...absenceFindings(result),
@@ -70,10 +70,11 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const operations = mentioned === undefined ? core : core.filter((_, place) => mentioned.includes(place))
   const { events } = result
   const isolation = 'isolation' in plan.workload.options ? plan.system.options.isolation?.toString() : undefined
+  const reads = Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly)
   const explanation: Explanation =
     events.length === 0
       ? {}
-      : whyOf({ events, faults: evidence, operations, kind, isolation, invariant: audited.invariant })
+      : whyOf({ events, faults: evidence, operations, reads, kind, isolation, invariant: audited.invariant })
   const judged: Outcome = {
     ...verdict,
     ...withoutFlapping(audited),

@@ -163,7 +163,9 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
   }
   if (outcome === undefined) return facts
   const { configurations, ms, partitions } = outcome.checker
-  const searched = `${plural(partitions, 'partition')}, ${plural(configurations, 'configuration')}, ${duration(ms * 1000)}`
+  // The check of a workload does not count its steps.
+  const steps = configurations === 0 ? [] : [plural(partitions, 'partition'), plural(configurations, 'configuration')]
+  const searched = [...steps, duration(ms * 1000)].join(', ')
   const recovery = recoveryText(run)
   return [
     ...facts,

@@ -44,6 +44,11 @@ test.each<[string, Partial<Situation>, string]>([
     'n1 acknowledged this write: it still believed that it led; n2 had been leading for 1 s.',
   ],
   [
+    'a follower answers a read-only operation of another name',
+    { events: role('n2', 1, 7), operations: [op('stock', 'n1', 10)], reads: ['stock'] },
+    'n1 answered this stock: it did not lead; n2 had been leading for 3 s.',
+  ],
+  [
     'a follower answers a read',
     { events: role('n2', 1, 7) },
     'n1 answered this read: it did not lead; n2 had been leading for 3 s.',

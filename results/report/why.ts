@@ -15,6 +15,8 @@ export interface Situation {
   readonly faults: readonly FaultEvidence[]
   /** The operations of the anomaly. */
   readonly operations: readonly ShownOperation[]
+  /** The names of the operations that change nothing. Default: `read`. */
+  readonly reads?: readonly string[]
   /** The kind of the anomaly, such as `stale read`. */
   readonly kind?: string | undefined
   /** The isolation level that was set, for transactions. */
@@ -44,8 +46,9 @@ const pollUs = 250_000
 const missedChanges = ['lost update', 'non-repeatable read', 'read skew', 'long fork', 'G-nonadjacent', 'write skew']
 
 /** Returns one or two sentences about the answers that are to blame. */
-export function whyOf({ events, faults, operations, kind = '', isolation, invariant }: Situation): Explanation {
-  const all = answersOf(operations)
+export function whyOf(situation: Situation): Explanation {
+  const { events, faults, operations, reads = ['read'], kind = '', isolation, invariant } = situation
+  const all = answersOf(operations, reads)
   if (all.length === 0) return {}
   const lastUs = Math.max(...all.map(({ timeUs }) => timeUs))
   // The isolation level decides whether transactions miss changes of others that run at the same time.
@@ -98,13 +101,13 @@ export function sharedIn(explanation: string): string | undefined {
   return shared.find(([part]) => explanation.includes(part))?.[1]
 }
 
-function answersOf(operations: readonly ShownOperation[]): Answer[] {
+function answersOf(operations: readonly ShownOperation[], reads: readonly string[]): Answer[] {
   const answered = operations.filter(({ node, returnUs }) => node !== undefined && returnUs !== undefined)
   return answered.map(({ f, node = '', text, returnUs = 0 }) => {
     const name = f === 'cas' ? 'compare-and-set' : f
     const isOnly = answered.filter((other) => other.f === f).length === 1
     const isTransaction = f === 'txn'
-    const isRead = isTransaction ? !text.includes('append') : f === 'read'
+    const isRead = isTransaction ? !text.includes('append') : reads.includes(f)
     const which = isTransaction ? text.split(':')[0] : isOnly ? `this ${name}` : `the ${name} at ${moment(returnUs)}`
     return { node, timeUs: returnUs, isRead, text: `${node} ${isRead ? 'answered' : 'acknowledged'} ${which}` }
   })
