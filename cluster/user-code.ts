@@ -2,8 +2,8 @@
 import { fileURLToPath } from 'node:url'
 import { createContext, Script } from 'node:vm'
 
-/** Frames of Node.js and of installed packages do not show where a mistake is. */
-const foreignFrame = /node:|[/\\]node_modules[/\\]|<anonymous>\)?$/
+/** Frames of Node.js, of its `vm` and of installed packages do not show where a mistake is. */
+const foreignFrame = /node:|evalmachine\.|[/\\]node_modules[/\\]|<anonymous>\)?$/
 
 /** `TypeError: x is not a function (/project/bank.ts:12)`. */
 export function describeThrown(error: unknown): string {

@@ -32,10 +32,14 @@ export function optionsFor(
   const asked = missing.find(({ weight }) => weight !== undefined && Number(given[weight] ?? 0) !== 0)?.weight
   if (asked || !suits(workload, operations)) {
     const names = missing.map(({ f }) => f).join(', ')
+    const fix =
+      workload.source === undefined
+        ? `--workload ${others[0] ?? './your-workload.ts'}`
+        : `${names} under \`operations\` in the definition of the system`
     throw new UsageError({
       given: `the workload '${workload.name}'${asked ? ` with ${asked}=${given[asked]}` : ''}, for a system without ${names}`,
       expected: `operations that the system has: ${operations.join(', ')}`,
-      type: asked ? `--with ${asked}=0` : `--workload ${others[0] ?? './your-workload.ts'}`,
+      type: asked ? `--with ${asked}=0` : fix,
     })
   }
   return { ...given, ...Object.fromEntries(missing.map(({ weight }) => [weight, 0])) }
