@@ -6,6 +6,7 @@ export { type ClusterDefinition, defineCluster } from './cluster/already-running
 export { type ClientProgram, program } from './cluster/clients/client-program.ts'
 export { type HttpClient, HttpError, type HttpOptions, http } from './cluster/clients/http.ts'
 export {
+  type ClientOf,
   type CommandLine,
   type DefinedNode,
   defineSystem,

@@ -199,6 +199,11 @@ export interface ReadableDefinition<Client> extends SystemDefinition<Client> {
   readonly operations: Operations<Client> | (Operations<Client> & AnyOperations<Client>)
 }
 
+/** What `connect` of a definition returns, as in `defineFault<ClientOf<typeof etcd>>`. */
+export type ClientOf<Definition extends { connect(node: DefinedNode): unknown }> = Awaited<
+  ReturnType<Definition['connect']>
+>
+
 /** The operations of all these workloads. */
 type SpecsOf<Workloads> = Workloads extends readonly [{ readonly operations: infer Specs }, ...infer Others]
   ? Specs & SpecsOf<Others>
