@@ -140,7 +140,7 @@ const smokeTests: Record<keyof typeof systems, { readonly setup?: Setup; readonl
   'single-copy': { setup: { nodes: 1 }, exchanges: [register] },
   'stale-replica': { exchanges: [register] },
   antietcd: { exchanges: [register] },
-  etcd: { exchanges: [register] },
+  etcd: { exchanges: [register, bank, ...locksAndIds] },
   galera: { setup: { nodes: 2 }, exchanges: [transactions, bank] },
   maelstrom: { setup: { nodes: 1, command: `${process.execPath} ${linKv}` }, exchanges: [register] },
   mariadb: { setup: { nodes: 1 }, exchanges: [transactions, bank] },
