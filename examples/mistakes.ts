@@ -33,5 +33,16 @@ defineSystem({
   },
 })
 
+defineSystem({
+  ...etcd,
+  workloads: [inventory],
+  operations: {
+    restock: () => undefined,
+    sell: () => true,
+    // @ts-expect-error The error is at the operation with the wrong result, not at `workloads`.
+    count: () => 'none',
+  },
+})
+
 // @ts-expect-error An `HttpClient` has no `post`.
 defineFault<HttpClient>({ name: 'flush', begin: ({ node, withClient }) => withClient(node, (client) => client.post()) })

@@ -51,6 +51,10 @@ export function defineCluster<Client, const Workloads extends readonly WorkloadS
   definition: DefinitionFor<ClusterDefinition<Client>, Client, Workloads>,
 ): TypedDefinition<ClusterDefinition<Client>, Client, Workloads>
 export function defineCluster<Client>(definition: ClusterDefinition<Client> & Untyped): ClusterDefinition<Client>
+// The first overload is repeated for its errors, as in `defineSystem`.
+export function defineCluster<Client, const Workloads extends readonly WorkloadSpec[]>(
+  definition: DefinitionFor<ClusterDefinition<Client>, Client, Workloads>,
+): TypedDefinition<ClusterDefinition<Client>, Client, Workloads>
 export function defineCluster(definition: object): object {
   return definition
 }

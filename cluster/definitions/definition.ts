@@ -236,6 +236,10 @@ export function defineSystem<Client, const Workloads extends readonly WorkloadSp
 ): TypedDefinition<SystemDefinition<Client>, Client, Workloads>
 export function defineSystem<Client>(definition: ReadableDefinition<Client> & Untyped): ReadableDefinition<Client>
 export function defineSystem<Client>(definition: SystemDefinition<Client> & Untyped): SystemDefinition<Client>
+// TypeScript reports the error of the last overload. The first one is repeated, because it names the wrong operation.
+export function defineSystem<Client, const Workloads extends readonly WorkloadSpec[]>(
+  definition: DefinitionFor<SystemDefinition<Client>, Client, Workloads>,
+): TypedDefinition<SystemDefinition<Client>, Client, Workloads>
 export function defineSystem(definition: object): object {
   return definition
 }
