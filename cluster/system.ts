@@ -5,6 +5,7 @@
 import type { DefinedNode } from './defined-node.ts'
 import type { ReportedEvent, Unreachable } from './env.ts'
 import type { FaultCode } from './fault-code.ts'
+import type { MemberState, MembersControl } from './members.ts'
 import type { NodeId, Reply, Request } from './operation.ts'
 
 export type { NodeId }
@@ -88,6 +89,8 @@ export type SystemEvent = { readonly timeUs: number } & (
   | { readonly type: 'clock-set'; readonly node: NodeId; readonly offsetUs: number; readonly ratePpm: number }
   /** The node's wall clock was set back to true time and jumped by `jumpedUs`. */
   | { readonly type: 'clock-reset'; readonly node: NodeId; readonly jumpedUs: number }
+  /** The tester's knowledge of a node's membership has changed. `why`: the request or the list that changed it. */
+  | { readonly type: 'member'; readonly node: NodeId; readonly state: MemberState; readonly why: string }
   | { readonly type: 'trace'; readonly node: NodeId; readonly event: ReportedEvent }
   /** A fault could not break the node. `what`: the reason, or the command of the definition and its output. */
   | { readonly type: 'command-failed'; readonly node: NodeId; readonly what: string }
@@ -198,6 +201,7 @@ export interface Controls {
   readonly power: PowerControl
   readonly disk: DiskControl
   readonly clock: ClockControl
+  readonly members: MembersControl
 }
 
 /** A node's report about itself, for recovery times and counters. It has no influence on the checker's verdict. */

@@ -6,6 +6,7 @@
 import type { DiskEffect } from '../disk/disk.ts'
 import type { Clock, ReportedEvent } from '../env.ts'
 import type { EventWithoutTime } from '../events.ts'
+import type { Member, MemberRequests } from '../members.ts'
 import type { LinkProxies, NodePorts } from '../network/links.ts'
 import type { Connection, NodeAccess, NodeId, NodeMessage, NodeStatus } from '../system.ts'
 import type { MachineFaults } from './host.ts'
@@ -54,7 +55,17 @@ export interface ProcessEvents {
   exit(how: string): void
 }
 
+/** The runner's part of `MembersControl`. The system itself kills a node, empties its directory and starts it again. */
+export interface RunnerMembers extends MemberRequests {
+  /** The node's processes are gone and its directory is empty. Called before the node is added again. */
+  wiped?(node: NodeId): void
+  /** Called before the first start of a wiped node. `members` includes it. Its later restarts keep their data. */
+  joins(node: NodeId, members: readonly Member[]): void
+}
+
 export interface NodeRunner {
+  /** Exists if the members of the cluster can change. */
+  readonly members?: RunnerMembers | undefined
   /** Exists if the runner itself carries the messages between nodes. It then breaks links in place of the proxies. */
   readonly network?: Pick<LinkProxies, 'cut' | 'heal' | 'setWeather'> & { readonly messages?: readonly NodeMessage[] }
   /** Called once, before the first node is started. */

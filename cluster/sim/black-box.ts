@@ -69,7 +69,7 @@ function polledEvents(system: System, clock: Clock): SystemEvents {
   return events
 }
 
-function lateControls(controls: Controls, clock: Clock, random: Random): Partial<Controls> {
+function lateControls(controls: SimSystem['controls'], clock: Clock, random: Random): Partial<Controls> {
   const { crash, disk, links, pause, power, weather } = controls
   const [toLinks, toNodes] = [queue(clock, random), queue(clock, random)]
   const starts = new Map<NodeId, Cancel>()

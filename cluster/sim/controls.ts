@@ -16,7 +16,7 @@ export interface ControlledSystem {
   nodeDied(node: NodeId, how: string, hadUnsyncedData?: boolean): void
 }
 
-export function simControls(system: ControlledSystem): Controls {
+export function simControls(system: ControlledSystem): Omit<Controls, 'members'> {
   return { ...processControls(system), ...linkControls(system), ...machineControls(system) }
 }
 

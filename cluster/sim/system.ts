@@ -48,7 +48,7 @@ export interface SimSystemOptions {
 export class SimSystem implements System {
   readonly nodes: readonly NodeId[]
   readonly links: readonly Link[]
-  readonly controls: Controls
+  readonly controls: Omit<Controls, 'members'>
   #scheduler: Scheduler
   #nodes = new Map<NodeId, SimNode>()
   /** By sender, then by receiver. */

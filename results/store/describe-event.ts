@@ -32,6 +32,8 @@ export function describeEvent(event: SystemEvent): string {
       return `clock off by ${event.offsetUs / 1000} ms, rate ${event.ratePpm} ppm`
     case 'clock-reset':
       return `clock corrected by ${event.jumpedUs / 1000} ms`
+    case 'member':
+      return `${event.state}: ${event.why}`
     case 'trace':
       return describeTrace(event.event)
     case 'command-failed':

@@ -1,0 +1,52 @@
+/**
+ * Membership changes over a fixed pool of nodes. All nodes are members at first. A node whose removal is proven is wiped,
+ * and may then join again as a new member.
+ */
+import type { NodeId } from './operation.ts'
+
+export interface Member {
+  /** The system's own identifier. Removals name it, so that a late request cannot hit a replacement. */
+  readonly id: string
+  readonly node: NodeId
+  /** It receives data, but does not vote yet. */
+  readonly isLearner?: boolean
+}
+
+/** `fail`: the request surely changed nothing. `info`: it may have changed the members, or may still change them. */
+export type ChangeReply = { readonly type: 'ok' } | { readonly type: 'fail' | 'info'; readonly error: string }
+
+/** The node that gets a request, and the time after which the request counts as timed out. */
+export interface Via {
+  readonly node: NodeId
+  readonly timeoutMs: number
+}
+
+/** Requests to one node. Each calls `done` exactly once, never synchronously. Operating errors are replies. */
+export interface MemberRequests {
+  /** Must be linearizable, because nodes are wiped if they are missing in it. `undefined` if the request failed. */
+  list(via: Via, done: (members: readonly Member[] | undefined) => void): void
+  /** Adds a wiped node, which does not run yet. */
+  add(via: Via, node: NodeId, done: (reply: ChangeReply) => void): void
+  remove(via: Via, member: Member, done: (reply: ChangeReply) => void): void
+  /** Makes a learner a voter. Repeated until the list shows that. Absent if the system does it by itself. */
+  promote?(via: Via, member: Member, done: (reply: ChangeReply) => void): void
+}
+
+/**
+ * What the tester knows of a node: `member`, `leaving`, `removed`, `wiped`, `joining`, and `member` again.
+ *
+ * - `leaving`: its removal was requested, and may have happened. It may exit.
+ * - `removed`: its removal is proven. It still has its data, and may run or exit.
+ * - `wiped`: it does not run, and has no data.
+ * - `joining`: its addition was requested, and may have happened. It runs once a list shows it, perhaps as a learner.
+ */
+export type MemberState = 'member' | 'leaving' | 'removed' | 'wiped' | 'joining'
+
+export interface MembersControl extends MemberRequests {
+  /** Kills the node and deletes its data, then calls `done`. `crash.restart` does not start it before `join`. */
+  wipe(node: NodeId, done: () => void): void
+  /** Lets a wiped node join these members, which include it. `crash.restart` then starts it. */
+  join(node: NodeId, members: readonly Member[]): void
+  /** Records the state of a node as an event `member`. */
+  mark(node: NodeId, state: MemberState, why: string): void
+}
