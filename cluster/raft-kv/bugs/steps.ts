@@ -5,6 +5,7 @@
 
 import type { Request } from '../../operation.ts'
 import type { Answer } from '../../program-api.ts'
+import type { Session } from '../kv/sessions.ts'
 import type { KvStore } from '../kv/store.ts'
 import type { LogPosition } from '../raft/message.ts'
 import type { Ready, Role } from '../raft/ready.ts'
@@ -17,6 +18,7 @@ export interface Steps {
     node: { readonly role: Role; readonly store: KvStore },
   ) => Answer
   readonly snapshotPosition: (applied: LogPosition) => LogPosition
+  readonly replaceSession: () => Session | undefined
 }
 
 export const steps: Steps = {
@@ -28,4 +30,7 @@ export const steps: Steps = {
 
   /** A snapshot is labelled with the last entry that it contains. Raft 7. */
   snapshotPosition: (applied) => applied,
+
+  /** A write in an unknown session is refused, because it may be a retry of one that was applied. Raft thesis 6.3. */
+  replaceSession: () => undefined,
 }

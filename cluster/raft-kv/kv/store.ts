@@ -1,6 +1,7 @@
 /** The state machine and its commands: a map from keys to versioned values. Deterministic: equal commands in equal order give equal states. */
 
 import type { KvRequest, TxnPart, Value } from '../../operation.ts'
+import { isSessionChunk, Sessions } from './sessions.ts'
 
 /** Every request that changes something; reads do not go through the log. */
 export type Command = Exclude<KvRequest, { f: 'read' }>
@@ -30,6 +31,7 @@ export interface Versioned {
 const absent: Versioned = { value: null, version: 0 }
 
 export class KvStore {
+  readonly sessions = new Sessions()
   #values = new Map<string, Versioned>()
   /** The changes since a snapshot began; `undefined` if none is under way. */
   #changes: Map<string, Versioned> | undefined
@@ -77,10 +79,12 @@ export class KvStore {
 
   /**
    * Encodes the state in chunks of at least `length` characters, except the last one. All chunks show the state at the
-   * time of the first one, as later changes are kept apart until the last one is taken.
+   * time of the first one, as later changes are kept apart until the last one is taken. Sessions come first, so that the
+   * first chunk shows which version of the format the snapshot needs.
    */
   *snapshot(length: number): Generator<{ readonly data: string; readonly done: boolean }> {
     this.#changes = new Map()
+    for (const data of this.sessions.snapshot(length)) yield { data, done: false }
     let rows: string[] = []
     let characters = 0
     for (const [key, { value, version }] of this.#values) {
@@ -100,6 +104,7 @@ export class KvStore {
 
   /** Adds the content of one chunk of a snapshot. */
   load(chunk: string): void {
+    if (isSessionChunk(chunk)) return this.sessions.load(chunk)
     const rows = JSON.parse(chunk) as [string, Value, number][] // Written by `snapshot` and checked by checksum.
     for (const [key, value, version] of rows) this.#values.set(key, { value, version })
   }

@@ -6,6 +6,7 @@
 import type { Disk, Done } from '../../env.ts'
 import { frame, type Parsed } from '../../records.ts'
 import type { Entry, HardState, LogPosition, NodeId, Snapshot, SnapshotChunk } from '../raft/message.ts'
+import { latestVersion, newerVersion, versionOfChunk } from './format.ts'
 
 export function encodeWalRecord(record: HardState | Entry): string {
   if (!('index' in record)) return JSON.stringify([record.term, record.vote ?? null])
@@ -19,13 +20,36 @@ export function decodeWalRecord(text: string): HardState | Entry {
   return { index: row[0], term: row[1], kind: row[2], payload: row[3] }
 }
 
-/** Encodes hard state and entries as consecutive records. */
-export function frameRecords(hardState: HardState | undefined, entries: readonly Entry[]): Uint8Array {
-  return frame([...(hardState ? [hardState] : []), ...entries].map(encodeWalRecord))
+/** Encodes hard state and entries as consecutive records. A `version` above 1 is stated in a record before them. */
+export function frameRecords(hardState: HardState | undefined, entries: readonly Entry[], version = 1): Uint8Array {
+  const records = [...(hardState ? [hardState] : []), ...entries].map(encodeWalRecord)
+  return frame(version > 1 ? [`log version ${version}`, ...records] : records)
 }
 
-/** The version of the file, in its first record. */
-const version = 1
+/** Decodes all records of a log. Returns an error if the log has a later version, or a record that is not understood. */
+export function parseWal(texts: readonly string[], file: string): Wal | Error {
+  const records: (HardState | Entry)[] = []
+  let version = 1
+  for (const [at, text] of texts.entries()) {
+    const stated = /^log version (\d+)/.exec(text)?.[1]
+    if (stated !== undefined) {
+      version = Math.max(version, Number(stated))
+      if (version > latestVersion) return newerVersion(file, version)
+      continue
+    }
+    if (!walRecord.test(text)) return new Error(`${file}: record ${at + 1} has an unknown format: ${text.slice(0, 40)}`)
+    records.push(decodeWalRecord(text))
+  }
+  return { version, records }
+}
+
+interface Wal {
+  readonly version: number
+  readonly records: readonly (HardState | Entry)[]
+}
+
+/** The beginning of `[term, vote]` or `[index, term, kind, payload]`. */
+const walRecord = /^\[\d+,(null\]|"|\d+,"\w+",")/
 
 export class SnapshotWriter {
   readonly #disk: Disk
@@ -39,15 +63,13 @@ export class SnapshotWriter {
   }
 
   /** Writes and syncs a chunk. Offset 0 begins a new snapshot. The last chunk puts it in place of the file `snapshot`. */
-  write(
-    { index, term, offset, data, done: isLast }: SnapshotChunk,
-    done: (error?: Error, snapshot?: Snapshot) => void,
-  ): void {
+  write(chunk: SnapshotChunk, done: (error?: Error, snapshot?: Snapshot) => void): void {
+    const { index, term, offset, data, done: isLast } = chunk
     const file = this.#file
     if (offset === 0) this.#chunks = []
     this.#chunks.push(data)
     const snapshot = { index, term, chunks: this.#chunks }
-    const head = offset === 0 ? [JSON.stringify({ version, index, term })] : []
+    const head = offset === 0 ? [JSON.stringify({ version: versionOfChunk(chunk), index, term })] : []
     const steps: ((next: Done) => void)[] = [
       (next) => this.#disk.append(file, frame([...head, data]), next),
       (next) => this.#disk.sync({ file }, next),
@@ -66,9 +88,7 @@ export function parseSnapshot({ records, validBytes }: Parsed, bytes: number): S
   const [head, ...chunks] = records
   if (head === undefined || validBytes < bytes) return new Error('snapshot: the file is damaged')
   const { version: found = 0, index, term, payload }: Head = JSON.parse(head) // Written above and checked by checksum.
-  if (found > version) {
-    return new Error(`snapshot: a newer version of faultline wrote this file (version ${found} instead of ${version})`)
-  }
+  if (found > latestVersion) return newerVersion('snapshot', found)
   if (payload !== undefined) chunks.push(payload)
   return chunks.length === 0 ? new Error('snapshot: the file is damaged') : { index, term, chunks }
 }

@@ -12,6 +12,8 @@ import { readOptions } from '../../settings.ts'
 import { bugs, rulesWith } from '../bugs/index.ts'
 import { steps } from '../bugs/steps.ts'
 import { readAnswer, route } from '../kv/routes.ts'
+import { routeSession } from '../kv/session-routes.ts'
+import { decodeSessionCommand, encodeSessionCommand, isSessionPayload } from '../kv/sessions.ts'
 import { decodeCommand, encodeCommand, KvStore } from '../kv/store.ts'
 import { maxApplied } from '../raft/log.ts'
 import type { Entry, LogPosition, Message, NodeId, SnapshotChunk } from '../raft/message.ts'
@@ -135,6 +137,12 @@ class RaftKvNode implements RunningNode {
   handle(request: ApiRequest, answer: Answer): void {
     const raft = this.#raft
     if (!raft) return answer(notDone('starting'))
+    const inSession = routeSession(request)
+    if (inSession) {
+      if ('status' in inSession) return answer(inSession)
+      this.#propose(raft, encodeSessionCommand(inSession), answer)
+      return this.#processReadies()
+    }
     const target = route(request)
     switch (target.to) {
       case 'refused':
@@ -151,17 +159,24 @@ class RaftKvNode implements RunningNode {
 
   #serve(raft: Raft, request: KvRequest, client: Answer): void {
     const answer = this.#steps.answerFor(request, client, { role: raft.role, store: this.#store })
-    const deadlineTick = this.#tick + Math.ceil(this.#options.requestTimeoutMs / this.#options.tickMs)
     if (request.f === 'read') {
       if (this.#pending.reads >= maxPendingReads) return answer(notDone('overloaded'))
       const id = this.#nextReadId++
       if (!raft.readIndex(id)) return answer(this.#notLeader(raft.leader))
-      return this.#pending.addRead(id, { key: request.key, answer, deadlineTick })
+      return this.#pending.addRead(id, { key: request.key, answer, deadlineTick: this.#deadlineTick() })
     }
-    const proposed = raft.propose(encodeCommand(request))
+    this.#propose(raft, encodeCommand(request), answer)
+  }
+
+  #propose(raft: Raft, payload: string, answer: Answer): void {
+    const proposed = raft.propose(payload)
     if (proposed === 'not_leader') return answer(this.#notLeader(raft.leader))
     if (proposed === 'overloaded') return answer(notDone('overloaded'))
-    this.#pending.addProposal(proposed.index, { term: proposed.term, answer, deadlineTick })
+    this.#pending.addProposal(proposed.index, { term: proposed.term, answer, deadlineTick: this.#deadlineTick() })
+  }
+
+  #deadlineTick(): number {
+    return this.#tick + Math.ceil(this.#options.requestTimeoutMs / this.#options.tickMs)
   }
 
   #notLeader(leader: NodeId | undefined): ApiAnswer {
@@ -239,8 +254,15 @@ class RaftKvNode implements RunningNode {
     this.#applied = { index: entry.index, term: entry.term }
     const answer = this.#pending.takeProposal(entry.index, entry.term)
     if (entry.kind === 'noop') return
-    const result = this.#store.apply(decodeCommand(entry.payload))
-    answer?.({ status: 200, body: { ...result } })
+    const result = this.#execute(entry)
+    answer?.(result)
+  }
+
+  #execute({ index, payload }: Entry): ApiAnswer {
+    const execute = (command: string): ApiAnswer['body'] => this.#store.apply(decodeCommand(command))
+    if (!isSessionPayload(payload)) return { status: 200, body: execute(payload) }
+    const { replaceSession } = this.#steps
+    return this.#store.sessions.apply(decodeSessionCommand(payload), { index, execute, replaceSession })
   }
 
   #answerReads(reads: readonly ReadyRead[]): void {

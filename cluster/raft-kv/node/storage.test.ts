@@ -92,8 +92,8 @@ test.each([
   ['of the first version opens', [{ index: 3, term: 1, payload: '[]' }], { index: 3, term: 1, chunks: ['[]'] }],
   [
     'of a later version is an error',
-    [{ version: 2, index: 3, term: 1 }, []],
-    /a newer version .* \(version 2 instead of 1\)/,
+    [{ version: 3, index: 3, term: 1 }, []],
+    /a newer version .* \(version 3 instead of 2\)/,
   ],
 ])('a snapshot %s', (_title, records, expected) => {
   const scheduler = new Scheduler()

@@ -7,7 +7,8 @@ import type { Disk, Done } from '../../env.ts'
 import { parse } from '../../records.ts'
 import type { Entry, HardState, LogPosition, Snapshot, SnapshotChunk } from '../raft/message.ts'
 import type { Ready } from '../raft/ready.ts'
-import { decodeWalRecord, frameRecords, parseSnapshot, runInOrder, SnapshotWriter } from './files.ts'
+import { frameRecords, parseSnapshot, parseWal, runInOrder, SnapshotWriter } from './files.ts'
+import { versionOfChunk, versionOfEntry } from './format.ts'
 
 /** The state that a node reads from its disk when it starts. */
 export interface Recovered {
@@ -34,6 +35,8 @@ export class Storage {
   /** Whether the directory was synced since the current log file was created. */
   #isNameDurable = false
   #logBytes = 0
+  /** The version of the format that the log states. It never falls. */
+  #version = 1
 
   constructor(disk: Disk) {
     this.#disk = disk
@@ -84,7 +87,7 @@ export class Storage {
     const [now, later] = chunk?.done ? [[], entries] : [entries, []]
     this.#remember(now)
     // The term is written first: after a crash there must be no snapshot with a term higher than the node's own.
-    this.#append(hardState, now, (error) => {
+    this.#append({ hardState, entries: now, version: versionOf(entries, chunk) }, (error) => {
       if (error || !chunk) return done(error)
       this.#writeChunk(this.#received, chunk, later, done)
     })
@@ -92,13 +95,19 @@ export class Storage {
 
   /** Writes a chunk of a snapshot of this node's state machine. The last one replaces the entries that it covers. */
   compact(chunk: SnapshotChunk, done: Done): void {
-    this.#writeChunk(this.#taken, chunk, [], done)
+    this.#append({ hardState: undefined, entries: [], version: versionOfChunk(chunk) }, (error) => {
+      if (error) return done(error)
+      this.#writeChunk(this.#taken, chunk, [], done)
+    })
   }
 
-  #append(hardState: HardState | undefined, entries: readonly Entry[], done: Done): void {
-    if (!hardState && entries.length === 0) return done()
+  /** Also raises the log to `version`. So the log states a version before any file has data that needs it. */
+  #append({ hardState, entries, version }: Appended, done: Done): void {
+    const isRaised = version > this.#version
+    if (!hardState && entries.length === 0 && !isRaised) return done()
+    if (isRaised) this.#version = version
     const file = this.#walName(this.#generation)
-    const bytes = frameRecords(hardState, entries)
+    const bytes = frameRecords(hardState, entries, isRaised ? version : undefined)
     this.#logBytes += bytes.length
     this.#disk.append(file, bytes, (error) => {
       if (error) return done(error)
@@ -141,7 +150,7 @@ export class Storage {
     const old = this.#walName(this.#generation)
     this.#generation++
     const file = this.#walName(this.#generation)
-    const bytes = frameRecords(this.#hardState, this.#entries)
+    const bytes = frameRecords(this.#hardState, this.#entries, this.#version)
     this.#logBytes = bytes.length
     runInOrder(
       [
@@ -176,9 +185,11 @@ export class Storage {
       if (error) return done(error, 0)
       const parsed = parseSafely(bytes, file)
       if (parsed instanceof Error) return done(parsed, 0)
+      const wal = parseWal(parsed.records, file)
+      if (wal instanceof Error) return done(wal, 0)
       this.#logBytes = parsed.validBytes
-      for (const text of parsed.records) {
-        const record = decodeWalRecord(text)
+      this.#version = wal.version
+      for (const record of wal.records) {
         if ('index' in record) this.#remember([record])
         else this.#hardState = record
       }
@@ -233,6 +244,14 @@ export class Storage {
   #walName(generation: number): string {
     return `wal-${generation}`
   }
+}
+
+interface Appended extends Pick<Ready, 'hardState' | 'entries'> {
+  readonly version: number
+}
+
+function versionOf(entries: readonly Entry[], chunk: SnapshotChunk | undefined): number {
+  return entries.reduce((version, entry) => Math.max(version, versionOfEntry(entry)), chunk ? versionOfChunk(chunk) : 1)
 }
 
 function sizeOf(snapshot: Snapshot | undefined): number {
