@@ -16,9 +16,10 @@ interface Operation {
   /** Does a part of it, as if the node was killed in the middle. */
   interrupt(): void
   fail(error: Error): void
-  /** Runs a callback in the node, unless that incarnation of the node has ended. */
-  enter(run: () => void): void
 }
+
+/** Runs a callback in the node, unless that incarnation of the node has ended. */
+type Enter = (run: () => void) => void
 
 /** The disk of one node, which keeps its files when the node dies. */
 export class SimDisk {
@@ -29,7 +30,7 @@ export class SimDisk {
   readonly #flipRandom: Random
   readonly #onOperation: ((what: string) => void) | undefined
   readonly #files = new Files()
-  #queue: Operation[] = []
+  #queue: { readonly operation: Operation; readonly enter: Enter }[] = []
   #isRunning = false
   /** Raised by each kill, so that an interrupted operation does not end the first one of the next incarnation. */
   #incarnation = 0
@@ -52,12 +53,12 @@ export class SimDisk {
   }
 
   /** Opens the disk for one incarnation of the node. */
-  open(enter: Operation['enter']): Disk {
+  open(enter: Enter): Disk {
     this.#hasReturnedFault = false
     const files = this.#files
     const random = this.#crashRandom
-    const push = (operation: Omit<Operation, 'enter'>): void => {
-      this.#queue.push({ ...operation, enter })
+    const push = (operation: Operation): void => {
+      this.#queue.push({ operation, enter })
       this.#beginNext()
     }
     const read = <T>(what: string, none: T, get: () => T, done: (error: Error | undefined, result: T) => void): void =>
@@ -115,7 +116,7 @@ export class SimDisk {
 
   /** The node was killed: its waiting operations are lost, and the current one may be partly done. */
   kill(): void {
-    const current = this.#isRunning ? this.#queue[0] : undefined
+    const current = this.#isRunning ? this.#queue[0]?.operation : undefined
     if (current && !this.#errorOf(current)) current.interrupt()
     this.#queue = []
     this.#isRunning = false
@@ -156,14 +157,14 @@ export class SimDisk {
     if (this.#isRunning || !next) return
     this.#isRunning = true
     if (this.#slowUs > 0) this.#counts.slowed++
-    const latencyUs = next.what === 'sync' ? this.#syncLatency.nextUs() : 20
+    const latencyUs = next.operation.what === 'sync' ? this.#syncLatency.nextUs() : 20
     const incarnation = this.#incarnation
     this.#scheduler.after(latencyUs + this.#slowUs, () => {
-      if (incarnation === this.#incarnation) this.#finish(next)
+      if (incarnation === this.#incarnation) this.#finish(next.operation, next.enter)
     })
   }
 
-  #finish(operation: Operation): void {
+  #finish(operation: Operation, enter: Enter): void {
     const incarnation = this.#incarnation
     this.#queue.shift()
     this.#isRunning = false
@@ -175,7 +176,7 @@ export class SimDisk {
       // A full disk still writes what fits.
       if (this.#failure === 'enospc') operation.interrupt()
     }
-    operation.enter(error ? () => operation.fail(error) : operation.perform())
+    enter(error ? () => operation.fail(error) : operation.perform())
     // The node may have died in this call.
     if (incarnation === this.#incarnation) this.#beginNext()
   }

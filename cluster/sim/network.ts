@@ -34,7 +34,7 @@ export class SimLink {
   #wasMadeDuringCut = false
   #lastArrivalUs = 0
   /** Frames on their way over the current connection, in order. */
-  #inFlight = new Set<Frame>()
+  #inFlight: Frame[] = []
   #weather: LinkWeather | undefined
   #counts = { dropped: 0, duplicated: 0, delayed: 0 }
 
@@ -99,7 +99,7 @@ export class SimLink {
   reset(): void {
     this.#disconnect()
     const lost = [...this.#inFlight, ...this.#held]
-    this.#inFlight = new Set()
+    this.#inFlight = []
     this.#lastArrivalUs = 0
     this.#cutCounts.destroyed += this.#held.length
     this.#held = []
@@ -117,9 +117,9 @@ export class SimLink {
     const arrivalUs = Math.max(this.#lastArrivalUs, nowUs + this.#latency.nextUs() + delayUs)
     this.#lastArrivalUs = arrivalUs
     const inFlight = this.#inFlight
-    inFlight.add(frame)
+    inFlight.push(frame)
     this.#scheduler.after(arrivalUs - nowUs, () => {
-      inFlight.delete(frame)
+      inFlight.shift()
       if (inFlight === this.#inFlight) this.#arrive(frame)
     })
   }

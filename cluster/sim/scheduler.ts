@@ -7,6 +7,8 @@ import type { Random } from '../random.ts'
 
 interface Scheduled {
   readonly atUs: number
+  /** How many events were planned before this one. */
+  readonly order: number
   /** `undefined` if the event was cancelled. */
   run: (() => void) | undefined
 }
@@ -15,8 +17,9 @@ interface Scheduled {
 const wallAtStartUs = 1_700_000_000_000_000
 
 export class Scheduler implements Clock {
-  /** The next event is the last. */
+  /** A binary heap. The next event is the first. */
   readonly #planned: Scheduled[] = []
+  #order = 0
   #nowUs = 0
   #events = 0
 
@@ -34,15 +37,8 @@ export class Scheduler implements Clock {
   }
 
   after(us: number, run: () => void): Cancel {
-    const event: Scheduled = { atUs: this.#nowUs + (us > 0 ? Math.round(us) : 0), run }
-    let low = 0
-    let high = this.#planned.length
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if ((this.#planned[middle]?.atUs ?? 0) > event.atUs) low = middle + 1
-      else high = middle
-    }
-    this.#planned.splice(low, 0, event)
+    const event: Scheduled = { atUs: this.#nowUs + (us > 0 ? Math.round(us) : 0), order: this.#order++, run }
+    push(this.#planned, event)
     return () => {
       event.run = undefined
     }
@@ -53,7 +49,7 @@ export class Scheduler implements Clock {
     const event = this.#next()
     if (!event) return false
     const { run } = event
-    this.#planned.pop()
+    removeFirst(this.#planned)
     event.run = undefined
     this.#nowUs = event.atUs
     this.#events++
@@ -69,9 +65,39 @@ export class Scheduler implements Clock {
 
   /** The next event that is not cancelled. */
   #next(): Scheduled | undefined {
-    while (this.#planned.length > 0 && !this.#planned.at(-1)?.run) this.#planned.pop()
-    return this.#planned.at(-1)
+    while (this.#planned[0] && !this.#planned[0].run) removeFirst(this.#planned)
+    return this.#planned[0]
   }
+}
+
+function isBefore(a: Scheduled, b: Scheduled): boolean {
+  return a.atUs < b.atUs || (a.atUs === b.atUs && a.order < b.order)
+}
+
+function push(heap: Scheduled[], event: Scheduled): void {
+  let at = heap.length
+  while (at > 0) {
+    const parent = heap[(at - 1) >> 1]
+    if (!parent || isBefore(parent, event)) break
+    heap[at] = parent
+    at = (at - 1) >> 1
+  }
+  heap[at] = event
+}
+
+function removeFirst(heap: Scheduled[]): void {
+  const last = heap.pop()
+  if (!last || heap.length === 0) return
+  let at = 0
+  for (let left = 1; left < heap.length; left = 2 * at + 1) {
+    const a = heap[left]
+    const b = heap[left + 1]
+    const child = a && b && isBefore(b, a) ? b : a
+    if (!child || isBefore(last, child)) break
+    heap[at] = child
+    at = child === a ? left : left + 1
+  }
+  heap[at] = last
 }
 
 /** The latency of a link or disk: a base and a jitter, and on some of them sometimes much more. */
