@@ -43,9 +43,11 @@ export const apiOperations: Readonly<Record<KvRequest['f'], ApiOperation>> = {
   txn: { method: 'POST', action: 'txn', fields: { parts: [partsType] } },
 }
 
+const operationsByName = new Map(Object.entries(apiOperations))
+
 export function toApi(request: Request): ApiRequest {
   const { f, key } = request
-  const [, operation] = Object.entries(apiOperations).find(([name]) => name === f) ?? []
+  const operation = operationsByName.get(f)
   if (operation === undefined) throw new Error(`the key-value store has no operation '${f}'`)
   const { method, action, fields = {} } = operation
   const { value } = request

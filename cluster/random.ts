@@ -24,7 +24,7 @@ export interface Random {
 
 /** A stream for a seed; equal seeds give equal streams on every machine. */
 export function seededRandom(seed: string | number): Random {
-  return new Sfc32(String(seed))
+  return new Sfc32(hash(emptyHash, String(seed)))
 }
 
 /** An item that `weighted` may draw. */
@@ -51,18 +51,19 @@ export function weighted<T>(random: Random, choices: readonly Weighted<T>[]): T 
 }
 
 class Sfc32 implements Random {
-  #key: string
+  /** The hash of the seed and the labels, joined by slashes. */
+  #key: Hash
   #a = 0
   #b = 0
   #c = 0
   #counter = 1
 
-  constructor(key: string) {
+  constructor(key: Hash) {
     this.#key = key
-    const [a, b, c] = hash(key)
-    this.#a = a
-    this.#b = b
-    this.#c = c
+    const { a, b, c } = key
+    this.#a = a ^ (b >>> 13)
+    this.#b = b ^ (c >>> 16)
+    this.#c = c ^ (a >>> 14)
     for (let round = 0; round < 12; round++) this.uint32()
   }
 
@@ -110,15 +111,21 @@ class Sfc32 implements Random {
   }
 
   fork(label: string): Random {
-    return new Sfc32(`${this.#key}/${label}`)
+    return new Sfc32(hash(hash(this.#key, '/'), label))
   }
 }
 
 /** A hash of 96 bits, for seeding only. */
-function hash(text: string): [number, number, number] {
-  let a = 0x9e3779b9
-  let b = 0x243f6a88
-  let c = 0xb7e15162
+interface Hash {
+  readonly a: number
+  readonly b: number
+  readonly c: number
+}
+
+const emptyHash: Hash = { a: 0x9e3779b9 | 0, b: 0x243f6a88, c: 0xb7e15162 | 0 }
+
+/** Extends the hash of a string to that of the string followed by `text`. */
+function hash({ a, b, c }: Hash, text: string): Hash {
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i)
     a = Math.imul(a ^ code, 0x85ebca6b)
@@ -126,5 +133,5 @@ function hash(text: string): [number, number, number] {
     c = Math.imul(c ^ b ^ (code << 13), 0x27d4eb2f)
     a ^= c >>> 15
   }
-  return [a ^ (b >>> 13), b ^ (c >>> 16), c ^ (a >>> 14)]
+  return { a, b, c }
 }

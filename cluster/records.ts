@@ -17,15 +17,15 @@ const decoder = new TextDecoder()
 
 /** Encodes payloads as consecutive records. */
 export function frame(payloads: readonly string[]): Uint8Array {
-  const records = payloads.map((payload) => {
-    const length = Buffer.byteLength(payload)
-    const bytes = Buffer.allocUnsafe(headerBytes + length)
-    bytes.writeUInt32BE(length, 0)
-    bytes.writeUInt32BE(crc32(payload), 4) // `crc32` takes a string as UTF-8.
-    bytes.write(payload, headerBytes)
-    return bytes
-  })
-  return new Uint8Array(Buffer.concat(records))
+  const bytes = Buffer.allocUnsafe(payloads.reduce((sum, payload) => sum + headerBytes + Buffer.byteLength(payload), 0))
+  let at = 0
+  for (const payload of payloads) {
+    const length = bytes.write(payload, at + headerBytes)
+    bytes.writeUInt32BE(length, at)
+    bytes.writeUInt32BE(crc32(payload), at + 4) // `crc32` takes a string as UTF-8.
+    at += headerBytes + length
+  }
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
 /** Reads records. Throws an error if a record other than the last is damaged. */
