@@ -164,6 +164,13 @@ export class AuditedCluster {
 
 /** The term, index and checksum of each command, if the trace has checksums. */
 export function commandsIn({ index: first, terms, sums = [] }: RaftEvent & { type: 'append' }) {
-  const termOf = terms.flatMap(([term, count]) => Array<number>(Math.min(count, sums.length)).fill(term))
-  return sums.map((sum, at) => ({ term: termOf[at] ?? 0, index: first + at, sum }))
+  const commands: { term: number; index: number; sum: number }[] = []
+  let run = 0
+  let runStart = 0
+  for (const sum of sums) {
+    const at = commands.length
+    for (let each = terms[run]; each && at >= runStart + each[1]; each = terms[++run]) runStart += each[1]
+    commands.push({ term: terms[run]?.[0] ?? 0, index: first + at, sum })
+  }
+  return commands
 }

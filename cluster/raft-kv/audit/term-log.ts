@@ -7,6 +7,10 @@ interface Run {
   readonly term: number
 }
 
+interface Beginning extends LogPosition {
+  readonly previousTerm: number
+}
+
 export class TermLog {
   /** The log begins after this position. */
   #base: LogPosition
@@ -34,14 +38,16 @@ export class TermLog {
   }
 
   /** Where a new term begins in entries that are written from `index` on, and the term before. Skips unknown ones. */
-  *beginnings(index: number, terms: TermRuns): Generator<{ term: number; index: number; previousTerm: number }> {
+  beginnings(index: number, terms: TermRuns): readonly Beginning[] {
+    const beginnings: Beginning[] = []
     let previousTerm = index - 1 > this.#last ? 0 : this.termAt(index - 1)
     let next = index
     for (const [term, count] of terms) {
-      if (previousTerm !== undefined && previousTerm !== term) yield { term, index: next, previousTerm }
+      if (previousTerm !== undefined && previousTerm !== term) beginnings.push({ term, index: next, previousTerm })
       previousTerm = term
       next += count
     }
+    return beginnings
   }
 
   /** Replaces all entries from `index` on. Term 0 fills a gap. */
@@ -106,7 +112,9 @@ export class TermLog {
 
   /** The position of the first run that begins after `index`. */
   #runAfter(index: number): number {
-    return this.#runs.findLastIndex(({ from }) => from <= index) + 1
+    let at = this.#runs.length
+    while (at > 0 && (this.#runs[at - 1]?.from ?? 0) > index) at--
+    return at
   }
 
   #add(from: number, term: number): void {
