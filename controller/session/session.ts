@@ -54,6 +54,7 @@ export interface SessionOptions extends FinalReadsOptions {
   readonly onPhase: (phase: Phase) => void
   /** Check the history against this model during the run. As soon as it is illegal, freeze all nodes and end the run. */
   readonly failFast?: KvModel
+  readonly isSimulated?: boolean
   readonly done: (result: SessionResult) => void
 }
 
@@ -190,6 +191,7 @@ export class Session {
       clock,
       startUs,
       clients: plan.clients,
+      isSimulated: this.#options.isSimulated,
       sink: (event) => {
         this.#options.onHistory(event)
         this.#onAlarm(this.#monitor?.observe(event))

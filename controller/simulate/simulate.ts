@@ -83,6 +83,7 @@ export function runSimulated(plan: Plan, options: SimulateOptions = {}): Simulat
     parts,
     system,
     clock: scheduler,
+    isSimulated: true,
     ...(blackBoxOf && { thirdParty: kind, comparesReplicas: true }),
     onHistory: () => undefined,
     onSystem: (event) => onSystem?.(event),

@@ -10,6 +10,8 @@ export interface HistoryOptions {
   /** Time 0 of the history, on `clock`. */
   readonly startUs: number
   readonly clients: number
+  /** Simulated nodes reply with fresh JSON data, and their runs are short. So events are kept without being copied. */
+  readonly isSimulated?: boolean | undefined
   /** Receives each event before the next one happens, for example to write it to disk. */
   readonly sink?: (event: HistoryEvent) => void
 }
@@ -77,9 +79,13 @@ export class History {
   /** Must be called before the request is sent: a later time would make the op look shorter than it was. */
   invoke(client: number, invocation: Invocation): HistoryEvent {
     assert(this.#open[client] === undefined, `client ${client} has an op open`)
-    this.#open[client] = invocation
-    this.#opsByKey.set(invocation.key, (this.#opsByKey.get(invocation.key) ?? 0) + 1)
-    return this.#record(client, 'invoke', invocation, {})
+    const { f, key, value, node } = invocation
+    // The value belongs to the workload, which may change it later.
+    const open =
+      this.#options.isSimulated && value !== undefined ? { f, key, value: compacted(value), node } : invocation
+    this.#open[client] = open
+    this.#opsByKey.set(key, (this.#opsByKey.get(key) ?? 0) + 1)
+    return this.#record(client, open)
   }
 
   /** Ends the client's open op. Must be called after the reply was read. */
@@ -87,37 +93,30 @@ export class History {
     const invocation = this.#open[client]
     assert(invocation !== undefined, `client ${client} has no op open`)
     this.#open[client] = undefined
-    const event = this.#record(
-      client,
-      reply.type,
-      invocation,
-      reply.type === 'ok' ? { output: reply.output } : { error: reply.error },
-    )
+    const event = this.#record(client, invocation, reply)
     if (reply.type === 'info') this.#processes[client] = this.process(client) + this.#options.clients
     return event
   }
 
-  #record(
-    client: number,
-    type: HistoryEvent['type'],
-    invocation: Invocation,
-    more: { output?: Json; error?: string },
-  ): HistoryEvent {
-    const { clock, startUs, sink } = this.#options
+  #record(client: number, { f, key, value, node }: Invocation, reply?: Reply): HistoryEvent {
+    const { clock, startUs, sink, isSimulated } = this.#options
     this.#lastUs = Math.max(this.#lastUs, clock.monotonicUs() - startUs)
-    const { f, key, value, node } = invocation
-    const event = compacted({
+    const type = reply?.type ?? 'invoke'
+    const built: { -readonly [Field in keyof HistoryEvent]: HistoryEvent[Field] } = {
       index: this.#events.length,
       timeUs: this.#lastUs,
       process: this.process(client),
       type,
       f,
       key,
-      ...(value === undefined ? {} : { value }),
-      ...more,
-      client,
-      node,
-    })
+    }
+    // Assignments are several times faster than spreads.
+    if (value !== undefined) built.value = value
+    if (reply?.type === 'ok') built.output = reply.output
+    else if (reply) built.error = reply.error
+    built.client = client
+    built.node = node
+    const event = isSimulated ? built : compacted(built)
     this.#events.push(event)
     this.#counts[type]++
     sink?.(event)
@@ -126,9 +125,9 @@ export class History {
 }
 
 /**
- * Returns an equal event that needs less memory, as a run keeps millions of them. Parsed objects have no spare room,
+ * Returns an equal copy that needs less memory, as a run keeps millions of events. Parsed objects have no spare room,
  * share their short strings, and keep no part of a client's buffers alive.
  */
-function compacted(event: HistoryEvent): HistoryEvent {
-  return JSON.parse(JSON.stringify(event))
+function compacted<Data extends HistoryEvent | Json>(data: Data): Data {
+  return JSON.parse(JSON.stringify(data) ?? 'null')
 }

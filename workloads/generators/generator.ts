@@ -103,7 +103,9 @@ export function steadyOps({ rate: perSecond }: WorkloadOptions, random: Random, 
 
 /** Returns a copy of the list with one element replaced. The list grows if it is too short. */
 function replaced<T>(list: readonly (T | undefined)[], at: number, item: T): readonly (T | undefined)[] {
-  return Array.from({ length: Math.max(list.length, at + 1) }, (_, index) => (index === at ? item : list[index]))
+  const copy = [...list]
+  copy[at] = item
+  return copy
 }
 
 /** A generator over keys copies its state with each event, so it takes at most this many keys at a time. */
