@@ -24,7 +24,7 @@ export interface Via {
 /** Requests to one node. Each calls `done` exactly once, never synchronously. Operating errors are replies. */
 export interface MemberRequests {
   /** Must be linearizable, because nodes are wiped if they are missing in it. `undefined` if the request failed. */
-  list(via: Via, done: (members: readonly Member[] | undefined) => void): void
+  list(via: Via, done: (members: readonly Member[] | undefined, error?: string) => void): void
   /** Adds a wiped node, which does not run yet. */
   add(via: Via, node: NodeId, done: (reply: ChangeReply) => void): void
   remove(via: Via, member: Member, done: (reply: ChangeReply) => void): void

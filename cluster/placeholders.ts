@@ -13,14 +13,18 @@ import { nearest } from './usage.ts'
  * `${HOME}` and `%{http_code}`.
  */
 export function fill(text: string, context: object): string {
+  const isKnown = (root: string): boolean => root in context && !commonVariables.includes(root)
   return text.replace(/\{([a-zA-Z_][\w.|-]*)\}/g, (whole, placeholder: string, at: number) => {
     const [root = ''] = placeholder.split(/[.|]/)
-    const isForeign = /[$%{]/.test(text.charAt(at - 1)) && root !== 'env' && !(root in context)
+    const isForeign = /[$%{]/.test(text.charAt(at - 1)) && root !== 'env' && !isKnown(root)
     if (isForeign) return whole
     const found = lookUp(placeholder, context)
     return typeof found === 'object' ? JSON.stringify(found) : String(found)
   })
 }
+
+/** Scripts in definitions use these names for their own variables, so `${members}` is never a placeholder. */
+const commonVariables = ['generation', 'joins', 'members']
 
 /** Matches `{env.NAME}` with its filters, as its only group. */
 export const environmentPlaceholder = /(\{env\.[\w.|-]+\})/g

@@ -39,6 +39,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
       pause: missing('pause', 'resume'),
       partition: count === 1 ? 'a single node has no links to other nodes' : missing('cut', 'heal'),
       ...{ power: notStarted, disk: notStarted, clock: notStarted, weather: notStarted, 'crash-point': notStarted },
+      membership: 'the tester has not started the nodes, so it cannot wipe one and start it as a new member',
     }),
     prepare: () => programVersion(definition),
     async real(setup) {

@@ -36,7 +36,17 @@ export interface ClusterCommands {
 
 type ClientSide<Client> = Omit<
   SystemDefinition<Client>,
-  'nodes' | 'minNodes' | 'ports' | 'files' | 'start' | 'startsInOrder' | 'ready' | 'logEvents' | 'packages' | 'needs'
+  | 'nodes'
+  | 'minNodes'
+  | 'ports'
+  | 'files'
+  | 'start'
+  | 'startsInOrder'
+  | 'ready'
+  | 'logEvents'
+  | 'packages'
+  | 'needs'
+  | 'members'
 >
 
 export interface ClusterDefinition<Client = unknown> extends ClientSide<Client>, ClusterCommands {
@@ -152,6 +162,7 @@ export function clusterNodes({ nodes }: ClusterDefinition, options: DefinedNode[
     const known = { id, index: all.length, dir: '', host, address, port, listen, shownPort: port, shown: listen }
     all.push({
       ...known,
+      ...{ generation: 0, joins: false, members: all },
       all,
       get others() {
         return all.filter((node) => node.id !== id)

@@ -132,6 +132,6 @@ export function isSurelyFailed(error: unknown, retries = false): boolean {
   return isDefinite(error.cause)
 }
 
-function textOf(error: unknown): string {
+export function textOf(error: unknown): string {
   return readable(error instanceof Error ? error.message || error.name : String(error))
 }

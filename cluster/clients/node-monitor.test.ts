@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { definedNodes } from '../definitions/nodes.ts'
+import { definedNodes, type Roster } from '../definitions/nodes.ts'
 import type { ReportedEvent } from '../env.ts'
 import { realClock } from '../processes/clock.ts'
 import type { NodeStatus } from '../system.ts'
@@ -38,4 +38,19 @@ test('an event after a line of 50 MB is found at once', { timeout: 10_000 }, () 
   unfollow()
   expect(events).toEqual([{ type: 'role', role: 'leader', term: 7 }])
   rmSync(directory, { recursive: true })
+})
+
+test('a removed node does not count as a second leader, and a wiped one need not respond', async () => {
+  const definition = { ports: {}, start: () => [], connect: () => undefined, operations: {}, leads: () => true }
+  const roster: Roster = { generations: new Map() }
+  const ports = { n1: {}, n2: {}, n3: {} }
+  const nodes = definedNodes({ definition, directory: '/', ports, shared: {}, options: {}, roster })
+  const monitor = new NodeMonitor(definition, nodes, realClock())
+  await Promise.all(nodes.slice(0, 2).map((node) => new Promise((onRole) => monitor.follow(node, onRole))))
+  const agreesWith = (members: readonly string[]): boolean => {
+    roster.members = members
+    return monitor.hasOneLeader()
+  }
+  expect([['n1', 'n2'], ['n1', 'n3'], ['n1']].map(agreesWith)).toEqual([false, false, true])
+  monitor.close()
 })

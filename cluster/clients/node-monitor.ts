@@ -61,10 +61,14 @@ export class NodeMonitor {
     for (const node of [...this.#nodes.keys()]) this.forget(node)
   }
 
-  /** Whether all nodes that serve clients have answered since their last start, and each group has exactly one leader. */
+  /**
+   * Whether all members that serve clients have answered since their last start, and each group has exactly one leader.
+   * A removed node does not count, even if it still acts as leader.
+   */
   hasOneLeader(): boolean {
-    if (this.#serving.some((node) => this.#nodes.get(node)?.leads === undefined)) return false
-    const all = [...this.#nodes.values()]
+    const isMember = (node: DefinedNode): boolean => node.members.includes(node)
+    if (this.#serving.filter(isMember).some((node) => this.#nodes.get(node)?.leads === undefined)) return false
+    const all = [...this.#nodes].filter(([node]) => isMember(node)).map(([, followed]) => followed)
     const counts = all
       .filter(({ group }) => this.#ledGroups.has(group))
       .map(({ group }) => all.filter((other) => other.leads && other.group === group).length)

@@ -75,6 +75,32 @@ export type OperationsFor<Client, Specs> = {
 /** A workload whose types `defineSystem` has compared with the operations. The field exists only as a type. */
 type ListedWorkload = WorkloadSpec & { readonly hasTypedOperations: true }
 
+/** An entry in the configuration of a cluster. */
+export interface ListedMember {
+  /** What `remove` needs. It should differ between the generations of a node, so that a late request hits no successor. */
+  readonly id: string | number
+  /** The name of its node (`n3`), or one of that node's addresses, with or without a scheme. */
+  readonly node: string
+  /** It does not vote yet. The system must promote it by itself. Default: false. */
+  readonly isLearner?: boolean
+}
+
+/**
+ * Changes the members of a cluster. Each function asks the node of `client`, which may be isolated or no leader. As in
+ * operations, an exception leaves the outcome open, unless it is a `SurelyFailed` or a refused connection.
+ */
+export interface Members<Client> {
+  /**
+   * Returns the committed configuration. It must be as current as a linearizable read, or throw: the tester wipes a node
+   * that is missing in it.
+   */
+  list(client: Client, node: DefinedNode): readonly ListedMember[] | Promise<readonly ListedMember[]>
+  /** Adds the node `other`, which is wiped. The tester starts it once it is listed. */
+  add(client: Client, other: DefinedNode): unknown
+  /** Removes the member that `list` returned with this id. `other` is its node. */
+  remove(client: Client, id: string, other: DefinedNode): unknown
+}
+
 export interface SystemDefinition<Client = unknown> {
   /** One line for `faultline list` and reports. */
   readonly summary?: string
@@ -92,7 +118,7 @@ export interface SystemDefinition<Client = unknown> {
    * Other nodes must use the address `shown`: where namespaces are not allowed, faults cut only connections through it.
    */
   readonly ports: Readonly<Record<string, number | 'clients' | 'peers' | 'both'>>
-  /** Files to write into the node's directory before its first start, by name. Programs may change them. */
+  /** Files to write into the node's directory before its first start and after a wipe, by name. Programs may change them. */
   files?(node: DefinedNode): Readonly<Record<string, string>>
   /** The command that runs a node, or several by name, which start one after the other. It must stay in the foreground. */
   start(node: DefinedNode): CommandLine | Readonly<Record<string, CommandLine>>
@@ -150,6 +176,8 @@ export interface SystemDefinition<Client = unknown> {
   isolation?(options: DefinedNode['options'], nodes: number): PromisedIsolation | undefined
   /** The levels that `isolation` returns for any options, so that `check-system` can verify all their names. */
   readonly isolationLevels?: readonly string[]
+  /** How to list, add and remove members, for the fault `membership`. `start` must then heed `joins` of its node. */
+  readonly members?: Members<Client>
   /** Your own faults, made by `defineFault`. `--faults NAME` finds them, and campaigns draw them. */
   readonly faults?: readonly Fault<NoInfer<Client>>[]
   /** Default settings of its runs: workload, faults, time. */

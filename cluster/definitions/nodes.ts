@@ -68,10 +68,20 @@ export interface NodeViewOptions {
   readonly options: DefinedNode['options']
   /** Whether each node has a network of its own. Default: false. */
   readonly areHosts?: boolean
+  /** Default: all nodes are members, and have bootstrapped the cluster. */
+  readonly roster?: Roster
+}
+
+/** What has changed since the cluster was bootstrapped. The views of the nodes follow it. */
+export interface Roster {
+  /** Only of nodes that were wiped. */
+  readonly generations: Map<NodeId, number>
+  /** Absent until the members were listed. */
+  members?: readonly NodeId[]
 }
 
 export function definedNodes(given: NodeViewOptions): DefinedNode[] {
-  const { areHosts = false, definition, directory, ports, shared, options } = given
+  const { areHosts = false, definition, directory, ports, shared, options, roster } = given
   // All addresses that begin with 127 belong to every machine. But many programs listen only at the first one.
   const subnet = areHosts || hasNumbers(definition) ? `127.${randomInt(1, 255)}.${randomInt(1, 255)}.` : undefined
   const all: DefinedNode[] = []
@@ -91,6 +101,15 @@ export function definedNodes(given: NodeViewOptions): DefinedNode[] {
       all,
       get others() {
         return all.filter((node) => node.id !== id)
+      },
+      get generation() {
+        return roster?.generations.get(id) ?? 0
+      },
+      get joins() {
+        return roster?.generations.has(id) ?? false
+      },
+      get members() {
+        return all.filter((node) => roster?.members?.includes(node.id) ?? true)
       },
       options,
     })

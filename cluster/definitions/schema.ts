@@ -2,7 +2,7 @@
 import * as v from 'valibot'
 import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from '../schema.ts'
 import type { OptionSpec, RunSettings, Variations } from '../settings.ts'
-import type { LogEventName, MaelstromDefinition, SystemDefinition } from './definition.ts'
+import type { LogEventName, MaelstromDefinition, Members, SystemDefinition } from './definition.ts'
 
 /** Makes the compiler check that a schema has exactly the fields of a type. */
 type FieldsOf<Type> = Record<keyof Type, v.GenericSchema>
@@ -85,6 +85,12 @@ const ready = v.lazy((given) =>
     : readyCheck,
 )
 
+const members = object({
+  list: v.function(),
+  add: v.function(),
+  remove: v.function(),
+} satisfies FieldsOf<Members<unknown>>)
+
 const aFault = 'a fault that defineFault has made'
 
 const generalFields = {
@@ -130,6 +136,7 @@ export const systemSchema = object({
   ready: v.optional(ready),
   startsInOrder: v.nullish(v.boolean()),
   logEvents: v.nullish(v.pipe(record(v.unknown()), v.record(oneOf(logEventNames), regularExpression))),
+  members: v.optional(members),
   needs: v.nullish(names),
   packages: v.optional(names),
   ...clientFields,

@@ -121,7 +121,7 @@ export class ProgramRunner implements NodeRunner {
       const listen = { client: `${host}:${port.client}`, peer: `${host}:${port.peer}` }
       all.push({
         ...{ id, index: all.length, dir: join(this.#site.directory, id), host, address: listen.client },
-        ...{ port, listen, shownPort: port, shown: listen, all },
+        ...{ port, listen, shownPort: port, shown: listen, all, generation: 0, joins: false, members: all },
         get others() {
           return all.filter((node) => node.id !== id)
         },

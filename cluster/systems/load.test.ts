@@ -21,7 +21,8 @@ test.each([
   writeFileSync(join(directory, 'store.json'), JSON.stringify(definition))
   const loaded = loadDefinition(join(directory, 'store.json'))
   const ports = { host: '', address: '', port: {}, listen: {}, shownPort: {}, shown: {} }
-  const node = { id: 'n1', index: 0, dir: directory, ...ports, all: [], others: [], options: {} }
+  const roster = { generation: 0, joins: false, members: [] }
+  const node = { id: 'n1', index: 0, dir: directory, ...ports, ...roster, all: [], others: [], options: {} }
   expect('start' in loaded && loaded.start(node)).toEqual(words.map((word) => word.replace('DIR', directory)))
 })
 

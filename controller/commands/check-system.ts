@@ -32,6 +32,7 @@ import { refuseUnknownLevels } from '../plan/expected-isolation.ts'
 import { asUsage, partsOf } from '../plan/parts.ts'
 import { requireConsent } from '../run/consent.ts'
 import { repeatCommand } from '../run/environment.ts'
+import { tryMembers } from './check-members.ts'
 import { above0, addYes, planOptionsFrom, type SetupOptions, setOption, whole } from './options.ts'
 
 /** Long enough for heartbeats, which most systems send at least once a second. */
@@ -117,6 +118,10 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     }
     const pace = paceFor(events)
     works = (await tryOwnFaults(kind.faults ?? [], system, clock)) && works
+    if (kind.hasMembers) {
+      await untilRecovered(system)
+      works = (await tryMembers(system, say)) && works
+    }
     console.log(`\n${works ? 'Now break it' : 'The rest works'}: ${repeatCommand({ ...given, ...pace })}`)
     return 0
   } finally {
@@ -131,7 +136,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
 async function tryOwnFaults(faults: readonly Fault[], system: System, clock: Clock): Promise<boolean> {
   let doAllWork = true
   for (const fault of faults) {
-    await until(() => system.absentNodes?.().length === 0 && system.hasOneLeader?.() !== false, restartMs)
+    await untilRecovered(system)
     const { text, works } = await tryFault(fault, system, clock)
     doAllWork = say(works, text) && doAllWork
   }
@@ -293,6 +298,10 @@ async function restart(system: System, events: readonly SystemEvent[], node: str
   const what = end?.type === 'node-dead' ? `ended with ${end.how} when it was started again` : 'was not ready again'
   const log = system.logs()[node] ?? ''
   return say(false, `${node} was killed, and ${what}, after ${took}; the end of its log:\n${tailOf(log)}`)
+}
+
+async function untilRecovered(system: System): Promise<void> {
+  await until(() => system.absentNodes?.().length === 0 && system.hasOneLeader?.() !== false, restartMs)
 }
 
 async function until(isTrue: () => boolean, limitMs: number): Promise<boolean> {

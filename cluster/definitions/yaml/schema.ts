@@ -10,6 +10,7 @@ import { faultsField } from './faults.ts'
 
 export type ReadyFields = v.InferOutput<typeof ready>
 export type Sender = v.InferOutput<typeof sender>
+export type MembersFields = v.InferOutput<typeof members>
 export type SystemFields = v.InferOutput<typeof systemFile>
 export type ClusterFields = v.InferOutput<typeof clusterFile>
 export type MaelstromFields = v.InferOutput<typeof maelstromFile>
@@ -35,15 +36,40 @@ function combined<Entries extends v.ObjectEntries>(entries: Entries, forms: read
   )
 }
 
-export const sender = combined(
+const senderFields = {
+  request: text('The method and path of an HTTP request to the node: GET /kv/{key}.'),
+  body: described("The body of the request, sent as JSON: { value: '{value}' }.", v.optional(v.unknown())),
+  command: text('A command in place of a request. It runs without a shell, and its output is the response.'),
+  value: text('The path to the result in the response, with filters: item.content|unjson. Default: all of it.'),
+}
+const senderForms: (keyof typeof senderFields)[][] = [['request'], ['request', 'body'], ['command']]
+
+export const sender = combined(senderFields, senderForms)
+
+const memberList = combined(
   {
-    request: text('The method and path of an HTTP request to the node: GET /kv/{key}.'),
-    body: described("The body of the request, sent as JSON: { value: '{value}' }.", v.optional(v.unknown())),
-    command: text('A command in place of a request. It runs without a shell, and its output is the response.'),
-    value: text('The path to the result in the response, with filters: item.content|unjson. Default: all of it.'),
+    ...senderFields,
+    node: text("The path to the name or an address of a member's node, within its entry. Default: the whole entry."),
+    id: text('The path to the id of a member, within its entry. Default: the same as node.'),
+    isLearner: text('The path to a value that is true while a member does not vote, within its entry.'),
   },
-  [['request'], ['request', 'body'], ['command']],
+  senderForms,
 )
+
+const members = object({
+  list: described('Asks a node for the committed members. value is the path to their list.', memberList),
+  beforeList: described(
+    'A linearizable read that must succeed on that node first, if its list could be stale otherwise.',
+    v.optional(sender),
+  ),
+  add: described('Asks a node to add the node {other.id}, which has the address {other.shown.NAME}.', sender),
+  remove: described('Asks a node to remove the member with the id {member}, whose node is {other.id}.', sender),
+  start: text('The command that runs a node that joins. {members.id} lists the members. Default: start.'),
+  files: described(
+    'The files of a node that joins. They replace those in files that have the same names.',
+    v.nullish(record(v.string())),
+  ),
+})
 
 const ready = combined(
   {
@@ -155,11 +181,12 @@ export const systemFile = object({
     v.nullish(record(v.string())),
   ),
   lists: described(
-    "Your own placeholders. With members: '{id}={shown.http}', {all.members} lists that string for all nodes.",
+    "Your own placeholders. With peers: '{id}={shown.http}', {all.peers} lists that string for all nodes.",
     v.nullish(record(v.string())),
   ),
   hosts: described('Whether each node may get its own host, in namespaces. Default: true.', v.nullish(v.boolean())),
   logEvents: described('Regular expressions for the log lines that report events.', v.nullish(logEvents)),
+  members: described('How to list, add and remove members, for the fault membership.', v.optional(members)),
   ...clientFields,
   ...generalFields,
 })

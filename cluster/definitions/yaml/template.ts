@@ -20,7 +20,9 @@ import {
   type DefinedNode,
   type Group,
   type Leadership,
+  type ListedMember,
   type MaelstromDefinition,
+  type Members,
   type ReadyCheck,
   SurelyFailed,
   type SystemDefinition,
@@ -32,29 +34,33 @@ import { parseText, readFields } from './read-fields.ts'
 import {
   type ClientFields,
   type MaelstromFields,
+  type MembersFields,
   maelstromFile,
   type ReadyFields,
   type Sender,
+  type SystemFields,
   systemFile,
 } from './schema.ts'
 
 /** Reads a definition. Throws a `DefinitionError` that names the wrong field. */
 export function templateDefinition(text: string, directory = process.cwd(), file?: string): SystemDefinition {
   const fields = readFields(systemFile, parseText(text))
-  const { hosts, logEvents, nodes, ports, ready } = fields
+  const { hosts, logEvents, members, nodes, ports, ready } = fields
   const lists = fields.lists ?? {}
-  const start = words(fields.start)
+  const [start, join] = [words(fields.start), words(members?.start ?? fields.start)]
   const definition: SystemDefinition<Client> = {
     ...generalFields(fields),
     ...(nodes !== undefined && { nodes }),
     ports,
-    files: (node) => mapValues(fields.files ?? {}, (text) => fill(text, withLists(node, lists))),
+    files: (node) =>
+      mapValues({ ...fields.files, ...(node.joins && members?.files) }, (text) => fill(text, withLists(node, lists))),
     // Split before filling in, so that a value with spaces stays one argument.
-    start: (node) => start.map((word) => fill(word, withLists(node, lists))),
+    start: (node) => (node.joins ? join : start).map((word) => fill(word, withLists(node, lists))),
     startsInOrder: fields.startsInOrder ?? false,
     ...(hosts !== undefined && { hosts: hosts ?? false }),
     ...(ready && { ready: readyOf(ready, ports, httpAccess(fields, directory)) }),
     ...clientFields(fields, directory, file),
+    ...(members && { members: membersOf(members, fields) }),
     ...(logEvents && { logEvents: mapValues(logEvents, (text = '', name) => patternOf(`logEvents.${name}`, text)) }),
   }
   return definition as SystemDefinition // Only the functions of this definition use its clients.
@@ -193,16 +199,41 @@ function questionOf<Answer>(fields: Sender) {
   return (client: Client) => send(client, {}) as Promise<Answer>
 }
 
-/** Returns a function that sends one request, or runs one command, and extracts the value from the answer. */
+function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields): Members<Client> {
+  const list = questionOf<unknown>(fields.list)
+  const beforeList = fields.beforeList && questionOf<unknown>(fields.beforeList)
+  const [add, remove] = [senderOf(fields.add, surelyFailed ?? []), senderOf(fields.remove, surelyFailed ?? [])]
+  const { node = '', id = node, isLearner } = fields.list
+  const memberOf = (entry: unknown) => ({
+    id: extract(entry, id),
+    node: extract(entry, node),
+    isLearner: isLearner !== undefined && extract(entry, isLearner) === true,
+  })
+  return {
+    async list(client) {
+      await beforeList?.(client)
+      const entries = await list(client)
+      // The tester checks the form of each list that it gets.
+      return (Array.isArray(entries) ? entries.map(memberOf) : entries) as ListedMember[]
+    },
+    add: (client, other) => add(client, {}, { other: withLists(other, lists ?? {}) }),
+    remove: (client, member, other) => remove(client, { member }, { other: withLists(other, lists ?? {}) }),
+  }
+}
+
+/**
+ * Returns a function that sends one request, or runs one command, and extracts the value from the answer. `args` are
+ * encoded in a URL, and the placeholders of `nodes` are not.
+ */
 function senderOf(
   fields: Sender,
   surelyFailed: readonly number[],
-): (client: Client, args: Arguments) => Promise<unknown> {
+): (client: Client, args: Arguments, nodes?: object) => Promise<unknown> {
   const { body, request = '', value: path = '' } = fields
   if (fields.command !== undefined) {
     const command = words(fields.command)
-    return async ({ closing, node }, args) => {
-      const [file = '', ...rest] = command.map((word) => fill(word, { ...node, ...args }))
+    return async ({ closing, node }, args, nodes) => {
+      const [file = '', ...rest] = command.map((word) => fill(word, { ...node, ...nodes, ...args }))
       // With `cleanup`, execa would install signal handlers in a program that calls `run`.
       const ending = { cancelSignal: closing.signal, killSignal: 'SIGKILL', cleanup: false } as const
       const { exitCode, failed, stderr, stdout } = await execa(file, rest, { ...ending, reject: false })
@@ -217,10 +248,10 @@ function senderOf(
       `the request '${method} ${url}' must name only a path; for TLS, add url: 'https://{address}'`,
     )
   }
-  return async ({ http, node }, args) => {
+  return async ({ http, node }, args, nodes) => {
     const encoded = mapValues(args, urlEncoded)
-    const filled = body === undefined ? undefined : fillJson(body, { ...node, ...args })
-    return extract(await http.call(method, fill(url, { ...node, ...encoded }), filled), path)
+    const filled = body === undefined ? undefined : fillJson(body, { ...node, ...nodes, ...args })
+    return extract(await http.call(method, fill(url, { ...node, ...nodes, ...encoded }), filled), path)
   }
 }
 
@@ -232,7 +263,8 @@ function urlEncoded(value: Json): Json {
 /** Adds each list as a property of all nodes: with `sites: '{id}=http://{shown.http}'`, `{all.sites}` is the whole list. */
 function withLists(node: DefinedNode, lists: Readonly<Record<string, string>>): object {
   const add = (each: DefinedNode): object => ({ ...each, ...mapValues(lists, (text) => fill(text, each)) })
-  return { ...add(node), all: node.all.map(add), others: node.others.map(add) }
+  const members = 'members' in lists ? {} : { members: node.members.map(add) }
+  return { ...add(node), ...members, all: node.all.map(add), others: node.others.map(add) }
 }
 
 function mapValues<From, To>(

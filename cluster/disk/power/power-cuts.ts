@@ -41,6 +41,8 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   readonly #openTraces = new Set<Promise<void>>()
   #begun: Promise<unknown> | undefined
   #isStopped = false
+  /** Whether the node has not been ready since it was wiped. */
+  #isBootstrapping = false
   #undo = (): void => undefined
 
   /** `directory` contains the files of the node. */
@@ -57,6 +59,19 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   async begin(): Promise<void> {
     this.#begun ??= this.#startWorker()?.run('begin')
     await this.#begun
+  }
+
+  /** The files of the node were deleted. Neither a power cut nor a repair may bring their data back. */
+  wiped(): void {
+    this.#undo = () => undefined
+    this.#isBootstrapping = true
+    this.#worker?.record({ type: 'synced' })
+  }
+
+  /** As in `begin`, all that a wiped node writes until it is ready counts as synced. */
+  nodeReady(): void {
+    if (this.#isBootstrapping) this.#worker?.record({ type: 'synced' })
+    this.#isBootstrapping = false
   }
 
   /** Must be called for each `strace` that follows processes of the node. */
@@ -93,6 +108,7 @@ export class ProgramDisk implements VulnerableFiles, SyncWatcher {
   async losePower(): Promise<PowerLoss> {
     if (this.#worker === undefined || this.#begun === undefined) return noLoss
     if (!(await this.#tracesEnd())) this.#worker.record(linesMissing)
+    if (this.#isBootstrapping) this.#worker.record({ type: 'synced' })
     return await this.#worker.run('lose-power')
   }
 

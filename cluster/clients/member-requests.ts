@@ -1,0 +1,124 @@
+/** Sends the requests of the field `members` of a definition, each over a new client and with a time limit. */
+
+import { inspect } from 'node:util'
+import { DefinitionError } from '../definition-error.ts'
+import type { DefinedNode, Members, SystemDefinition } from '../definitions/definition.ts'
+import type { Clock } from '../env.ts'
+import type { ChangeReply, Member, MemberRequests, Via } from '../members.ts'
+import { readable } from '../processes/foreign-text.ts'
+import { isObject } from '../schema.ts'
+import { describeThrown } from '../user-code.ts'
+import { closeClient, isSurelyFailed, textOf } from './client-connection.ts'
+
+export interface MemberRequestsOptions {
+  readonly definition: SystemDefinition
+  readonly members: Members<unknown>
+  readonly nodes: readonly DefinedNode[]
+  readonly clock: Clock
+  /** Ends the requests that still wait. */
+  readonly signal: AbortSignal
+  /** The definition itself is wrong, for example because `list` names an unknown node. */
+  onMistake(what: string): void
+}
+
+type Response<Value> = { readonly type: 'ok'; readonly value: Value } | Exclude<ChangeReply, { type: 'ok' }>
+
+export function memberRequests(options: MemberRequestsOptions): MemberRequests {
+  const { members, nodes } = options
+  const change = (response: Response<unknown>): ChangeReply => (response.type === 'ok' ? { type: 'ok' } : response)
+  return {
+    list(via, done) {
+      const list = async (client: unknown, node: DefinedNode) => membersIn(await members.list(client, node), nodes)
+      void send(options, 'list', via, list).then((response) =>
+        response.type === 'ok' ? done(response.value) : done(undefined, response.error),
+      )
+    },
+    add(via, node, done) {
+      void send(options, 'add', via, (client) => members.add(client, nodeNamed(node, nodes)))
+        .then(change)
+        .then(done)
+    },
+    remove(via, { id, node }, done) {
+      void send(options, 'remove', via, (client) => members.remove(client, id, nodeNamed(node, nodes)))
+        .then(change)
+        .then(done)
+    },
+  }
+}
+
+/** Checks what `list` has returned, and finds the node of each member. Throws a `DefinitionError`. */
+export function membersIn(listed: unknown, nodes: readonly DefinedNode[]): Member[] {
+  // An empty list would prove the removal of all nodes. It is usually a wrong path into the response.
+  if (!Array.isArray(listed) || listed.length === 0) {
+    throw new DefinitionError(`members.list returned ${shown(listed)}; expected a list of at least one member`)
+  }
+  return listed.map((entry: unknown) => {
+    const { id, isLearner, node: name } = isObject(entry) ? entry : {}
+    const wrong = (expected: string) =>
+      new DefinitionError(`members.list returned the member ${shown(entry)}; expected ${expected}`)
+    if (typeof name !== 'string') throw wrong("{ id, node }, where node is a name such as 'n1', or an address")
+    const node = nodeAt(name, nodes)
+    if (node === undefined) {
+      throw wrong(`node to be one of ${nodes.map((each) => each.id).join(', ')}, or an address of one of them`)
+    }
+    if (typeof id === 'number' && !Number.isSafeInteger(id)) throw wrong('id as a string, as a number loses its digits')
+    if (typeof id !== 'number' && (typeof id !== 'string' || id === '')) throw wrong('id to be a string or a number')
+    return { id: String(id), node: node.id, ...(isLearner === true && { isLearner }) }
+  })
+}
+
+/** A host alone names a node only if no other node shares it. */
+function nodeAt(name: string, nodes: readonly DefinedNode[]): DefinedNode | undefined {
+  const address = name.replace(/^\w+:\/\/|\/$/g, '')
+  const found = nodes.filter(({ host, id, listen, shown }) =>
+    [id, host, ...Object.values(listen), ...Object.values(shown)].includes(address),
+  )
+  return found.length === 1 ? found[0] : undefined
+}
+
+function nodeNamed(id: string, nodes: readonly DefinedNode[]): DefinedNode {
+  const node = nodes.find((each) => each.id === id)
+  if (node === undefined) throw new Error(`there is no node ${id}`)
+  return node
+}
+
+function shown(value: unknown): string {
+  return readable(inspect(value, { breakLength: Infinity, depth: 2, maxArrayLength: 9, maxStringLength: 200 }))
+}
+
+function send<Value>(
+  { clock, definition, nodes, onMistake, signal }: MemberRequestsOptions,
+  name: keyof Members<unknown>,
+  via: Via,
+  request: (client: unknown, node: DefinedNode) => Value | Promise<Value>,
+): Promise<Response<Value>> {
+  const node = nodeNamed(via.node, nodes)
+  const client = Promise.resolve(node).then((each) => definition.connect(each))
+  let [isSent, isOver] = [false, false]
+  return new Promise((resolve) => {
+    const end = (response: Response<Value>): void => {
+      if (isOver) return
+      isOver = true
+      cancelTimeout()
+      signal.removeEventListener('abort', giveUp)
+      closeClient(definition, client)
+      resolve(response)
+    }
+    const giveUp = (): void => end({ type: isSent ? 'info' : 'fail', error: 'time-out' })
+    const cancelTimeout = clock.after(via.timeoutMs * 1000, giveUp)
+    signal.addEventListener('abort', giveUp)
+    const perform = async (): Promise<void> => {
+      const connected = await client
+      // A request that timed out while it was connecting counts as `fail`, so it must never be sent.
+      if (isOver) return
+      isSent = true
+      end({ type: 'ok', value: await request(connected, node) })
+    }
+    perform().catch((error: unknown) => {
+      if (error instanceof DefinitionError) onMistake(error.message)
+      // No response of a node can cause this error.
+      if (error instanceof ReferenceError) onMistake(`members.${name} threw ${describeThrown(error)}`)
+      end({ type: !isSent || isSurelyFailed(error, definition.retries) ? 'fail' : 'info', error: textOf(error) })
+    })
+  })
+}

@@ -1,0 +1,159 @@
+/** The part of `check-system` that removes one member, wipes it, and adds it again. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ChangeReply, Member, MembersControl, Via } from '../../cluster/members.ts'
+import { tailOf } from '../../cluster/processes/children.ts'
+import type { NodeId, System, SystemEvent } from '../../cluster/system.ts'
+
+/** Prints a line, and returns `works`. */
+type Say = (works: boolean, text: string) => boolean
+
+const requestMs = 5_000
+const retryMs = 200
+/** Longer than the leases of most leaders. */
+const isolationMs = 2_000
+
+class StepFailed extends Error {}
+
+/** Returns whether the node is a member again. Each step may take `limitMs`: etcd refuses changes in its first seconds. */
+export async function tryMembers(system: System, say: Say, limitMs = 30_000): Promise<boolean> {
+  const control = system.controls.members
+  if (control === undefined) return true
+  const node = system.nodes.findLast((each) => each !== system.leader?.())
+  if (node === undefined || system.nodes.length < 3) {
+    say(false, 'no member was removed, as that needs at least 3 nodes')
+    return true
+  }
+  const trial = new Trial(system, control, limitMs)
+  try {
+    const member = await trial.find(node)
+    say(true, `${node} was removed after ${await secondsOf(trial.remove(member))}`)
+    say(true, `${node} was wiped, added again, and was ready after ${await secondsOf(trial.add(node))}`)
+    if ((await trial.find(node)).id === member.id)
+      say(false, `${node} has the id ${member.id} again, so a late request to remove it can hit its successor`)
+    const stale = await trial.listsWithoutQuorum()
+    if (stale.length === 0) return true
+    const advice = 'A stale list can make a run wipe a member. Make a linearizable read first (in YAML: beforeList)'
+    return say(false, `${stale.join(', ')} listed the members while isolated. ${advice}`)
+  } catch (error) {
+    if (error instanceof StepFailed) return say(false, error.message)
+    throw error
+  } finally {
+    trial.close()
+  }
+}
+
+async function secondsOf(step: Promise<void>): Promise<string> {
+  const startMs = performance.now()
+  await step
+  return `${((performance.now() - startMs) / 1000).toFixed(1)} s`
+}
+
+class Trial {
+  readonly #system: System
+  readonly #control: MembersControl
+  readonly #limitMs: number
+  readonly #events: SystemEvent[] = []
+  /** What each node last responded in the present step. */
+  readonly #responses = new Map<string, string>()
+  readonly close: () => void
+
+  constructor(system: System, control: MembersControl, limitMs: number) {
+    this.#system = system
+    this.#control = control
+    this.#limitMs = limitMs
+    this.close = system.subscribe((event) => this.#events.push(event))
+  }
+
+  /** Waits until all nodes are voters, and returns the entry of one. */
+  find(node: NodeId): Promise<Member> {
+    const { nodes } = this.#system
+    return this.#repeat(`members.list did not show ${nodes.join(', ')} as voters`, nodes, async (via) => {
+      const voters = (await this.#list(via))?.filter(({ isLearner }) => !isLearner) ?? []
+      const isComplete = nodes.every((each) => voters.some((voter) => voter.node === each))
+      return isComplete ? voters.find((voter) => voter.node === node) : undefined
+    })
+  }
+
+  async remove(member: Member): Promise<void> {
+    const { node } = member
+    this.#control.mark(node, 'leaving', 'check-system')
+    await this.#change('remove', node, (via, done) => this.#control.remove(via, member, done))
+    this.#control.mark(node, 'removed', 'check-system')
+  }
+
+  async add(node: NodeId): Promise<void> {
+    const control = this.#control
+    await new Promise<void>((resolve) => control.wipe(node, resolve))
+    control.mark(node, 'wiped', 'check-system')
+    control.mark(node, 'joining', 'check-system')
+    control.join(node, await this.#change('add', node, (via, done) => control.add(via, node, done)))
+    const seen = this.#events.length
+    const isReady = () => this.#events.slice(seen).find((event) => event.type === 'node-ready' && event.node === node)
+    this.#system.controls.crash?.restart(node)
+    await this.#repeat(`${node} was added, but was not ready`, [node], async () => isReady()).catch((error: Error) => {
+      const log = tailOf(this.#system.logs()[node] ?? '')
+      throw new StepFailed(`${error.message}. Does \`start\` make it join? The end of its log:\n${log}`)
+    })
+    control.mark(node, 'member', 'check-system')
+  }
+
+  /** Isolates all nodes, and returns those that still list the members. */
+  async listsWithoutQuorum(): Promise<NodeId[]> {
+    const { controls, links, nodes } = this.#system
+    if (controls.links === undefined) return []
+    controls.links.cut(links)
+    await sleep(isolationMs)
+    const lists = await Promise.all(nodes.map((node) => this.#list({ node, timeoutMs: 1000 })))
+    controls.links.heal(links)
+    return nodes.filter((_node, at) => lists[at] !== undefined)
+  }
+
+  /** Sends the change to the other nodes until a list shows it, and returns that list. */
+  #change(
+    name: 'add' | 'remove',
+    node: NodeId,
+    send: (via: Via, done: (reply: ChangeReply) => void) => void,
+  ): Promise<readonly Member[]> {
+    const others = this.#system.nodes.filter((each) => each !== node)
+    let isAccepted = false
+    return this.#repeat(`members.${name} did not ${name} ${node}`, others, async (via) => {
+      const listed = await this.#list(via)
+      if (listed?.some((member) => member.node === node) === (name === 'add')) return listed
+      if (isAccepted) return undefined
+      const reply = await new Promise<ChangeReply>((resolve) => send(via, resolve))
+      isAccepted = reply.type === 'ok'
+      this.#responses.set(`${name} at ${via.node}`, reply.type === 'ok' ? 'ok' : reply.error)
+      return undefined
+    })
+  }
+
+  #list(via: Via): Promise<readonly Member[] | undefined> {
+    return new Promise((resolve) =>
+      this.#control.list(via, (listed, error = 'failed') => {
+        const names = listed?.map(({ isLearner, node }) => (isLearner ? `${node} (learner)` : node))
+        this.#responses.set(`list at ${via.node}`, names?.join(', ') ?? error)
+        resolve(listed)
+      }),
+    )
+  }
+
+  /** Tries one node after the other until `attempt` has a result. Throws a `StepFailed` that begins with `failure`. */
+  async #repeat<Result>(
+    failure: string,
+    nodes: readonly NodeId[],
+    attempt: (via: Via) => Promise<Result | undefined>,
+  ): Promise<Result> {
+    this.#responses.clear()
+    for (const endMs = performance.now() + this.#limitMs; performance.now() < endMs; await sleep(retryMs)) {
+      for (const node of nodes) {
+        const result = await attempt({ node, timeoutMs: requestMs })
+        const mistake = this.#events.find((event) => event.type === 'harness')
+        if (mistake) throw new StepFailed(mistake.what)
+        if (result !== undefined) return result
+      }
+    }
+    const responses = Array.from(this.#responses, ([request, response]) => `\n  ${request}: ${response}`)
+    throw new StepFailed(`${failure} within ${this.#limitMs / 1000} s${responses.join('')}`)
+  }
+}
