@@ -1,4 +1,4 @@
-import { type HttpClient, http } from '../clients/http.ts'
+import { type HttpClient, HttpError, http } from '../clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { externalSystem } from '../third-party/external-system.ts'
 import { compact } from './faults/etcd-compact.ts'
@@ -16,14 +16,15 @@ export const etcd = defineSystem({
     'snapshot-count': { summary: 'entries between snapshots (0: the default of etcd)', default: 0 },
   },
   ports: { client: 'clients', peer: 'peers' },
-  start: ({ all, id, listen, options, shown }) => [
+  start: ({ all, id, joins, listen, members, options, shown }) => [
     'etcd',
     ...['--name', id, '--data-dir', 'data', '--pre-vote'],
     ...['--heartbeat-interval', 50, '--election-timeout', 500],
     ...(options['snapshot-count'] ? ['--snapshot-count', Number(options['snapshot-count'])] : []),
     ...['--listen-client-urls', `http://${listen.client}`, '--advertise-client-urls', `http://${listen.client}`],
     ...['--listen-peer-urls', `http://${listen.peer}`, '--initial-advertise-peer-urls', `http://${shown.peer}`],
-    ...['--initial-cluster', all.map((node) => `${node.id}=http://${node.shown.peer}`).join(',')],
+    ...['--initial-cluster', (joins ? members : all).map((node) => `${node.id}=http://${node.shown.peer}`).join(',')],
+    ...(joins ? ['--initial-cluster-state', 'existing'] : []),
   ],
   ready: { http: 'client', path: '/health' },
   connect: ({ listen, options }) => ({
@@ -94,6 +95,22 @@ export const etcd = defineSystem({
     const { raftAppliedIndex } = await http.call('POST', '/v3/maintenance/status', {})
     return Number(raftAppliedIndex)
   },
+  members: {
+    async list({ http }) {
+      // A node lists the members that it has applied, even without a quorum. A linearizable read brings it up to date.
+      await http.call('POST', '/v3/kv/range', { key: encode('members') })
+      const { members }: { members: { ID: string; peerURLs: string[] }[] } = await http.call(
+        'POST',
+        '/v3/cluster/member/list',
+        {},
+      )
+      // A member has no name until it has started.
+      return members.map(({ ID, peerURLs: [node = ''] }) => ({ id: ID, node }))
+    },
+    add: ({ http }, { shown }) =>
+      http.call('POST', '/v3/cluster/member/add', { peerURLs: [`http://${shown.peer}`] }).catch(classifyChange),
+    remove: ({ http }, ID) => http.call('POST', '/v3/cluster/member/remove', { ID }).catch(classifyChange),
+  },
   // Version 3.4 logs plain text, and later versions log JSON.
   logEvents: {
     'snapshot-taken': /saved snapshot(?: at index |","snapshot-index":)(?<index>\d+)/,
@@ -109,6 +126,16 @@ export const etcd = defineSystem({
 })
 
 export const etcdSystem = externalSystem(etcd)
+
+/**
+ * etcd refuses a change that could cost the quorum, and counts a peer only after 5 s of contact. It does so before it
+ * proposes the change. The other two errors come from applying a change that has no effect.
+ */
+function classifyChange(error: unknown): never {
+  const refusals = /unhealthy cluster|not enough started members|member not found|Peer URLs already exists/
+  const [refusal] = (error instanceof HttpError && refusals.exec(error.body)) || []
+  throw refusal === undefined ? error : new SurelyFailed(refusal)
+}
 
 /** Reads all keys that begin with `BANK/`, at one revision. */
 async function readAccounts(http: HttpClient, bank: string, serializable = false) {

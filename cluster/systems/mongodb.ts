@@ -48,8 +48,7 @@ export const mongodb = defineSystem<Client>({
     const clients: MongoClient[] = []
     try {
       for (const node of nodes) clients.push(await open(node))
-      const members = nodes.map((node) => ({ _id: node.index, host: node.address, arbiterOnly: isArbiter(node) }))
-      const primary = await initiate(clients, members)
+      const primary = await initiate(clients, nodes.map(memberOf))
       await primary.db('test').createCollection('kv', { writeConcern: { w: 'majority' } })
     } finally {
       await Promise.all(clients.map((client) => client.close()))
@@ -104,6 +103,17 @@ export const mongodb = defineSystem<Client>({
     const { myState, term } = await mongo.db('admin').command({ replSetGetStatus: 1 })
     return myState === 1 && { term: Number(term) }
   },
+  members: {
+    async list({ kv, mongo }) {
+      // A deposed primary still returns its configuration, but cannot complete this read.
+      await kv.findOne({ _id: 'members' }, { readConcern: { level: 'linearizable' } })
+      const { commitmentStatus, config } = await configOf(mongo)
+      if (!commitmentStatus) throw new Error('the configuration is not committed yet')
+      return config.members.map(({ _id, host }: Document) => ({ id: _id, node: host }))
+    },
+    add: ({ mongo }, other) => reconfigure(mongo, (members) => [...members, memberOf(other)]),
+    remove: ({ mongo }, id) => reconfigure(mongo, (members) => members.filter(({ _id }) => String(_id) !== id)),
+  },
   isolation: ({ w }) =>
     w === 'majority'
       ? { level: 'snapshot-isolation', why: 'MongoDB promises it for the read concern snapshot with w=majority' }
@@ -129,6 +139,32 @@ export const mongodbSystem = externalSystem(mongodb)
 
 function isArbiter({ all, index, options }: DefinedNode): boolean {
   return options.arbiter === true && index === all.length - 1
+}
+
+/** Each generation of a node has its own id. */
+function memberOf(node: DefinedNode): Document {
+  return { _id: node.index + node.generation * node.all.length, host: node.address, arbiterOnly: isArbiter(node) }
+}
+
+/** Only a primary responds. */
+function configOf(mongo: MongoClient): Promise<Document> {
+  return mongo.db('admin').command({ replSetGetConfig: 1, commitmentStatus: true })
+}
+
+/** Errors from the validation of a configuration. For example, a primary cannot remove itself. */
+const invalidChanges = ['InvalidReplicaSetConfig', 'NewReplicaSetConfigurationIncompatible', 'NodeNotElectable']
+
+/** The version makes this a compare-and-set, so a late request cannot undo a later change. */
+async function reconfigure(mongo: MongoClient, change: (members: Document[]) => Document[]): Promise<void> {
+  const { config } = await configOf(mongo).catch((error: DriverError) => {
+    throw new SurelyFailed(isRefusal(error) ? 'not_leader' : String(error)) // No change was sent.
+  })
+  await mongo
+    .db('admin')
+    .command({ replSetReconfig: { ...config, version: config.version + 1, members: change(config.members) } })
+    .catch((error: { codeName?: string }) => {
+      throw invalidChanges.includes(error.codeName ?? '') ? new SurelyFailed(String(error)) : error
+    })
 }
 
 function checkOptions({ all, options: { arbiter, read, w } }: DefinedNode): void {
