@@ -52,6 +52,8 @@ export interface PeerMessage {
   readonly from: NodeId
   readonly to: NodeId
   readonly term: number
+  /** Where the sender listens, as `HOST:PORT`, if its peers were not started with that address. */
+  readonly replyTo?: string
 }
 
 /** Receives what happens on a node's network. A paused or dead node receives nothing. */
@@ -63,8 +65,11 @@ export interface NetworkListener {
 
 /** Messages between nodes. Each directed link keeps their order while its connection lasts, but may lose them. */
 export interface Network {
-  /** The message must not change any more. Operating errors are reported to the listener, never thrown. */
-  send(to: NodeId, message: PeerMessage): void
+  /**
+   * The message must not change any more. Operating errors are reported to the listener, never thrown. `address` is
+   * `HOST:PORT` of a peer that has joined since this node was set up.
+   */
+  send(to: NodeId, message: PeerMessage, address?: string): void
   listen(listener: NetworkListener): void
 }
 

@@ -11,6 +11,8 @@ export interface NodeSetup {
   readonly id: NodeId
   /** All nodes of the system, this one included, in a fixed order. */
   readonly nodes: readonly NodeId[]
+  /** The member id of a node that joins a running cluster. Missing for a founder, whose member id is its name. */
+  readonly joinsAs?: string
   /** The client address of each node, for redirects: `http://127.0.0.1:40001`. */
   readonly addresses: Readonly<Record<NodeId, string>>
   /** The system's own options, checked by the program. */

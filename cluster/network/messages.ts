@@ -20,6 +20,12 @@ export interface NetworkOptions {
   log(line: string): void
 }
 
+/** Reads `HOST:PORT`. */
+export function parseAddress(text: string): Address | undefined {
+  const [, host, port] = /^([^:@/\s]+):(\d{1,5})$/.exec(text) ?? []
+  return host === undefined || Number(port) > 65_535 ? undefined : { host, port: Number(port) }
+}
+
 /** A network that can be opened and closed. */
 export interface RealNetwork extends Network {
   /** Binds the port and passes it to `done`. Messages that arrive before `listen` is called are not lost. */
@@ -36,6 +42,8 @@ const maxUnsentBytes = 8 * 1024 * 1024
 export function realNetwork({ id, listen, log, peers }: NetworkOptions): RealNetwork {
   const incoming = new Set<Socket>()
   const outgoing = new Map<NodeId, Socket>()
+  /** The addresses that were given to `send`. They take precedence over `peers`. */
+  const learned = new Map<NodeId, string>()
   let listener: NetworkListener | undefined
 
   // Messages wait in the kernel until the node calls `listen`.
@@ -50,7 +58,7 @@ export function realNetwork({ id, listen, log, peers }: NetworkOptions): RealNet
     const onLine = (line: string): void => {
       if (socket.destroyed) return
       const message = parse(line)
-      if (message?.to === id && Object.hasOwn(peers, message.from)) return target.message(message.from, message)
+      if (message?.to === id && isFromPeer(message)) return target.message(message.from, message)
       log(`a connection was closed, as it carried something else than messages of peers: ${line.slice(0, 200)}`)
       socket.resetAndDestroy()
     }
@@ -59,9 +67,14 @@ export function realNetwork({ id, listen, log, peers }: NetworkOptions): RealNet
     socket.resume()
   }
 
+  function isFromPeer({ from, replyTo }: PeerMessage): boolean {
+    if (replyTo !== undefined) return typeof replyTo === 'string' && parseAddress(replyTo) !== undefined
+    return Object.hasOwn(peers, from) || learned.has(from)
+  }
+
   /** Does not repeat messages that a broken connection has lost. Raft sends entries and votes again if necessary. */
   function dial(to: NodeId): Socket {
-    const socket = connect({ ...(peers[to] ?? { port: 0 }), noDelay: true })
+    const socket = connect({ ...(parseAddress(learned.get(to) ?? '') ?? peers[to] ?? { port: 0 }), noDelay: true })
     let cause: Unreachable = 'reset'
     socket.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ECONNREFUSED') cause = 'refused'
@@ -78,7 +91,11 @@ export function realNetwork({ id, listen, log, peers }: NetworkOptions): RealNet
   }
 
   return {
-    send(to, message) {
+    send(to, message, address) {
+      if (address !== undefined && address !== learned.get(to)) {
+        learned.set(to, address)
+        outgoing.get(to)?.destroy() // It leads to the node's former address.
+      }
       const socket = outgoing.get(to) ?? dial(to)
       if (socket.writableLength > maxUnsentBytes) socket.destroy()
       else socket.write(`${JSON.stringify(message)}\n`)

@@ -37,6 +37,8 @@ export function describeMessage(message: Message): string {
       return `snapshot ${place(message.chunk)} chunk ${message.chunk.offset}${message.chunk.done ? ', the last' : ''}`
     case 'snapshot-reply':
       return `snapshot chunks ${message.received} commit ${message.match}`
+    case 'timeout-now':
+      return 'take over the leadership'
     default:
       return message satisfies never
   }

@@ -35,8 +35,56 @@ const begun: readonly Step[] = [
 /** n2 follows with the votes of n3 and its own. */
 const nextLeader: readonly Step[] = [vote('n2', 2, 'n2'), vote('n3', 2, 'n2'), leads('n2', 2, 2)]
 
+/** The node appends a configuration of term 1, and then obeys it. */
+const changes = (node: NodeId, index: number, voters: readonly string[], commit = 2): Step[] => [
+  [node, { type: 'append', index, terms: [[1, 1]], configurations: [{ index, voters }] }],
+  [node, { type: 'configuration', configuration: { index, voters }, commit }],
+]
+const withoutN1 = { index: 3, voters: ['n2', 'n3'] }
+const n1Leaves = [...changes('n1', 3, withoutN1.voters), ...changes('n2', 3, withoutN1.voters)]
+
 const cases: Record<InvariantName, readonly { breaks: string; steps: readonly Step[]; near: readonly Step[] }[]> = {
+  'configuration-in-force': [
+    {
+      breaks:
+        'n2 obeys the voters n2, n3 of index 3, although the newest configuration on its disk has the founding voters',
+      steps: [
+        ...n1Leaves,
+        append('n2', 3, [[2, 1]]),
+        ['n2', { type: 'configuration', configuration: withoutN1, commit: 2 }],
+      ],
+      near: [...n1Leaves, append('n2', 3, [[2, 1]]), ['n2', { type: 'configuration', commit: 2 }]],
+    },
+    {
+      breaks:
+        'n1 stored the voters n2, n3 of index 3 in its snapshot of index 2, where the cluster had the founding voters',
+      steps: [...n1Leaves, ['n1', { type: 'snapshot', index: 2, configuration: withoutN1 }]],
+      near: [...n1Leaves, ['n1', { type: 'snapshot', index: 2 }]],
+    },
+    {
+      breaks: 'n1, the leader of term 1, committed entry 3 although only n2 of the voters n2, n3 had it',
+      steps: [...n1Leaves, apply('n1', 3)],
+      near: [...n1Leaves, append('n3', 1, [[1, 3]]), apply('n1', 3)],
+    },
+  ],
+  'one-change-at-a-time': [
+    {
+      breaks: 'n1, the leader of term 1, changed the members at index 4 before the change at index 3 was committed',
+      steps: [...changes('n1', 3, ['n1', 'n2']), ...changes('n1', 4, ['n1'])],
+      near: [...changes('n1', 3, ['n1', 'n2']), ...changes('n1', 4, ['n1'], 3)],
+    },
+    {
+      breaks: 'n1, the leader of term 1, changed the members at index 3 before it had committed an entry of its term',
+      steps: changes('n1', 3, ['n1', 'n2'], 0),
+      near: changes('n2', 3, ['n1', 'n2'], 0),
+    },
+  ],
   'election-safety': [
+    {
+      breaks: 'n2 became leader of term 2 with 1 of the votes of n2, n3; it needed 2',
+      steps: [...n1Leaves, vote('n2', 2, 'n2'), vote('n1', 2, 'n2'), leads('n2', 2, 2)],
+      near: [...changes('n2', 3, ['n2']), vote('n2', 2, 'n2'), leads('n2', 2, 2)],
+    },
     {
       breaks: 'n1 and n2 both became leader of term 1',
       steps: [leads('n2', 1)],
@@ -154,6 +202,11 @@ const cases: Record<InvariantName, readonly { breaks: string; steps: readonly St
     },
   ],
   'term-went-back': [
+    {
+      breaks: 'n2 restarted in term 0, although it had term 1 on its disk',
+      steps: [start('n2')],
+      near: [['n2', { type: 'start', member: 'n2.1', voters: 3, term: 0, snapshot: { index: 0, term: 0 }, terms: [] }]],
+    },
     {
       breaks: 'n2 restarted in term 0, although it had term 1 on its disk',
       steps: [start('n2', 0, [[1, 2]])],

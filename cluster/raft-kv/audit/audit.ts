@@ -14,13 +14,20 @@ const checks = Object.entries(invariants) as [InvariantName, (typeof invariants)
 export class Audit {
   readonly #cluster = new AuditedCluster()
   readonly #readings = new Readings()
+  /** The member ids of the nodes that have joined, and the other way round. */
+  readonly #members = new Map<string, string>()
+  readonly #nodes = new Map<string, string>()
   #broken: BrokenInvariant | undefined
 
   observe(traced: TracedEvent): void {
     const { timeUs, node: id, event } = traced
+    if (event.type === 'start' && event.member !== undefined) {
+      this.#members.set(id, event.member)
+      this.#nodes.set(event.member, id)
+    }
     // What follows the first break may only be a consequence. Late votes still count for earlier elections.
     if (this.#broken && event.type !== 'vote' && event.type !== 'vote-received') return
-    const node = this.#cluster.node(id)
+    const node = this.#cluster.node(this.#members.get(id) ?? id)
     this.#readings.observe(this.#cluster, node, traced)
     for (const [name, check] of checks) {
       const broken = check(this.#cluster, node, event)
@@ -49,7 +56,8 @@ export class Audit {
     for (const election of this.#cluster.elections.values()) {
       const broken = electedWithoutMajority(this.#cluster, election)
       // An election without a majority comes before its consequences.
-      if (broken) return { name: 'election-safety', node: election.node, timeUs: election.timeUs, ...broken }
+      const node = this.#nodes.get(election.node) ?? election.node
+      if (broken) return { name: 'election-safety', node, timeUs: election.timeUs, ...broken }
     }
     return this.#broken
   }

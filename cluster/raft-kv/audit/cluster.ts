@@ -1,12 +1,15 @@
 /** What the audit knows of a cluster. Only the order of events within each node matters, not between nodes. */
 import type { NodeId } from '../raft/message.ts'
-import type { RaftEvent } from './events.ts'
+import type { RaftEvent, Voters } from './events.ts'
 import { TermLog } from './term-log.ts'
 
 export interface AuditedNode {
+  /** Its member id. A node that joins again after a wipe is another `AuditedNode`. */
   readonly id: NodeId
   /** Log, term and vote as on its disk. */
   log: TermLog
+  /** The configurations on its disk, oldest first, without the founding one. */
+  configurations: readonly Voters[]
   savedTerm: number
   vote: NodeId | undefined
   /** The term that it is in, which may not be on disk yet. */
@@ -23,13 +26,15 @@ export interface Election {
   readonly term: number
   /** As in the event `role`. */
   readonly voters: number | undefined
+  /** The configuration in force, unless it is the founding one. */
+  readonly configuration: Voters | undefined
   /** The leader's log when it was elected. */
   readonly log: TermLog
 }
 
 export class AuditedCluster {
   readonly nodes = new Map<NodeId, AuditedNode>()
-  /** The size of the cluster; 0 if it is not known. */
+  /** The number of founders; 0 if it is not known. */
   voters = 0
   /** The first leader of each term. */
   readonly elections = new Map<number, Election>()
@@ -52,6 +57,7 @@ export class AuditedCluster {
     const node = {
       id,
       log: new TermLog(),
+      configurations: [],
       savedTerm: 0,
       vote: undefined,
       term: 0,
@@ -79,7 +85,8 @@ export class AuditedCluster {
   observe(timeUs: number, node: AuditedNode, event: RaftEvent): void {
     switch (event.type) {
       case 'start':
-        this.voters = event.voters
+        if (event.member === undefined) this.voters = event.voters
+        node.configurations = event.configurations ?? []
         node.log = new TermLog(event.snapshot, event.terms)
         node.term = event.term
         node.isLeader = false
@@ -93,7 +100,14 @@ export class AuditedCluster {
         node.leadsFrom = node.isLeader ? event.commit : undefined
         if (node.isLeader) {
           const { term, voters } = event
-          this.#elected({ timeUs, node: node.id, term, voters, log: node.log.copy() })
+          this.#elected({
+            timeUs,
+            node: node.id,
+            term,
+            voters,
+            configuration: node.configurations.at(-1),
+            log: node.log.copy(),
+          })
         }
         return
       case 'vote':
@@ -107,7 +121,9 @@ export class AuditedCluster {
         return this.#apply(node, event.index)
       case 'install':
         node.log = new TermLog(event)
+        node.configurations = event.configuration ? [event.configuration] : []
         return this.#apply(node, event.index)
+      case 'configuration':
       case 'snapshot':
       case 'reveal':
       case 'refuse':
@@ -152,6 +168,12 @@ export class AuditedCluster {
       if (!this.firstEntries.has(first.term)) this.firstEntries.set(first.term, first)
     }
     node.log.write(index, terms)
+    if (event.configurations || index <= (node.configurations.at(-1)?.index ?? 0)) {
+      node.configurations = [
+        ...node.configurations.filter((each) => each.index < index),
+        ...(event.configurations ?? []),
+      ]
+    }
   }
 
   #apply(node: AuditedNode, index: number): void {

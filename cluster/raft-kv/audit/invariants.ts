@@ -5,6 +5,7 @@
 import type { NodeId } from '../raft/message.ts'
 import { type AuditedCluster, type AuditedNode, commandsIn, type Election } from './cluster.ts'
 import type { RaftEvent } from './events.ts'
+import { changedTooEarly, committedByTooFew, obeysAnother, storesAnother } from './membership.ts'
 
 /** How an event breaks an invariant. */
 export interface Break {
@@ -142,12 +143,26 @@ export const invariants = {
       sentence: `${id} acknowledged entry ${index} before it was on its disk, where the log ended at ${log.last}`,
     }
   },
+
+  /** Quorums are those of the newest configuration in a node's log or snapshot. Thesis 4.1. */
+  'configuration-in-force': (cluster, node, event) => {
+    if (event.type === 'configuration') return breakOf(node, obeysAnother(node, event), event.configuration?.index)
+    if (event.type === 'snapshot') return breakOf(node, storesAnother(node, event), event.index)
+    return event.type === 'apply' ? breakOf(node, committedByTooFew(cluster, node, event), event.index) : undefined
+  },
+
+  /** At most one change of the members is under way, over all terms. Thesis 4.1, with its correction of 2015. */
+  'one-change-at-a-time': (_cluster, node, event) =>
+    event.type === 'configuration'
+      ? breakOf(node, changedTooEarly(node, event), event.configuration?.index)
+      : undefined,
 } as const satisfies Record<string, Check>
 
 export type InvariantName = keyof typeof invariants
 
 /** A leader needs the votes of a majority: the second half of Election Safety, known only when all votes are. Raft 5.2. */
 export function electedWithoutMajority(cluster: AuditedCluster, election: Election): Break | undefined {
+  if (election.configuration !== undefined) return electedByTooFewOf(election.configuration.voters, cluster, election)
   const { node, term, voters = cluster.nodes.size < cluster.voters ? 0 : cluster.voters } = election
   if (voters === 0) return undefined // Some votes may be missing.
   const others = [...(cluster.votes.get(term) ?? [])].filter(([voter, vote]) => vote === node && voter !== node)
@@ -156,6 +171,26 @@ export function electedWithoutMajority(cluster: AuditedCluster, election: Electi
   if (votes >= needed) return undefined
   const sentence = `${node} became leader of term ${term} with ${votes} of ${voters} votes; it needed ${needed}`
   return { term, sentence }
+}
+
+/** After a change, only the votes of the voters in force count. The leader need not be one of them. Thesis 4.2.2. */
+function electedByTooFewOf(
+  voters: readonly NodeId[],
+  cluster: AuditedCluster,
+  { node, term }: Election,
+): Break | undefined {
+  // Without its trace, a voter may have voted for the leader.
+  const votes = voters.filter(
+    (voter) => voter === node || !cluster.nodes.has(voter) || cluster.votes.get(term)?.get(voter) === node,
+  )
+  const needed = Math.floor(voters.length / 2) + 1
+  if (votes.length >= needed) return undefined
+  const sentence = `${node} became leader of term ${term} with ${votes.length} of the votes of ${voters.join(', ')}; it needed ${needed}`
+  return { term, sentence }
+}
+
+function breakOf({ term }: AuditedNode, sentence: string | undefined, index: number | undefined): Break | undefined {
+  return sentence === undefined ? undefined : { term, ...(index === undefined ? {} : { index }), sentence }
 }
 
 function votedTwice(cluster: AuditedCluster, term: number, voter: NodeId, vote: NodeId | undefined): Break | undefined {

@@ -85,16 +85,29 @@ const isPosition = (value: unknown): boolean =>
   'term' in value &&
   [value.index, value.term].every(isNumber)
 
-/** The fields that each event must have. */
+const isVoters = (value: unknown): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  'index' in value &&
+  'voters' in value &&
+  isNumber(value.index) &&
+  Array.isArray(value.voters) &&
+  value.voters.every(isName)
+const configuration = (value: unknown): boolean => value === undefined || isVoters(value)
+const configurations = (value: unknown): boolean =>
+  value === undefined || (Array.isArray(value) && value.every(isVoters))
+
+/** The fields that each event must have, and the optional ones that are lists or objects. */
 const required: Readonly<Record<RaftEvent['type'], Readonly<Record<string, (value: unknown) => boolean>>>> = {
-  start: { voters: isNumber, term: isNumber, snapshot: isPosition, terms: isRuns },
+  start: { voters: isNumber, term: isNumber, snapshot: isPosition, terms: isRuns, configurations },
   role: { role: isName, term: isNumber },
   vote: { term: isNumber },
   'vote-received': { term: isNumber, from: isName },
-  append: { index: isNumber, terms: isRuns },
+  append: { index: isNumber, terms: isRuns, configurations },
+  configuration: { commit: isNumber, configuration },
   apply: { index: isNumber },
-  snapshot: { index: isNumber },
-  install: { index: isNumber, term: isNumber },
+  snapshot: { index: isNumber, configuration },
+  install: { index: isNumber, term: isNumber, configuration },
   reveal: { term: isNumber },
   refuse: { leader: isName, index: isNumber },
 }

@@ -1,11 +1,11 @@
 /**
  * The files of a node: the records of its log, which hold term, vote and entries, and its snapshots. A snapshot begins
- * with a record of its position, followed by one record for each chunk. It is written to a temporary file chunk by chunk,
+ * with a record of its position and configuration, followed by one record for each chunk. It is written to a temporary file chunk by chunk,
  * so that the node serves requests meanwhile.
  */
 import type { Disk, Done } from '../../env.ts'
 import { frame, type Parsed } from '../../records.ts'
-import type { Entry, HardState, LogPosition, NodeId, Snapshot, SnapshotChunk } from '../raft/message.ts'
+import type { Entry, HardState, NodeId, Snapshot, SnapshotChunk, SnapshotHead } from '../raft/message.ts'
 import { latestVersion, newerVersion, versionOfChunk } from './format.ts'
 
 export function encodeWalRecord(record: HardState | Entry): string {
@@ -64,12 +64,13 @@ export class SnapshotWriter {
 
   /** Writes and syncs a chunk. Offset 0 begins a new snapshot. The last chunk puts it in place of the file `snapshot`. */
   write(chunk: SnapshotChunk, done: (error?: Error, snapshot?: Snapshot) => void): void {
-    const { index, term, offset, data, done: isLast } = chunk
+    const { offset, data, done: isLast, ...position } = chunk
     const file = this.#file
     if (offset === 0) this.#chunks = []
     this.#chunks.push(data)
-    const snapshot = { index, term, chunks: this.#chunks }
-    const head = offset === 0 ? [JSON.stringify({ version: versionOfChunk(chunk), index, term })] : []
+    const snapshot = { ...position, chunks: this.#chunks }
+    const { index, term, configuration } = position
+    const head = offset === 0 ? [JSON.stringify({ version: versionOfChunk(chunk), index, term, configuration })] : []
     const steps: ((next: Done) => void)[] = [
       (next) => this.#disk.append(file, frame([...head, data]), next),
       (next) => this.#disk.sync({ file }, next),
@@ -87,14 +88,14 @@ export class SnapshotWriter {
 export function parseSnapshot({ records, validBytes }: Parsed, bytes: number): Snapshot | Error {
   const [head, ...chunks] = records
   if (head === undefined || validBytes < bytes) return new Error('snapshot: the file is damaged')
-  const { version: found = 0, index, term, payload }: Head = JSON.parse(head) // Written above and checked by checksum.
+  const { version: found = 0, payload, ...position }: Head = JSON.parse(head) // Written above and checked by checksum.
   if (found > latestVersion) return newerVersion('snapshot', found)
   if (payload !== undefined) chunks.push(payload)
-  return chunks.length === 0 ? new Error('snapshot: the file is damaged') : { index, term, chunks }
+  return chunks.length === 0 ? new Error('snapshot: the file is damaged') : { ...position, chunks }
 }
 
 /** Files of version 0 do not say their version. In the oldest, the first record also holds the state, as `payload`. */
-interface Head extends LogPosition {
+interface Head extends SnapshotHead {
   readonly version?: number
   readonly payload?: string
 }

@@ -15,8 +15,8 @@ export function versionOfEntry({ kind, payload }: Entry): number {
 }
 
 /** The first chunk of a snapshot has the version of the whole snapshot. */
-export function versionOfChunk({ data }: SnapshotChunk): number {
-  return isSessionChunk(data) ? 2 : 1
+export function versionOfChunk({ data, configuration }: SnapshotChunk): number {
+  return isSessionChunk(data) || configuration !== undefined ? 2 : 1
 }
 
 export function newerVersion(file: string, version: number): Error {

@@ -1,4 +1,4 @@
-/** Client requests without an answer yet: proposals and reads, each with a deadline in ticks. */
+/** Client requests without an answer yet: proposals, reads and transfers of leadership, each with a deadline in ticks. */
 import type { Answer, ApiAnswer } from '../../program-api.ts'
 
 interface Waiting {
@@ -11,7 +11,12 @@ interface WaitingProposal extends Waiting {
 }
 
 interface WaitingRead extends Waiting {
-  readonly key: string
+  /** Makes the response, once the read is confirmed. */
+  readonly read: () => ApiAnswer
+}
+
+interface WaitingTransfer extends Waiting {
+  readonly to: string
 }
 
 /** The answer to a request that certainly did not take effect. */
@@ -28,6 +33,7 @@ function perhapsDone(reason: string): ApiAnswer {
 export class Pending {
   #proposals = new Map<number, WaitingProposal>()
   #reads = new Map<number, WaitingRead>()
+  #transfers: WaitingTransfer[] = []
 
   get reads(): number {
     return this.#reads.size
@@ -64,6 +70,21 @@ export class Pending {
     return waiting
   }
 
+  addTransfer(waiting: WaitingTransfer): void {
+    this.#transfers.push(waiting)
+  }
+
+  /** Answers the transfers to the member that is now known to lead. */
+  confirmTransfers(leader: string | undefined): void {
+    if (this.#transfers.length > 0) this.#endTransfers(({ to }) => to === leader, { status: 200, body: { leader } })
+  }
+
+  #endTransfers(hasEnded: (waiting: WaitingTransfer) => boolean, answer: ApiAnswer): void {
+    const ended = this.#transfers.filter(hasEnded)
+    this.#transfers = this.#transfers.filter((waiting) => !hasEnded(waiting))
+    for (const waiting of ended) waiting.answer(answer)
+  }
+
   /** This node no longer leads. The next leader may keep the proposed entries or drop them. */
   loseProposals(): void {
     for (const waiting of this.#proposals.values()) waiting.answer(perhapsDone('leadership_lost'))
@@ -77,6 +98,7 @@ export class Pending {
       this.#proposals.delete(index)
       waiting.answer(perhapsDone('deadline'))
     }
+    if (this.#transfers.length > 0) this.#endTransfers((each) => each.deadlineTick <= tick, perhapsDone('deadline'))
     const expired: number[] = []
     for (const [id, waiting] of this.#reads) {
       if (waiting.deadlineTick > tick) break

@@ -11,16 +11,20 @@ import type { Answer, ApiAnswer, ApiRequest } from '../../program-api.ts'
 import { readOptions } from '../../settings.ts'
 import { bugs, rulesWith } from '../bugs/index.ts'
 import { steps } from '../bugs/steps.ts'
+import { type MemberRequest, routeMembers } from '../kv/member-routes.ts'
 import { readAnswer, route } from '../kv/routes.ts'
 import { routeSession } from '../kv/session-routes.ts'
 import { decodeSessionCommand, encodeSessionCommand, isSessionPayload } from '../kv/sessions.ts'
 import { decodeCommand, encodeCommand, KvStore } from '../kv/store.ts'
+import { decodeConfiguration } from '../raft/configuration.ts'
 import { maxApplied } from '../raft/log.ts'
-import type { Entry, LogPosition, Message, NodeId, SnapshotChunk } from '../raft/message.ts'
+import type { Entry, LogPosition, MemberId, Message, SnapshotChunk, SnapshotHead } from '../raft/message.ts'
 import { Raft } from '../raft/raft.ts'
 import type { Ready, ReadyRead, Role } from '../raft/ready.ts'
 import { rules } from '../raft/rules.ts'
+import { membersAnswer, refusalAnswer } from './member-answers.ts'
 import { type RaftKvOptions, raftKvOptions } from './options.ts'
+import { Peers } from './peers.ts'
 import { notDone, Pending } from './pending.ts'
 import { ProgressReporter } from './progress.ts'
 import { RaftTracer } from './raft-tracer.ts'
@@ -54,6 +58,7 @@ class RaftKvNode implements RunningNode {
   #progress: ProgressReporter
   #tracer: RaftTracer
   #raft: Raft | undefined
+  #peers: Peers | undefined
   #tick = 0
   #applied: LogPosition = { index: 0, term: 0 }
   #nextReadId = 1
@@ -92,15 +97,18 @@ class RaftKvNode implements RunningNode {
     for (const chunk of snapshot?.chunks ?? []) this.#store.load(chunk)
     this.#applied = { index: snapshot?.index ?? 0, term: snapshot?.term ?? 0 }
     this.#lastIndex = entries.at(-1)?.index ?? this.#applied.index
-    const { id, nodes } = this.#setup
+    const { id, nodes, joinsAs } = this.#setup
+    const restored = { hardState, snapshot: { ...this.#applied, configuration: snapshot?.configuration }, entries }
     this.#raft = new Raft(
-      { ...this.#options, id, voters: nodes },
-      { hardState, snapshot: this.#applied, entries },
+      { ...this.#options, id: joinsAs ?? id, voters: joinsAs === undefined ? nodes : [] },
+      restored,
       this.#env.random.fork('raft'),
       raftRules,
       () => this.#storage.snapshot,
     )
-    this.#tracer.started(this.#raft, nodes, { hardState, snapshot: this.#applied, entries })
+    const peers = new Peers(this.#env.network, this.#setup, this.#raft)
+    this.#peers = peers
+    this.#tracer.started(this.#raft, this.#setup, restored)
     if (droppedBytes > 0) this.#env.report({ type: 'wal-repaired', droppedBytes })
     const { term } = hardState
     this.#env.report({ type: 'recovered', term, commit: this.#applied.index, lastIndex: this.#lastIndex })
@@ -109,9 +117,9 @@ class RaftKvNode implements RunningNode {
         if (message.type === 'vote-reply' && message.pre && !message.granted) {
           this.#env.report({ type: 'pre-vote-refused', by: from })
         }
-        this.#input((raft) => raft.step(message))
+        this.#input((raft) => raft.step(peers.open(message)))
       },
-      unreachable: (to) => this.#input((raft) => raft.unreachable(to)),
+      unreachable: (to) => this.#input((raft) => raft.unreachable(peers.memberOn(to) ?? to)),
     })
   }
 
@@ -143,12 +151,18 @@ class RaftKvNode implements RunningNode {
       this.#propose(raft, encodeSessionCommand(inSession), answer)
       return this.#processReadies()
     }
+    const aboutMembers = routeMembers(request, this.#setup.nodes)
+    if (aboutMembers) {
+      if ('status' in aboutMembers) return answer(aboutMembers)
+      this.#serveMembers(raft, aboutMembers, answer)
+      return this.#processReadies()
+    }
     const target = route(request)
     switch (target.to) {
       case 'refused':
         return answer(target.answer)
       case 'status':
-        return answer({ status: 200, body: { ...raft.status(), applied: this.#applied.index } })
+        return answer({ status: 200, body: this.#status(raft) })
       case 'kv':
         this.#serve(raft, target.request, answer)
         return this.#processReadies()
@@ -159,19 +173,33 @@ class RaftKvNode implements RunningNode {
 
   #serve(raft: Raft, request: KvRequest, client: Answer): void {
     const answer = this.#steps.answerFor(request, client, { role: raft.role, store: this.#store })
-    if (request.f === 'read') {
-      if (this.#pending.reads >= maxPendingReads) return answer(notDone('overloaded'))
-      const id = this.#nextReadId++
-      if (!raft.readIndex(id)) return answer(this.#notLeader(raft.leader))
-      return this.#pending.addRead(id, { key: request.key, answer, deadlineTick: this.#deadlineTick() })
-    }
-    this.#propose(raft, encodeCommand(request), answer)
+    if (request.f === 'read') this.#read(raft, () => readAnswer(this.#store, request.key), answer)
+    else this.#propose(raft, encodeCommand(request), answer)
+  }
+
+  #serveMembers(raft: Raft, request: MemberRequest, answer: Answer): void {
+    if (request.type === 'list') return this.#read(raft, () => membersAnswer(raft.committedConfiguration), answer)
+    const id = request.type === 'transfer' ? request.to : request.type === 'add' ? request.member.id : request.id
+    const result = request.type === 'transfer' ? raft.transfer(id) : raft.change(request)
+    if (result === 'not_leader') return answer(this.#notLeader(raft.leader))
+    if (typeof result === 'string') return answer(refusalAnswer(result, id, raft.configuration))
+    if (result)
+      return this.#pending.addProposal(result.index, { term: result.term, answer, deadlineTick: this.#deadlineTick() })
+    // The leader gives a transfer up after one election time-out, and the election may take another.
+    this.#pending.addTransfer({ to: id, answer, deadlineTick: this.#tick + 2 * this.#options.electionTicks })
+  }
+
+  #read(raft: Raft, read: () => ApiAnswer, answer: Answer): void {
+    if (this.#pending.reads >= maxPendingReads) return answer(notDone('overloaded'))
+    const id = this.#nextReadId++
+    if (!raft.readIndex(id)) return answer(this.#notLeader(raft.leader))
+    this.#pending.addRead(id, { read, answer, deadlineTick: this.#deadlineTick() })
   }
 
   #propose(raft: Raft, payload: string, answer: Answer): void {
     const proposed = raft.propose(payload)
     if (proposed === 'not_leader') return answer(this.#notLeader(raft.leader))
-    if (proposed === 'overloaded') return answer(notDone('overloaded'))
+    if (typeof proposed === 'string') return answer(notDone(proposed))
     this.#pending.addProposal(proposed.index, { term: proposed.term, answer, deadlineTick: this.#deadlineTick() })
   }
 
@@ -179,11 +207,16 @@ class RaftKvNode implements RunningNode {
     return this.#tick + Math.ceil(this.#options.requestTimeoutMs / this.#options.tickMs)
   }
 
-  #notLeader(leader: NodeId | undefined): ApiAnswer {
+  /** Clients know nodes, so `leader` names one. `members` are those in force here, committed or not. */
+  #status(raft: Raft): ApiAnswer['body'] {
+    const leader = raft.leader && this.#peers?.nodeOf(raft.leader)
+    return { ...raft.status(), leader, applied: this.#applied.index, members: raft.configuration.members }
+  }
+
+  #notLeader(member: MemberId | undefined): ApiAnswer {
+    const leader = member && this.#peers?.nodeOf(member)
     const known =
-      leader === undefined || leader === this.#setup.id
-        ? {}
-        : { leader, address: this.#setup.addresses[leader] ?? null }
+      !member || leader === this.#setup.id ? {} : { leader, address: this.#peers?.addressOf(member) ?? null }
     return { status: 409, body: { error: 'not_leader', ...known, message: 'send the request to the leader' } }
   }
 
@@ -192,6 +225,7 @@ class RaftKvNode implements RunningNode {
     const raft = this.#raft
     if (!raft) return
     this.#tracer.roleMayHaveChanged()
+    this.#pending.confirmTransfers(raft.leader)
     if (this.#isWriting) return
     for (let next = raft.ready(); next; next = raft.ready()) {
       const ready = this.#steps.work(next)
@@ -254,6 +288,7 @@ class RaftKvNode implements RunningNode {
     this.#applied = { index: entry.index, term: entry.term }
     const answer = this.#pending.takeProposal(entry.index, entry.term)
     if (entry.kind === 'noop') return
+    if (entry.kind === 'configuration') return answer?.(membersAnswer(decodeConfiguration(entry)))
     const result = this.#execute(entry)
     answer?.(result)
   }
@@ -276,7 +311,7 @@ class RaftKvNode implements RunningNode {
       }
       const waiting = this.#pending.takeRead(read.id)
       if (!waiting) continue // The deadline of the read has passed.
-      waiting.answer(readAnswer(this.#store, waiting.key))
+      waiting.answer(waiting.read())
     }
     this.#waitingReads = stillWaiting
   }
@@ -286,9 +321,13 @@ class RaftKvNode implements RunningNode {
     this.#tracer.sending(messages)
     for (const message of messages) {
       if (message.type === 'snapshot-request' && message.chunk.offset === 0) {
-        this.#env.report({ type: 'snapshot-sent', to: message.to, index: message.chunk.index })
+        this.#env.report({
+          type: 'snapshot-sent',
+          to: this.#peers?.nodeOf(message.to) ?? message.to,
+          index: message.chunk.index,
+        })
       }
-      this.#env.network.send(message.to, message)
+      this.#peers?.send(message)
       this.#env.crashPoint('after-send') // A crash here leaves the remaining peers without their messages.
     }
   }
@@ -305,7 +344,7 @@ class RaftKvNode implements RunningNode {
   #continueSnapshot(raft: Raft): boolean {
     if (!this.#snapshot && this.#isSnapshotDue()) {
       this.#env.crashPoint('before-snapshot')
-      const position = this.#steps.snapshotPosition(this.#applied)
+      const position = { ...this.#steps.snapshotPosition(this.#applied), configuration: raft.snapshotConfiguration }
       this.#tracer.snapshot(position)
       this.#snapshot = { position, offset: 0, chunks: this.#store.snapshot(this.#options.snapshotChunk) }
     }
@@ -337,7 +376,7 @@ class RaftKvNode implements RunningNode {
 }
 
 interface SnapshotInProgress {
-  readonly position: LogPosition
+  readonly position: SnapshotHead
   readonly chunks: ReturnType<KvStore['snapshot']>
   /** Number of chunks that were written. */
   offset: number

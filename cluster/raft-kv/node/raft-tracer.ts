@@ -4,10 +4,12 @@
  */
 import { crc32 } from 'node:zlib'
 import type { Env } from '../../env.ts'
-import type { RaftEvent, TermRuns } from '../audit/events.ts'
+import type { NodeSetup } from '../../program.ts'
+import type { RaftEvent, TermRuns, Voters } from '../audit/events.ts'
+import { configurationsIn, votersOf } from '../raft/configuration.ts'
 import { isAboutNextTerm } from '../raft/election.ts'
 import { maxApplied } from '../raft/log.ts'
-import type { Entry, HardState, LogPosition, Message, NodeId } from '../raft/message.ts'
+import type { Configuration, Entry, HardState, Message, NodeId, SnapshotHead } from '../raft/message.ts'
 import type { Raft } from '../raft/raft.ts'
 import type { Ready, Restored, Role } from '../raft/ready.ts'
 
@@ -19,19 +21,26 @@ export class RaftTracer {
   #last = 0
   #role: Role = 'follower'
   #term = 0
+  /** The configuration that was in force at the last write. */
+  #configuration: Configuration | undefined
 
   constructor(env: Env) {
     this.#env = env
   }
 
-  started(raft: Raft, voters: readonly NodeId[], { hardState, snapshot, entries }: Restored): void {
+  started(raft: Raft, { nodes, joinsAs }: NodeSetup, { hardState, snapshot, entries }: Restored): void {
     this.#raft = raft
     this.#saved = hardState
     this.#term = hardState.term
     this.#last = entries.at(-1)?.index ?? snapshot.index
     const { index, term } = snapshot
     const terms = runsOf(entries)
-    this.#env.trace([{ type: 'start', voters: voters.length, ...hardState, snapshot: { index, term }, terms }])
+    this.#configuration = raft.configuration
+    const member = joinsAs === undefined ? {} : { member: joinsAs }
+    const stored = listed([...(snapshot.configuration ? [snapshot.configuration] : []), ...configurationsIn(entries)])
+    this.#env.trace([
+      { type: 'start', voters: nodes.length, ...hardState, snapshot: { index, term }, terms, ...member, ...stored },
+    ])
   }
 
   /** Must be called after each input, as a node may lead only for a moment. */
@@ -39,14 +48,17 @@ export class RaftTracer {
     if (!this.#raft) return
     const { role, term } = this.#raft
     if (role === this.#role && term === this.#term) return
+    // The only voter elects itself before its term and log are on disk. A crash can undo that election unnoticed.
+    if (role === 'leader' && term > this.#saved.term && this.#raft.configuration.index > 0) return
     this.#role = role
     this.#term = term
     this.#env.trace([{ type: 'role', role, term, commit: this.#raft.status().commit }])
   }
 
   /** The changes of a Ready are on disk. */
-  saved({ hardState, entries, chunk, committed, sendAfterSync }: Ready): void {
+  saved({ hardState, entries, chunk, committed, sendAfterSync, configuration }: Ready): void {
     const events: RaftEvent[] = []
+    const isLogReplaced = chunk?.done || (entries[0]?.index ?? Number.POSITIVE_INFINITY) <= this.#last
     for (const message of sendAfterSync) {
       // Without a conflict, the refusal is about the term of the request.
       if (message.type === 'append-reply' && !message.ok && message.conflict.index > 0) {
@@ -59,13 +71,24 @@ export class RaftTracer {
     }
     if (chunk?.done) {
       this.#last = chunk.index
-      events.push({ type: 'install', index: chunk.index, term: chunk.term })
+      events.push({ type: 'install', index: chunk.index, term: chunk.term, ...named(chunk.configuration) })
     }
     const first = entries[0]
     if (first) {
       this.#last = first.index + entries.length - 1
       const sums = entries.map(({ payload }) => crc32(payload))
-      events.push({ type: 'append', index: first.index, terms: runsOf(entries), sums })
+      events.push({
+        type: 'append',
+        index: first.index,
+        terms: runsOf(entries),
+        sums,
+        ...listed(configurationsIn(entries)),
+      })
+    }
+    if (configuration !== this.#configuration || (isLogReplaced && configuration.index > 0)) {
+      this.#configuration = configuration
+      const inForce = named(configuration.index > 0 ? configuration : undefined)
+      events.push({ type: 'configuration', ...inForce, commit: this.#raft?.status().commit ?? 0 })
     }
     const applied = committed.at(-1)
     // After a restart, a long log is applied in several steps.
@@ -87,9 +110,21 @@ export class RaftTracer {
     }
   }
 
-  snapshot({ index }: LogPosition): void {
-    this.#env.trace([{ type: 'snapshot', index }])
+  snapshot({ index, configuration }: SnapshotHead): void {
+    this.#env.trace([{ type: 'snapshot', index, ...named(configuration) }])
   }
+}
+
+function votersIn(configuration: Configuration): Voters {
+  return { index: configuration.index, voters: votersOf(configuration) }
+}
+
+function named(configuration: Configuration | undefined): { readonly configuration?: Voters } {
+  return configuration === undefined ? {} : { configuration: votersIn(configuration) }
+}
+
+function listed(configurations: readonly Configuration[]): { readonly configurations?: readonly Voters[] } {
+  return configurations.length === 0 ? {} : { configurations: configurations.map(votersIn) }
 }
 
 interface Revealed {

@@ -1,20 +1,29 @@
 /** The follower's side of AppendEntries and InstallSnapshot. Raft sections 5.3 and 7. */
 import assert from 'node:assert/strict'
 import type { Log } from './log.ts'
+import type { Membership } from './membership.ts'
 import type { AppendRequest, Entry, LogPosition, SnapshotChunk } from './message.ts'
 import type { Refusal, Rules } from './rules.ts'
+
+/** The parts of a node that a leader's requests change. */
+export interface FollowerParts {
+  readonly log: Log
+  readonly membership: Membership
+  readonly rules: Rules
+}
 
 export type Accepted =
   | { readonly ok: true; readonly match: number; readonly truncated: number }
   | ({ readonly ok: false } & Refusal)
 
 /** Adds a request's entries to the log and adopts its commit index, or returns where the two logs differ. */
-export function acceptAppend(log: Log, rules: Rules, { prev, entries, commit }: AppendRequest): Accepted {
+export function acceptAppend(parts: FollowerParts, { prev, entries, commit }: AppendRequest): Accepted {
+  const { log, rules } = parts
   // Compacted entries need no check: they are committed, so every later leader has them (Leader Completeness).
   if (prev.index >= log.base.index && !rules.matchesPrev(log.termAt(prev.index), prev)) {
     return { ok: false, refused: prev.index, conflict: conflictAt(log, prev.index) }
   }
-  const truncated = acceptEntries(log, rules, entries)
+  const truncated = acceptEntries(parts, entries)
   const verified = prev.index + entries.length
   log.commitTo(rules.followerCommit(commit, verified))
   return { ok: true, match: rules.acknowledged(verified, log.lastIndex), truncated }
@@ -31,7 +40,8 @@ export interface Incoming {
  * Takes the next chunk of a snapshot, and installs the snapshot in the log with the last one. Returns the same `incoming`
  * if the chunk is not needed. Raft figure 13.
  */
-export function acceptChunk(log: Log, rules: Rules, incoming: Incoming, term: number, chunk: SnapshotChunk): Incoming {
+export function acceptChunk(parts: FollowerParts, incoming: Incoming, term: number, chunk: SnapshotChunk): Incoming {
+  const { log, membership, rules } = parts
   const { index, offset } = chunk
   if (!rules.snapshotIsNewer(index, log.commit)) return incoming
   if (log.termAt(index) === chunk.term) {
@@ -40,7 +50,10 @@ export function acceptChunk(log: Log, rules: Rules, incoming: Incoming, term: nu
     return incoming
   }
   if (offset !== receivedOf(incoming, term, index)) return incoming
-  if (chunk.done) log.reset(chunk)
+  if (chunk.done) {
+    log.reset(chunk)
+    membership.installed(chunk)
+  }
   return { term, index, received: offset + 1 }
 }
 
@@ -50,7 +63,7 @@ export function receivedOf(incoming: Incoming, term: number, index: number): num
 }
 
 /** Returns the number of entries that were replaced. */
-function acceptEntries(log: Log, rules: Rules, sent: readonly Entry[]): number {
+function acceptEntries({ log, membership, rules }: FollowerParts, sent: readonly Entry[]): number {
   const entries = rules.withoutGap(log.lastIndex, sent)
   const at = entries.findIndex((entry) => !isHeld(log, rules, entry))
   const first = entries[at]
@@ -59,8 +72,11 @@ function acceptEntries(log: Log, rules: Rules, sent: readonly Entry[]): number {
   if (truncated > 0) {
     assert(rules.mayTruncate(first.index, log.commit), `entry ${first.index} is committed and cannot be replaced`)
     log.truncate(first.index)
+    membership.truncated(first.index)
   }
-  log.append(entries.slice(at))
+  const added = entries.slice(at)
+  log.append(added)
+  membership.appended(added)
   return truncated
 }
 

@@ -1,10 +1,15 @@
 /**
- * A leader's work during one term: replicating entries, committing them, and confirming that it still leads. Raft
- * sections 5.3, 5.4 and 7, thesis sections 6.2 and 6.4. Each term has a new object, so that no older state remains.
+ * A leader's work during one term: replicating entries, committing them, confirming that it still leads, changing
+ * the members and handing over. Raft sections 5.3, 5.4 and 7, thesis sections 3.10, 4, 6.2 and 6.4. Each term has a
+ * new object, so that no older state remains.
  */
+import { type Change, encodeChange, type InvalidChange, isVoter, memberOf, whyInvalid } from './configuration.ts'
+import { Followers } from './followers.ts'
 import type { Log } from './log.ts'
-import type { AppendReply, LogPosition, Message, NodeId, Snapshot, SnapshotReply } from './message.ts'
-import { Progress } from './progress.ts'
+import type { Membership } from './membership.ts'
+import type { AppendReply, Entry, LogPosition, MemberId, Message, Snapshot, SnapshotReply } from './message.ts'
+import type { Progress } from './progress.ts'
+import { Reads } from './reads.ts'
 import type { RaftOptions, ReadyRead } from './ready.ts'
 import type { Rules } from './rules.ts'
 
@@ -14,19 +19,22 @@ const maxPayloadPerAppend = 1_000_000
 /** The parts of a node that its leadership works with. */
 export interface LeadershipParts {
   readonly options: RaftOptions
-  readonly peers: readonly NodeId[]
+  readonly membership: Membership
   readonly log: Log
   readonly rules: Rules
   readonly newestSnapshot: () => Snapshot | undefined
   readonly send: (message: Message) => void
 }
 
+/** Why a leader makes no change. Only the reasons beside `InvalidChange` pass with time. */
+export type ChangeRefusal = InvalidChange | 'transfer_in_progress' | 'change_in_progress' | 'leader_not_ready'
+
+export type TransferRefusal = 'no_such_member' | 'is_learner' | 'transfer_in_progress'
+
 export class Leadership {
   readonly #parts: LeadershipParts
   readonly #term: number
-  readonly #progress: ReadonlyMap<NodeId, Progress>
-  /** The values of `#progress`, in the order of the peers. */
-  readonly #followers: readonly Progress[]
+  readonly #followers: Followers
   readonly #reads = new Reads()
   /** Last index of the log when this term began. */
   readonly #lastIndexBefore: number
@@ -35,20 +43,34 @@ export class Leadership {
   #isHeartbeatDue = true
   #heartbeatElapsed = 0
   #quorumElapsed = 0
+  #hasQuorum = true
+  /** The voter that is to lead next, and whether it was told since the last tick. */
+  #transfer: { readonly to: MemberId; ticks: number; isTold: boolean } | undefined
 
   constructor(parts: LeadershipParts, term: number) {
     this.#parts = parts
     this.#term = term
-    this.#followers = parts.peers.map((peer) => new Progress(peer, parts.log.lastIndex + 1))
-    this.#progress = new Map(this.#followers.map((progress) => [progress.peer, progress]))
+    this.#followers = new Followers(parts.options.id, parts.rules)
+    this.#followers.configure(parts.membership.current, parts.log.lastIndex + 1)
     this.#lastIndexBefore = parts.log.lastIndex
     this.#append('noop', '')
   }
 
-  get match(): Readonly<Record<NodeId, number>> {
+  get match(): Readonly<Record<MemberId, number>> {
+    const { log, membership } = this.#parts
     return Object.fromEntries(
-      this.#parts.options.voters.map((voter) => [voter, this.#progress.get(voter)?.match ?? this.#parts.log.synced]),
+      membership.current.members.map(({ id }) => [id, this.#followers.get(id)?.match ?? log.synced]),
     )
+  }
+
+  /** Whether a quorum has answered in the last election time-out that has ended. */
+  get hasQuorum(): boolean {
+    return this.#hasQuorum
+  }
+
+  /** During a transfer the log must not grow, or the successor might never have all of it. */
+  get isTransferring(): boolean {
+    return this.#transfer !== undefined
   }
 
   /** Number of uncommitted entries of this term. Older ones do not count, as only a new entry can commit them. */
@@ -61,6 +83,31 @@ export class Leadership {
     return this.#append('command', payload)
   }
 
+  /** Appends the new configuration, which is in force at once. */
+  change(change: Change): LogPosition | ChangeRefusal {
+    const { log, membership, rules } = this.#parts
+    if (this.isTransferring) return 'transfer_in_progress'
+    if (!rules.mayChangeInTerm(log.termAt(log.commit), this.#term)) return 'leader_not_ready'
+    if (!rules.previousChangeIsDone(membership.current.index, log.commit)) return 'change_in_progress'
+    const invalid = whyInvalid(membership.current, change)
+    if (invalid !== undefined) return invalid
+    const position = this.#append('configuration', encodeChange(membership.current, change))
+    membership.appended(log.slice(position.index, 1))
+    this.#followers.configure(membership.current, position.index)
+    return position
+  }
+
+  /** Begins to hand the leadership to a voter. The attempt ends after an election time-out. */
+  transfer(to: MemberId): TransferRefusal | undefined {
+    const { membership, options } = this.#parts
+    const member = memberOf(membership.current, to)
+    if (member === undefined) return 'no_such_member'
+    if (member.isLearner) return 'is_learner'
+    if (this.#transfer !== undefined) return this.#transfer.to === to ? undefined : 'transfer_in_progress'
+    if (to !== options.id) this.#transfer = { to, ticks: 0, isTold: false }
+    return undefined
+  }
+
   read(id: number): void {
     const { log, rules } = this.#parts
     this.#reads.add({ id, round: rules.readNeedsQuorum() ? this.#round + 1 : 0, index: undefined })
@@ -71,19 +118,33 @@ export class Leadership {
     this.#reads.forget(ids)
   }
 
-  /** One unit of time has passed. Returns false if no quorum has answered for an election time-out. */
+  /** One unit of time has passed. Returns false if this node is removed, or no quorum has answered for too long. */
   tick(): boolean {
-    const { options } = this.#parts
-    for (const progress of this.#followers) progress.tick(2 * options.electionTicks)
+    const { log, membership, options, rules } = this.#parts
+    if (!rules.mayKeepLeading(isVoter(membership.current, options.id), membership.current.index, log.applied)) {
+      // This spares the others an election time-out.
+      const successor = this.#followers.furthestVoter()
+      if (successor !== undefined) this.#sendTimeoutNow(successor)
+      return false
+    }
+    if (this.#transfer !== undefined) {
+      this.#transfer.isTold = false // The message may have been lost.
+      if (++this.#transfer.ticks >= options.electionTicks) this.#transfer = undefined
+    }
+    for (const progress of this.#followers.all) progress.tick(2 * options.electionTicks)
+    // If a promotion is refused, the learner's next round leads to another attempt.
+    const goal = { index: log.lastIndex, heartbeat: this.#round }
+    for (const id of this.#followers.tickLearners(goal, options.electionTicks)) this.change({ type: 'promote', id })
     if (++this.#heartbeatElapsed >= options.heartbeatTicks) this.#isHeartbeatDue = true
     if (++this.#quorumElapsed < options.electionTicks) return true
     this.#quorumElapsed = 0
-    return !options.checkQuorum || this.#isQuorumActive()
+    this.#hasQuorum = this.#followers.takeActiveQuorum()
+    return !options.checkQuorum || this.#hasQuorum
   }
 
   onAppendReply(reply: AppendReply): void {
     const { log, rules } = this.#parts
-    const progress = this.#progress.get(reply.from)
+    const progress = this.#followers.get(reply.from)
     if (progress === undefined) return
     progress.answered(reply.round)
     if (reply.ok) {
@@ -95,22 +156,21 @@ export class Leadership {
   }
 
   onSnapshotReply(reply: SnapshotReply): void {
-    const progress = this.#progress.get(reply.from)
+    const progress = this.#followers.get(reply.from)
     if (progress === undefined) return
     progress.answered(reply.round)
     progress.receivedChunks(reply.index, reply.received)
     this.#acknowledged(progress, reply.match)
   }
 
-  unreachable(peer: NodeId): void {
-    this.#progress.get(peer)?.lost()
+  unreachable(peer: MemberId): void {
+    this.#followers.get(peer)?.lost()
   }
 
   /** Commits what a quorum has on disk. The leader counts only what it has synced itself. Raft 5.3, 5.4.2. */
   commit(): void {
-    const { log, options, rules } = this.#parts
-    const quorum = rules.commitQuorum(options.voters.length)
-    const index = this.#reachedBy(quorum, log.synced, (progress) => progress.match)
+    const { log, rules } = this.#parts
+    const index = this.#followers.replicated(log.synced)
     if (index <= log.commit || !rules.mayCommit(log.termAt(index), this.#term)) return
     log.commitTo(index)
     if (this.#mayRead()) this.#reads.commitIsKnown(log.commit)
@@ -118,7 +178,7 @@ export class Leadership {
 
   /** Removes and returns the reads that may now be answered. */
   takeReads(): readonly ReadyRead[] {
-    return this.#reads.hasPending ? this.#reads.take(this.#confirmedRound()) : []
+    return this.#reads.hasPending ? this.#reads.take(this.#followers.confirmed(this.#round)) : []
   }
 
   /** Ends this leadership. Returns the ids of the reads that it can no longer answer. */
@@ -128,7 +188,8 @@ export class Leadership {
 
   /** Sends what is due. Runs once per Ready, so that proposals and reads that arrived together share messages. */
   flush(): void {
-    if (this.#reads.needsRoundAfter(this.#round) && this.#confirmedRound() === this.#round) this.#isHeartbeatDue = true
+    if (this.#reads.needsRoundAfter(this.#round) && this.#followers.confirmed(this.#round) === this.#round)
+      this.#isHeartbeatDue = true
     const isHeartbeatDue = this.#isHeartbeatDue
     if (isHeartbeatDue) {
       this.#isHeartbeatDue = false
@@ -136,14 +197,28 @@ export class Leadership {
       this.#round++
     }
     // Requests with entries carry the round as well, so their receivers need no heartbeat.
-    if (isHeartbeatDue) this.#heartbeat(this.#followers.filter((progress) => !this.#replicate(progress)))
-    else for (const progress of this.#followers) this.#replicate(progress)
+    if (isHeartbeatDue) this.#heartbeat(this.#followers.all.filter((progress) => !this.#replicate(progress)))
+    else for (const progress of this.#followers.all) this.#replicate(progress)
+    this.#handOver()
   }
 
-  #append(kind: 'noop' | 'command', payload: string): LogPosition {
+  #handOver(): void {
+    const transfer = this.#transfer
+    if (transfer === undefined || transfer.isTold) return
+    const { log, rules } = this.#parts
+    transfer.isTold = rules.mayHandOver(this.#followers.get(transfer.to)?.match ?? 0, log.lastIndex)
+    if (transfer.isTold) this.#sendTimeoutNow(transfer.to)
+  }
+
+  #sendTimeoutNow(to: MemberId): void {
+    const { options, send } = this.#parts
+    send({ type: 'timeout-now', from: options.id, to, term: this.#term })
+  }
+
+  #append(kind: Entry['kind'], payload: string): LogPosition {
     const { log, options } = this.#parts
     const entry = { index: log.lastIndex + 1, term: this.#term, kind, payload }
-    if (kind === 'command' || options.noopOnElection) log.append([entry])
+    if (kind !== 'noop' || options.noopOnElection) log.append([entry])
     return { index: entry.index, term: entry.term }
   }
 
@@ -185,7 +260,7 @@ export class Leadership {
     return hasSent
   }
 
-  #sendAppend(to: NodeId, prev: LogPosition, entries: ReturnType<Log['slice']>): void {
+  #sendAppend(to: MemberId, prev: LogPosition, entries: ReturnType<Log['slice']>): void {
     const { log, options, send } = this.#parts
     const { commit } = log
     send({ type: 'append-request', from: options.id, to, term: this.#term, prev, entries, commit, round: this.#round })
@@ -197,8 +272,8 @@ export class Leadership {
     const snapshot = newestSnapshot()
     // A snapshot that ends before the log begins would leave a gap.
     if (snapshot === undefined || snapshot.index < log.base.index) return
-    const { index, term, chunks } = snapshot
-    const offset = progress.nextChunk(index)
+    const { chunks, ...head } = snapshot
+    const offset = progress.nextChunk(head.index)
     const data = chunks[offset]
     if (data === undefined) return
     send({
@@ -206,7 +281,7 @@ export class Leadership {
       from: options.id,
       to: progress.peer,
       term: this.#term,
-      chunk: { index, term, offset, data, done: offset === chunks.length - 1 },
+      chunk: { ...head, offset, data, done: offset === chunks.length - 1 },
       round: this.#round,
     })
     progress.sentChunk()
@@ -222,81 +297,5 @@ export class Leadership {
   #mayRead(): boolean {
     const { log, rules } = this.#parts
     return rules.mayRead(log.termAt(log.commit), this.#term)
-  }
-
-  /** The newest round of heartbeats that a quorum has answered. */
-  #confirmedRound(): number {
-    const { options, rules } = this.#parts
-    return this.#reachedBy(rules.quorum(options.voters.length), this.#round, (progress) => progress.round)
-  }
-
-  /** The highest value that at least `quorum` voters have reached. */
-  #reachedBy(quorum: number, own: number, of: (progress: Progress) => number): number {
-    return [own, ...this.#followers.map(of)].sort((a, b) => b - a)[quorum - 1] ?? 0
-  }
-
-  #isQuorumActive(): boolean {
-    const { options, rules } = this.#parts
-    // Called for every follower, as the call also starts the follower's next period.
-    const active = this.#followers.filter((progress) => progress.takeActive()).length
-    return active + 1 >= rules.quorum(options.voters.length)
-  }
-}
-
-interface PendingRead {
-  readonly id: number
-  /** The round of heartbeats that a quorum must answer: the first one after the read arrived. */
-  readonly round: number
-  /** Unknown until an entry of the leader's own term is committed. */
-  index: number | undefined
-}
-
-/**
- * Reads that wait until a quorum has confirmed that this node still leads: ReadIndex, thesis section 6.4.
- * Leases (thesis section 6.4.1) would save the round of heartbeats, but they rely on clocks, so they are not used.
- */
-class Reads {
-  #pending: PendingRead[] = []
-
-  get hasPending(): boolean {
-    return this.#pending.length > 0
-  }
-
-  /** Whether a read needs a later round than `round`. The newest read needs the latest round. */
-  needsRoundAfter(round: number): boolean {
-    return (this.#pending.at(-1)?.round ?? 0) > round
-  }
-
-  add(read: PendingRead): void {
-    this.#pending.push(read)
-  }
-
-  /** The leader now knows the commit index: it becomes the index of all reads that have none yet. */
-  commitIsKnown(commit: number): void {
-    for (const read of this.#pending) read.index ??= commit
-  }
-
-  /** Removes and returns the reads that may be answered once a quorum has confirmed `round`, in order of arrival. */
-  take(round: number): readonly ReadyRead[] {
-    const taken: ReadyRead[] = []
-    this.#pending = this.#pending.filter(({ id, index, round: needed }) => {
-      const isWaiting = index === undefined || needed > round
-      if (!isWaiting) taken.push({ id, index })
-      return isWaiting
-    })
-    return taken
-  }
-
-  /** Removes reads that the driver has given up; a leader without a quorum would keep them for ever. */
-  forget(ids: readonly number[]): void {
-    const forgotten = new Set(ids)
-    this.#pending = this.#pending.filter(({ id }) => !forgotten.has(id))
-  }
-
-  /** Removes all pending reads and returns their ids. */
-  removeAll(): readonly number[] {
-    const ids = this.#pending.map((read) => read.id)
-    this.#pending = []
-    return ids
   }
 }

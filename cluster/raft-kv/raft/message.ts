@@ -7,11 +7,32 @@ import type { NodeId } from '../../system.ts'
 
 export type { NodeId } from '../../system.ts'
 
-/** One entry of the log. `payload` is opaque to Raft (the state machine's encoded command), empty for a no-op. */
+/** Names a member for its whole life. A node that has lost its data needs a new id. A founder has its node's name. */
+export type MemberId = string
+
+export interface Member {
+  readonly id: MemberId
+  /** A learner receives the log, but counts in no quorum and never campaigns. Thesis section 4.2.1. */
+  readonly isLearner: boolean
+  /** Where the member runs, opaque to Raft: its node, and its addresses for peers and for clients as `HOST:PORT`. */
+  readonly node: NodeId
+  readonly peer?: string
+  readonly client?: string
+}
+
+/** The members of the cluster from the entry at `index` on. The founding configuration has index 0. */
+export interface Configuration {
+  readonly index: number
+  readonly members: readonly Member[]
+  /** The ids of all former members, which are never used again. */
+  readonly removed: readonly MemberId[]
+}
+
+/** One entry of the log. `payload` is a command, which is opaque to Raft, a configuration, or empty for a no-op. */
 export interface Entry {
   readonly index: number
   readonly term: number
-  readonly kind: 'noop' | 'command'
+  readonly kind: 'noop' | 'command' | 'configuration'
   readonly payload: string
 }
 
@@ -24,17 +45,22 @@ export interface LogPosition {
 /** Term and vote, which must be on disk before a message reveals them. Raft figure 2, "persistent state". */
 export interface HardState {
   readonly term: number
-  readonly vote: NodeId | undefined
+  readonly vote: MemberId | undefined
+}
+
+/** Where a snapshot ends, and the configuration there. That is missing as long as it is the founding one. */
+export interface SnapshotHead extends LogPosition {
+  readonly configuration?: Configuration | undefined
 }
 
 /** The state machine after all entries up to and including `index`; it replaces those entries. Raft section 7. */
-export interface Snapshot extends LogPosition {
+export interface Snapshot extends SnapshotHead {
   /** The encoded state machine, opaque to Raft. At least one chunk. */
   readonly chunks: readonly string[]
 }
 
 /** One chunk of the snapshot that ends at this position. The fields are those of InstallSnapshot, Raft figure 13. */
-export interface SnapshotChunk extends LogPosition {
+export interface SnapshotChunk extends SnapshotHead {
   /** Number of the chunks before this one. */
   readonly offset: number
   readonly data: string
@@ -43,8 +69,8 @@ export interface SnapshotChunk extends LogPosition {
 }
 
 interface Addressed {
-  readonly from: NodeId
-  readonly to: NodeId
+  readonly from: MemberId
+  readonly to: MemberId
   readonly term: number
 }
 
@@ -56,6 +82,8 @@ export interface VoteRequest extends Addressed {
   readonly type: 'vote-request'
   readonly pre: boolean
   readonly last: LogPosition
+  /** The leader has asked for this election, so voters must not ignore it. Thesis section 4.2.3. */
+  readonly isTransfer?: true
 }
 
 export interface VoteReply extends Addressed {
@@ -107,4 +135,16 @@ export interface SnapshotReply extends Addressed {
   readonly round: number
 }
 
-export type Message = VoteRequest | VoteReply | AppendRequest | AppendReply | SnapshotRequest | SnapshotReply
+/** The leader hands its leadership to the recipient, which starts an election at once. Thesis section 3.10. */
+export interface TimeoutNow extends Addressed {
+  readonly type: 'timeout-now'
+}
+
+export type Message =
+  | VoteRequest
+  | VoteReply
+  | AppendRequest
+  | AppendReply
+  | SnapshotRequest
+  | SnapshotReply
+  | TimeoutNow

@@ -4,13 +4,13 @@
  * - replicate: the follower keeps up; requests go out before earlier ones are answered, up to a bound.
  * - snapshot: it gets a snapshot, one chunk at a time; entries wait.
  */
-import type { NodeId } from './message.ts'
+import type { MemberId } from './message.ts'
 
 /** Maximum number of unanswered append requests with entries. Flow control by bytes would go here. */
 const maxInFlight = 8
 
 export class Progress {
-  readonly peer: NodeId
+  readonly peer: MemberId
   #state: 'probe' | 'replicate' | 'snapshot' = 'probe'
   #match = 0
   #next: number
@@ -24,7 +24,7 @@ export class Progress {
   #round = 0
   #isActive = false
 
-  constructor(peer: NodeId, next: number) {
+  constructor(peer: MemberId, next: number) {
     this.peer = peer
     this.#next = next
   }

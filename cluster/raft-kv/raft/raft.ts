@@ -1,20 +1,25 @@
 /**
  * Raft as a pure state machine: ticks, messages and requests go in, and a `Ready` comes out. It follows Ongaro &
- * Ousterhout (extended version), figure 2, with PreVote (thesis section 9.6), CheckQuorum (6.2) and ReadIndex (6.4).
+ * Ousterhout (extended version), figure 2, with PreVote (thesis section 9.6), CheckQuorum (6.2), ReadIndex (6.4),
+ * changes of one member at a time (4) and leadership transfer (3.10).
  * The safety rules are in `rules.ts`, a leader's work in `leadership.ts`, a follower's in `follower.ts`.
  */
 import assert from 'node:assert/strict'
 import type { Random } from '../../random.ts'
+import { type Change, isVoter, memberOf, votersOf } from './configuration.ts'
 import { Election, isAboutNextTerm } from './election.ts'
-import { acceptAppend, acceptChunk, type Incoming, receivedOf } from './follower.ts'
-import { Leadership } from './leadership.ts'
+import { acceptAppend, acceptChunk, type FollowerParts, type Incoming, receivedOf } from './follower.ts'
+import { type ChangeRefusal, Leadership, type TransferRefusal } from './leadership.ts'
 import { Log } from './log.ts'
+import { Membership } from './membership.ts'
 import type {
   AppendRequest,
+  Configuration,
   HardState,
   LogPosition,
+  Member,
+  MemberId,
   Message,
-  NodeId,
   Snapshot,
   SnapshotChunk,
   SnapshotRequest,
@@ -26,11 +31,12 @@ import { rules as correctRules, type Rules, type VoteAnswer } from './rules.ts'
 
 export class Raft {
   readonly #options: RaftOptions
-  readonly #peers: readonly NodeId[]
   readonly #random: Random
   readonly #rules: Rules
   readonly #newestSnapshot: () => Snapshot | undefined
   readonly #log: Log
+  readonly #membership: Membership
+  readonly #parts: FollowerParts
   readonly #election: Election
   readonly #counters: RaftCounters = {
     elections: 0,
@@ -41,12 +47,16 @@ export class Raft {
     entriesTruncated: 0,
   }
   #term: number
-  #vote: NodeId | undefined
+  #vote: MemberId | undefined
   #role: Role = 'follower'
-  #leader: NodeId | undefined
+  #leader: MemberId | undefined
   #leadership: Leadership | undefined
   #electionElapsed = 0
   #electionTimeout = 0
+  /** Whether the leader has asked for the current election. */
+  #isTransfer = false
+  /** The configuration as of the last applied entry. */
+  #appliedConfiguration: Configuration
 
   /** Term and vote that the driver has written or is writing. */
   #saved: HardState
@@ -59,7 +69,9 @@ export class Raft {
   #reads: ReadyRead[] = []
   #lostReads: number[] = []
   /** How far the log is synced and applied when the driver has finished the current Ready, if there is one. */
-  #pendingReady: { readonly synced: number; readonly applied: number } | undefined
+  #pendingReady:
+    | { readonly synced: number; readonly applied: number; readonly configuration: Configuration }
+    | undefined
 
   /** `newestSnapshot` returns the newest snapshot on disk, for followers that need compacted entries. */
   constructor(
@@ -69,14 +81,16 @@ export class Raft {
     rules: Rules = correctRules,
     newestSnapshot: () => Snapshot | undefined = () => undefined,
   ) {
-    assert(options.voters.includes(options.id), `${options.id} is not one of the voters`)
+    assert(options.voters.length === 0 || options.voters.includes(options.id), `${options.id} is not one of the voters`)
     this.#options = options
-    this.#peers = options.voters.filter((voter) => voter !== options.id)
     this.#random = random
     this.#rules = rules
     this.#newestSnapshot = newestSnapshot
     this.#election = new Election(rules)
     this.#log = new Log(restored)
+    this.#membership = new Membership(options, restored, rules)
+    this.#parts = { log: this.#log, membership: this.#membership, rules }
+    this.#appliedConfiguration = this.#membership.at(restored.snapshot.index)
     this.#log.commitTo(rules.committedAtStart(this.#log.base.index, this.#log.lastIndex))
     this.#term = restored.hardState.term
     this.#vote = restored.hardState.vote
@@ -91,8 +105,24 @@ export class Raft {
     return this.#term
   }
   /** The leader of this term, if known. */
-  get leader(): NodeId | undefined {
+  get leader(): MemberId | undefined {
     return this.#leader
+  }
+  /** The configuration in force, which may not be committed. */
+  get configuration(): Configuration {
+    return this.#membership.current
+  }
+  get committedConfiguration(): Configuration {
+    return this.#membership.at(this.#log.commit)
+  }
+  /** What a snapshot of the applied entries must store as its configuration. */
+  get snapshotConfiguration(): Configuration | undefined {
+    return this.#membership.forSnapshot(this.#appliedConfiguration)
+  }
+
+  /** Also finds a member that was removed recently, such as a leader that still commits its own removal. */
+  member(id: MemberId): Member | undefined {
+    return this.#membership.find(id)
   }
 
   status(): RaftStatus {
@@ -119,7 +149,9 @@ export class Raft {
       return
     }
     if (++this.#electionElapsed >= this.#electionTimeout) {
-      this.#campaign(this.#options.preVote ? 'pre-candidate' : 'candidate')
+      if (this.#membership.mayCampaign(this.#log.commit))
+        this.#campaign(this.#options.preVote ? 'pre-candidate' : 'candidate')
+      else this.#follow(this.#term, undefined)
       return
     }
     if (this.#isCampaigning()) {
@@ -130,13 +162,10 @@ export class Raft {
     }
   }
 
-  /** Handles a message of a peer. Messages to other nodes or from nodes that are not voters are ignored. */
+  /** Handles a message of a peer. Requests may come from members that this node does not know yet. Thesis 4.1. */
   step(message: Message): void {
-    if (message.to !== this.#options.id || !this.#peers.includes(message.from)) return
-    if (message.term > this.#term) {
-      if (message.type === 'vote-request' && this.#hasLiveLeader()) return
-      if (!isAboutNextTerm(message)) this.#follow(message.term, undefined)
-    }
+    if (this.#ignores(message)) return
+    if (message.term > this.#term && !isAboutNextTerm(message)) this.#follow(message.term, undefined)
     switch (message.type) {
       case 'vote-request':
         this.#onVoteRequest(message)
@@ -156,16 +185,30 @@ export class Raft {
       case 'snapshot-reply':
         if (message.term === this.#term) this.#leadership?.onSnapshotReply(message)
         break
+      case 'timeout-now':
+        if (message.term === this.#term) this.#onTimeoutNow()
+        break
       default:
         message satisfies never
     }
   }
 
   /** Appends a command. It has taken effect once an entry with the returned index and term is committed. */
-  propose(payload: string): LogPosition | 'not_leader' | 'overloaded' {
+  propose(payload: string): LogPosition | 'not_leader' | 'overloaded' | 'transfer_in_progress' {
     if (this.#leadership === undefined) return 'not_leader'
+    if (this.#leadership.isTransferring) return 'transfer_in_progress'
     if (this.#leadership.uncommitted >= this.#options.maxUncommittedEntries) return 'overloaded'
     return this.#leadership.propose(payload)
+  }
+
+  /** Appends a change of the members. Like a command, it has taken effect once its entry is committed. */
+  change(change: Change): LogPosition | 'not_leader' | ChangeRefusal {
+    return this.#leadership?.change(change) ?? 'not_leader'
+  }
+
+  /** Begins to hand the leadership to a voter, or says why not. `leader` shows whether it has succeeded. */
+  transfer(to: MemberId): 'not_leader' | TransferRefusal | undefined {
+    return this.#leadership === undefined ? 'not_leader' : this.#leadership.transfer(to)
   }
 
   /**
@@ -183,7 +226,7 @@ export class Raft {
   }
 
   /** A message to this peer was lost, or may have been lost. */
-  unreachable(peer: NodeId): void {
+  unreachable(peer: MemberId): void {
     this.#leadership?.unreachable(peer)
     if (this.#isCampaigning() && this.#election.isWaitingFor(peer)) this.#onVoteAnswer(peer, 'unreachable')
   }
@@ -191,6 +234,7 @@ export class Raft {
   /** A snapshot up to this position is durable: drops older entries, but keeps `keep` for slow followers. */
   compact(position: LogPosition, keep: number): void {
     this.#log.compact(position.index - keep)
+    this.#membership.compacted(this.#log.base.index)
   }
 
   hasReady(): boolean {
@@ -223,12 +267,11 @@ export class Raft {
       committed: this.#log.unapplied(),
       reads: this.#reads,
       lostReads: this.#lostReads,
+      configuration: this.#membership.current,
     }
     this.#saved = hardState ?? this.#saved
-    this.#pendingReady = {
-      synced: this.#log.lastIndex,
-      applied: ready.committed.at(-1)?.index ?? (this.#chunk?.done ? this.#chunk.index : this.#log.applied),
-    }
+    const applied = ready.committed.at(-1)?.index ?? (this.#chunk?.done ? this.#chunk.index : this.#log.applied)
+    this.#pendingReady = { synced: this.#log.lastIndex, applied, configuration: this.#membership.at(applied) }
     this.#messages = []
     this.#afterSync = []
     this.#chunk = undefined
@@ -242,6 +285,7 @@ export class Raft {
     assert(this.#pendingReady !== undefined, 'advance was called without a Ready')
     this.#log.syncedTo(this.#pendingReady.synced)
     this.#log.appliedTo(this.#pendingReady.applied)
+    this.#appliedConfiguration = this.#pendingReady.configuration
     this.#pendingReady = undefined
     this.#leadership?.commit()
   }
@@ -256,10 +300,33 @@ export class Raft {
     return this.#rules.mustPersist(this.#saved, { term: this.#term, vote: this.#vote })
   }
 
-  /** A node that hears from a live leader ignores vote requests, which could disrupt it. Thesis section 4.2.3. */
-  #hasLiveLeader(): boolean {
-    if (!this.#options.checkQuorum && !this.#options.preVote) return false
-    if (this.#role === 'leader') return true
+  #ignores(message: Message): boolean {
+    if (!this.#rules.isRecipient(message.to, this.#options.id) || message.from === this.#options.id) return true
+    switch (message.type) {
+      case 'vote-reply':
+      case 'append-reply':
+      case 'snapshot-reply':
+        return !this.#rules.heedsReply(memberOf(this.configuration, message.from) !== undefined)
+      case 'vote-request':
+        return (
+          message.term > this.#term &&
+          this.#rules.ignoresCandidate({
+            isRemoved: this.committedConfiguration.removed.includes(message.from),
+            isTransfer: message.isTransfer === true,
+            hasLiveLeader: this.#hasLiveLeader(message.from),
+          })
+        )
+      default:
+        return false
+    }
+  }
+
+  /** Without PreVote and CheckQuorum, a voter may depose a live leader, as in the paper. Other candidates may not. */
+  #hasLiveLeader(candidate: MemberId): boolean {
+    const isKnown = isVoter(this.configuration, candidate)
+    if (isKnown && !this.#options.checkQuorum && !this.#options.preVote) return false
+    // A deposed leader may learn of the new term only from a voter that was added since.
+    if (this.#leadership !== undefined) return isKnown || this.#leadership.hasQuorum
     return this.#leader !== undefined && this.#electionElapsed < this.#options.electionTicks
   }
 
@@ -274,7 +341,7 @@ export class Raft {
   }
 
   /** Becomes a follower in this term, which may be a new one. */
-  #follow(term: number, leader: NodeId | undefined): void {
+  #follow(term: number, leader: MemberId | undefined): void {
     if (term > this.#term) {
       const ballot = { vote: this.#vote, granted: this.#election.granted }
       const carried = this.#rules.carriedIntoTerm(this.#role, ballot)
@@ -291,8 +358,9 @@ export class Raft {
     this.#leader = leader
   }
 
-  #campaign(role: 'pre-candidate' | 'candidate'): void {
+  #campaign(role: 'pre-candidate' | 'candidate', isTransfer = false): void {
     this.#role = role
+    this.#isTransfer = isTransfer
     this.#leader = undefined
     this.#resetElectionTimer()
     if (role === 'candidate') {
@@ -300,17 +368,19 @@ export class Raft {
       this.#vote = this.#options.id
       this.#counters.elections++
     }
-    this.#election.begin(this.#options.id, this.#peers)
-    for (const peer of this.#peers) this.#requestVote(peer)
+    const peers = votersOf(this.configuration).filter((voter) => voter !== this.#options.id)
+    this.#election.begin(this.#options.id, peers)
+    for (const peer of peers) this.#requestVote(peer)
     this.#countVotes()
   }
 
-  #requestVote(to: NodeId): void {
+  #requestVote(to: MemberId): void {
     const pre = this.#role === 'pre-candidate'
     const term = pre ? this.#term + 1 : this.#term
     // An older request that was not sent yet is a duplicate or belongs to an earlier election.
     this.#afterSync = this.#afterSync.filter((message) => message.type !== 'vote-request' || message.to !== to)
-    this.#afterSync.push({ type: 'vote-request', from: this.#options.id, to, term, pre, last: this.#log.last })
+    const request = { type: 'vote-request', from: this.#options.id, to, term, pre, last: this.#log.last } as const
+    this.#afterSync.push(this.#isTransfer ? { ...request, isTransfer: true } : request)
   }
 
   #onVoteRequest({ from, term, pre, last }: VoteRequest): void {
@@ -332,7 +402,7 @@ export class Raft {
     this.#onVoteAnswer(reply.from, reply.granted ? 'granted' : 'refused')
   }
 
-  #onVoteAnswer(peer: NodeId, answer: VoteAnswer): void {
+  #onVoteAnswer(peer: MemberId, answer: VoteAnswer): void {
     const isGrant = this.#rules.countsAsGrant(answer)
     // A voter that did not answer gets another request, until the election itself times out.
     if (isGrant || answer === 'refused') this.#election.answered(peer, isGrant)
@@ -340,7 +410,10 @@ export class Raft {
   }
 
   #countVotes(): void {
-    if (this.#election.granted.length < this.#rules.quorum(this.#options.voters.length)) return
+    // A candidate that is being removed does not count its own vote. Thesis section 4.2.2.
+    const voters = votersOf(this.configuration)
+    const votes = this.#election.granted.filter((id) => voters.includes(id))
+    if (votes.length < this.#rules.quorum(voters.length)) return
     if (this.#role === 'pre-candidate') this.#campaign('candidate')
     else this.#lead()
   }
@@ -352,9 +425,7 @@ export class Raft {
     this.#leadership = new Leadership(
       {
         options: this.#options,
-        peers: this.#peers,
-        log: this.#log,
-        rules: this.#rules,
+        ...this.#parts,
         newestSnapshot: this.#newestSnapshot,
         send: (message) => {
           if (message.type === 'append-request') this.#counters.appendsSent++
@@ -377,7 +448,7 @@ export class Raft {
       return
     }
     this.#followLeader(from)
-    const accepted = acceptAppend(this.#log, this.#rules, request)
+    const accepted = acceptAppend(this.#parts, request)
     if (accepted.ok) {
       this.#counters.entriesTruncated += accepted.truncated
       this.#afterSync.push({ ...reply, term: this.#term, ok: true, match: accepted.match })
@@ -397,7 +468,7 @@ export class Raft {
     }
     this.#followLeader(from)
     if (this.#chunk !== undefined) return // A Ready has one chunk at most. The leader will send this one again.
-    const incoming = acceptChunk(this.#log, this.#rules, this.#incoming, term, chunk)
+    const incoming = acceptChunk(this.#parts, this.#incoming, term, chunk)
     if (incoming !== this.#incoming) {
       this.#incoming = incoming
       this.#chunk = chunk
@@ -407,7 +478,11 @@ export class Raft {
     this.#afterSync.push({ ...reply, term: this.#term, match: this.#log.commit, received })
   }
 
-  #followLeader(leader: NodeId): void {
+  #onTimeoutNow(): void {
+    if (this.#role !== 'leader' && this.#membership.mayCampaign(this.#log.commit)) this.#campaign('candidate', true)
+  }
+
+  #followLeader(leader: MemberId): void {
     assert(this.#rules.mayMeetLeader(this.#role), `${leader} also leads term ${this.#term}`)
     this.#follow(this.#term, leader)
   }

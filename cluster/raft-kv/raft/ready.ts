@@ -1,7 +1,7 @@
 /**
  * The types between the Raft core, which is a pure algorithm, and its driver, which uses the disk and the network.
  */
-import type { Entry, HardState, Message, NodeId, SnapshotChunk } from './message.ts'
+import type { Configuration, Entry, HardState, MemberId, Message, SnapshotChunk, SnapshotHead } from './message.ts'
 
 /** A read that may be answered once the state machine has applied `index`. */
 export interface ReadyRead {
@@ -32,22 +32,24 @@ export interface Ready {
   readonly reads: readonly ReadyRead[]
   /** Ids of reads that this node can no longer answer, as it lost its leadership. */
   readonly lostReads: readonly number[]
+  /** The configuration in force with the log as this Ready leaves it. */
+  readonly configuration: Configuration
 }
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 
 export interface RaftStatus {
-  readonly id: NodeId
+  readonly id: MemberId
   readonly role: Role
   readonly term: number
-  readonly vote: NodeId | undefined
-  readonly leader: NodeId | undefined
+  readonly vote: MemberId | undefined
+  readonly leader: MemberId | undefined
   readonly firstIndex: number
   readonly lastIndex: number
   readonly commit: number
   readonly applied: number
-  /** The highest index known to be replicated, by voter; only a leader knows it. */
-  readonly match: Readonly<Record<NodeId, number>> | undefined
+  /** The highest index known to be replicated, by member; only a leader knows it. */
+  readonly match: Readonly<Record<MemberId, number>> | undefined
   readonly counters: Readonly<RaftCounters>
 }
 
@@ -61,15 +63,15 @@ export type RaftCounters = Record<
 export interface Restored {
   readonly hardState: HardState
   /** Position of the snapshot; `{ index: 0, term: 0 }` without one. */
-  readonly snapshot: { readonly index: number; readonly term: number }
+  readonly snapshot: SnapshotHead
   /** The entries after the snapshot, without a gap. */
   readonly entries: readonly Entry[]
 }
 
 export interface RaftOptions {
-  readonly id: NodeId
-  /** All voters, this node included, in a fixed order. */
-  readonly voters: readonly NodeId[]
+  readonly id: MemberId
+  /** The founders of the cluster, this node included, in a fixed order. Empty for a node that joins later. */
+  readonly voters: readonly MemberId[]
   /** An election starts after `electionTicks` to `2 * electionTicks - 1` silent ticks, drawn anew each time. */
   readonly electionTicks: number
   readonly heartbeatTicks: number

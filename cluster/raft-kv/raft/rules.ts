@@ -1,10 +1,10 @@
 /**
- * The safety rules of Raft, one small function each: votes, terms, log, commit, reads, snapshots. The algorithm makes
- * these decisions only through its rules, so that a bug can replace one of them.
+ * The safety rules of Raft, one small function each: votes, terms, log, commit, reads, snapshots, membership and
+ * leadership transfer. The algorithm makes these decisions only through its rules, so that a bug can replace one.
  * "Raft" is Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm" (extended version);
  * "thesis" is Ongaro, "Consensus: Bridging Theory and Practice".
  */
-import type { Entry, HardState, LogPosition, NodeId, VoteReply } from './message.ts'
+import type { Entry, HardState, LogPosition, MemberId, VoteReply } from './message.ts'
 import type { Role } from './ready.ts'
 
 /** How a vote request ended. */
@@ -12,8 +12,8 @@ export type VoteAnswer = 'granted' | 'refused' | 'unreachable' | 'timeout'
 
 /** A node's state in an election: the vote that it gave, and the voters that granted it theirs. */
 export interface Ballot {
-  readonly vote: NodeId | undefined
-  readonly granted: readonly NodeId[]
+  readonly vote: MemberId | undefined
+  readonly granted: readonly MemberId[]
 }
 
 /** Where a follower's log differs from the leader's. */
@@ -27,12 +27,28 @@ export interface Refusal {
 /** The term of the entry at an index of this node's log; `undefined` if it has none there. */
 export type TermAt = (index: number) => number | undefined
 
+/** What a node knows of a candidate that asks for its vote in a later term. */
+export interface Candidacy {
+  /** The candidate's removal is committed. */
+  readonly isRemoved: boolean
+  readonly isTransfer: boolean
+  /** This node leads, or has heard from the leader within the shortest election time-out. */
+  readonly hasLiveLeader: boolean
+}
+
+/** A node's place in the configuration in force and in the one before, and whether the newer one is committed. */
+export interface Standing {
+  readonly isVoter: boolean
+  readonly wasVoter: boolean
+  readonly isCommitted: boolean
+}
+
 export interface Rules {
   readonly quorum: (voters: number) => number
   readonly commitQuorum: (voters: number) => number
   readonly grantsVote: (mine: LogPosition, theirs: LogPosition) => boolean
-  readonly mayVoteFor: (vote: NodeId | undefined, candidate: NodeId) => boolean
-  readonly addVote: (granted: readonly NodeId[], voter: NodeId) => readonly NodeId[]
+  readonly mayVoteFor: (vote: MemberId | undefined, candidate: MemberId) => boolean
+  readonly addVote: (granted: readonly MemberId[], voter: MemberId) => readonly MemberId[]
   readonly countsAsGrant: (answer: VoteAnswer) => boolean
   readonly voteReplyCounts: (mine: { readonly role: Role; readonly term: number }, reply: VoteReply) => boolean
   readonly carriedIntoTerm: (role: Role, ballot: Ballot) => Ballot
@@ -56,6 +72,19 @@ export interface Rules {
   readonly readNeedsQuorum: () => boolean
   readonly needsSnapshot: (next: number, firstIndex: number) => boolean
   readonly snapshotIsNewer: (index: number, commit: number) => boolean
+  readonly previousChangeIsDone: (configurationIndex: number, commit: number) => boolean
+  readonly mayChangeInTerm: (commitTerm: number | undefined, currentTerm: number) => boolean
+  readonly survivesTruncation: (configurationIndex: number, truncatedFrom: number) => boolean
+  readonly survivesSnapshot: (configurationIndex: number, snapshotIndex: number) => boolean
+  readonly isInSnapshot: (member: { readonly isSelf: boolean; readonly isLoaded: boolean }) => boolean
+  readonly leaderCountsItself: (isVoter: boolean) => boolean
+  readonly mayKeepLeading: (isVoter: boolean, configurationIndex: number, applied: number) => boolean
+  readonly mayCampaign: (standing: Standing) => boolean
+  readonly isCaughtUp: (roundTicks: number, electionTicks: number) => boolean
+  readonly isRecipient: (to: MemberId, self: MemberId) => boolean
+  readonly heedsReply: (isFromMember: boolean) => boolean
+  readonly ignoresCandidate: (candidacy: Candidacy) => boolean
+  readonly mayHandOver: (match: number, lastIndex: number) => boolean
 }
 
 /** Raft as it should be. */
@@ -150,4 +179,46 @@ export const rules: Rules = {
 
   /** A snapshot that ends at or below the commit index would turn the state machine back. Raft 7. */
   snapshotIsNewer: (index, commit) => index > commit,
+
+  /** A change waits until the previous one is committed: majorities that are two changes apart may be disjoint. Thesis 4.1. */
+  previousChangeIsDone: (configurationIndex, commit) => configurationIndex <= commit,
+
+  /**
+   * A leader changes the configuration only after the first commit of its own term. Until then, an earlier leader's
+   * change that it does not know may still win. The correction of 2015 to thesis 4.1.
+   */
+  mayChangeInTerm: (commitTerm, currentTerm) => commitTerm === currentTerm,
+
+  /** A configuration is dropped with its entry, and the previous one is in force again. Thesis 4.1. */
+  survivesTruncation: (configurationIndex, truncatedFrom) => configurationIndex < truncatedFrom,
+
+  /** A snapshot that replaces the log also replaces all its configurations, whatever their index. Raft figure 13. */
+  survivesSnapshot: () => false,
+
+  /** A snapshot stores every member as of its last entry, also those known only from an earlier snapshot. Raft 7. */
+  isInSnapshot: () => true,
+
+  /** A leader that is removing itself is in no quorum. Thesis 4.2.2. */
+  leaderCountsItself: (isVoter) => isVoter,
+
+  /** A leader that removes itself leads until that change is committed, and applied for its client. Thesis 4.2.2. */
+  mayKeepLeading: (isVoter, configurationIndex, applied) => isVoter || configurationIndex > applied,
+
+  /** Only voters campaign, and a voter whose removal is not committed: no other log may have that entry. Thesis 4.2.2. */
+  mayCampaign: ({ isVoter, wasVoter, isCommitted }) => isVoter || (wasVoter && !isCommitted),
+
+  /** A learner is promoted once a round of catching up takes less than an election time-out. Thesis 4.2.1. */
+  isCaughtUp: (roundTicks, electionTicks) => roundTicks < electionTicks,
+
+  /** A message is for one member. A new member on the same node has neither its log nor its votes. */
+  isRecipient: (to, self) => to === self,
+
+  /** Only replies of members count. The higher term of a removed node must not depose the leader. Thesis 4.1. */
+  heedsReply: (isFromMember) => isFromMember,
+
+  /** A candidate must not disturb a live leader, unless that leader asked it to. A removed one never may. Thesis 4.2.3. */
+  ignoresCandidate: ({ isRemoved, isTransfer, hasLiveLeader }) => isRemoved || (hasLiveLeader && !isTransfer),
+
+  /** Leadership is handed only to a voter that has the whole log, so that it can win the election. Thesis 3.10. */
+  mayHandOver: (match, lastIndex) => match === lastIndex,
 }
