@@ -5,21 +5,24 @@
 import type { Cancel, Clock } from '../env.ts'
 import type { Random } from '../random.ts'
 
+/** An element of the doubly linked list of planned events. */
 interface Scheduled {
   readonly atUs: number
-  /** How many events were planned before this one. */
-  readonly order: number
-  /** `undefined` if the event was cancelled. */
-  run: (() => void) | undefined
+  readonly run: () => void
+  /** `undefined` once the event has run or was cancelled. */
+  previous: Scheduled | undefined
+  next: Scheduled | undefined
 }
 
 /** True time at the start of every simulation, in microseconds since 1970. */
 const wallAtStartUs = 1_700_000_000_000_000
 
 export class Scheduler implements Clock {
-  /** A binary heap. The next event is the first. */
-  readonly #planned: Scheduled[] = []
-  #order = 0
+  /**
+   * Comes before the planned events, which are sorted by time. A list is faster than a heap here: a few dozen events are
+   * planned, most new ones are due soon, and most timeouts are cancelled.
+   */
+  readonly #head: Scheduled = { atUs: 0, run: () => undefined, previous: undefined, next: undefined }
   #nowUs = 0
   #events = 0
 
@@ -37,67 +40,40 @@ export class Scheduler implements Clock {
   }
 
   after(us: number, run: () => void): Cancel {
-    const event: Scheduled = { atUs: this.#nowUs + (us > 0 ? Math.round(us) : 0), order: this.#order++, run }
-    push(this.#planned, event)
-    return () => {
-      event.run = undefined
-    }
+    const atUs = this.#nowUs + (us > 0 ? Math.round(us) : 0)
+    let previous = this.#head
+    while (previous.next && previous.next.atUs <= atUs) previous = previous.next
+    const event: Scheduled = { atUs, run, previous, next: previous.next }
+    if (event.next) event.next.previous = event
+    previous.next = event
+    return () => unlink(event)
   }
 
   /** Runs the next event. Returns false if there is none. */
   step(): boolean {
-    const event = this.#next()
+    const event = this.#head.next
     if (!event) return false
-    const { run } = event
-    removeFirst(this.#planned)
-    event.run = undefined
+    unlink(event)
     this.#nowUs = event.atUs
     this.#events++
-    run?.()
+    event.run()
     return true
   }
 
   /** Runs all events up to a time and moves the clock to it. */
   runUntil(untilUs: number): void {
-    for (let next = this.#next(); next && next.atUs <= untilUs; next = this.#next()) this.step()
+    while (this.#head.next && this.#head.next.atUs <= untilUs) this.step()
     this.#nowUs = Math.max(this.#nowUs, untilUs)
   }
-
-  /** The next event that is not cancelled. */
-  #next(): Scheduled | undefined {
-    while (this.#planned[0] && !this.#planned[0].run) removeFirst(this.#planned)
-    return this.#planned[0]
-  }
 }
 
-function isBefore(a: Scheduled, b: Scheduled): boolean {
-  return a.atUs < b.atUs || (a.atUs === b.atUs && a.order < b.order)
-}
-
-function push(heap: Scheduled[], event: Scheduled): void {
-  let at = heap.length
-  while (at > 0) {
-    const parent = heap[(at - 1) >> 1]
-    if (!parent || isBefore(parent, event)) break
-    heap[at] = parent
-    at = (at - 1) >> 1
-  }
-  heap[at] = event
-}
-
-function removeFirst(heap: Scheduled[]): void {
-  const last = heap.pop()
-  if (!last || heap.length === 0) return
-  let at = 0
-  for (let left = 1; left < heap.length; left = 2 * at + 1) {
-    const a = heap[left]
-    const b = heap[left + 1]
-    const child = a && b && isBefore(b, a) ? b : a
-    if (!child || isBefore(last, child)) break
-    heap[at] = child
-    at = child === a ? left : left + 1
-  }
-  heap[at] = last
+function unlink(event: Scheduled): void {
+  const { previous, next } = event
+  if (!previous) return
+  previous.next = next
+  if (next) next.previous = previous
+  event.previous = undefined
+  event.next = undefined
 }
 
 /** The latency of a link or disk: a base and a jitter, and on some of them sometimes much more. */
