@@ -1,9 +1,14 @@
 /** A thread that simulates one run at a time, and sends back its result. */
+import module from 'node:module'
 import { parentPort } from 'node:worker_threads'
-import { simulate } from './finished-run.ts'
 import type { PlannedRun } from './planned-runs.ts'
 
 const port = parentPort
 if (!port) throw new Error('simulation-thread.ts must be started as a worker thread')
+
+// A thread does not inherit the cache of compiled code, and is terminated before it would write it. Node.js 20 has none.
+module.enableCompileCache?.()
+const { simulate } = await import('./finished-run.ts')
+module.flushCompileCache?.()
 
 port.on('message', (planned: PlannedRun) => port.postMessage(simulate(planned)))
