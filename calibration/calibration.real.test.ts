@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { faults } from '../nemesis/registry.ts'
+import { faults, restartFaults } from '../nemesis/registry.ts'
 import { isComplete } from '../scripts/case-count.ts'
 import { cases } from './cases.ts'
 import { runCase } from './run-case.ts'
@@ -11,7 +11,7 @@ const directory = mkdtempSync(join(tmpdir(), 'faultline-calibration-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 test('each fault for third-party systems has a correct system and a broken twin', () => {
-  for (const fault of Object.keys(faults)) {
+  for (const fault of Object.keys({ ...faults, ...restartFaults })) {
     const under = cases.filter(({ options }) => new RegExp(`--faults \\S*${fault}`).test(options))
     expect([fault, new Set(under.map(({ isCorrect }) => isCorrect)).size]).toEqual([fault, 2])
   }

@@ -38,6 +38,13 @@ const faults = [
   ...twins(`${store} ${paced} --faults disk:slow`, 'bug=retries'),
   ...twins(`${store} ${paced} --faults disk:flip --set layout=shards`, 'bug=one-copy'),
   ...twins(`${store} ${paced} --faults disk:truncate --set layout=shards`, 'bug=one-copy'),
+  ...twins(`${store} --time 4 --fault-length 0.5 --faults restart --nodes 1`, 'bug=lossy-shutdown', short),
+  ...twins(`${store} --time 4 --faults upgrade --nodes 1`, 'bug=misreads-old-log', short),
+  correct(`${store} ${paced} --faults kill:all --nodes 1 --set bug=lossy-shutdown`),
+  correct(`${store} ${paced} --faults restart --set bug=ignores-sigterm`),
+  correct(`${store} ${paced} --faults restart,kill --nodes 1 --set bug=misreads-old-log`),
+  correct(`${store} --time 25 --faults restart,upgrade,kill,pause,power --scenarios`),
+  correct(`${store} --time 25 --faults restart,upgrade,power,crash-point,disk:slow`),
   ...twins(`${storeWithFault} ${brief} --faults lose-log --nodes 1`, 'bug=one-copy', short),
 ]
 
@@ -125,6 +132,8 @@ const thirdParty = [
   ...twins(`${redis} ${powerCuts} --workload append`, 'appendfsync=no'),
   ...twins(`--system etcd ${paced} --faults partition:isolate-leader`, 'reads=serializable'),
   correct('--system etcd --time 20 --calm 1'),
+  correct('--system etcd --time 20 --faults restart,pause,power'),
+  correct('--system postgresql --time 15 --calm 3 --faults restart,power'),
   correct('--system etcd --time 20 --calm 1 --faults power,weather'),
   correct('--system etcd --time 20 --calm 1 --faults disk'),
   correct('--system etcd --time 20 --faults compact,defrag,move-leader,kill,pause --scenarios'),

@@ -30,6 +30,19 @@ export interface FaultContext<Client = unknown> {
   hold(how: Hold, nodes?: readonly DefinedNode[]): Promise<void>
   /** Ends what this fault holds on these nodes, or on all. A node that another fault holds too stays down. */
   release(nodes?: readonly DefinedNode[]): void
+  /**
+   * Shuts a node down with SIGTERM or the `stopSignal` of its definition, and holds it dead. Resolves with how it exited,
+   * or with `undefined` if another fault killed it first.
+   */
+  stop(node: DefinedNode): Promise<string | undefined>
+  /** All later starts of the node run the second version of the system. */
+  upgrade(node: DefinedNode): void
+  /** Waits until the node has started and is ready. Resolves with false as soon as the main phase is over. */
+  ready(node: DefinedNode): Promise<boolean>
+  /** Waits for this time, or until the main phase is over. */
+  sleep(ms: number): Promise<void>
+  /** Shared by all occurrences of this fault in one run. */
+  readonly state: Map<string, unknown>
 }
 
 export type Hold = 'kill' | 'pause' | 'partition'

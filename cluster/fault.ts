@@ -23,8 +23,8 @@ export interface ClusterView {
 
 /** What a fault does to its nodes or links until it ends, named after the control of the system that it uses. */
 export type Action =
-  /** `crash` and `power` keep nodes dead. */
-  | { readonly control: 'crash' | 'power' | 'pause' | 'links' }
+  /** `crash`, `stop` and `power` keep nodes dead. */
+  | { readonly control: 'crash' | 'stop' | 'power' | 'pause' | 'links' }
   | { readonly control: 'weather'; readonly weather: LinkWeather }
   | { readonly control: 'clock'; readonly error: ClockError }
   | { readonly control: 'disk'; readonly damage: DiskDamage }
@@ -50,6 +50,8 @@ interface FaultTargets {
   readonly places?: readonly Place[]
   /** Whether a target may list nodes by name, in `Target.nodes`. Default: false. */
   readonly takesNodes?: boolean
+  /** Whether a plan with fixed times has it only once. Default: false. */
+  readonly isOnce?: boolean
   resolve(target: Target, view: ClusterView): ResolvedTarget
 }
 

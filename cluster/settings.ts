@@ -1,6 +1,8 @@
 /** The options of systems, workloads and runs. */
+
 import { fillEnvironment } from './placeholders.ts'
 import { storedOptions } from './secrets.ts'
+import { withUpgradeSpecs } from './upgrade.ts'
 import { UsageError } from './usage.ts'
 
 /** An option of a system or workload. Plans and the command line can set it. */
@@ -105,7 +107,7 @@ export function optionsToStore(
 
 /** The options of a plan as its system needs them. Throws a `UsageError` if a variable is not set, or has a wrong value. */
 export function optionsToUse(specs: Readonly<Record<string, OptionSpec>>, stored: Options): Options {
-  const named = Object.entries(specs).filter(([name]) => namesVariable(stored[name]))
+  const named = Object.entries(withUpgradeSpecs(specs, stored)).filter(([name]) => namesVariable(stored[name]))
   const given = Object.fromEntries(named.map(([name]) => [name, stored[name]]))
   return { ...stored, ...readOptions(Object.fromEntries(named), given) }
 }

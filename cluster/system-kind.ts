@@ -57,6 +57,8 @@ export interface SystemKind {
   readonly workloads?: readonly string[]
   /** The faults of its definition. */
   readonly faults?: readonly Fault[]
+  /** Whether its definition has a second version, for the fault `upgrade`. Default: false. */
+  readonly definesUpgrade?: boolean
   /** Its clients may repeat a request by themselves. Default: false. */
   readonly retries?: boolean
   /** The settings of its runs, where they differ from those of other systems. */

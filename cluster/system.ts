@@ -2,11 +2,13 @@
  * The interface between the tester and a system under test. Real child processes, simulated nodes and foreign systems
  * all implement it.
  */
+
 import type { DefinedNode } from './defined-node.ts'
 import type { ReportedEvent, Unreachable } from './env.ts'
 import type { FaultCode } from './fault-code.ts'
 import type { MemberState, MembersControl } from './members.ts'
 import type { NodeId, Reply, Request } from './operation.ts'
+import type { Versions } from './upgrade.ts'
 
 export type { NodeId }
 
@@ -54,7 +56,11 @@ export type SystemEvent = { readonly timeUs: number } & (
       readonly spared?: string
       /** A simulated power cut found unsynced data. It may have kept all of it. */
       readonly hadUnsyncedData?: true
+      /** The node was asked to shut down. It exited, or was killed when its time was over. */
+      readonly stop?: 'exited' | 'killed'
     }
+  /** The node starts with the second version of the system, for the first time. */
+  | ({ readonly type: 'node-upgraded'; readonly node: NodeId } & Versions)
   | { readonly type: 'node-paused'; readonly node: NodeId }
   | { readonly type: 'node-resumed'; readonly node: NodeId }
   | { readonly type: 'link-cut'; readonly link: Link }
@@ -126,6 +132,10 @@ export interface CrashControl {
   restart(node: NodeId): void
   /** Kills the node the next time it passes this crash point. */
   arm?(node: NodeId, point: CrashPoint): void
+  /** Asks the node to shut down, and kills it if it does not exit in time. A paused node continues. */
+  stop?(node: NodeId): void
+  /** All later starts of the node run the second version. Returns false if the system has none. */
+  upgrade?(node: NodeId): boolean
 }
 
 /** Moments in a node's work at which a crash is most likely to reveal a bug. */

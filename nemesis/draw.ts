@@ -72,11 +72,13 @@ export function drawFaults(options: DrawFaultsOptions): PlannedFault[] {
   let previous = { fault: '', beginMs: 0, forMs: 0 }
   let busyUntilMs = quietStartMs
   let singles = 0
-  for (let slot = 0; slot < maxFaults; slot++) {
+  /** The choices that may still occur. */
+  let open = names
+  for (let slot = 0; slot < maxFaults && open.length > 0; slot++) {
     const id = `f${slot + 1}`
     const stream = random.fork(`fault/${slot}`)
-    const others = names.filter((name) => name !== previous.fault)
-    const fault = first[singles] ?? stream.fork('fault').pick(others.length > 0 && stream.chance(0.7) ? others : names)
+    const others = open.filter((name) => name !== previous.fault)
+    const fault = first[singles] ?? stream.fork('fault').pick(others.length > 0 && stream.chance(0.7) ? others : open)
     const drawnMs = stream.between(lengths.minMs, lengths.maxMs)
     const gapMs = calmMs ?? Math.round(stream.between(lengths.minGapMs, lengths.maxGapMs) / intensity)
     const overlap = 0.2 + 0.6 * stream.fraction()
@@ -123,6 +125,7 @@ export function drawFaults(options: DrawFaultsOptions): PlannedFault[] {
     const target = { ...drawn, ...choice.fixed }
     planned.push({ id, fault: choice.name, target, begin, forMs })
     singles++
+    if (choice.fault.isOnce) open = open.filter((name) => name !== fault)
     previous = { fault, beginMs, forMs }
     busyUntilMs = Math.max(busyUntilMs, waitsForEvent ? latestEndMs - triggerSlackMs : beginMs + forMs)
   }

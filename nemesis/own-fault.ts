@@ -7,7 +7,7 @@ import { setDeadline } from '../cluster/deadline.ts'
 import type { DefinedNode } from '../cluster/defined-node.ts'
 import { DefinitionError } from '../cluster/definition-error.ts'
 import type { Cancel, Clock } from '../cluster/env.ts'
-import type { OwnFault } from '../cluster/fault.ts'
+import type { Action, OwnFault } from '../cluster/fault.ts'
 import { AttemptFailed, type FaultContext, type Hold, isAttemptFailed } from '../cluster/fault-code.ts'
 import { readable } from '../cluster/processes/foreign-text.ts'
 import type { NodeAccess, NodeId, System } from '../cluster/system.ts'
@@ -19,6 +19,7 @@ export interface OccurrenceOptions {
   readonly fault: OwnFault
   readonly nodes: readonly NodeId[]
   readonly draw: number
+  readonly state: FaultContext['state']
   readonly system: System
   readonly shared: SharedControls
   readonly clock: Clock
@@ -50,6 +51,7 @@ export class Occurrence {
   #holds: readonly BegunFault[] = []
   #cancelEndLimit: Cancel | undefined
   #isEndLate = false
+  #isMainPhaseOver = false
 
   constructor(options: OccurrenceOptions) {
     this.#options = options
@@ -75,6 +77,7 @@ export class Occurrence {
   /** Must be called when all other faults end. Until then they may be why `end` fails, so it is repeated without limit. */
   setEndLimit(): void {
     if (!this.isOpen) return
+    this.#isMainPhaseOver = true
     this.#cancelEndLimit ??= setDeadline(this.#options.clock, this.#options.fault.code.timeoutMs * 1000, () => {
       this.#isEndLate = true
     })
@@ -164,7 +167,7 @@ export class Occurrence {
 
   /** `attempts` contains those that have not ended. */
   #context(signal: AbortSignal, attempts: Set<unknown>): FaultContext {
-    const { draw, leader } = this.#options
+    const { clock, draw, leader, shared, state } = this.#options
     const nodes = this.#nodes(this.#options.nodes)
     const counted = <Result>(work: () => Promise<Result>): Promise<Result> => {
       // Code that has outlived its call must not do more damage. An error would make a loop of retries spin.
@@ -176,8 +179,15 @@ export class Occurrence {
       pending.then(forget, forget)
       return pending
     }
+    const until = async (isTrue: () => boolean): Promise<boolean> => {
+      while (!this.#isMainPhaseOver && !signal.aborted) {
+        if (isTrue()) return true
+        await this.#sleep(pollUs)
+      }
+      return false
+    }
     return {
-      ...{ nodes, draw, signal, node: nodes[0] as DefinedNode, all: this.#access.nodes }, // A fault without nodes is skipped.
+      ...{ nodes, draw, state, signal, node: nodes[0] as DefinedNode, all: this.#access.nodes }, // A fault without nodes is skipped.
       leader: this.#access.nodes.find(({ id }) => id === leader()),
       attempt: (work, timeoutMs = attemptMs) => counted(() => this.#attempt(work, { timeoutMs, signal, prefix: '' })),
       withClient: (node, work, timeoutMs = attemptMs) =>
@@ -193,6 +203,13 @@ export class Occurrence {
         }),
       hold: (how, held = nodes) => (signal.aborted ? new Promise(() => {}) : this.#hold(how, held, signal)),
       release: (held) => (signal.aborted ? undefined : this.#release(held)),
+      stop: (node) => counted(() => this.#stop(node, signal)),
+      upgrade: (node) => (signal.aborted ? undefined : this.#upgrade(node)),
+      ready: ({ id }) => counted(() => until(() => shared.isReady(id))),
+      sleep(ms) {
+        const endUs = clock.monotonicUs() + ms * 1000
+        return counted(async () => void (await until(() => clock.monotonicUs() >= endUs)))
+      },
     }
   }
 
@@ -233,12 +250,36 @@ export class Occurrence {
   }
 
   async #hold(how: Hold, nodes: readonly DefinedNode[], signal: AbortSignal): Promise<void> {
-    const { onHold, shared, system } = this.#options
     if (!Object.hasOwn(controls, how)) throw new DefinitionError(`hold('${how}'): expected kill, pause or partition`)
     const action = { control: controls[how] }
-    if (!shared.supports(action)) throw new DefinitionError(`hold('${how}'): the system does not support this fault`)
+    if (!this.#options.shared.supports(action))
+      throw new DefinitionError(`hold('${how}'): the system does not support this fault`)
+    await this.#begin(action, nodes, signal)
+  }
+
+  async #stop(node: DefinedNode, signal: AbortSignal): Promise<string | undefined> {
+    const { shared, system } = this.#options
+    if (!shared.supports({ control: 'stop' })) throw new DefinitionError('stop: the tester has not started these nodes')
+    let evidence: string | undefined
+    const unsubscribe = system.subscribe((event) => {
+      if (event.type !== 'node-dead' || event.node !== node.id || event.stop === undefined) return
+      evidence = event.stop === 'killed' ? `${node.id} was ${event.how}` : `${node.id} shut down (${event.how})`
+    })
+    await this.#begin({ control: 'stop' }, [node], signal).finally(unsubscribe)
+    return evidence
+  }
+
+  #upgrade({ id }: DefinedNode): void {
+    if (!this.#options.system.controls.crash?.upgrade?.(id))
+      throw new DefinitionError('upgrade: the system has no second version')
+  }
+
+  /** Holds the nodes. If the action ends them, resolves when they have exited. */
+  async #begin(action: Action, nodes: readonly DefinedNode[], signal: AbortSignal): Promise<void> {
+    const { onHold, shared, system } = this.#options
+    const { control } = action
     const ids = nodes.map(({ id }) => id)
-    const links = system.links.filter(({ from, to }) => how === 'partition' && ids.includes(from) !== ids.includes(to))
+    const links = system.links.filter(({ from, to }) => control === 'links' && ids.includes(from) !== ids.includes(to))
     // One for each node, so that `release` can end them separately.
     for (const id of ids) {
       const own = links.filter(({ from, to }) => from === id || to === id)
@@ -246,7 +287,8 @@ export class Occurrence {
       this.#holds = [...this.#holds, begun]
       onHold(begun)
     }
-    while (how === 'kill' && !ids.every((id) => shared.isDown(id)) && !signal.aborted) await this.#sleep(pollUs)
+    const endsNodes = control === 'crash' || control === 'stop'
+    while (endsNodes && !ids.every((id) => shared.isDown(id)) && !signal.aborted) await this.#sleep(pollUs)
   }
 
   #release(nodes = this.#access.nodes): void {

@@ -7,6 +7,7 @@ import type { SystemKind } from '../cluster/system-kind.ts'
 import { lookUp, UsageError } from '../cluster/usage.ts'
 import { partition, weather } from './link-faults.ts'
 import { clock, crashPoint, disk, kill, pause, power } from './node-faults.ts'
+import { restart, upgrade } from './restart-faults.ts'
 
 /** All faults by name. A fault is skipped, with a note in the report, if the system has no control for it. */
 export const faults = {
@@ -19,6 +20,9 @@ export const faults = {
   disk,
   'crash-point': crashPoint,
 } satisfies Record<string, Fault>
+
+/** The built-in faults that have code. No run has them by default, and an own fault may take their names. */
+export const restartFaults = { restart, upgrade }
 
 /** Returns the fault of this name. Throws a `UsageError` if there is no such fault. */
 export function faultNamed(name: string): Fault {
@@ -40,7 +44,7 @@ export function faultsWith(system: SystemKind, more: readonly Fault[] = []): Rea
         'only commands in begin, end and evidence, so that `faultline heal` can end it after the tester has died',
     })
   }
-  return { ...faults, ...Object.fromEntries(own.map((fault) => [fault.name, fault])) }
+  return { ...faults, ...restartFaults, ...Object.fromEntries(own.map((fault) => [fault.name, fault])) }
 }
 
 /** What the names in a choice of faults refer to. */
@@ -90,7 +94,7 @@ export function nameIn(choice: string): string {
   return choice.split(':', 1)[0] ?? ''
 }
 
-/** Whether a choice names a fault that is not built in. */
+/** Whether a choice names a fault that has code. */
 export function isOwn(choice: string): boolean {
   return !Object.hasOwn(faults, nameIn(choice))
 }

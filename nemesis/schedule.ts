@@ -57,6 +57,8 @@ export class Schedule {
   readonly #entries: Entry[]
   readonly #director: Director | undefined
   readonly #events: SystemEvent[] = []
+  /** What each own fault remembers between its occurrences. */
+  readonly #states = new Map<OwnFault, Map<string, unknown>>()
   readonly #unsubscribe: () => void
   #isStopped = false
 
@@ -260,8 +262,10 @@ export class Schedule {
 
   #beginCode(entry: Entry, fault: OwnFault, { nodes }: ResolvedTarget): void {
     const { clock, onMistake = () => {}, system } = this.#options
+    const state = this.#states.get(fault) ?? new Map<string, unknown>()
+    this.#states.set(fault, state)
     entry.occurrence = new Occurrence({
-      ...{ fault, nodes, system, clock, onMistake },
+      ...{ fault, nodes, state, system, clock, onMistake },
       ...{ shared: this.#shared, draw: entry.planned.target.draw },
       leader: () => this.#leader(entry.planned),
       onHold: (begun) => entry.begun.push(begun),

@@ -20,6 +20,7 @@ export interface BegunFault {
 /** What an action does to a node or link. */
 const states = {
   crash: 'dead',
+  stop: 'dead',
   power: 'dead',
   pause: 'frozen',
   crashPoint: 'armed',
@@ -39,6 +40,8 @@ export class SharedControls {
   readonly #points = new Map<NodeId, CrashPoint>()
   /** All nodes that are dead, from any cause. */
   readonly #down = new Set<NodeId>()
+  /** The nodes that have not become ready since their last death. */
+  readonly #unready = new Set<NodeId>()
 
   constructor(controls: Partial<Controls>) {
     this.#controls = controls
@@ -48,6 +51,7 @@ export class SharedControls {
   supports({ control }: Action): boolean {
     const { crash } = this.#controls
     if (control === 'crashPoint') return crash?.arm !== undefined
+    if (control === 'stop') return crash?.stop !== undefined
     const mustRestart = control === 'power' || control === 'disk'
     return this.#controls[control] !== undefined && (crash !== undefined || !mustRestart)
   }
@@ -62,7 +66,10 @@ export class SharedControls {
     const { crash, power, pause, links: cuts, clock } = this.#controls
     switch (action.control) {
       case 'crash':
-        for (const node of intactNodes) crash?.kill(node)
+        for (const node of nodes) if (intactNodes.includes(node) || this.#isStopping(node)) crash?.kill(node)
+        break
+      case 'stop':
+        for (const node of intactNodes) crash?.stop?.(node)
         break
       case 'power': // Also of dead nodes: their machines can still lose unsynced writes.
         for (const node of nodes) power?.cut(node)
@@ -104,6 +111,7 @@ export class SharedControls {
     const { pause, links: cuts, weather, clock, disk } = this.#controls
     switch (action.control) {
       case 'crash':
+      case 'stop':
       case 'power':
         for (const node of nodes) if (!this.#is('dead', node)) this.#restart(node)
         break
@@ -149,11 +157,13 @@ export class SharedControls {
   /** Must be called with every event of the system. */
   observe(event: SystemEvent): void {
     if (event.type === 'node-started' || event.type === 'node-ready') this.#down.delete(event.node)
+    if (event.type === 'node-ready') this.#unready.delete(event.node)
     if (event.type === 'node-ready' && this.#is('frozen', event.node) && !this.#is('dead', event.node))
       this.#controls.pause?.pause(event.node)
     if (event.type !== 'node-dead') return
     const { node, how } = event
     this.#down.add(node)
+    this.#unready.add(node)
     // The faults that armed the node keep it dead until they end.
     if (how === `crash point ${this.#points.get(node)}`)
       for (const { broken } of this.#on('armed', node)) broken.add(`dead ${node}`)
@@ -175,6 +185,16 @@ export class SharedControls {
   /** Whether this node is dead, or a fault keeps it dead. */
   isDead(node: NodeId): boolean {
     return this.#down.has(node) || this.#is('dead', node)
+  }
+
+  /** Whether this node is ready, and no fault is about to end it. It may be frozen. */
+  isReady(node: NodeId): boolean {
+    return !this.#unready.has(node) && !this.isDead(node)
+  }
+
+  /** Whether this node was asked to shut down and still runs. */
+  #isStopping(node: NodeId): boolean {
+    return !this.#down.has(node) && this.#on('dead', node).some(({ action }) => action.control === 'stop')
   }
 
   #on(state: State, thing: string): readonly BegunFault[] {
@@ -210,7 +230,7 @@ export class SharedControls {
     if (disk?.[damage] === undefined) return
     // A node reads its disk only when it starts, so it must restart to notice the damage.
     const isDead = this.#is('dead', node)
-    if (!isDead) crash?.kill(node)
+    if (!isDead || this.#isStopping(node)) crash?.kill(node)
     disk[damage](node)
     if (!isDead) this.#restart(node)
   }

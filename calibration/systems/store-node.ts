@@ -17,6 +17,8 @@ export interface NodeConfig {
   readonly members: readonly string[]
   readonly layout: string
   readonly bug: string
+  /** The format of the log that it writes. */
+  readonly format: number
 }
 
 type Request =
@@ -34,14 +36,19 @@ interface Entry {
 
 type Message = Request | { readonly f: 'status' } | { readonly f: 'pull'; readonly from: number }
 
-const { bug, index, layout, members, port }: NodeConfig = JSON.parse(process.argv[2] ?? '')
+const { bug, format, index, layout, members, port }: NodeConfig = JSON.parse(process.argv[2] ?? '')
 const values = new Map<string, Value>()
 const lists = new Map<string, number[]>()
 const banks = new Map<string, Readonly<Record<string, number>>>()
 const leases = new Map<string, { readonly owner: string; readonly untilMs: number }>()
 let lastNumber = 0n
 const changedMs = new Map<string, number>()
-const log = openLog<Entry>(bug)
+const log = openLog<Entry>(bug, format)
+process.on('SIGTERM', () => {
+  if (bug === 'ignores-sigterm') return
+  log.close()
+  process.exit(143)
+})
 for (const entry of log.entries) apply(entry)
 
 const refused = Symbol('refused')

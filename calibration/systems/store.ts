@@ -16,9 +16,10 @@ export default defineSystem({
     arbiter: { summary: 'the last node keeps no data, and refuses all requests', default: false },
     declared: { summary: 'the definition names the arbiter and the shards', default: true },
     sums: { summary: 'a read returns the sum of what was added, for counters', default: false },
+    format: { summary: 'the format of the log: 1 or 2', default: 1, min: 1, max: 2 },
     bug: {
       summary:
-        'stale-reads, retries, no-log, no-fsync, ignores-errors, one-copy, wall-clock, torn-reads, any-releases or reused-tokens',
+        'stale-reads, retries, no-log, no-fsync, ignores-errors, one-copy, wall-clock, torn-reads, any-releases, reused-tokens, lossy-shutdown or misreads-old-log; ignores-sigterm is harmless',
       default: 'none',
     },
   },
@@ -30,9 +31,12 @@ export default defineSystem({
       members: all.filter(keepsData).map(({ shown }) => shown.http ?? ''),
       layout: String(options.layout),
       bug: String(options.bug),
+      format: Number(options.format),
     }
     return [process.execPath, join(import.meta.dirname, 'store-node.ts'), JSON.stringify(config)]
   },
+  stopTimeoutMs: 2000,
+  upgrade: { options: { format: 2 } },
   servesClients: (node) => keepsData(node) || !node.options.declared,
   connect({ address, options }) {
     const client = http(address, { surelyFailed: [409] })

@@ -41,7 +41,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
       ...{ power: notStarted, disk: notStarted, clock: notStarted, weather: notStarted, 'crash-point': notStarted },
       membership: 'the tester has not started the nodes, so it cannot wipe one and start it as a new member',
     }),
-    prepare: () => programVersion(definition),
+    prepare: (_count, given) => programVersion(definition, given),
     async real(setup) {
       const { RunningSystem } = await import('./system.ts')
       return new RunningSystem({ ...setup, definition })

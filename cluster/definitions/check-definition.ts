@@ -40,7 +40,7 @@ export function definitionWarnings(value: unknown): string[] {
 }
 
 /**
- * Earlier versions ignored `faults`, `members` and `workloads`, and most fields that are `null`. Removes such a field with a warning,
+ * Earlier versions ignored `faults`, `members`, `upgrade` and `workloads`, and most fields that are `null`. Removes such a field with a warning,
  * unless it has something that only later versions know.
  */
 export function withoutStrayFields(value: unknown): unknown {
@@ -55,7 +55,7 @@ export function withoutStrayFields(value: unknown): unknown {
 function isStray(name: string, given: unknown): boolean {
   if (name === 'faults') return ![given].flat().some((each) => isObject(each) && 'resolve' in each)
   if (name === 'members') return !isObject(given) || !['list', 'add', 'remove'].some((field) => field in given)
-  if (name === 'workloads') return !isObject(given)
+  if (name === 'workloads' || name === 'upgrade') return !isObject(given)
   const isOff = given === null || (given === false && Object.hasOwn(commandFields, name))
   return isOff && !plainFields.includes(name)
 }

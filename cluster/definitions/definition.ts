@@ -6,6 +6,7 @@
 import type { DefinedNode } from '../defined-node.ts'
 import type { Fault } from '../fault.ts'
 import type { TxnPart } from '../operation.ts'
+import type { StopSignal } from '../processes/process-tree.ts'
 import type { OptionSpec, RunSettings, Variations } from '../settings.ts'
 import type { PromisedIsolation } from '../system-kind.ts'
 import type { ReturnedBy, ValueOf, WorkloadSpec } from '../workload-spec.ts'
@@ -126,6 +127,17 @@ export interface SystemDefinition<Client = unknown> {
   readonly startsInOrder?: boolean
   /** Time within which all nodes must be ready or, if they start in order, each of them. Default: 30 s. */
   readonly startTimeoutMs?: number
+  /** The signal by which `restart` and `upgrade` ask a node to shut down. Default: SIGTERM. */
+  readonly stopSignal?: StopSignal
+  /** Time after that signal at which the node is killed. Default: 10 s. */
+  readonly stopTimeoutMs?: number
+  /** The second version, for the fault `upgrade`. What it leaves out stays as in the first one. */
+  readonly upgrade?: {
+    readonly start?: SystemDefinition['start']
+    /** New values of options. `--set upgrade.NAME=VALUE` overrides them. */
+    readonly options?: DefinedNode['options']
+    readonly version?: SystemDefinition['version']
+  }
   /**
    * Whether each node may be a host of its own, in namespaces. Default: true. Write false if the nodes need a server that
    * they cannot reach from there: one on another machine or, if the ports have numbers, on this one.
@@ -184,8 +196,8 @@ export interface SystemDefinition<Client = unknown> {
   readonly defaults?: RunSettings
   /** Values that campaigns try, such as small limits that make rare code run: `{ options: { snapshots: [10, 1000] } }`. */
   readonly vary?: Variations
-  /** A command that prints the version of the program. */
-  readonly version?: CommandLine
+  /** A command that prints the version of the program, or a function that returns it for the options. */
+  readonly version?: CommandLine | ((options: DefinedNode['options']) => CommandLine)
   /** Commands on `PATH`, or absolute paths, that must be installed although `start` does not begin with them. */
   readonly needs?: readonly string[]
   /** How to install the program; shown if a command is missing. */

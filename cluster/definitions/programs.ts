@@ -1,8 +1,11 @@
 /** Finds the installed programs of third-party systems. */
+
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { delimiter, resolve } from 'node:path'
 import { DefinitionError } from '../definition-error.ts'
-import type { SystemDefinition } from './definition.ts'
+import { execaSync } from '../lazy-packages.ts'
+import { readable } from '../processes/foreign-text.ts'
+import type { DefinedNode, SystemDefinition } from './definition.ts'
 
 /** Returns the path of the first program of this name on `PATH`, or else in one of the `fallbacks`. */
 export function findProgram(name: string, fallbacks: readonly string[] = []): string | undefined {
@@ -15,6 +18,17 @@ export function checkNeeds({ needs = [], install }: Pick<SystemDefinition, 'need
   const missing = needs.find((name) => (name.includes('/') ? !existsSync(name) : findProgram(name) === undefined))
   if (missing === undefined) return
   throw new DefinitionError(`'${missing}' is not installed${install === undefined ? '' : `. Install it: ${install}`}`)
+}
+
+/** The first line that a version command prints. */
+export function printedVersion(
+  command: SystemDefinition['version'],
+  options: DefinedNode['options'],
+): string | undefined {
+  const [file, ...words] = (typeof command === 'function' ? command(options) : (command ?? [])).map(String)
+  if (file === undefined) return undefined
+  const { all = '' } = execaSync(file, words, { reject: false, all: true })
+  return readable(all.split('\n', 1)[0] ?? '').trim()
 }
 
 function isExecutable(path: string): boolean {

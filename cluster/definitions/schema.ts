@@ -1,5 +1,7 @@
 /** The schemas of definitions in TypeScript or JavaScript. `definition.ts` has their types, and explains each field. */
+
 import * as v from 'valibot'
+import { stopSignals } from '../processes/process-tree.ts'
 import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from '../schema.ts'
 import type { OptionSpec, RunSettings, Variations } from '../settings.ts'
 import type { LogEventName, MaelstromDefinition, Members, SystemDefinition } from './definition.ts'
@@ -122,9 +124,38 @@ const clientFields = {
   isolation: v.optional(v.function()),
   isolationLevels: v.optional(names),
   defaults: v.optional(defaults),
-  version: v.nullish(v.array(v.union([v.string(), v.number()], 'a word'), "a command such as ['etcd', '--version']")),
+  version: v.nullish(
+    v.lazy((given) =>
+      typeof given === 'function'
+        ? v.function()
+        : v.array(v.union([v.string(), v.number()], 'a word'), "a command such as ['etcd', '--version']"),
+    ),
+  ),
   startTimeoutMs: v.optional(v.number()),
   hosts: v.optional(v.boolean()),
+}
+
+export const stopFields = {
+  stopSignal: described('The signal that asks a node to shut down. Default: SIGTERM.', v.optional(oneOf(stopSignals))),
+  stopTimeoutMs: described(
+    'The time after that signal at which the node is killed. Default: 10000.',
+    v.optional(v.pipe(wholeAbove0, v.maxValue(3_600_000, 'at most 3600000'))),
+  ),
+}
+
+/** The second version of a system. */
+export function upgradeField<Start extends v.GenericSchema, Version extends v.GenericSchema>(
+  start: Start,
+  version: Version,
+) {
+  return v.pipe(
+    object({
+      start: described('The command that runs an upgraded node.', v.optional(start)),
+      options: described('New values of options.', v.optional(record(scalar))),
+      version: described('A command that prints the second version.', v.optional(version)),
+    }),
+    v.check((given) => 'start' in given || 'options' in given, 'an object with start or options'),
+  )
 }
 
 export const systemSchema = object({
@@ -137,6 +168,8 @@ export const systemSchema = object({
   startsInOrder: v.nullish(v.boolean()),
   logEvents: v.nullish(v.pipe(record(v.unknown()), v.record(oneOf(logEventNames), regularExpression))),
   members: v.optional(members),
+  ...stopFields,
+  upgrade: v.optional(upgradeField(v.function(), clientFields.version)),
   needs: v.nullish(names),
   packages: v.optional(names),
   ...clientFields,

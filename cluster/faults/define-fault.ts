@@ -16,6 +16,8 @@ interface Named {
   readonly targets?: readonly (NodePick | (string & {}))[] | undefined
   /** Time limit of each call of `begin` and `end`, or of each command. Default: 20,000. */
   readonly timeoutMs?: number | undefined
+  /** Whether a plan with fixed times has it only once, because its change lasts. Default: false. */
+  readonly isOnce?: boolean | undefined
 }
 
 export interface FaultDefinition<Client = unknown> extends Named {
@@ -72,6 +74,7 @@ export function ownFault<Client>(named: Named, code: FaultCode<Client>): OwnFaul
       [...targets, ...nodePicks].map((pick) => [pick, targets.filter((other) => other === pick).length]),
     ),
     takesNodes: true,
+    ...(named.isOnce && { isOnce: true }),
     resolve(target, view) {
       // Most own faults send a request to their node, so a single node is drawn among the living ones.
       const living = view.nodes.filter((node) => !view.dead?.includes(node))
@@ -95,6 +98,7 @@ const above0 = 'a number above 0'
 const namedFields = {
   name: v.optional(v.unknown()), // `ownFault` checks it.
   summary: v.optional(v.string()),
+  isOnce: v.optional(v.boolean()),
   targets: v.optional(v.pipe(v.array(v.string(), someTargets), v.minLength(1, someTargets))),
   timeoutMs: v.optional(v.pipe(v.number(above0), v.finite(above0), v.gtValue(0, above0))),
 }

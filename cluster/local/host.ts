@@ -30,6 +30,8 @@ export interface NodePlace {
 
 export interface HostOptions extends NodePlace, Pick<EnvOptions, 'recordsSyncs' | 'onFault' | 'report' | 'log'> {
   readonly program: NodeProgram
+  /** Whether SIGTERM shuts the node down and exits this process. Default: false. */
+  readonly exitsOnSigterm?: boolean
 }
 
 export interface HostedPorts {
@@ -50,10 +52,22 @@ export function hostNode(options: HostOptions, ready: (result: Error | HostedPor
     const node = program.start(env, setup, (refusal) => {
       if (refusal) return ready(refusal)
       const server = apiServer((request, reply) => node.handle(request, reply))
+      if (options.exitsOnSigterm) process.once('SIGTERM', () => shutDown(server, options.log))
       listenOn(server, clientListen, (error, clientPort) => ready(error ?? { clientPort, peerPort }))
     })
   })
   return env.setFaults
+}
+
+/** Time in which open requests may finish. Without a quorum they never would. */
+const drainMs = 1000
+
+/** Accepts no more connections, responds to the open requests, and exits. All acknowledged data is synced already. */
+function shutDown(server: Server, log: (line: string) => void): void {
+  log('SIGTERM: the node shuts down')
+  server.close(() => process.exit(0))
+  setInterval(() => server.closeIdleConnections(), 5)
+  setTimeout(() => process.exit(0), drainMs)
 }
 
 /** All faults of a node's machine. An absent clock error means true time. */

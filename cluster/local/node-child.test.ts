@@ -17,6 +17,7 @@ function runningNode() {
     runner: {
       start: (_node, _incarnation, events) => ({
         signal: () => void setImmediate(events.exit, 'SIGKILL'),
+        stop: () => undefined,
         pids: () => [],
         isStopped: () => false,
       }),

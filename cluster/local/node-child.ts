@@ -1,8 +1,10 @@
-/** Controls the process of one node: starts, pauses and kills it, and restarts it with the data on its disk. */
+/** Controls the process of one node: starts, pauses, stops and kills it, and restarts it with the data on its disk. */
 
+import { setDeadline } from '../deadline.ts'
 import type { PowerLoss, VulnerableFiles } from '../disk/damage.ts'
 import { type SyncWatcher, TracedDisk } from '../disk/tracer/traced-disk.ts'
 import type { Cancel, Clock, ReportedEvent } from '../env.ts'
+import type { StopSignal } from '../processes/process-tree.ts'
 import type { Random } from '../random.ts'
 import type { NodeId } from '../system.ts'
 import { Machine, type MachineEvent } from './machine.ts'
@@ -12,7 +14,12 @@ import type { NodeProcess, NodeRunner } from './node-runner.ts'
 export type NodeEvent =
   | { readonly type: 'node-started' }
   | { readonly type: 'node-ready' }
-  | ({ readonly type: 'node-dead'; readonly wanted: boolean; readonly how: string } & Partial<PowerLoss>)
+  | ({
+      readonly type: 'node-dead'
+      readonly wanted: boolean
+      readonly how: string
+      readonly stop?: 'exited' | 'killed'
+    } & Partial<PowerLoss>)
   | { readonly type: 'node-paused' }
   | { readonly type: 'node-resumed' }
   | MachineEvent
@@ -20,6 +27,12 @@ export type NodeEvent =
   | { readonly type: 'trace'; readonly event: ReportedEvent }
   | { readonly type: 'command-failed'; readonly what: string }
   | { readonly type: 'harness'; readonly what: string }
+
+/** How a node is asked to shut down, and the time after which it is killed. */
+export interface StopOptions {
+  readonly stopSignal?: StopSignal | undefined
+  readonly stopTimeoutMs?: number | undefined
+}
 
 export interface NodeChildOptions {
   /** Calls `spawn` when no other node is being started. */
@@ -41,6 +54,7 @@ export interface NodeChildOptions {
 /** Interval and number of the checks whether SIGSTOP or SIGCONT has taken effect. */
 const POLL_US = 2000
 const MAX_POLLS = 1000
+const defaultStopMs = 10_000
 
 /** The methods return at once and may be repeated; events report their effects. */
 export class NodeChild {
@@ -55,6 +69,12 @@ export class NodeChild {
   #incarnation = 0
   #isReady = false
   #isKilled = false
+  /** Exists from the signal that asks the node to shut down until its death. */
+  #stopping:
+    | { readonly signal: StopSignal; readonly limitMs: number; readonly cancel: Cancel; isLate: boolean }
+    | undefined
+  /** Whether the processes have exited. Their death is reported when the tracer has ended too. */
+  #hasExited = false
   #isRestartWanted = false
   #hasLostPower = false
   /** What the power cuts since the last start have removed. */
@@ -106,9 +126,9 @@ export class NodeChild {
     return this.#process === undefined
   }
 
-  /** Starts the node if it is dead, or restarts it as soon as a kill has taken effect. */
+  /** Starts the node if it is dead, or restarts it as soon as a kill or stop has taken effect. */
   start(): void {
-    if (this.#process !== undefined && !this.#isKilled) return
+    if (this.#process !== undefined && !this.#isKilled && !this.#stopping) return
     this.#isRestartWanted = true
     if (this.#process === undefined) this.#spawnInTurn()
   }
@@ -119,6 +139,22 @@ export class NodeChild {
     this.#isKilled = true
     this.#stopPolling()
     this.#process.signal('SIGKILL')
+  }
+
+  /** Asks the node to shut down. It takes requests until it exits, and any exit code is accepted. */
+  stop({ stopSignal: signal = 'SIGTERM', stopTimeoutMs: limitMs = defaultStopMs }: StopOptions): void {
+    this.#isRestartWanted = false
+    const running = this.#process
+    if (running === undefined || this.#isKilled || this.#hasExited || this.#stopping) return
+    const cancel = setDeadline(this.#options.clock, limitMs * 1000, () => {
+      if (this.#isKilled || !this.#stopping) return
+      this.#stopping.isLate = this.#isKilled = true
+      running.signal('SIGKILL')
+    })
+    this.#stopping = { signal, limitMs, cancel, isLate: false }
+    running.stop(signal)
+    // A frozen process would not handle the signal.
+    this.resume()
   }
 
   /** Kills the node, which may lose data that it has not synced, even if it was dead already. */
@@ -209,11 +245,13 @@ export class NodeChild {
     const { emit, id, runner } = this.#options
     const incarnation = ++this.#incarnation
     this.#isReady = this.#isKilled = this.#isRestartWanted = this.#isPaused = this.#hasLostPower = false
+    this.#hasExited = false
     this.#loss = undefined
     try {
       this.#process = runner.start(id, incarnation, {
         ready: () => {
-          if (this.#isKilled || this.#process === undefined || this.#incarnation !== incarnation) return
+          if (this.#isKilled || this.#stopping || this.#process === undefined || this.#incarnation !== incarnation)
+            return
           this.#isReady = true
           if (this.#damage) this.#damage = 'accepted'
           this.#traced?.nodeReady()
@@ -235,7 +273,9 @@ export class NodeChild {
 
   #onExit(how: string): void {
     this.#stopPolling()
+    this.#stopping?.cancel()
     this.#isReady = false
+    this.#hasExited = true
     this.disk.nodeDied((hasFailed) => {
       this.#reportDeath = () => this.#onDeath(how, hasFailed)
       this.#continueWhileDead()
@@ -244,21 +284,28 @@ export class NodeChild {
 
   #onDeath(how: string, hasDiskFailed: boolean): void {
     const { emit } = this.#options
-    this.#process = undefined
+    const stopping = this.#stopping
+    this.#process = this.#stopping = undefined
     const crashPoint = how === 'SIGKILL' || this.#traced ? this.disk.crashPoint : undefined
     const atCrashPoint = crashPoint?.name === undefined ? how : `crash point ${crashPoint.name}`
     if (this.#isKilled && this.#traced && crashPoint?.name) {
       emit({ type: 'node-dead', wanted: true, how: atCrashPoint })
       if (this.#hasLostPower) this.#reportPowerCut()
     } else if (this.#isKilled && this.#hasLostPower) this.#reportPowerCut()
-    else if (this.#isKilled) emit({ type: 'node-dead', wanted: true, how })
+    else if (stopping?.isLate) {
+      const late = `killed, as it had not exited ${stopping.limitMs / 1000} s after ${stopping.signal}`
+      emit({ type: 'node-dead', wanted: true, how: late, stop: 'killed' })
+    } else if (this.#isKilled) emit({ type: 'node-dead', wanted: true, how })
     else if (crashPoint) {
       // The node was told too late that it is no longer armed.
-      if (!crashPoint.isStillArmed) this.#isRestartWanted = true
+      if (!crashPoint.isStillArmed && !stopping) this.#isRestartWanted = true
       emit({ type: 'node-dead', wanted: true, how: atCrashPoint })
+    } else if (stopping) {
+      const exit = how === stopping.signal ? how : `${how} after ${stopping.signal}`
+      emit({ type: 'node-dead', wanted: true, how: exit, stop: 'exited' })
     } else if (hasDiskFailed || this.#damage) emit({ type: 'node-dead', wanted: true, how: `disk: ${how}` })
     else emit({ type: 'node-dead', wanted: false, how })
-    if (!this.#isKilled) this.#onceDead(() => this.#repair())
+    if (!this.#isKilled && !stopping) this.#onceDead(() => this.#repair())
   }
 
   #setPaused(isPaused: boolean): void {

@@ -8,7 +8,9 @@ import type { Clock, ReportedEvent } from '../env.ts'
 import type { EventWithoutTime } from '../events.ts'
 import type { Member, MemberRequests } from '../members.ts'
 import type { LinkProxies, NodePorts } from '../network/links.ts'
+import type { StopSignal } from '../processes/process-tree.ts'
 import type { Connection, NodeAccess, NodeId, NodeMessage, NodeStatus } from '../system.ts'
+import type { Versions } from '../upgrade.ts'
 import type { MachineFaults } from './host.ts'
 
 /** Where the nodes of a system run. */
@@ -32,6 +34,8 @@ export interface RunnerSite {
 /** The processes of one start of a node. */
 export interface NodeProcess {
   signal(name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void
+  /** Sends the signal that asks the node to shut down. */
+  stop(signal: StopSignal): void
   /** Its living processes. */
   pids(): readonly number[]
   /** Whether all its processes are stopped by SIGSTOP. */
@@ -72,6 +76,8 @@ export interface NodeRunner {
   open?(): Promise<void>
   /** Starts a node. `incarnation` counts its starts from 1. Throws an error if its log cannot be opened. */
   start(node: NodeId, incarnation: number, events: ProcessEvents): NodeProcess
+  /** Exists if the system has a second version. Called once for a dead node, before its first start with that version. */
+  upgrade?(node: NodeId): Versions
   /** Only called while the node can receive requests. */
   connect(node: NodeId): Connection
   status?(node: NodeId, timeoutMs: number, done: (status: NodeStatus | undefined) => void): void

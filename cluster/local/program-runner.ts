@@ -1,4 +1,5 @@
 /** Runs nodes with the programs of this project. Each process reports its events on its standard output. */
+
 import { dirname, join } from 'node:path'
 import type { Agent } from 'undici'
 import { http } from '../clients/http.ts'
@@ -19,6 +20,7 @@ import {
   replyToUnreachable,
   type System,
 } from '../system.ts'
+import { firstOptions, upgradeOptions, versionsOf } from '../upgrade.ts'
 import type { NodeProcess, NodeRunner, ProcessEvents, RunnerSite } from './node-runner.ts'
 import type { NodeConfig, NodeLine } from './run-child.ts'
 import { type ProcessSystemOptions, processSystem } from './system.ts'
@@ -68,9 +70,20 @@ export class ProgramRunner implements NodeRunner {
   readonly #options: ProgramRunnerOptions
   readonly #site: RunnerSite
   readonly #agent: Agent
+  /** The options of the nodes that were upgraded. */
+  readonly #upgraded = new Map<NodeId, DefinedNode['options']>()
+  readonly upgrade?: NonNullable<NodeRunner['upgrade']>
 
   constructor(options: ProgramRunnerOptions, site: RunnerSite) {
-    this.#options = options
+    const given = options.options as DefinedNode['options'] // A plan has only such values.
+    const [first, changes] = [firstOptions(given), upgradeOptions(given)]
+    this.#options = { ...options, options: first }
+    if (Object.keys(changes).length > 0) {
+      this.upgrade = (node) => {
+        this.#upgraded.set(node, { ...first, ...changes })
+        return versionsOf(first, changes)
+      }
+    }
     this.#site = site
     this.#agent = new (undici().Agent)({
       keepAliveTimeout: keepAliveMs,
@@ -95,7 +108,7 @@ export class ProgramRunner implements NodeRunner {
       onExit: (how) => events.exit(how),
     })
     child.write(JSON.stringify(this.#configFor(node, incarnation)))
-    return { ...child, setFaults: (faults) => child.write(JSON.stringify(faults)) }
+    return { ...child, stop: child.signal, setFaults: (faults) => child.write(JSON.stringify(faults)) }
   }
 
   connect(node: NodeId): Connection {
@@ -156,7 +169,8 @@ export class ProgramRunner implements NodeRunner {
   }
 
   #configFor(id: NodeId, incarnation: number): NodeConfig {
-    const { program, options, ports, seed } = this.#options
+    const { program, ports, seed } = this.#options
+    const options = this.#upgraded.get(id) ?? this.#options.options
     const { directory, log, nodes, ports: proxies } = this.#site
     return {
       program,

@@ -61,6 +61,7 @@ function start(config: NodeConfig, program: NodeProgram | undefined): (faults: M
         if (trace.type !== 'progress') log(traceText(trace))
       },
       recordsSyncs: true,
+      exitsOnSigterm: true,
       onFault: (effect) => report({ event: 'disk', effect }),
       log,
     },

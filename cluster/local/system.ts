@@ -27,10 +27,10 @@ import {
   type System,
   type SystemEvent,
 } from '../system.ts'
-import { NodeChild, type NodeEvent } from './node-child.ts'
+import { NodeChild, type NodeEvent, type StopOptions } from './node-child.ts'
 import type { NodeRunner, RunnerSite } from './node-runner.ts'
 
-export interface ProcessSystemOptions {
+export interface ProcessSystemOptions extends StopOptions {
   readonly nodes: readonly NodeId[]
   /** Directory of the nodes' data (`n1/`), created if it is absent. Nodes start with the data that is there. */
   readonly directory: string
@@ -81,6 +81,7 @@ class ProcessSystem implements System {
   readonly #events: SystemEvents
   #lastSpawn: Promise<void> = Promise.resolve()
   readonly #damaged = new Set<NodeId>()
+  readonly #upgrades = new Map<NodeId, 'at next start' | 'done'>()
   #proxies: LinkProxies | undefined
   /** `undefined` until the proxies have opened their ports. */
   #runner: NodeRunner | undefined
@@ -108,6 +109,11 @@ class ProcessSystem implements System {
           if (this.#runner) this.#whileRunning(() => child.start())
         },
         arm: (node, point) => this.#child(node).disk.arm(point),
+        stop: (node) => this.#child(node).stop(options),
+        upgrade: (node) => {
+          if (!this.#upgrades.has(node)) this.#upgrades.set(node, 'at next start')
+          return this.#runner?.upgrade !== undefined
+        },
       },
       pause: {
         pause: (node) => this.#child(node).pause(),
@@ -300,6 +306,10 @@ class ProcessSystem implements System {
       runner: {
         start: (node, incarnation, events) => {
           assert(this.#runner, 'a node starts only after the proxies')
+          if (this.#runner.upgrade && this.#upgrades.get(node) === 'at next start') {
+            this.#upgrades.set(node, 'done')
+            this.#emit({ type: 'node-upgraded', node, ...this.#runner.upgrade(node) })
+          }
           return this.#runner.start(node, incarnation, events)
         },
       },

@@ -42,7 +42,7 @@ export interface Child {
   /** Writes a line to the child's stdin, unless it is dead. */
   write(line: string): void
   /** Sends a signal to the child, unless it is dead. */
-  signal(name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void
+  signal(name: NodeJS.Signals): void
 }
 
 /** Starts a script of this project with Node.js. */

@@ -33,6 +33,20 @@ export function isStopped(pid: number): boolean {
   return state === 'T' || state === 't'
 }
 
+/** Those of the processes whose parent is not among them. */
+export function topmost(pids: readonly number[]): number[] {
+  return pids.filter((pid) => !pids.includes(parentOf(pid) ?? pid))
+}
+
+export function parentOf(pid: number): number | undefined {
+  return processOf(pid)?.parent
+}
+
+/** The signals by which a node can be asked to shut down. */
+export const stopSignals = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2'] as const
+
+export type StopSignal = (typeof stopSignals)[number]
+
 export function signalTo(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name)

@@ -14,10 +14,11 @@ export const etcd = defineSystem({
     // A running node keeps 5,000 entries before its snapshot, but a restarted one keeps none. So a short run transfers a
     // snapshot only if a follower misses about this many entries, and a node that has restarted meanwhile then leads.
     'snapshot-count': { summary: 'entries between snapshots (0: the default of etcd)', default: 0 },
+    program: { summary: 'the name or absolute path of the server', default: 'etcd' },
   },
   ports: { client: 'clients', peer: 'peers' },
   start: ({ all, id, joins, listen, members, options, shown }) => [
-    'etcd',
+    String(options.program ?? 'etcd'), // A definition that extends this one may have replaced the options.
     ...['--name', id, '--data-dir', 'data', '--pre-vote'],
     ...['--heartbeat-interval', 50, '--election-timeout', 500],
     ...(options['snapshot-count'] ? ['--snapshot-count', Number(options['snapshot-count'])] : []),
@@ -121,7 +122,7 @@ export const etcd = defineSystem({
   // A minute with failing leaders then has more than 5,000 acknowledged operations.
   defaults: { workloadOptions: { rate: 60 } },
   vary: { options: { 'snapshot-count': [0, 10] } },
-  version: ['etcd', '--version'],
+  version: ({ program = 'etcd' }) => [String(program), '--version'],
   install: 'apt-get install etcd-server',
 })
 

@@ -71,8 +71,11 @@ export function withSecrets(kind: SystemKind): SystemKind {
  * makes `python3 store.py` work, although each node runs in its own directory. So does `sh -c 'exec python3 store.py'`.
  */
 function withFilesOf(directory: string, definition: SystemDefinition): SystemDefinition {
+  const { upgrade } = definition
+  const second = upgrade?.start && withFilesOf(directory, { ...definition, start: upgrade.start, upgrade: {} })
   return {
     ...definition,
+    ...(second && { upgrade: { ...upgrade, start: second.start } }),
     start(node) {
       const written = definition.files?.(node) ?? {}
       const full = (word: string | number): string | number => {

@@ -39,6 +39,8 @@ export const postgresql = defineSystem({
   }),
   start: ({ options }) =>
     asOrdinaryUser(['sh', 'start.sh', dirname(postgresProgram('postgres')), String(options.fsync)]),
+  // After SIGTERM, the server would wait until all clients have disconnected.
+  stopSignal: 'SIGINT',
   // The server accepts connections before it answers.
   async ready(node) {
     const client = await connect(node)

@@ -30,6 +30,7 @@ import { misspellingNotes } from '../../workloads/index.ts'
 import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
 import { refuseUnknownLevels } from '../plan/expected-isolation.ts'
 import { asUsage, partsOf } from '../plan/parts.ts'
+import { supportedRestarts } from '../plan/restarts.ts'
 import { requireConsent } from '../run/consent.ts'
 import { repeatCommand } from '../run/environment.ts'
 import { tryMembers } from './check-members.ts'
@@ -63,7 +64,7 @@ export function checkSystemCommand(): Command {
 async function checkSystem(name: string, options: SetupOptions & { readonly yes: boolean }): Promise<number> {
   const { seed, ...given } = { ...planOptionsFrom({ ...options, with: {} }), system: name }
   const plan = drawPlan({ seed, ...given })
-  const { system: kind, workload } = partsOf(plan)
+  const { system: kind, workload, faults: allFaults } = partsOf(plan)
   const { nodes: count, options: values } = plan.system
   refuseUnknownLevels(kind, plan.system)
   const version = asUsage(name, () => kind.prepare?.(count, values))
@@ -117,7 +118,10 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       return outcomes.harness.exitCode
     }
     const pace = paceFor(events)
-    works = (await tryOwnFaults(kind.faults ?? [], system, clock)) && works
+    const restarts = supportedRestarts({ kind, known: allFaults, system: plan.system }).flatMap(
+      (each) => allFaults[each] ?? [],
+    )
+    works = (await tryFaults([...(kind.faults ?? []), ...restarts], system, clock)) && works
     if (kind.hasMembers) {
       await untilRecovered(system)
       works = (await tryMembers(system, say)) && works
@@ -132,13 +136,16 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
   }
 }
 
-/** Begins and ends each fault of the definition, on a system that has recovered. Returns whether all took effect. */
-async function tryOwnFaults(faults: readonly Fault[], system: System, clock: Clock): Promise<boolean> {
+/** Begins and ends each fault, on a system that has recovered. Returns whether all took effect, and the nodes came back. */
+async function tryFaults(faults: readonly Fault[], system: System, clock: Clock): Promise<boolean> {
   let doAllWork = true
   for (const fault of faults) {
     await untilRecovered(system)
     const { text, works } = await tryFault(fault, system, clock)
     doAllWork = say(works, text) && doAllWork
+    await until(() => system.absentNodes?.().length === 0, restartMs)
+    const absent = system.absentNodes?.() ?? []
+    if (absent.length > 0) return say(false, `${absent.join(', ')} did not come back after the fault ${fault.name}`)
   }
   return doAllWork
 }

@@ -103,7 +103,7 @@ function startNode(options: NodeCommandOptions): void {
   createRoot(data)
   if (lockDirectory(data) === undefined)
     return refuse(new Error(`the data directory ${data} is in use by another node`))
-  hostNode(host, (result) => {
+  hostNode({ ...host, exitsOnSigterm: true }, (result) => {
     if (result instanceof Error) return refuse(result)
     isReady = true
     console.log(
@@ -111,7 +111,7 @@ function startNode(options: NodeCommandOptions): void {
     )
   })
   // What the node has acknowledged is synced, so it can end at any time.
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(EXIT.ended))
+  process.on('SIGINT', () => process.exit(EXIT.ended))
 }
 
 /** Contains one directory for each node that is started in the current directory. */

@@ -1,11 +1,14 @@
 /** Decides the outcome of a run from its history, its faults and its recovery. */
+
 import type { CheckOptions } from 'porcupine-ts'
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import type { AuditResult, NodeId, SystemEvent } from '../../cluster/system.ts'
 import { baselineNotes } from '../../nemesis/baseline.ts'
 import { effectsText, sparedNotes } from '../../nemesis/node-faults.ts'
 import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { stopNotes } from '../../nemesis/restart-faults.ts'
 import { count, plural, share } from '../../results/report/figures.ts'
+import { upgradeOf, upgradeText } from '../../results/report/versions.ts'
 import { type Explanation, whyOf } from '../../results/report/why.ts'
 import { operationsOf } from '../../results/store/operations.ts'
 import type { Outcome, OutcomeName } from '../../results/store/outcome.ts'
@@ -80,6 +83,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...withoutFlapping(audited),
     outcome: worst?.outcome ?? 'valid',
     cause: worst?.cause ?? `${validCause(plan, verdict, evidence)}: ${guarantee.text}`,
+    ...(worst?.outcome === 'stuck' && whyStuck(events)),
     ...explanation,
     ...(result.recovery ? { recovery: result.recovery } : {}),
     nodes: result.nodes,
@@ -100,11 +104,18 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ...unconfirmedNotes(evidence),
       ...silentNotes(result),
       ...sparedNotes(events),
+      ...stopNotes(events),
       ...Object.entries(plan.leftOut ?? {}).map(([fault, why]) => `the fault ${fault} was left out: ${why}`),
       ...(lagMs === undefined ? [] : [lagNote(lagMs)]),
     ],
   }
   return withAlarm(judged, result, kept)
+}
+
+/** Names the versions that the nodes ran in the end. */
+function whyStuck(events: readonly SystemEvent[]): Explanation {
+  const upgrade = upgradeOf(events)
+  return upgrade === undefined ? {} : { why: `Nodes had been upgraded ${upgradeText(upgrade)}.` }
 }
 
 interface Finding {

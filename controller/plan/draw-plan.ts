@@ -7,6 +7,7 @@ import { seededRandom } from '../../cluster/random.ts'
 import { type KnownBug, optionsToStore, readOptions } from '../../cluster/settings.ts'
 import type { UnsupportedFaults } from '../../cluster/system-kind.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
+import { withUpgradeSpecs } from '../../cluster/upgrade.ts'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { type DrawFaultsOptions, drawFaults } from '../../nemesis/draw.ts'
 import { nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
@@ -23,6 +24,7 @@ import {
   usualWorkloads,
   workloadFor,
 } from './parts.ts'
+import { refuseRestarts } from './restarts.ts'
 
 /** All options but the seed have defaults. */
 export interface PlanOptions {
@@ -111,11 +113,9 @@ export function drawPlan(options: PlanOptions): Plan {
     })
   }
   const workload = workloadFor(system, workloadName, options.inline)
-  const givenOptions = readOptions(
-    system.options,
-    { ...reproduction?.options, ...options.systemOptions },
-    { owner: `system '${systemName}'`, flag: '--set' },
-  )
+  const written = { ...reproduction?.options, ...options.systemOptions }
+  const specs = options.isSimulated ? system.options : withUpgradeSpecs(system.options, written)
+  const givenOptions = readOptions(specs, written, { owner: `system '${systemName}'`, flag: '--set' })
   const promised =
     options.workloadOptions?.isolation === undefined
       ? promisedIsolation(system, { name: systemName, nodes, options: givenOptions }, workload)
@@ -127,6 +127,12 @@ export function drawPlan(options: PlanOptions): Plan {
   const wantedFaults = chosenFaults ?? Object.keys(faults)
   const faultNaming = { known: faultsFor(system, options.inline), names: nodeNames({ ...system, nodes }) }
   for (const name of wantedFaults) parseFault(name, faultNaming)
+  refuseRestarts(wantedFaults, {
+    ...faultNaming,
+    kind: system,
+    system: { nodes, options: givenOptions },
+    isSimulated: options.isSimulated,
+  })
   if (options.faults) refuseUnsupported(options.faults, unsupported)
   const supportedFaults = wantedFaults.filter((name) => whyUnsupported(name, unsupported) === undefined)
   const durationMs =
@@ -150,9 +156,7 @@ export function drawPlan(options: PlanOptions): Plan {
       name: systemName,
       nodes,
       ...(system.names && { names: system.names }),
-      options: options.isSimulated
-        ? givenOptions
-        : optionsToStore(system.options, { ...reproduction?.options, ...options.systemOptions }, givenOptions),
+      options: options.isSimulated ? givenOptions : optionsToStore(specs, written, givenOptions),
       ...(options.bug === undefined ? {} : { bug: options.bug }),
     },
     workload: {

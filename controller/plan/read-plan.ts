@@ -1,4 +1,5 @@
 /** Reads a plan that was stored or written by hand, and reports exactly what is wrong with it. */
+
 import { readFileSync } from 'node:fs'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
@@ -6,6 +7,7 @@ import { planProblem } from '../../nemesis/plan-schema.ts'
 import { isFields } from '../../results/store/fields.ts'
 import { drawPlan, inlineOf, refuseUnsupported } from './draw-plan.ts'
 import { faultsFor, type Inline, inlineSystem, requireObjects, systemNamed } from './parts.ts'
+import { refuseRestarts } from './restarts.ts'
 
 /** Throws a `UsageError` for an invalid plan. Missing options get the values of the bug or defaults. */
 export function readPlan(file: string, inline?: Inline): Plan {
@@ -80,6 +82,10 @@ function withKnownNames(plan: Plan, inline: Inline): Plan {
     faults: [],
     inline,
   })
+  refuseRestarts(
+    faultsOf(plan).map(({ fault }) => fault),
+    { kind, known, system },
+  )
   refuseUnsupported(
     faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`),
     // A plan for nodes that can be simulated may be meant for the simulation.

@@ -2,6 +2,7 @@
  * The planner of campaigns, real or simulated: each seed draws the settings that the user and the system have left open,
  * and the faults.
  */
+
 import { type Random, seededRandom } from '../../cluster/random.ts'
 import type { KnownBug, RunSettings, Variations } from '../../cluster/settings.ts'
 import type { SystemKind, UnsupportedFaults } from '../../cluster/system-kind.ts'
@@ -24,6 +25,7 @@ import type { Workload } from '../../workloads/definition/workload.ts'
 import { kvWorkloads, workloads } from '../../workloads/index.ts'
 import { defaults, drawPlan, leftOutOf, type PlanOptions, refuseUnsupported, whyUnsupported } from './draw-plan.ts'
 import { faultsFor, requireSimulated, type SystemPart, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
+import { refuseRestarts } from './restarts.ts'
 import { namingVary } from './vary-errors.ts'
 
 /** The options of a simulated run or campaign. */
@@ -96,6 +98,7 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
     withOwnFaults(kind, openFaults(kind, named, workloadFor(kind, plan.workload.name, given.inline)))
   const naming = { known: faultsFor(kind, given.inline), names: nodeNames(plan.system) }
   for (const name of wanted) parseFault(name, naming)
+  refuseRestarts(wanted, { ...naming, kind, system: plan.system, isSimulated: given.isSimulated })
   refuseUnsupported(given.faults ?? [], unsupported)
   const usable = wanted.filter(
     (name) => whyUnsupported(name, unsupported) === undefined && (!given.isSimulated || nodes > 1 || !needsPeers(name)),

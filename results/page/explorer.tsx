@@ -186,6 +186,11 @@ function Lanes({ data, ops, view, anomalous, selected }: LanesProps) {
     ...{ fromUs, toUs, kind: state === 'leader' ? '' : 'fail' },
     text: `${node}: ${text}`,
   }))
+  // Each period begins a moment late, so that it shares a lane with the one before it.
+  const versions = data.versions.map(({ node, version, isSecond, fromUs, toUs }) => ({
+    ...{ fromUs: fromUs + 1, toUs, kind: isSecond ? 'tint1' : 'tint0' },
+    text: `${node}: ${version}`,
+  }))
   return (
     <div class="lanes">
       <div class="ends">
@@ -194,6 +199,7 @@ function Lanes({ data, ops, view, anomalous, selected }: LanesProps) {
       </div>
       <Group name="faults" bars={faults} view={view} />
       <Group name="nodes" bars={states} view={view} />
+      <Group name="versions" bars={versions} view={view} />
       <div class="ops">
         {groups.map(([name, own]) => (
           <Group key={name} name={name} bars={bars(own)} view={view} />

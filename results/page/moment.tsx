@@ -29,11 +29,15 @@ export function Moment({ data }: { data: PageData }) {
           <tbody>
             {data.nodes.map((node) => {
               const states = data.states.filter((of) => of.node === node && of.fromUs <= timeUs && of.toUs > timeUs)
+              const version = data.versions.findLast((of) => of.node === node && of.fromUs <= timeUs)?.version
               const events = data.events.filter((event) => event.node === node && event.timeUs <= timeUs)
               return (
                 <tr key={node}>
                   <th>{node}</th>
-                  <td>{states.map(({ text }) => text).join(', ') || 'up'}</td>
+                  <td>
+                    {states.map(({ text }) => text).join(', ') || 'up'}
+                    {version && <div class="quiet">{version}</div>}
+                  </td>
                   <td>
                     {events.slice(-eventsShown).map((event) => (
                       <div key={`${event.timeUs} ${event.text}`}>

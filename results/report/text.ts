@@ -8,9 +8,9 @@ import { actorOf, type ShownOperation } from '../store/operations.ts'
 import { type Anomaly, type Outcome, outcomes } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { countsOf, longestUnavailability, lostAppends, recoveries } from '../store/statistics.ts'
-
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
 import { visible } from './html.ts'
+import { upgradeOf, upgradeText } from './versions.ts'
 
 const barWidth = 40
 const textWidth = 34
@@ -151,6 +151,8 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
       `${count(counts.ok)} answered, ${count(counts.fail)} failed, ${count(counts.info)} without an answer, on ${plural(counts.keys, 'key')}`,
     ],
   ]
+  const upgrade = upgradeOf(run.events)
+  if (upgrade !== undefined) facts.push(['upgrade', upgradeText(upgrade)])
   const { lost, acknowledged } = lostAppends(operations)
   if (lost > 0) {
     const all = `${count(lost)} of ${count(acknowledged)} acknowledged appends (${share(lost, acknowledged)})`

@@ -2,6 +2,7 @@
  * The sentence below the headline of an illegal run. It joins recorded facts about the nodes that gave the answers of
  * the anomaly: whether they were cut off, who led, and what happened just before or after. It never guesses.
  */
+
 import type { BrokenInvariant, SystemEvent } from '../../cluster/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { ShownOperation } from '../store/operations.ts'
@@ -9,6 +10,7 @@ import type { Outcome } from '../store/outcome.ts'
 import { type Leadership, leaderships } from '../store/statistics.ts'
 import { count, duration, moment } from './figures.ts'
 import { statesOf } from './lane-states.ts'
+import { versionsAt } from './versions.ts'
 
 export interface Situation {
   readonly events: readonly SystemEvent[]
@@ -49,7 +51,7 @@ const missedChanges = ['lost update', 'non-repeatable read', 'read skew', 'long 
 export function whyOf(situation: Situation): Explanation {
   const { events, faults, operations, reads = ['read'], kind = '', isolation, invariant } = situation
   const all = answersOf(operations, reads)
-  if (all.length === 0) return {}
+  if (all.length === 0) return whyCrashed(events)
   const lastUs = Math.max(...all.map(({ timeUs }) => timeUs))
   // The isolation level decides whether transactions miss changes of others that run at the same time.
   const isAboutLevel = isolation !== undefined && missedChanges.includes(kind)
@@ -67,6 +69,7 @@ export function whyOf(situation: Situation): Explanation {
     ...(isAboutLevel ? [`The isolation level was set to '${isolation}'`] : []),
     ...known.map(({ text }) => text),
     ...nearestOwnFault(first?.answer ?? answers.at(-1), faults, lastUs),
+    ...versionsAt(events, lastUs, 'the anomaly showed'),
     ...(isBroken ? [`What broke first inside, at ${moment(invariant.timeUs)}: ${invariant.sentence}`] : []),
     ...(faults.some(({ beganUs = lastUs }) => beganUs < lastUs)
       ? []
@@ -76,6 +79,13 @@ export function whyOf(situation: Situation): Explanation {
     ...(sentences.length === 0 ? {} : { why: `${sentences.join('. ')}.` }),
     ...(first === undefined ? {} : { explained: { timeUs: first.answer.timeUs, what: first.answer.text } }),
   }
+}
+
+/** Names the versions that the nodes ran at the first crash. */
+function whyCrashed(events: readonly SystemEvent[]): Explanation {
+  const crash = events.filter((event) => event.type === 'node-dead').find(({ wanted }) => !wanted)
+  const [sentence] = crash === undefined ? [] : versionsAt(events, crash.timeUs, `${crash.node} died`)
+  return sentence === undefined ? {} : { why: `${sentence}.` }
 }
 
 /** Parts of the sentences of `whyOf`, and how they are told of several runs. */

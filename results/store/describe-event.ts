@@ -11,6 +11,8 @@ export function describeEvent(event: SystemEvent): string {
       return 'ready'
     case 'node-dead':
       return `dead: ${event.how}${event.lostBytes === undefined ? '' : `, ${event.lostBytes} bytes lost`}`
+    case 'node-upgraded':
+      return `upgraded to ${event.to}`
     case 'node-paused':
       return 'paused'
     case 'node-resumed':

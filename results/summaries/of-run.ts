@@ -6,6 +6,7 @@ import type { BrokenInvariant } from '../../cluster/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { reportHtml } from '../report/page.ts'
 import { reportText } from '../report/text.ts'
+import { type Upgrade, upgradeOf } from '../report/versions.ts'
 import { lookOf, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { files, installText, type LoadedRun } from '../store/run.ts'
 import {
@@ -124,6 +125,8 @@ export interface RunSummary {
   /** `kinds`: the number of planned faults of each kind. */
   readonly faults: FaultCounts & { readonly kinds: Readonly<Record<string, number>> }
   readonly recovery?: Recovery
+  /** Which node ran which version, and since when. Absent if no node was upgraded. */
+  readonly upgrade?: Upgrade
   readonly repeat: string
   /** How to install the faultline that `repeat` needs. Absent in summaries of older versions. */
   readonly install?: string
@@ -139,10 +142,12 @@ export interface RunSummary {
 
 /** Summarizes a run from its stored files only, so that the same run always has the same summary. */
 export function summaryOf(
-  run: Pick<LoadedRun, 'name' | 'plan' | 'environment' | 'operations' | 'outcome' | 'evidence' | 'notes'>,
+  run: Pick<LoadedRun, 'name' | 'plan' | 'environment' | 'operations' | 'outcome' | 'evidence' | 'notes'> &
+    Partial<Pick<LoadedRun, 'events'>>,
 ): RunSummary {
   const { name, plan, environment, operations, outcome, evidence } = run
   const lost = lostAppends(operations)
+  const upgrade = upgradeOf(run.events ?? [])
   const gap = longestUnavailability(operations)
   const { anomaly, invariant, recovery } = outcome ?? {}
   const { bug } = plan.system
@@ -186,6 +191,7 @@ export function summaryOf(
       ...(outcome?.faults ?? { ...faultCounts(evidence), planned: Math.max(evidence.length, plan.faults.length) }),
     },
     ...(recovery === undefined ? {} : { recovery }),
+    ...(upgrade === undefined ? {} : { upgrade }),
     repeat: environment.repeat,
     install: installText(environment),
     notes: [...(outcome?.notes ?? []), ...run.notes],

@@ -5,7 +5,7 @@
 import * as v from 'valibot'
 import { described, object, record, scalar, wholeAbove0 } from '../../schema.ts'
 import type { LogEventName } from '../definition.ts'
-import { addresses, commandFields, names, ports, protocol, vary } from '../schema.ts'
+import { addresses, commandFields, names, ports, protocol, stopFields, upgradeField, vary } from '../schema.ts'
 import { faultsField } from './faults.ts'
 
 export type ReadyFields = v.InferOutput<typeof ready>
@@ -176,6 +176,8 @@ export const systemFile = object({
     'Whether each node starts only when the one before it is ready. Default: false.',
     v.nullish(v.boolean()),
   ),
+  ...stopFields,
+  upgrade: described('The second version, for the fault upgrade.', v.optional(upgradeField(v.string(), v.string()))),
   files: described(
     'The contents of files by name. They are written into the directory of a node before its first start.',
     v.nullish(record(v.string())),

@@ -48,6 +48,10 @@ export function templateDefinition(text: string, directory = process.cwd(), file
   const { hosts, logEvents, members, nodes, ports, ready } = fields
   const lists = fields.lists ?? {}
   const [start, join] = [words(fields.start), words(members?.start ?? fields.start)]
+  const { stopSignal, stopTimeoutMs, upgrade } = fields
+  const second = upgrade?.start === undefined ? undefined : words(upgrade.start)
+  if (second && members?.start !== undefined)
+    throw new DefinitionError('upgrade.start cannot replace both start and members.start; use an option in both, and upgrade.options')
   const definition: SystemDefinition<Client> = {
     ...generalFields(fields),
     ...(nodes !== undefined && { nodes }),
@@ -56,6 +60,15 @@ export function templateDefinition(text: string, directory = process.cwd(), file
       mapValues({ ...fields.files, ...(node.joins && members?.files) }, (text) => fill(text, withLists(node, lists))),
     // Split before filling in, so that a value with spaces stays one argument.
     start: (node) => (node.joins ? join : start).map((word) => fill(word, withLists(node, lists))),
+    ...(stopSignal && { stopSignal }),
+    ...(stopTimeoutMs && { stopTimeoutMs }),
+    ...(upgrade && {
+      upgrade: {
+        ...(second && { start: (node) => second.map((word) => fill(word, withLists(node, lists))) }),
+        ...(upgrade.options && { options: upgrade.options }),
+        ...(upgrade.version !== undefined && { version: versionOf(upgrade.version) }),
+      },
+    }),
     startsInOrder: fields.startsInOrder ?? false,
     ...(hosts !== undefined && { hosts: hosts ?? false }),
     ...(ready && { ready: readyOf(ready, ports, httpAccess(fields, directory)) }),
@@ -106,9 +119,14 @@ export function clientFields(
     ...(group && { group: questionOf<Group>(group) }),
     ...(servesClients && { servesClients: isAmong(servesClients) }),
     ...(applied && { applied: questionOf<number>(applied) }),
-    ...(version !== undefined && { version: words(version).map(fillEnvironment) }),
+    ...(version !== undefined && { version: versionOf(version) }),
     ...isolationField(fields),
   }
+}
+
+function versionOf(command: string): NonNullable<SystemDefinition['version']> {
+  const split = words(command).map(fillEnvironment)
+  return command.includes('{options.') ? (options) => split.map((word) => fill(word, { options })) : split
 }
 
 /** Reads the definition of a program for Maelstrom. Returns `undefined` if the text has no field `protocol`. */

@@ -3,7 +3,7 @@ import { hostNode, type NodePlace } from '../../local/host.ts'
 import { raftKv } from './raft-kv.ts'
 
 const place: NodePlace = JSON.parse(process.argv[2] ?? '')
-const options = { ...place, seed: `${place.seed} ${performance.timeOrigin}`, program: raftKv }
+const options = { ...place, seed: `${place.seed} ${performance.timeOrigin}`, program: raftKv, exitsOnSigterm: true }
 hostNode({ ...options, report: () => undefined, log: console.error }, (result) => {
   if (result instanceof Error) throw result
 })

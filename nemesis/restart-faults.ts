@@ -1,0 +1,80 @@
+/** The faults `restart` and `upgrade`. They use only the API of own faults, so they need real processes. */
+import type { DefinedNode } from '../cluster/defined-node.ts'
+import type { Evidence, FaultContext } from '../cluster/fault-code.ts'
+import { defineFault } from '../cluster/faults/define-fault.ts'
+import { seededRandom } from '../cluster/random.ts'
+import type { SystemEvent } from '../cluster/system.ts'
+import { longestMs } from './plan-schema.ts'
+
+/** Each wait of these faults ends with the main phase, or with the time that a node has to exit. */
+const timeoutMs = longestMs
+
+export const restart = defineFault({
+  name: 'restart',
+  summary: 'stop a node with SIGTERM and start it again; several nodes restart one after the other',
+  targets: ['leader', 'leader', 'one', 'all'],
+  timeoutMs,
+  async begin(context) {
+    const { node, nodes, ready, stop } = context
+    // A single node stays down until the fault ends.
+    if (nodes.length === 1) return (await ready(node)) && stop(node)
+    const done = await roll(context, { nodes, pauseMs: [200, 1000] })
+    return evidenceOf('restarted', done, nodes)
+  },
+})
+
+export const upgrade = defineFault({
+  name: 'upgrade',
+  summary: 'restart the nodes one after the other into a second version; see --set upgrade.NAME=VALUE',
+  targets: ['all'],
+  isOnce: true,
+  timeoutMs,
+  async begin(context) {
+    const { state } = context
+    const nodes = context.nodes.filter(({ id }) => !state.has(id))
+    const whileDown = (node: DefinedNode): void => {
+      context.upgrade(node)
+      state.set(node.id, 'upgraded')
+    }
+    // Longer pauses, so that both versions serve side by side.
+    return evidenceOf('upgraded', await roll(context, { nodes, pauseMs: [1000, 3000], whileDown }), nodes)
+  },
+})
+
+interface Roll {
+  readonly nodes: readonly DefinedNode[]
+  /** Range of the time between a node's return and the stop of the next one. */
+  readonly pauseMs: readonly [min: number, max: number]
+  whileDown?(node: DefinedNode): void
+}
+
+/** Restarts nodes in a random order, each when the one before it is back. Returns those that it reached in time. */
+async function roll(context: FaultContext, { nodes, pauseMs, whileDown }: Roll): Promise<string[]> {
+  const { draw, ready, release, sleep, stop } = context
+  const random = seededRandom(draw).fork('roll')
+  const done: string[] = []
+  for (const node of random.shuffle(nodes)) {
+    if (done.length > 0) await sleep(random.between(...pauseMs))
+    if (!(await ready(node))) break
+    const evidence = await stop(node)
+    whileDown?.(node)
+    release([node])
+    done.push(evidence ? node.id : `${node.id} (after another fault had killed it)`)
+    if (!(await ready(node))) break
+  }
+  return done
+}
+
+function evidenceOf(what: string, done: readonly string[], { length }: readonly DefinedNode[]): Evidence {
+  const part = done.length < length ? `; the main phase ended after ${done.length} of ${length} nodes` : ''
+  return done.length > 0 && `${what} ${done.join(', then ')}${part}`
+}
+
+/** Notes for the outcome of a run: the nodes that were killed because they did not exit in time. */
+export function stopNotes(events: readonly SystemEvent[]): string[] {
+  const kills = events.flatMap((event) => (event.type === 'node-dead' && event.stop === 'killed' ? event : []))
+  return [...Map.groupBy(kills, ({ how }) => how)].map(([how, same]) => {
+    const nodes = [...new Set(same.map(({ node }) => node))].sort().join(', ')
+    return `${nodes} did not shut down in time: ${how}. A definition can set stopSignal and stopTimeoutMs`
+  })
+}
