@@ -213,3 +213,12 @@ test.each<[object, string]>([
 ])('defineFault refuses %j', (wrong, text) => {
   expect(() => defineFault({ name: 'own', begin: () => 'done', ...wrong })).toThrow(text)
 })
+
+test('occurrences of a fault share their state', async () => {
+  const { at, schedule } = run(
+    { begin: ({ state }) => `number ${state.set('count', Number(state.get('count') ?? 0) + 1).get('count')}` },
+    [planned('own', 100, 100), planned('own', 400, 100)],
+  )
+  await at(600)
+  expect(schedule.evidence().map(({ effect }) => effect)).toEqual(['number 1', 'number 2'])
+})

@@ -3,6 +3,7 @@ import { DefinitionError } from '../definition-error.ts'
 import { readDefinition } from '../systems/load.ts'
 import { collectingWarnings } from '../warnings.ts'
 import { checkForm, definitionWarnings } from './check-definition.ts'
+import { printedVersion } from './programs.ts'
 import { clusterSchema, maelstromSchema, systemSchema } from './schema.ts'
 import { templateDefinition } from './yaml/template.ts'
 
@@ -24,7 +25,10 @@ test.each([
 })
 
 test.each([
-  [{ version: () => '1.0' }, "version is a function; expected a command such as ['etcd', '--version']"],
+  [{ version: 'store --version' }, "expected a command such as ['etcd', '--version']"],
+  [{ stopSignal: 'TERM' }, 'stopSignal is "TERM"; expected'],
+  [{ upgrade: {} }, 'expected an object with start or options'],
+  [{ upgrade: { options: { level: 1 } } }, 'upgrade.options.level is not in options'],
   [{ version: ['store', undefined] }, 'version[1] is missing; expected a word'],
   [{ connect: undefined }, 'connect is missing; expected a function'],
   [{ operations: {} }, 'operations is an empty object; expected at least one operation'],
@@ -111,4 +115,9 @@ test('the address of a node is shown without its password', () => {
   expect(() => checkForm({ ...cluster, nodes: { a: 'me:made up@127.0.0.1:7001' } })).toThrow(
     'nodes.a is "USER:PASSWORD@127.0.0.1:7001"; expected a host and a port',
   )
+})
+
+test('a function in version gets the options, and must return a command', () => {
+  expect(printedVersion(({ level = '' }) => ['echo', String(level)], { level: 2 })).toBe('2')
+  expect(() => printedVersion((() => '1.0') as never, {})).toThrow('version returned no command')
 })

@@ -22,12 +22,14 @@ export function checkForm(value: unknown): void {
   const problem = problemOf(schemaOf(value), without(value, toleratedFields(value)), 'the definition')
   // A misspelled name may be the reason why a field is missing.
   if (problem !== undefined) throw new DefinitionError([problem, ...definitionWarnings(value)].join('\n'))
-  const { options = {}, vary } = value as Pick<SystemDefinition, 'options' | 'vary'>
+  const { options = {}, upgrade, vary } = value as Pick<SystemDefinition, 'options' | 'upgrade' | 'vary'>
   const known = Object.keys(options)
-  const unknown = Object.keys(vary?.options ?? {}).find((name) => !known.includes(name))
-  if (unknown === undefined) return
-  const advice = known.length === 0 ? 'the definition has no options' : `did you mean '${nearest(unknown, known)}'?`
-  throw new DefinitionError(`vary.options.${unknown} is not in options; ${advice}`)
+  for (const [field, given] of Object.entries({ vary, upgrade })) {
+    const unknown = Object.keys(given?.options ?? {}).find((name) => !known.includes(name))
+    if (unknown === undefined) continue
+    const advice = known.length === 0 ? 'the definition has no options' : `did you mean '${nearest(unknown, known)}'?`
+    throw new DefinitionError(`${field}.options.${unknown} is not in options; ${advice}`)
+  }
 }
 
 /** Unknown fields are no errors, because the functions of a definition may use them through `this`. */

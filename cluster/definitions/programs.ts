@@ -25,7 +25,10 @@ export function printedVersion(
   command: SystemDefinition['version'],
   options: DefinedNode['options'],
 ): string | undefined {
-  const [file, ...words] = (typeof command === 'function' ? command(options) : (command ?? [])).map(String)
+  const line = typeof command === 'function' ? command(options) : (command ?? [])
+  if (!Array.isArray(line))
+    throw new DefinitionError("version returned no command; expected one such as ['etcd', '--version']")
+  const [file, ...words] = line.map(String)
   if (file === undefined) return undefined
   const { all = '' } = execaSync(file, words, { reject: false, all: true })
   return readable(all.split('\n', 1)[0] ?? '').trim()

@@ -51,7 +51,9 @@ export function templateDefinition(text: string, directory = process.cwd(), file
   const { stopSignal, stopTimeoutMs, upgrade } = fields
   const second = upgrade?.start === undefined ? undefined : words(upgrade.start)
   if (second && members?.start !== undefined)
-    throw new DefinitionError('upgrade.start cannot replace both start and members.start; use an option in both, and upgrade.options')
+    throw new DefinitionError(
+      'upgrade.start cannot replace both start and members.start; use an option in both, and upgrade.options',
+    )
   const definition: SystemDefinition<Client> = {
     ...generalFields(fields),
     ...(nodes !== undefined && { nodes }),
