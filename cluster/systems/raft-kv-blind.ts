@@ -18,24 +18,36 @@ const definition = defineSystem({
   start: (node) => [process.execPath, entry, JSON.stringify(placeOf(node))],
   connect: ({ address }) => http(address),
   operations: {
-    read: async (client, key) => (await call(client, 'GET', key))?.value,
-    write: (client, key, value) => call(client, 'PUT', key, { value }),
-    cas: async (client, key, from, to) => (await call(client, 'POST', `${key}/cas`, { from, to })).swapped,
-    delete: (client, key) => call(client, 'DELETE', key),
-    append: (client, key, value) => call(client, 'POST', `${key}/append`, { value }),
+    read: async (client, key) => (await call(client, 'GET', `/kv/${key}`))?.value,
+    write: (client, key, value) => call(client, 'PUT', `/kv/${key}`, { value }),
+    cas: async (client, key, from, to) => (await call(client, 'POST', `/kv/${key}/cas`, { from, to })).swapped,
+    delete: (client, key) => call(client, 'DELETE', `/kv/${key}`),
+    append: (client, key, value) => call(client, 'POST', `/kv/${key}/append`, { value }),
   },
   async leads(client) {
     const { role, term } = await client.call('GET', '/status')
     return role === 'leader' && { term }
   },
   applied: async (client) => (await client.call('GET', '/status')).applied,
+  members: {
+    list: async (client) => (await call(client, 'GET', '/members')).members,
+    add: (client, other) => call(client, 'POST', '/members', { id: memberIdOf(other), node: other.id }),
+    remove: (client, id) => call(client, 'DELETE', `/members/${id}`),
+  },
 })
 
 export const raftKvBlindSystem: SystemKind = { ...externalSystem(definition), blackBoxOf: 'raft-kv' }
 
-function placeOf({ all, dir, host, id, options, port }: DefinedNode): NodePlace {
+function memberIdOf({ generation, id }: Pick<DefinedNode, 'generation' | 'id'>): string {
+  return `${id}.${generation}`
+}
+
+function placeOf({ all, dir, generation, host, id, joins, options, port }: DefinedNode): NodePlace {
   return {
-    setup: { id, nodes: all.map((node) => node.id), addresses: {}, options: options.bug === '' ? {} : options },
+    setup: {
+      ...{ id, nodes: all.map((node) => node.id), addresses: {}, options: options.bug === '' ? {} : options },
+      ...(joins && { joinsAs: memberIdOf({ generation, id }) }),
+    },
     directory: dir,
     clientListen: { host, port: port.client ?? 0 },
     peerListen: { host, port: port.peer ?? 0 },
@@ -45,11 +57,13 @@ function placeOf({ all, dir, host, id, options, port }: DefinedNode): NodePlace 
   }
 }
 
+const refusals = /not_leader|not_done|no_such_member|already_member|node_in_use|last_voter|already_removed/
+
 async function call(client: HttpClient, method: string, path: string, body?: object): Promise<HttpBody> {
   try {
-    return await client.call(method, `/kv/${path}`, body)
+    return await client.call(method, path, body)
   } catch (error) {
-    const [name] = (error instanceof HttpError && /not_leader|not_done/.exec(error.body)) || []
+    const [name] = (error instanceof HttpError && refusals.exec(error.body)) || []
     throw name === undefined ? error : new SurelyFailed(name)
   }
 }
