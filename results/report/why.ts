@@ -246,6 +246,7 @@ function afterWrite(event: SystemEvent, node: string, events: readonly SystemEve
   if (!('node' in event) || event.node !== node) return undefined
   if (event.type === 'node-paused') return 'it was paused'
   if (event.type !== 'node-dead') return undefined
+  if (event.stop === 'exited') return `it shut down (${event.how})`
   const { how, timeUs } = event
   const together = events.flatMap((other) =>
     other.type === 'node-dead' && other.how === how && Math.abs(other.timeUs - timeUs) < nearUs ? other : [],

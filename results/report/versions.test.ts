@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest'
+import type { SystemEvent } from '../../cluster/system.ts'
+import { upgradeOf, upgradeText, versionPeriods } from './versions.ts'
+import { whyOf } from './why.ts'
+
+const events: SystemEvent[] = [
+  ...['n1', 'n2'].map((node) => ({ type: 'node-started', node, timeUs: -1 }) as const),
+  { type: 'node-upgraded', node: 'n2', from: 'v1', to: 'v2', timeUs: 2_000_000 },
+]
+const crashAt = (timeUs: number): SystemEvent => ({
+  type: 'node-dead',
+  node: 'n2',
+  wanted: false,
+  how: 'exit 1',
+  timeUs,
+})
+
+test('the report says which node ran which version, and when', () => {
+  const upgrade = upgradeOf(events)
+  expect(upgrade && upgradeText(upgrade)).toBe('from v1 to v2: n2 at 2.000 s; n1 stayed on v1')
+  expect(versionPeriods(events, 5_000_000).map((each) => [each.node, each.version, each.fromUs, each.toUs])).toEqual([
+    ['n1', 'v1', 0, 5_000_000],
+    ['n2', 'v1', 0, 2_000_000],
+    ['n2', 'v2', 2_000_000, 5_000_000],
+  ])
+})
+
+test('the cause of a crash names only the upgrades before it', () => {
+  const whyAt = (timeUs: number) => whyOf({ events: [...events, crashAt(timeUs)], faults: [], operations: [] }).why
+  expect(whyAt(2_300_000)).toBe(
+    'When n2 died, n1 still ran v1, and the others had been upgraded to v2 (n2 300 ms earlier).',
+  )
+  expect(whyAt(1_000_000)).toBeUndefined()
+})
