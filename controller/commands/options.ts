@@ -24,6 +24,7 @@ export interface SetupOptions {
   readonly recovery?: number
   readonly scenarios?: boolean
   readonly vary?: boolean
+  readonly restarts?: boolean
   readonly root: string
 }
 
@@ -192,6 +193,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.opTimeout === undefined ? {} : { opTimeoutMs: options.opTimeout }),
     ...(options.recovery === undefined ? {} : { recoveryMs: options.recovery }),
     ...(options.scenarios && { hasScenarios: true }),
+    ...(options.restarts && { hasRestarts: true }),
     ...(options.vary && { isVaried: true }),
   }
 }
@@ -199,7 +201,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
 /** All settings that a plan contains. They cannot be combined with `--plan`. */
 export const settings = [
   ...['seed', 'system', 'bug', 'nodes', 'workload', 'faults', 'clients', 'time', 'faultLength', 'calm'],
-  ...['set', 'with', 'opTimeout', 'recovery', 'scenarios', 'vary'],
+  ...['set', 'with', 'opTimeout', 'recovery', 'scenarios', 'vary', 'restarts'],
 ]
 
 const longestHours = 1e9

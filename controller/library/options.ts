@@ -71,6 +71,7 @@ const schemas = {
   workloadOptions: values,
   hasScenarios: flag,
   isVaried: flag,
+  hasRestarts: flag,
 } satisfies Record<keyof Given, readonly [v.GenericSchema, string]>
 
 /** The option of `run` for each flag of the command that has another name. */
@@ -80,6 +81,7 @@ const optionOfFlag: Readonly<Record<string, keyof Given>> = {
   with: 'workloadOptions',
   scenarios: 'hasScenarios',
   vary: 'isVaried',
+  restarts: 'hasRestarts',
 }
 
 /** Throws a `UsageError` for an unknown option or a wrong value. */

@@ -25,7 +25,7 @@ import type { Workload } from '../../workloads/definition/workload.ts'
 import { kvWorkloads, workloads } from '../../workloads/index.ts'
 import { defaults, drawPlan, leftOutOf, type PlanOptions, refuseUnsupported, whyUnsupported } from './draw-plan.ts'
 import { faultsFor, requireSimulated, type SystemPart, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
-import { refuseRestarts } from './restarts.ts'
+import { refuseRestarts, supportedRestarts } from './restarts.ts'
 import { namingVary } from './vary-errors.ts'
 
 /** The options of a simulated run or campaign. */
@@ -92,13 +92,15 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   })
   const { nodes, options } = plan.system
   const unsupported = given.isSimulated ? unsupportedInSimulation(kind) : (kind.withoutFaults?.(options, nodes) ?? {})
-  const wanted =
-    given.faults ??
-    vary.faults ??
-    withOwnFaults(kind, openFaults(kind, named, workloadFor(kind, plan.workload.name, given.inline)))
   const naming = { known: faultsFor(kind, given.inline), names: nodeNames(plan.system) }
+  const setting = { ...naming, kind, system: plan.system, isSimulated: given.isSimulated }
+  const open = openFaults(kind, named, workloadFor(kind, plan.workload.name, given.inline))
+  // A system that is never killed may keep its data only in memory.
+  const restarts = given.hasRestarts && open.map(nameIn).includes('kill') ? supportedRestarts(setting) : []
+  const wanted =
+    given.faults ?? vary.faults ?? withMore(open, [...(kind.faults ?? []).map(({ name }) => name), ...restarts])
   for (const name of wanted) parseFault(name, naming)
-  refuseRestarts(wanted, { ...naming, kind, system: plan.system, isSimulated: given.isSimulated })
+  refuseRestarts(wanted, setting)
   refuseUnsupported(given.faults ?? [], unsupported)
   const usable = wanted.filter(
     (name) => whyUnsupported(name, unsupported) === undefined && (!given.isSimulated || nodes > 1 || !needsPeers(name)),
@@ -131,9 +133,9 @@ function openFaults(kind: SystemKind, { faults: named = [] }: RunSettings, workl
   return workload.faults ?? (kind.simulatedLinks ? Object.keys(faults) : usualFaults)
 }
 
-/** Adds the faults of the definition that are not there yet, with or without a target. */
-function withOwnFaults({ faults: own = [] }: SystemKind, chosen: readonly string[]): readonly string[] {
-  return [...chosen, ...own.map(({ name }) => name).filter((name) => !chosen.map(nameIn).includes(name))]
+/** Adds the faults that are not there yet, with or without a target. */
+function withMore(chosen: readonly string[], more: readonly string[]): readonly string[] {
+  return [...chosen, ...more.filter((name) => !chosen.map(nameIn).includes(name))]
 }
 
 /** With `kill:n5`, only sizes of at least five nodes are drawn, if there are any. */

@@ -113,6 +113,7 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   for (const [name, value] of Object.entries(options.workloadOptions ?? {})) add('--with', `${name}=${value}`)
   if (options.isVaried) words.push('--vary')
   if (options.hasScenarios) words.push('--scenarios')
+  if (options.hasRestarts) words.push('--restarts')
   add('--seed', options.seed)
   return words
 }
