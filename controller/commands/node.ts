@@ -1,13 +1,14 @@
 /** `faultline node`: starts one node by hand, to use it with curl. */
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import type { ReportedEvent } from '../../cluster/env.ts'
 import { hostNode } from '../../cluster/local/host.ts'
 import { EXIT } from '../../cluster/local/run-child.ts'
-import type { Address } from '../../cluster/network/messages.ts'
+import { type Address, parseAddress } from '../../cluster/network/messages.ts'
 import type { NodeProgram } from '../../cluster/program.ts'
 import { programs } from '../../cluster/raft-kv/index.ts'
-import { lookUp } from '../../cluster/usage.ts'
+import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { lockDirectory } from '../../results/store/disk.ts'
 import { createRoot } from '../../results/store/store.ts'
 import { drawPlan } from '../plan/draw-plan.ts'
@@ -25,6 +26,7 @@ interface NodeCommandOptions {
   readonly client: Address
   readonly peer: Address
   readonly peers: readonly Peer[]
+  readonly join?: true
   readonly data?: string
   readonly bug?: string
   readonly set: Readonly<Record<string, unknown>>
@@ -52,6 +54,10 @@ export function nodeCommand(): Command {
         .argParser(peerList)
         .default([], 'none'),
     )
+    .option(
+      '--join',
+      'join the running cluster of --peers as a new member, which POST /members adds (default: found it)',
+    )
     .option('--data <dir>', `its data directory (default: ${join(defaultData, 'NAME')})`)
     .option('--bug <name>', 'a known bug, with the settings that make it visible (default: none)')
     .addOption(setOption())
@@ -61,6 +67,20 @@ export function nodeCommand(): Command {
 function startNode(options: NodeCommandOptions): void {
   const { id, program, client, peer, peers, bug, set, data = join(defaultData, id) } = options
   const chosen: NodeProgram = lookUp('program', programs, program)
+  if (options.join && program !== 'raft-kv') {
+    throw new UsageError({
+      given: `--join with --program ${program}`,
+      expected: 'a program whose members can change',
+      type: '--program raft-kv',
+    })
+  }
+  if (options.join && peers.length === 0) {
+    throw new UsageError({
+      given: '--join without --peers',
+      expected: 'the addresses of the members',
+      type: '--peers n1=HOST:PORT,n2=HOST:PORT',
+    })
+  }
   // `drawPlan` checks the options and the bug, and reports mistakes as it does for a run.
   const { system } = drawPlan({
     seed: id,
@@ -103,7 +123,10 @@ function startNode(options: NodeCommandOptions): void {
   createRoot(data)
   if (lockDirectory(data) === undefined)
     return refuse(new Error(`the data directory ${data} is in use by another node`))
-  hostNode({ ...host, exitsOnSigterm: true }, (result) => {
+  const isJoining = joins(data, options.join === true)
+  if (isJoining instanceof Error) return refuse(isJoining)
+  const setup = isJoining ? { ...host.setup, joinsAs: id } : host.setup
+  hostNode({ ...host, setup, exitsOnSigterm: true }, (result) => {
     if (result instanceof Error) return refuse(result)
     isReady = true
     console.log(
@@ -112,6 +135,23 @@ function startNode(options: NodeCommandOptions): void {
   })
   // What the node has acknowledged is synced, so it can end at any time.
   process.on('SIGINT', () => process.exit(EXIT.ended))
+}
+
+/**
+ * Whether the node is one that has joined. A file in its directory remembers that, because a node that took itself for a
+ * founder would count quorums among its `--peers`.
+ */
+function joins(data: string, isAsked: boolean): boolean | Error {
+  const marker = join(data, 'joined')
+  if (existsSync(marker)) return true
+  if (!isAsked) return false
+  if (readdirSync(data).some((name) => /^(wal-\d+|snapshot)$/.test(name))) {
+    return new Error(
+      `--join needs an empty data directory, but ${data} has the data of a founder. Leave out --join to restart it`,
+    )
+  }
+  writeFileSync(marker, '', { flush: true })
+  return true
 }
 
 /** Contains one directory for each node that is started in the current directory. */
@@ -124,9 +164,9 @@ function nodeName(text: string): string {
 }
 
 function address(text: string): Address {
-  const match = /^([^:@\s]+):(\d{1,5})$/.exec(text)
-  if (!match?.[1] || Number(match[2]) > 65_535) throw new InvalidArgumentError('expected HOST:PORT.')
-  return { host: match[1], port: Number(match[2]) }
+  const parsed = parseAddress(text)
+  if (parsed === undefined) throw new InvalidArgumentError('expected HOST:PORT.')
+  return parsed
 }
 
 function peerList(text: string): Peer[] {

@@ -2,7 +2,9 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSyn
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { freePorts } from '../../cluster/network/free-ports.ts'
 import { eventually, killAll, launch, processesOf } from '../fixtures/launch.ts'
 
 /** Tests of `faultline node`, which starts a single node by hand. */
@@ -138,4 +140,39 @@ test('a port that is in use is reported, and the exit code is 1', async () => {
   } finally {
     server.close()
   }
+})
+
+test('nodes that join find each other through the configuration, and outlive the founder', {
+  tags: ['slow'],
+}, async () => {
+  const [p1, p2, p3, c2] = freePorts(4).map((port) => `127.0.0.1:${port}`)
+  const argsOf = (id: string, peer = '') => ['--id', id, '--peer', peer, '--data', id, '--set', 'snapshotEvery=2']
+  const [n1, n2, n3] = await Promise.all([
+    started(argsOf('n1', p1)),
+    started([...argsOf('n2', p2), '--client', `${c2}`, '--peers', `n1=${p1}`, '--join']),
+    started([...argsOf('n3', p3), '--peers', `n1=${p1}`, '--join']),
+  ])
+  /** Asks every node until one gives a response that passes. Leaders may change at any time on a busy machine. */
+  const ask = async (urls: readonly string[], [method, path, body]: [string, string, unknown?], passes: RegExp) => {
+    for (;;) {
+      for (const url of urls) {
+        const response = JSON.stringify(await request(url + path, method, body))
+        if (passes.test(response)) return
+      }
+      await sleep(25)
+    }
+  }
+  const all = [n1.url, n2.url, n3.url]
+  await put(`${n1.url}/kv/a`, 'kept')
+  await ask(all, ['POST', '/members', { id: 'n2', peer: p2, client: c2 }], /^\[200|already_member/)
+  await ask(all, ['POST', '/members', { id: 'n3', peer: p3 }], /^\[200|already_member/)
+  await ask(all, ['GET', '/members'], /("isLearner":false.*){3}/)
+  await ask(all, ['DELETE', '/members/n1'], /^\[200|already_removed/)
+  await Promise.all([n1.stop('SIGINT'), n3.stop('SIGINT')])
+  const again = await started(argsOf('n3', p3)) // Without `--join` and `--peers`, a founder would lead alone.
+  await ask([n2.url, again.url], ['POST', '/leader', { to: 'n2' }], /^\[200,{"leader":"n2"}/)
+  await ask([again.url], ['GET', '/kv/a'], new RegExp(`"leader":"n2","address":"http://${c2}"`))
+  await ask([n2.url, again.url], ['GET', '/kv/a'], /"value":"kept"/)
+  const founder = await launch(['node', ...anyPort, ...argsOf('n1', p1), '--peers', `n2=${p2}`, '--join'], { cwd })
+  expect([founder.exitCode, founder.stderr]).toEqual([1, expect.stringContaining('has the data of a founder')])
 })
