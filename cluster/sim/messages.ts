@@ -32,7 +32,7 @@ export function describeMessage(message: Message): string {
     case 'vote-request':
       return `${message.pre ? 'pre-vote' : 'vote'} for me? last ${place(message.last)}`
     case 'vote-reply':
-      return `${message.pre ? 'pre-vote' : 'vote'} ${message.granted ? 'granted' : 'refused'}`
+      return `${message.pre ? 'pre-vote' : 'vote'} ${message.granted ? 'granted' : 'refused'}${message.isRemoved ? ': you were removed' : ''}`
     case 'snapshot-request':
       return `snapshot ${place(message.chunk)} chunk ${message.chunk.offset}${message.chunk.done ? ', the last' : ''}`
     case 'snapshot-reply':

@@ -33,6 +33,7 @@ describe('a bug changes the outcome of its transcript', () => {
 describe('a core with a bug keeps running, so that clients can observe the damage', () => {
   it.each(ofCore)('%s', (_, bug) => {
     for (let seed = 0; seed < caseCount(150); seed++) runUnchecked(seed, rulesWith(bug))
+    for (let seed = 0; seed < caseCount(16); seed++) runUnchecked(seed, rulesWith(bug), 'changes')
   })
 })
 

@@ -79,8 +79,8 @@ export class Followers {
     const caughtUp: MemberId[] = []
     for (const learner of this.#learners) {
       const round = this.#rounds.get(learner) ?? { goal, ticks: 0 }
-      // Without the heartbeat, a dead learner would complete every round of an idle cluster.
-      const hasEnded = learner.match >= round.goal.index && learner.round >= round.goal.heartbeat
+      // It must also answer a later heartbeat. Otherwise a dead learner would complete a round of an idle cluster.
+      const hasEnded = learner.match >= round.goal.index && learner.round > round.goal.heartbeat
       round.ticks++
       this.#rounds.set(learner, hasEnded ? { goal, ticks: 0 } : round)
       if (hasEnded && this.#rules.isCaughtUp(round.ticks, electionTicks)) caughtUp.push(learner.peer)

@@ -16,6 +16,8 @@ export class Membership {
   #logged: readonly Configuration[]
   /** The configuration of the last snapshot that was read from disk or installed. */
   #loaded: Configuration | undefined
+  /** Whether a member has said that this node's removal is committed. After a restart, the node is told again. */
+  #isDismissed = false
 
   constructor({ id, voters }: RaftOptions, { snapshot, entries }: Restored, rules: Rules) {
     this.#self = id
@@ -42,6 +44,7 @@ export class Membership {
   }
 
   mayCampaign(commit: number): boolean {
+    if (this.#isDismissed) return false
     const { current } = this
     return this.#rules.mayCampaign({
       isVoter: isVoter(current, this.#self),
@@ -58,6 +61,10 @@ export class Membership {
     )
     if (members.length < configuration.members.length) return { ...configuration, members }
     return configuration === this.#founding ? undefined : configuration
+  }
+
+  dismissed(): void {
+    this.#isDismissed = true
   }
 
   appended(entries: readonly Entry[]): void {

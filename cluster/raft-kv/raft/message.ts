@@ -90,6 +90,8 @@ export interface VoteReply extends Addressed {
   readonly type: 'vote-reply'
   readonly pre: boolean
   readonly granted: boolean
+  /** The candidate's removal is committed, so it must stop campaigning. */
+  readonly isRemoved?: true
 }
 
 /**

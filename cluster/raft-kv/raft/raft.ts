@@ -164,6 +164,18 @@ export class Raft {
 
   /** Handles a message of a peer. Requests may come from members that this node does not know yet. Thesis 4.1. */
   step(message: Message): void {
+    if (!this.#rules.isRecipient(message.to, this.#options.id) || message.from === this.#options.id) return
+    if (message.type === 'vote-request' && this.#rules.dismissesCandidate(message.from, this.committedConfiguration)) {
+      const reply = {
+        type: 'vote-reply',
+        from: message.to,
+        to: message.from,
+        term: this.#term,
+        pre: message.pre,
+      } as const
+      this.#afterSync.push({ ...reply, granted: false, isRemoved: true })
+      return
+    }
     if (this.#ignores(message)) return
     if (message.term > this.#term && !isAboutNextTerm(message)) this.#follow(message.term, undefined)
     switch (message.type) {
@@ -301,7 +313,6 @@ export class Raft {
   }
 
   #ignores(message: Message): boolean {
-    if (!this.#rules.isRecipient(message.to, this.#options.id) || message.from === this.#options.id) return true
     switch (message.type) {
       case 'vote-reply':
       case 'append-reply':
@@ -311,7 +322,6 @@ export class Raft {
         return (
           message.term > this.#term &&
           this.#rules.ignoresCandidate({
-            isRemoved: this.committedConfiguration.removed.includes(message.from),
             isTransfer: message.isTransfer === true,
             hasLiveLeader: this.#hasLiveLeader(message.from),
           })
@@ -398,6 +408,10 @@ export class Raft {
   }
 
   #onVoteReply(reply: VoteReply): void {
+    if (reply.isRemoved) {
+      this.#membership.dismissed()
+      if (this.#isCampaigning()) this.#follow(this.#term, undefined)
+    }
     if (!this.#rules.voteReplyCounts({ role: this.#role, term: this.#term }, reply)) return
     this.#onVoteAnswer(reply.from, reply.granted ? 'granted' : 'refused')
   }

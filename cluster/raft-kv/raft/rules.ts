@@ -4,7 +4,7 @@
  * "Raft" is Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm" (extended version);
  * "thesis" is Ongaro, "Consensus: Bridging Theory and Practice".
  */
-import type { Entry, HardState, LogPosition, MemberId, VoteReply } from './message.ts'
+import type { Configuration, Entry, HardState, LogPosition, MemberId, VoteReply } from './message.ts'
 import type { Role } from './ready.ts'
 
 /** How a vote request ended. */
@@ -29,8 +29,6 @@ export type TermAt = (index: number) => number | undefined
 
 /** What a node knows of a candidate that asks for its vote in a later term. */
 export interface Candidacy {
-  /** The candidate's removal is committed. */
-  readonly isRemoved: boolean
   readonly isTransfer: boolean
   /** This node leads, or has heard from the leader within the shortest election time-out. */
   readonly hasLiveLeader: boolean
@@ -83,6 +81,7 @@ export interface Rules {
   readonly isCaughtUp: (roundTicks: number, electionTicks: number) => boolean
   readonly isRecipient: (to: MemberId, self: MemberId) => boolean
   readonly heedsReply: (isFromMember: boolean) => boolean
+  readonly dismissesCandidate: (candidate: MemberId, committed: Configuration) => boolean
   readonly ignoresCandidate: (candidacy: Candidacy) => boolean
   readonly mayHandOver: (match: number, lastIndex: number) => boolean
 }
@@ -216,8 +215,14 @@ export const rules: Rules = {
   /** Only replies of members count. The higher term of a removed node must not depose the leader. Thesis 4.1. */
   heedsReply: (isFromMember) => isFromMember,
 
-  /** A candidate must not disturb a live leader, unless that leader asked it to. A removed one never may. Thesis 4.2.3. */
-  ignoresCandidate: ({ isRemoved, isTransfer, hasLiveLeader }) => isRemoved || (hasLiveLeader && !isTransfer),
+  /**
+   * A candidate whose removal is committed is told so, and its term is not adopted. If it were only ignored, it would go
+   * on raising the terms of members that lag behind its removal, and their replies would depose each leader.
+   */
+  dismissesCandidate: (candidate, committed) => committed.removed.includes(candidate),
+
+  /** A candidate must not disturb a live leader, unless that leader asked it to. Thesis 4.2.3. */
+  ignoresCandidate: ({ isTransfer, hasLiveLeader }) => hasLiveLeader && !isTransfer,
 
   /** Leadership is handed only to a voter that has the whole log, so that it can win the election. Thesis 3.10. */
   mayHandOver: (match, lastIndex) => match === lastIndex,

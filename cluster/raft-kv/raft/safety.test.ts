@@ -30,3 +30,9 @@ describe('random schedules', () => {
     expect(search).toThrow()
   })
 })
+
+describe('random schedules with changes of the members and transfers', () => {
+  it('keep all safety properties. Once healed, all members make progress, and removed nodes do not disturb them', () => {
+    for (let seed = 0; seed < caseCount(500); seed++) runSchedule(seed, rules, 'changes')
+  })
+})
