@@ -1,5 +1,6 @@
 /** The events of a system, on their way to those who listen, and the leaders that they name. */
 import type { Clock } from './env.ts'
+import type { MemberState } from './members.ts'
 import type { NodeId, SystemEvent } from './system.ts'
 
 type WithoutTime<Event> = Event extends SystemEvent ? Omit<Event, 'timeUs'> : never
@@ -11,6 +12,7 @@ export class SystemEvents {
   readonly #listeners = new Set<(event: SystemEvent) => void>()
   readonly #leaders = new LeaderTracker()
   readonly #lastTerms = new Map<NodeId, LastTerm>()
+  readonly #memberStates = new Map<NodeId, MemberState>()
 
   /** `clock` is that of the tester. */
   constructor(clock: Clock) {
@@ -35,6 +37,10 @@ export class SystemEvents {
     return [...this.#lastTerms].flatMap(([node, { state }]) => (state === 'stepped down' ? node : []))
   }
 
+  memberState(node: NodeId): MemberState {
+    return this.#memberStates.get(node) ?? 'member'
+  }
+
   subscribe(listener: (event: SystemEvent) => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
@@ -44,6 +50,7 @@ export class SystemEvents {
     const stamped: SystemEvent = { timeUs: this.#clock.monotonicUs(), ...event }
     this.#leaders.observe(stamped)
     this.#followRoles(stamped)
+    if (event.type === 'member') this.#memberStates.set(event.node, event.state)
     for (const listener of [...this.#listeners]) listener(stamped)
   }
 

@@ -10,7 +10,12 @@ import type { ClockError, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } f
 
 /** The state of the system when a fault begins. A symbolic target is resolved against it. */
 export interface ClusterView {
+  /** The members. */
   readonly nodes: readonly NodeId[]
+  /** All nodes, also those that are no members now. A target may name them. Default: `nodes`. */
+  readonly pool?: readonly NodeId[]
+  /** The number of voters if all requested removals have happened, and no promotion. Default: that of `nodes`. */
+  readonly fewestVoters?: number
   /** The links that can be cut: between nodes, or from and to the clients. */
   readonly links: readonly Link[]
   /** The newest known leader. */
@@ -30,6 +35,12 @@ export type Action =
   | { readonly control: 'disk'; readonly damage: DiskDamage }
   /** Kills a node the next time it passes this point, and keeps it dead. */
   | { readonly control: 'crashPoint'; readonly point: CrashPoint }
+  /** Transfers the leadership from the first node to the second. */
+  | { readonly control: 'leadership' }
+  /** Its changes remain when the fault ends. */
+  | { readonly control: 'members'; readonly change: MemberChange }
+
+export type MemberChange = 'remove' | 'remove-leader' | 'add' | 'replace' | 'remove-several' | 'even' | 'grow'
 
 export type DiskDamage = 'flip' | 'truncate' | { readonly slowUs: number } | { readonly fails: 'eio' | 'enospc' }
 
@@ -120,7 +131,7 @@ export function resolveAt(target: Target, view: ClusterView, places: readonly Pl
 
 /** Returns the nodes that a plan lists by name (pick `these`), in the order of the cluster. */
 export function namedNodes({ pick, nodes = [] }: Target, view: ClusterView): readonly NodeId[] | undefined {
-  return pick === 'these' ? view.nodes.filter((node) => nodes.includes(node)) : undefined
+  return pick === 'these' ? (view.pool ?? view.nodes).filter((node) => nodes.includes(node)) : undefined
 }
 
 export function leaderOf(target: Target, view: ClusterView): { readonly node: NodeId; readonly text: string } {
@@ -136,10 +147,11 @@ export function shuffled({ draw }: Target, nodes: readonly NodeId[]): readonly N
   return seededRandom(draw).shuffle(nodes)
 }
 
-function drawnNodes(target: Target, { nodes, leader }: ClusterView): readonly NodeId[] {
+function drawnNodes(target: Target, { nodes, leader, fewestVoters = nodes.length }: ClusterView): readonly NodeId[] {
   const pick = knownPick(sizes, target.pick)
   const order = shuffled(target, nodes)
   const followersFirst = [...order.filter((node) => node !== leader), ...order]
-  const chosen = (pick === 'follower' ? followersFirst : order).slice(0, sizes[pick](nodes.length))
+  const size = sizes[pick](pick === 'minority' ? fewestVoters : nodes.length)
+  const chosen = (pick === 'follower' ? followersFirst : order).slice(0, size)
   return nodes.filter((node) => chosen.includes(node))
 }

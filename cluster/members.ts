@@ -33,20 +33,33 @@ export interface MemberRequests {
 }
 
 /**
- * What the tester knows of a node: `member`, `leaving`, `removed`, `wiped`, `joining`, and `member` again.
+ * What the tester knows of a node: `member`, `leaving`, `removed`, `wiped`, `joining`, perhaps `learner`, and
+ * `member` again.
  *
  * - `leaving`: its removal was requested, and may have happened. It may exit.
  * - `removed`: its removal is proven. It still has its data, and may run or exit.
  * - `wiped`: it does not run, and has no data.
- * - `joining`: its addition was requested, and may have happened. It runs once a list shows it, perhaps as a learner.
+ * - `joining`: its addition was requested, and may have happened. It is started once a list shows it.
+ * - `learner`: it runs and is listed, but does not vote yet.
  */
-export type MemberState = 'member' | 'leaving' | 'removed' | 'wiped' | 'joining'
+export type MemberState = 'member' | 'leaving' | 'removed' | 'wiped' | 'joining' | 'learner'
 
 export interface MembersControl extends MemberRequests {
   /** Kills the node and deletes its data, then calls `done`. `crash.restart` does not start it before `join`. */
   wipe(node: NodeId, done: () => void): void
   /** Lets a wiped node join these members, which include it. `crash.restart` then starts it. */
   join(node: NodeId, members: readonly Member[]): void
+  /** The nodes whose files are damaged until they are wiped. Absent if all damage is repaired. */
+  damagedNodes?(): readonly NodeId[]
   /** Records the state of a node as an event `member`. */
   mark(node: NodeId, state: MemberState, why: string): void
+}
+
+export function isMember(state: MemberState = 'member'): boolean {
+  return state === 'member' || state === 'leaving' || state === 'learner'
+}
+
+/** Whether the node has neither data nor a process. */
+export function isEmpty(state: MemberState = 'member'): boolean {
+  return state === 'wiped' || state === 'joining'
 }

@@ -63,10 +63,15 @@ export function toApi(request: Request): ApiRequest {
  */
 export function fromApi({ f }: Request, { status, body }: ApiAnswer): Reply {
   if (status === 200) return { type: 'ok', output: body as Output } // Only the programs of this project answer.
-  const { error = `status ${status}`, leader, reason, version } = body as Failure
+  const { error, version } = body as Failure
   if (status === 404 && error === 'not_found' && f === 'read') {
     return { type: 'ok', output: { value: null, ...(version === undefined ? {} : { version }) } }
   }
+  return failureOf({ status, body })
+}
+
+export function failureOf({ status, body }: ApiAnswer): Exclude<Reply, { type: 'ok' }> {
+  const { error = `status ${status}`, leader, reason } = body as Failure
   if (status === 409) return { type: 'fail', error, ...(leader === undefined ? {} : { leader }) }
   const type = error === 'not_done' || (status >= 400 && status < 500) ? 'fail' : 'info'
   return { type, error: reason === undefined ? error : `${error}: ${reason}` }

@@ -48,6 +48,8 @@ export interface SystemKind {
   readonly supportsBugs: boolean
   /** Whether nodes can be added and removed, as the fault `membership` does. Default: false. */
   readonly hasMembers?: boolean
+  /** Whether it has the built-in fault `move-leader`. Default: false. */
+  readonly movesLeader?: boolean
   /** Whether it reports its leader, so that a fault can wait for an election. Default: true. */
   readonly reportsLeaders?: boolean
   /** Which of `leads` and the `logEvents` its definition has. Absent if it cannot have `logEvents`. */

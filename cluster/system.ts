@@ -6,7 +6,7 @@
 import type { DefinedNode } from './defined-node.ts'
 import type { ReportedEvent, Unreachable } from './env.ts'
 import type { FaultCode } from './fault-code.ts'
-import type { MemberState, MembersControl } from './members.ts'
+import { type ChangeReply, isMember, type MemberState, type MembersControl, type Via } from './members.ts'
 import type { NodeId, Reply, Request } from './operation.ts'
 import type { Versions } from './upgrade.ts'
 
@@ -97,6 +97,8 @@ export type SystemEvent = { readonly timeUs: number } & (
   | { readonly type: 'clock-reset'; readonly node: NodeId; readonly jumpedUs: number }
   /** The tester's knowledge of a node's membership has changed. `why`: the request or the list that changed it. */
   | { readonly type: 'member'; readonly node: NodeId; readonly state: MemberState; readonly why: string }
+  /** The node has confirmed that the member which it was asked to hand over to now leads. */
+  | { readonly type: 'leadership-transferred'; readonly node: NodeId; readonly to: NodeId }
   | { readonly type: 'trace'; readonly node: NodeId; readonly event: ReportedEvent }
   /** A fault could not break the node. `what`: the reason, or the command of the definition and its output. */
   | { readonly type: 'command-failed'; readonly node: NodeId; readonly what: string }
@@ -202,6 +204,11 @@ export interface LinksControl {
   heal(links: readonly Link[]): void
 }
 
+export interface LeadershipControl {
+  /** Asks a node to transfer its leadership to another one. `ok` means that the other one leads. */
+  transfer(via: Via, to: NodeId, done: (reply: ChangeReply) => void): void
+}
+
 /** Everything that the tester can break. The methods return at once; an event reports when they have taken effect. */
 export interface Controls {
   readonly crash: CrashControl
@@ -212,6 +219,7 @@ export interface Controls {
   readonly disk: DiskControl
   readonly clock: ClockControl
   readonly members: MembersControl
+  readonly leadership: LeadershipControl
 }
 
 /** A node's report about itself, for recovery times and counters. It has no influence on the checker's verdict. */
@@ -314,6 +322,8 @@ export interface System {
   subscribe(listener: (event: SystemEvent) => void): () => void
   /** The newest leader, as known from the nodes' events. If several groups have one, `draw` chooses the group. */
   leader?(draw?: number): NodeId | undefined
+  /** The last event `member` of a node says it. Default: `member`. */
+  memberState?(node: NodeId): MemberState
   /** The nodes that have led, and are known not to lead any more. */
   steppedDown?(): readonly NodeId[]
   /** Whether the nodes of each group agree on one leader. Absent or always true if that is not known. */
@@ -336,8 +346,14 @@ export interface System {
   logs(): Readonly<Record<NodeId, string>>
 }
 
-export function servingNodesOf({ nodes, servingNodes = nodes }: System): readonly NodeId[] {
-  return servingNodes
+/** The nodes that belong to the cluster now, also learners and those whose removal is not proven. */
+export function membersOf(system: System): readonly NodeId[] {
+  return system.nodes.filter((node) => isMember(system.memberState?.(node)))
+}
+
+/** The members that clients send requests to. */
+export function servingNodesOf(system: System): readonly NodeId[] {
+  return (system.servingNodes ?? system.nodes).filter((node) => isMember(system.memberState?.(node)))
 }
 
 /** All links between nodes. */
@@ -354,7 +370,7 @@ export function clientLinks(nodes: readonly NodeId[]): Link[] {
 }
 
 /** Only a refused connection proves that the request was never sent. Real and simulated clients share this table. */
-export function replyToUnreachable(cause: Unreachable): Reply {
+export function replyToUnreachable(cause: Unreachable): Exclude<Reply, { type: 'ok' }> {
   switch (cause) {
     case 'refused':
       return { type: 'fail', error: 'connection refused' }

@@ -4,9 +4,9 @@
  */
 import type { Cancel, Clock } from '../cluster/env.ts'
 import { seededRandom } from '../cluster/random.ts'
-import type { NodeId, System } from '../cluster/system.ts'
+import { membersOf, type NodeId, type System } from '../cluster/system.ts'
 import type { PlannedFault } from './plan.ts'
-import type { BeginStep, ChooseStep, FailoverStep, Label, PlannedScenario, Scenarios } from './scenario.ts'
+import type { BeginStep, ChooseStep, FailoverStep, FinishStep, Label, PlannedScenario, Scenarios } from './scenario.ts'
 
 export interface DirectorOptions {
   readonly scenarios: Scenarios
@@ -15,8 +15,13 @@ export interface DirectorOptions {
   readonly clock: Pick<Clock, 'after' | 'monotonicUs'>
   /** Length of the main phase. */
   readonly durationMs: number
-  /** Begins a fault, and returns the function that ends it. */
-  begin(fault: Omit<PlannedFault, 'begin' | 'forMs'>): () => void
+  begin(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault
+}
+
+export interface DirectedFault {
+  end(): void
+  /** Whether a fault that works towards a goal, such as a change of members, has reached it. True for other faults. */
+  isDone(): boolean
 }
 
 /** A wait of `ms`, which ends early as soon as `until` holds. */
@@ -33,11 +38,12 @@ interface Play {
   readonly id: string
   readonly name: string
   readonly nodes: Map<Label, readonly NodeId[]>
-  readonly ends: Map<string, () => void>
+  readonly faults: Map<string, DirectedFault>
 }
 
 /** Until a fault has taken effect, acknowledgements say nothing about it. */
 const settleMs = 120
+const pollMs = 5
 const shortestFailoverMs = 300
 /** A failover that takes this many times longer than the usual one has failed. */
 const patience = 4
@@ -105,17 +111,30 @@ export class Director {
   }
 
   *#play({ name, steps }: PlannedScenario, id: string): Script {
-    const play: Play = { id, name, nodes: new Map(), ends: new Map() }
+    const play: Play = { id, name, nodes: new Map(), faults: new Map() }
     for (const step of steps) {
       if (step.step === 'choose') play.nodes.set(step.as, this.#choose(step, play))
-      else if (step.step === 'begin') play.ends.set(step.as, this.#begin(step, play))
-      else if (step.step === 'end') play.ends.get(step.fault)?.()
+      else if (step.step === 'begin') play.faults.set(step.as, this.#begin(step, play))
+      else if (step.step === 'end') play.faults.get(step.fault)?.end()
+      else if (step.step === 'finish') yield* this.#finish(step, play)
+      else if (step.step === 'election')
+        yield* this.#poll(() => this.#leads(this.#outside(step.outside, play)), step.failovers)
       else if (step.step === 'wait') yield { ms: step.failovers * this.#failoverMs }
       else if (step.step === 'writes')
         yield* this.#writes(this.#outside(step.outside, play), step.count, step.failovers * this.#failoverMs)
       else if (!(yield* this.#failover(step, play))) break
     }
-    for (const end of play.ends.values()) end()
+    for (const fault of play.faults.values()) fault.end()
+  }
+
+  *#finish({ failovers, fault }: FinishStep, { faults }: Play): Script {
+    yield* this.#poll(() => faults.get(fault)?.isDone() ?? true, failovers)
+    faults.get(fault)?.end()
+  }
+
+  *#poll(isOver: () => boolean, failovers: number): Script {
+    const untilMs = this.#nowMs + failovers * this.#failoverMs
+    while (!isOver() && this.#nowMs < untilMs) yield { ms: pollMs }
   }
 
   #choose({ count, draw, outside, role }: ChooseStep, play: Play): readonly NodeId[] {
@@ -135,9 +154,9 @@ export class Director {
     return [this.#options.system.leader?.(draw), writer].find((node) => node !== undefined && among.includes(node))
   }
 
-  #begin({ fault, from, on, target }: BeginStep, { ends, id, name, nodes }: Play): () => void {
+  #begin({ fault, from, on, target }: BeginStep, { faults, id, name, nodes }: Play): DirectedFault {
     return this.#options.begin({
-      id: `${id}.${ends.size + 1}`,
+      id: `${id}.${faults.size + 1}`,
       composite: name,
       fault,
       target: {
@@ -189,6 +208,6 @@ export class Director {
   }
 
   #outside(labels: readonly Label[], { nodes }: Play): readonly NodeId[] {
-    return this.#options.system.nodes.filter((node) => !labels.some((label) => nodes.get(label)?.includes(node)))
+    return membersOf(this.#options.system).filter((node) => !labels.some((label) => nodes.get(label)?.includes(node)))
   }
 }

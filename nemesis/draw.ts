@@ -5,7 +5,7 @@ import type { Target } from '../cluster/fault-target.ts'
 import type { Random } from '../cluster/random.ts'
 import { compositesOf, type Part } from './composites.ts'
 import type { PlannedFault, Trigger } from './plan.ts'
-import { type FaultNames, parseFault } from './registry.ts'
+import { type FaultNames, isMembership, parseFault } from './registry.ts'
 
 export interface DrawFaultsOptions extends FaultNames {
   /** The chosen faults, as `NAME` or `NAME:TARGET`. Throws a `UsageError` for an unknown one. */
@@ -46,6 +46,8 @@ const shortestMs = 200
 const maxFaults = 10_000
 /** Probability that a slot holds a composite, if composites are drawn at all. */
 const compositeShare = 0.35
+/** Probability that a change of members, except for the first, goes to an isolated leader. */
+const isolatedShare = 0.4
 
 /**
  * Divides the main phase into slots, each with one fault or one composite. Each slot has its own random stream, so only
@@ -123,13 +125,27 @@ export function drawFaults(options: DrawFaultsOptions): PlannedFault[] {
     let drawn = drawTarget(drawable, targets)
     while (choice.fixed.pick === undefined && isUnwanted(drawn)) drawn = drawTarget(drawable, targets)
     const target = { ...drawn, ...choice.fixed }
-    planned.push({ id, fault: choice.name, target, begin, forMs })
+    const single = { id, fault: choice.name, target, begin, forMs }
+    const mayIsolate = singles >= first.length && isMembership(fault, options) && free.has('partition')
+    planned.push(...(mayIsolate ? perhapsIsolated(single, stream.fork('isolation')) : [single]))
     singles++
     if (choice.fault.isOnce) open = open.filter((name) => name !== fault)
     previous = { fault, beginMs, forMs }
     busyUntilMs = Math.max(busyUntilMs, waitsForEvent ? latestEndMs - triggerSlackMs : beginMs + forMs)
   }
   return planned
+}
+
+/** Some changes of members reach a leader that has just been isolated. An overlap by chance comes too late for that. */
+function perhapsIsolated(change: PlannedFault, random: Random): PlannedFault[] {
+  const { begin, forMs, id } = change
+  if (!('atMs' in begin) || !random.chance(isolatedShare)) return [change]
+  const composite = 'isolated-change'
+  const target = { pick: 'isolate-leader', draw: change.target.draw }
+  return [
+    { id: `${id}.1`, composite, fault: 'partition', target, begin, forMs },
+    { ...change, id: `${id}.2`, composite, begin: { atMs: begin.atMs + random.between(10, 120) } },
+  ]
 }
 
 /**

@@ -131,7 +131,9 @@ function describe({ lossPercent, duplicatePercent, reorderPercent, delayMs: [min
 
 /** The links between nodes or, if there are none, those to the clients. */
 function linksOf(view: ClusterView): { readonly links: readonly Link[]; readonly hasPeers: boolean } {
-  const peers = view.links.filter(({ from, to }) => view.nodes.includes(from) && view.nodes.includes(to))
+  // A node that joins during a partition must not connect its sides.
+  const { nodes, pool = nodes } = view
+  const peers = view.links.filter(({ from, to }) => pool.includes(from) && pool.includes(to))
   return peers.length > 0 ? { links: peers, hasPeers: true } : { links: view.links, hasPeers: false }
 }
 

@@ -56,8 +56,10 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
   choose: { as: v.string(), role: oneOf(['leader', 'follower']), count: amount, outside: names, draw: amount },
   begin: { as: v.string(), fault: v.string(), target, on: v.optional(v.string()), from: v.optional(v.string()) },
   end: { fault: v.string() },
+  finish: { fault: v.string(), failovers: amount },
   wait: { failovers: amount },
   writes: { count: amount, outside: names, failovers: amount },
+  election: { outside: names, failovers: amount },
   failover: { outside: names },
 }
 
@@ -136,7 +138,7 @@ function* wrongNames({ id, steps }: PlannedScenario): Generator<string> {
       yield `${place} names '${label}'; expected nodes that an earlier step has chosen`
     }
     if (step.step === 'choose') chosen.add(step.as)
-    if (step.step === 'end' && !begun.has(step.fault)) {
+    if ('fault' in step && step.step !== 'begin' && !begun.has(step.fault)) {
       yield `${place}: no earlier step has begun a fault as '${step.fault}'`
     }
     if (step.step !== 'begin') continue
@@ -147,5 +149,5 @@ function* wrongNames({ id, steps }: PlannedScenario): Generator<string> {
 
 function labelsOf(step: Step): readonly (string | undefined)[] {
   if (step.step === 'begin') return [step.on, step.from]
-  return step.step === 'end' || step.step === 'wait' ? [] : step.outside
+  return 'outside' in step ? step.outside : []
 }

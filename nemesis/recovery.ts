@@ -23,6 +23,8 @@ export interface RecoveryOptions {
   readonly timeoutMs?: number
   /** The conditions that the system met before any fault. Only these are checked. Default: all. */
   readonly baseline?: { readonly hasOneLeader: boolean; readonly behind: readonly string[] } | undefined
+  /** What else must be over before the system has recovered, in words. */
+  readonly unsettled?: () => readonly string[]
   /** Called once, unless the check was cancelled. Always called asynchronously. */
   readonly done: (recovery: Recovery) => void
 }
@@ -39,7 +41,6 @@ export function checkRecovery(options: RecoveryOptions): Cancel {
 
 class Check {
   readonly #options: RecoveryOptions
-  readonly #nodes: readonly NodeId[]
   readonly #startUs: number
   readonly #connections = new Map<NodeId, Connection>()
   readonly #bound: Cancel
@@ -55,7 +56,6 @@ class Check {
 
   constructor(options: RecoveryOptions) {
     this.#options = options
-    this.#nodes = servingNodesOf(options.system)
     this.#startUs = options.clock.monotonicUs()
     this.#bound = setDeadline(options.clock, options.boundMs * 1000, () => this.#finish())
     this.#retry = options.clock.after(0, () => this.#probe())
@@ -67,6 +67,11 @@ class Check {
     this.#retry()
     for (const connection of this.#connections.values()) connection.close()
     this.#connections.clear()
+  }
+
+  /** A late change of members may still add or remove one. */
+  get #nodes(): readonly NodeId[] {
+    return servingNodesOf(this.#options.system)
   }
 
   /** Sends the probe to one node. After any answer but `ok`, tries the leader that it names or the next node. */
@@ -125,23 +130,24 @@ class Check {
   }
 
   #compareLeaders(): void {
-    const { baseline, system } = this.#options
+    const { baseline, system, unsettled } = this.#options
     const isAgreed = baseline?.hasOneLeader === false || (system.hasOneLeader?.() ?? true)
-    this.#behind = isAgreed ? [] : ['the nodes do not agree on one leader']
+    this.#behind = isAgreed ? (unsettled?.() ?? []) : ['the nodes do not agree on one leader']
   }
 
   /** Requests the status of all nodes, repeatedly, until each has applied the log up to its target. */
   #poll(): void {
     const { system, clock } = this.#options
-    const statuses: (NodeStatus | undefined)[] = this.#nodes.map(() => undefined)
-    let open = this.#nodes.length
-    for (const [index, node] of this.#nodes.entries()) {
+    const nodes = this.#nodes
+    const statuses: (NodeStatus | undefined)[] = nodes.map(() => undefined)
+    let open = nodes.length
+    for (const [index, node] of nodes.entries()) {
       system.status?.(node, statusTimeoutMs, (status) => {
         if (this.#isOver) return
         statuses[index] = status
         open--
         if (open > 0) return
-        this.#compare(statuses)
+        this.#compare(nodes, statuses)
         if (this.#behind.length === 0) this.#finish(this.#elapsedMs())
         else this.#retry = clock.after(pollUs, () => this.#poll())
       })
@@ -149,9 +155,9 @@ class Check {
   }
 
   /** Lists the nodes that are still behind. */
-  #compare(statuses: readonly (NodeStatus | undefined)[]): void {
-    this.#behind = this.#nodes.flatMap((node, index) => {
-      const status = statuses[index]
+  #compare(asked: readonly NodeId[], statuses: readonly (NodeStatus | undefined)[]): void {
+    this.#behind = this.#nodes.flatMap((node) => {
+      const status = statuses[asked.indexOf(node)]
       if (status === undefined) return [`${node}: no answer`]
       const { group } = status
       const target = this.#targets.get(group) ?? committed(statuses, group, this.#options.isStrict)

@@ -5,11 +5,12 @@ import type { Place, Target } from '../cluster/fault-target.ts'
 import type { NodeId } from '../cluster/system.ts'
 import type { SystemKind } from '../cluster/system-kind.ts'
 import { lookUp, UsageError } from '../cluster/usage.ts'
+import { membership, moveLeader } from './change-faults.ts'
 import { partition, weather } from './link-faults.ts'
 import { clock, crashPoint, disk, kill, pause, power } from './node-faults.ts'
 import { restart, upgrade } from './restart-faults.ts'
 
-/** All faults by name. A fault is skipped, with a note in the report, if the system has no control for it. */
+/** The faults that break a cluster, by name. A fault is skipped, with a note in the report, if the system has no control for it. */
 export const faults = {
   partition,
   kill,
@@ -24,9 +25,17 @@ export const faults = {
 /** The built-in faults that have code. No run has them by default, and an own fault may take their names. */
 export const restartFaults = { restart, upgrade }
 
+/**
+ * The faults that change a cluster as an operator does. Plans draw them only if they are named, or with `--changes`. A
+ * fault of a user or a definition may have one of these names, and then replaces it.
+ */
+export const changes = { membership, 'move-leader': moveLeader } satisfies Record<string, Fault>
+
+export const builtInFaults: Readonly<Record<string, Fault>> = { ...faults, ...restartFaults, ...changes }
+
 /** Returns the fault of this name. Throws a `UsageError` if there is no such fault. */
 export function faultNamed(name: string): Fault {
-  return lookUp<Fault>('fault', faults, name, '--faults')
+  return lookUp('fault', builtInFaults, name, '--faults')
 }
 
 /** The faults that a run of this system may use. Throws a `UsageError` if a name is taken, or a fault cannot run there. */
@@ -44,7 +53,7 @@ export function faultsWith(system: SystemKind, more: readonly Fault[] = []): Rea
         'only commands in begin, end and evidence, so that `faultline heal` can end it after the tester has died',
     })
   }
-  return { ...faults, ...restartFaults, ...Object.fromEntries(own.map((fault) => [fault.name, fault])) }
+  return { ...builtInFaults, ...Object.fromEntries(own.map((fault) => [fault.name, fault])) }
 }
 
 /** What the names in a choice of faults refer to. */
@@ -66,7 +75,7 @@ export interface FaultChoice {
 const usualNames = Array.from({ length: 9 }, (_none, at) => `n${at + 1}`)
 
 /** Parses `NAME`, `NAME:TARGET` or `NAME:TARGET:PLACE`. Throws a `UsageError` for an unknown fault, target or node. */
-export function parseFault(text: string, { known = faults, names = usualNames }: FaultNames = {}): FaultChoice {
+export function parseFault(text: string, { known = builtInFaults, names = usualNames }: FaultNames = {}): FaultChoice {
   const [name = '', ...words] = text.split(':')
   const fault = lookUp<Fault>('fault', known, name, '--faults')
   const picks = Object.keys(fault.picks)
@@ -94,9 +103,14 @@ export function nameIn(choice: string): string {
   return choice.split(':', 1)[0] ?? ''
 }
 
-/** Whether a choice names a fault that has code. */
-export function isOwn(choice: string): boolean {
+/** Whether a choice names an own fault, or one that changes the cluster. Such faults overlap the steps of scenarios. */
+export function isExtra(choice: string): boolean {
   return !Object.hasOwn(faults, nameIn(choice))
+}
+
+/** Whether a choice names the built-in fault `membership`. */
+export function isMembership(choice: string, { known = builtInFaults }: FaultNames): boolean {
+  return known[nameIn(choice)] === membership
 }
 
 const chosenPlaces: readonly Place[] = ['leader', 'follower', 'one']

@@ -16,7 +16,7 @@ export interface PlannedScenario {
 /** The name that a step `choose` has given to some nodes, such as `old`. */
 export type Label = string
 
-export type Step = ChooseStep | BeginStep | EndStep | WaitStep | WritesStep | FailoverStep
+export type Step = ChooseStep | BeginStep | EndStep | FinishStep | WaitStep | WritesStep | ElectionStep | FailoverStep
 
 export interface ChooseStep {
   readonly step: 'choose'
@@ -35,15 +35,22 @@ export interface BeginStep {
   readonly as: string
   readonly fault: string
   readonly target: Target
-  /** The nodes of the pick `these`. */
+  /** The nodes of the pick `these`. For `membership`: the node that gets the requests. */
   readonly on?: Label
-  /** For a partition: the nodes from which those of `on` are cut off. Default: all others. */
+  /** For a partition: the nodes from which those of `on` are cut off. Default: all others. For `membership`: the nodes to remove. */
   readonly from?: Label
 }
 
 export interface EndStep {
   readonly step: 'end'
   readonly fault: string
+}
+
+/** Waits until a change of members is complete, but at most `failovers`, and then ends its fault. */
+export interface FinishStep {
+  readonly step: 'finish'
+  readonly fault: string
+  readonly failovers: number
 }
 
 export interface WaitStep {
@@ -55,6 +62,13 @@ export interface WaitStep {
 export interface WritesStep {
   readonly step: 'writes'
   readonly count: number
+  readonly outside: readonly Label[]
+  readonly failovers: number
+}
+
+/** Waits until a node outside says that it leads, but at most `failovers`. */
+export interface ElectionStep {
+  readonly step: 'election'
   readonly outside: readonly Label[]
   readonly failovers: number
 }

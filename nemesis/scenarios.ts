@@ -3,43 +3,16 @@
  * reach. They know nothing about a particular system or bug.
  */
 
-import { drawTarget } from '../cluster/fault.ts'
-import type { Place, Target } from '../cluster/fault-target.ts'
 import type { Random } from '../cluster/random.ts'
-import { type FaultNames, isOwn, nameIn, parseFault } from './registry.ts'
-import type { Label, Scenarios, Step } from './scenario.ts'
-
-export interface DrawScenariosOptions extends FaultNames {
-  /** The faults that may be used, as `NAME` or `NAME:TARGET`. */
-  readonly faults: readonly string[]
-  /** Targets that are never drawn, as `NAME:TARGET`. */
-  readonly without: readonly string[]
-  readonly nodes: number
-  readonly random: Random
-  /** Length of the main phase. */
-  readonly durationMs: number
-  /** The length of faults that the system needs to fail over, if it is known. */
-  readonly faultLengthMs?: number | undefined
-  /** Time without faults after each scenario, for systems that need longer to recover. */
-  readonly calmMs?: number | undefined
-  /** The share of scenarios during which all links are slow. */
-  readonly slowShare: number
-}
-
-interface Scenario {
-  /** The faults that it cannot do without. */
-  readonly needs: readonly string[]
-  /** Default: 3. */
-  readonly minNodes?: number
-  /** No slow links are added to it, because its steps depend on the delay of the links. */
-  readonly keepsLinks?: true
-  write(script: Script): void
-}
+import { changeScenarios } from './change-scenarios.ts'
+import { isExtra, isMembership } from './registry.ts'
+import type { Label, Scenarios } from './scenario.ts'
+import { allows, type DrawScenariosOptions, type Scenario, Script } from './script.ts'
 
 /** A long run repeats its scenarios. */
 const mostScenarios = 100
 
-/** The share of scenarios that an own fault overlaps, if there are own faults. */
+/** The share of scenarios that an own fault or a change of the cluster overlaps, if there are such faults. */
 const ownShare = 0.6
 
 const isolation = 'partition:isolate-leader'
@@ -272,14 +245,19 @@ function handOver(s: Script, first: Outage | undefined, times: number): void {
 export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const { calmMs, durationMs, faultLengthMs = 2000, faults, nodes, random, slowShare } = options
   const count = Math.min(mostScenarios, Math.ceil(durationMs / faultLengthMs))
-  const deck = Object.entries(scenarios).filter(
-    ([, { minNodes = 3, needs }]) => nodes >= minNodes && needs.every((fault) => allows(faults, fault)),
+  const isPossible = ([, { minNodes = 3, needs }]: Card): boolean =>
+    nodes >= minNodes && needs.every((fault) => allows(faults, fault))
+  const changesMembers = faults.some((choice) => isMembership(choice, options))
+  const usual = deal(Object.entries(scenarios).filter(isPossible), count, random)
+  const changing = deal(
+    changesMembers ? Object.entries(changeScenarios).filter(isPossible) : [],
+    count,
+    random.fork('changes'),
   )
-  const own = faults.filter(isOwn)
-  const order = Array.from({ length: Math.ceil(count / deck.length) }, (_none, at) => random.fork(`order ${at}`))
-  const list = order
-    .flatMap((stream) => stream.shuffle(deck))
-    .slice(0, count)
+  const own = faults.filter(isExtra)
+  // With the fault `membership`, three of four scenarios are about it.
+  const list = usual
+    .map((card, at) => (at % 4 < 3 && changing.shift()) || card)
     .map(([name, { write, keepsLinks }], at) => {
       const script = new Script({ ...options, random: random.fork(`scenario ${at}`) })
       // The first scenario measures the failover time.
@@ -287,119 +265,19 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
       const isCrawling = isSlow && script.has('weather:crawling') && script.random.chance(0.25)
       if (isSlow) script.drawn(isCrawling ? 'weather:crawling' : 'weather:slow', 'all')
       write(script)
-      if (own.length > 0 && script.random.chance(ownShare)) script.overlap(script.random.pick(own))
+      // A second change of members would take the size that a scenario has prepared.
+      const extra = Object.hasOwn(changeScenarios, name) ? own.filter((choice) => !isMembership(choice, options)) : own
+      if (extra.length > 0 && script.random.chance(ownShare)) script.overlap(script.random.pick(extra))
       return { id: `s${at + 1}`, name, steps: script.steps }
     })
   return { failoverMs: Math.ceil(faultLengthMs / 2), ...(calmMs === undefined ? {} : { calmMs }), list }
 }
 
-/** `fault` is `NAME:TARGET`, or `NAME` for all its targets. */
-function allows(faults: readonly string[], fault: string): boolean {
-  return faults.includes(fault) || faults.includes(nameIn(fault))
-}
+type Card = readonly [name: string, scenario: Scenario]
 
-/** Writes the steps of one scenario. */
-class Script {
-  readonly steps: Step[] = []
-  readonly random: Random
-  readonly nodes: number
-  readonly #options: DrawScenariosOptions
-
-  constructor(options: DrawScenariosOptions) {
-    this.#options = options
-    this.random = options.random
-    this.nodes = options.nodes
-  }
-
-  /** The size of the largest minority, or 1 if partitions may only isolate the leader. */
-  get minority(): number {
-    return Math.min((this.nodes - 1) >> 1, this.has('partition') ? this.nodes : 1)
-  }
-
-  has(fault: string): boolean {
-    const { faults, without } = this.#options
-    return allows(faults, fault) && !(fault.includes(':') && without.includes(fault))
-  }
-
-  /** A fault that takes nodes out of the cluster. */
-  anyWay(): string {
-    const target = this.has('partition') ? '' : ':leader'
-    return this.random.pick(['partition', 'partition', ...['kill', 'pause'].filter((name) => this.has(name + target))])
-  }
-
-  choose(role: 'leader' | 'follower', count: number, outside: readonly Label[] = []): Label {
-    const as = `${role}${this.steps.filter((step) => step.step === 'choose' && step.role === role).length + 1}`
-    this.steps.push({ step: 'choose', as, role, count, outside, draw: this.random.uint32() })
-    return as
-  }
-
-  /** Begins a fault on chosen nodes. Returns the name for `end`. */
-  hit(fault: string, on: Label, from?: Label): string {
-    const { fixed, name } = parseFault(fault)
-    return this.#begin(
-      name,
-      { pick: fixed.pick ?? 'these', draw: this.random.uint32() },
-      { on, ...(from === undefined ? {} : { from }) },
-    )
-  }
-
-  /** Begins a fault with a random target, at the place if one is given. */
-  drawn(choice = this.random.pick(this.#options.faults), at?: Place): string {
-    const { without } = this.#options
-    const { fault, fixed, name } = parseFault(choice, this.#options)
-    const picks = fault.picksWithout?.(without) ?? fault.picks
-    for (;;) {
-      const target = { ...drawTarget({ ...fault, picks }, this.random), ...fixed, ...(at && { at }) }
-      const isUsual = !without.includes(`${name}:${target.pick}`) && !fault.rarePicks?.includes(target.pick)
-      if (fixed.pick !== undefined || isUsual) return this.#begin(name, target)
-    }
-  }
-
-  /** Begins one more fault at a random point of the steps so far at which they wait. It lasts until the scenario ends. */
-  overlap(choice: string): void {
-    const waits = this.steps.flatMap(({ step }, at) => (['wait', 'writes', 'failover'].includes(step) ? at : []))
-    this.drawn(choice)
-    this.steps.splice(this.random.pick(waits), 0, ...this.steps.splice(-1))
-  }
-
-  end(fault: string): void {
-    this.steps.push({ step: 'end', fault })
-  }
-
-  /** Lets frozen nodes run for a moment. Returns the name of the fault that freezes them again. */
-  turn(pause: string, nodes: Label): string {
-    this.end(pause)
-    this.wait(0.08, 0.15)
-    const again = this.hit('pause', nodes)
-    this.wait(0.1, 0.1)
-    return again
-  }
-
-  /** Ends a fault almost at once. */
-  blink(fault: string): void {
-    this.wait(0.03, 0.03)
-    this.end(fault)
-  }
-
-  /** Waits for a random time between these multiples of the failover time. */
-  wait(min: number, max: number): void {
-    this.steps.push({
-      step: 'wait',
-      failovers: this.random.between(Math.round(min * 100), Math.round(max * 100)) / 100,
-    })
-  }
-
-  writes(count: number, outside: readonly Label[], failovers = 4): void {
-    if (count > 0) this.steps.push({ step: 'writes', count, outside, failovers })
-  }
-
-  failover(outside: readonly Label[]): void {
-    this.steps.push({ step: 'failover', outside })
-  }
-
-  #begin(fault: string, target: Target, nodes: { on?: Label; from?: Label } = {}): string {
-    const as = `${fault}${this.steps.filter((step) => step.step === 'begin' && step.fault === fault).length + 1}`
-    this.steps.push({ step: 'begin', as, fault, target, ...nodes })
-    return as
-  }
+function deal(deck: readonly Card[], count: number, random: Random): Card[] {
+  const rounds = deck.length === 0 ? 0 : Math.ceil(count / deck.length)
+  return Array.from({ length: rounds }, (_none, at) => random.fork(`order ${at}`).shuffle(deck))
+    .flat()
+    .slice(0, count)
 }

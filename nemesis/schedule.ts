@@ -4,11 +4,14 @@
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../cluster/env.ts'
-import type { Fault, OwnFault } from '../cluster/fault.ts'
-import type { NodeId, System, SystemEvent } from '../cluster/system.ts'
+import type { Action, ClusterView, Fault, OwnFault } from '../cluster/fault.ts'
+import { membersOf, type NodeId, type System, type SystemEvent } from '../cluster/system.ts'
 import { lookUp, UsageError } from '../cluster/usage.ts'
-import { Director } from './director.ts'
+import { type DirectedFault, Director } from './director.ts'
 import { eventsOfFault } from './fault-events.ts'
+import type { Change } from './membership/change.ts'
+import { Membership } from './membership/membership.ts'
+import { Transfer } from './membership/transfer.ts'
 import { Occurrence } from './own-fault.ts'
 import type { FaultEvidence, PlannedFault, ResolvedTarget, Trigger, TriggerEvent } from './plan.ts'
 import { PlanClock } from './plan-clock.ts'
@@ -41,6 +44,8 @@ interface Entry {
   readonly begun: BegunFault[]
   /** Exists if the fault has code. */
   occurrence?: Occurrence
+  /** Exists if the fault changes the members or the leader. */
+  change?: Change | Transfer | undefined
   /** When the schedule called the controls to begin and to end the fault. */
   beganUs?: number
   endedUs?: number
@@ -60,6 +65,8 @@ export class Schedule {
   /** What each own fault remembers between its occurrences. */
   readonly #states = new Map<OwnFault, Map<string, unknown>>()
   readonly #unsubscribe: () => void
+  /** Exists if the plan may change the members. */
+  readonly #membership: Membership | undefined
   #isStopped = false
 
   /** Throws a `UsageError` for an unknown fault. Skips faults for which the system has no control. */
@@ -74,6 +81,7 @@ export class Schedule {
       if (entry.state === 'planned' && 'atMs' in begin) this.#beginAt(entry, options.startUs + begin.atMs * 1000)
     }
     const { scenarios, system } = options
+    this.#membership = this.#newMembership()
     this.#director =
       scenarios &&
       new Director({
@@ -105,6 +113,12 @@ export class Schedule {
       if (entry.state === 'active') this.#end(entry)
       entry.occurrence?.setEndLimit()
     }
+    this.#membership?.heal()
+  }
+
+  /** What is still unknown or unfinished about the members, in words. The recovery waits for it. */
+  unsettled(): readonly string[] {
+    return this.#membership?.unsettled() ?? []
   }
 
   /** Begins and ends no more faults, even if `heal` is called later, and stops listening to the system. */
@@ -112,8 +126,10 @@ export class Schedule {
     this.#isStopped = true
     this.#unsubscribe()
     this.#director?.stop()
+    this.#membership?.stop()
     for (const entry of this.#entries) {
       entry.cancel()
+      entry.change?.end()
       entry.occurrence?.abandon()
       if (entry.state === 'planned' || entry.state === 'triggered') skip(entry, 'the run ended before it could begin')
     }
@@ -152,6 +168,7 @@ export class Schedule {
     const { clock, system } = this.#options
     const { fault, planned } = entry
     if ('code' in fault) return entry.occurrence?.evidence
+    if (entry.change) return entry.change.evidence
     const action = fault.action(planned.target)
     if (system.commands === undefined) {
       const effect = fault.effect(
@@ -174,6 +191,18 @@ export class Schedule {
       .filter(({ timeUs }) => timeUs >= beganUs)
       .find(({ node }) => resolved?.nodes.includes(node) || resolved?.links.some(({ to }) => to === node))
     return failure === undefined ? {} : { skipped: failure.what }
+  }
+
+  /** The members are listed from the start, because an isolated leader can no longer tell their ids. */
+  #newMembership(): Membership | undefined {
+    const { clock, faults, known, scenarios, system } = this.#options
+    const control = system.controls.members
+    const steps = (scenarios?.list ?? []).flatMap(({ steps }) => steps.filter((step) => step.step === 'begin'))
+    const isUsed = [...faults, ...steps].some(({ fault: name, target }) => {
+      const fault = known[name]
+      return fault !== undefined && 'action' in fault && fault.action(target).control === 'members'
+    })
+    return control && isUsed ? new Membership({ system, control, clock, shared: this.#shared }) : undefined
   }
 
   #entry(planned: PlannedFault): Entry {
@@ -224,19 +253,20 @@ export class Schedule {
   }
 
   /** Begins a fault of a scenario. Its evidence shows it as if its times had been planned. */
-  #beginNow(fault: Omit<PlannedFault, 'begin' | 'forMs'>): () => void {
+  #beginNow(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault {
     const nowMs = (): number => Math.round((this.#planClock.nowUs() - this.#options.startUs) / 1000)
     const atMs = nowMs()
     const untilEndMs = Math.max(0, (this.#options.scenarios?.durationMs ?? 0) - atMs)
     const entry = this.#entry({ ...fault, begin: { atMs }, forMs: untilEndMs })
     this.#entries.push(entry)
     if (entry.state === 'planned') this.#begin(entry)
-    return () => {
+    const end = (): void => {
       if (entry.state !== 'active') return
       entry.cancel()
       entry.planned = { ...entry.planned, forMs: nowMs() - atMs }
       this.#end(entry)
     }
+    return { end, isDone: () => entry.change?.isDone ?? true }
   }
 
   #begin(entry: Entry): void {
@@ -245,19 +275,41 @@ export class Schedule {
     // The `end` of the earlier one would undo the later one.
     if (this.#entries.some((other) => other.fault === fault && other.occurrence?.isOpen))
       return skip(entry, `an earlier ${planned.fault} had not ended`)
-    const resolved = fault.resolve(planned.target, {
-      nodes: system.nodes,
-      links: system.links,
-      steppedDown: system.steppedDown?.(),
-      leader: this.#leader(planned),
-      dead: system.nodes.filter((node) => this.#shared.isDead(node)),
-    })
+    const resolved = fault.resolve(planned.target, this.#view(planned))
     if (resolved.nodes.length === 0 && resolved.links.length === 0) return skip(entry, resolved.text)
     Object.assign(entry, { state: 'active', resolved, beganUs: clock.monotonicUs() })
     entry.cancel = this.after(planned.forMs * 1000, () => this.#end(entry))
     if ('code' in fault) return this.#beginCode(entry, fault, resolved)
-    entry.begun.push(this.#shared.begin(fault.action(planned.target), resolved))
+    const action = fault.action(planned.target)
+    entry.change = this.#beginChange(entry, action)
+    entry.begun.push(this.#shared.begin(action, resolved))
     this.#awaitCommands(entry, 'brokenUs')
+  }
+
+  #view(planned: PlannedFault): ClusterView {
+    const { system } = this.#options
+    return {
+      nodes: membersOf(system),
+      pool: system.nodes,
+      fewestVoters: system.nodes.filter((node) => (system.memberState?.(node) ?? 'member') === 'member').length,
+      links: system.links,
+      steppedDown: system.steppedDown?.(),
+      leader: this.#leader(planned),
+      dead: system.nodes.filter((node) => this.#shared.isDead(node)),
+    }
+  }
+
+  /** Starts the requests of a fault that changes the members or the leader. */
+  #beginChange({ fault, planned }: Entry, action: Action): Change | Transfer | undefined {
+    const { clock, system } = this.#options
+    const { target } = planned
+    const control = system.controls.leadership
+    if (action.control === 'members') return this.#membership?.begin(action.change, target)
+    if (action.control !== 'leadership' || control === undefined) return undefined
+    // The first successor may be down, so each attempt draws another.
+    const nodes = (attempt: number) =>
+      fault.resolve({ ...target, draw: (target.draw + attempt) >>> 0 }, this.#view(planned)).nodes
+    return new Transfer({ control, clock, nodes })
   }
 
   #beginCode(entry: Entry, fault: OwnFault, { nodes }: ResolvedTarget): void {
@@ -277,16 +329,18 @@ export class Schedule {
     })
   }
 
-  /** A dead node is no leader, even if no other node has been elected yet. */
+  /** A dead or removed node is no leader, even if no other node has been elected yet. */
   #leader({ target }: PlannedFault): NodeId | undefined {
-    const newest = this.#options.system.leader?.(target.draw)
-    return newest !== undefined && this.#shared.isDead(newest) ? undefined : newest
+    const { system } = this.#options
+    const newest = system.leader?.(target.draw)
+    return membersOf(system).find((node) => node === newest && !this.#shared.isDead(node))
   }
 
   #end(entry: Entry): void {
     if (entry.occurrence) return entry.occurrence.end()
     entry.state = 'ended'
     entry.endedUs = this.#options.clock.monotonicUs()
+    entry.change?.end()
     for (const begun of entry.begun) this.#shared.end(begun)
     this.#awaitCommands(entry, 'repairedUs')
   }

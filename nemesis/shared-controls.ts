@@ -28,6 +28,8 @@ const states = {
   clock: 'clock',
   links: 'cut',
   weather: 'weather',
+  leadership: 'asked',
+  members: 'asked',
 } as const satisfies Record<Action['control'], string>
 
 type State = (typeof states)[Action['control']]
@@ -52,7 +54,7 @@ export class SharedControls {
     const { crash } = this.#controls
     if (control === 'crashPoint') return crash?.arm !== undefined
     if (control === 'stop') return crash?.stop !== undefined
-    const mustRestart = control === 'power' || control === 'disk'
+    const mustRestart = control === 'power' || control === 'disk' || control === 'members'
     return this.#controls[control] !== undefined && (crash !== undefined || !mustRestart)
   }
 
@@ -94,6 +96,9 @@ export class SharedControls {
         break
       case 'weather':
         for (const link of links) this.#applyWeather(link)
+        break
+      case 'leadership':
+      case 'members': // These only send requests: see `membership/`.
         break
       default:
         action satisfies never
@@ -149,6 +154,9 @@ export class SharedControls {
         for (const link of links) if (!freeLinks.includes(link)) this.#applyWeather(link)
         if (freeLinks.length > 0) weather?.clear(freeLinks)
         break
+      case 'leadership':
+      case 'members':
+        break
       default:
         action satisfies never
     }
@@ -175,6 +183,11 @@ export class SharedControls {
    */
   restartIfRepaired(node: NodeId): void {
     if (this.#down.has(node) && !this.#is('dead', node) && !this.#is('disk', node)) this.#restart(node)
+  }
+
+  /** Starts a node that joins. If a fault keeps it dead, it starts when that fault ends. */
+  startUnlessKilled(node: NodeId): void {
+    if (!this.#is('dead', node)) this.#restart(node)
   }
 
   /** Whether the processes of this node have exited. */

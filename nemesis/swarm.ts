@@ -11,7 +11,7 @@ import { kvWorkloads } from '../workloads/index.ts'
 import { drawFaults } from './draw.ts'
 import { weather } from './link-faults.ts'
 import type { Plan, PlannedFault, World } from './plan.ts'
-import { type FaultNames, isOwn, nameIn } from './registry.ts'
+import { type FaultNames, isExtra, isMembership, nameIn } from './registry.ts'
 import { drawScenarios } from './scenarios.ts'
 
 type Scalars = Readonly<Record<string, unknown>>
@@ -111,12 +111,17 @@ export function drawNemesis(
   if (hasScenarios && ranges.faults.length > 0 && pick('kind', [true, true, true, true, true, false])) {
     // Slow links and traced disks each cost much of the throughput, so each is left out of half of the runs.
     const faults = ranges.faults.filter(
-      (name) => takesOut(name) || isOwn(name) || pick(isWeather(name) ? 'links' : 'machines', [true, false]),
+      (name) => takesOut(name) || isExtra(name) || pick(isWeather(name) ? 'links' : 'machines', [true, false]),
     )
     const drawn = { ...common, faults: faults.length > 0 ? faults : ranges.faults, slowShare: 0.6 }
     return { faults: [], scenarios: drawScenarios({ ...drawn, random: random.fork('scenarios') }) }
   }
-  const mix = drawFaultMix(random, ranges.faults)
+  const drawnMix = drawFaultMix(random, ranges.faults)
+  // A run that may change its members always does. Other runs of the campaign leave them alone.
+  const mix = {
+    ...drawnMix,
+    faults: [...new Set([...drawnMix.faults, ...ranges.faults.filter((name) => isMembership(name, ranges))])],
+  }
   // Scenarios replace composites. Those remain for the seeds of swarms without scenarios.
   const composites = mix.composites && !hasScenarios
   // Without a majority that serves meanwhile, dense faults would keep real nodes down for the whole run.

@@ -199,6 +199,15 @@ export class NodeChild {
     })
   }
 
+  /** Kills the node for a wipe: forgets the damage to its files, and calls `done` when they can be deleted. */
+  retire(done: () => void): void {
+    this.kill()
+    this.#onceDead(() => {
+      this.#damage = undefined
+      done()
+    })
+  }
+
   heal(): void {
     this.disk.heal()
     this.#isHealed = true

@@ -9,7 +9,7 @@ import type { EventWithoutTime } from '../events.ts'
 import type { Member, MemberRequests } from '../members.ts'
 import type { LinkProxies, NodePorts } from '../network/links.ts'
 import type { StopSignal } from '../processes/process-tree.ts'
-import type { Connection, NodeAccess, NodeId, NodeMessage, NodeStatus } from '../system.ts'
+import type { Connection, LeadershipControl, NodeAccess, NodeId, NodeMessage, NodeStatus } from '../system.ts'
 import type { Versions } from '../upgrade.ts'
 import type { MachineFaults } from './host.ts'
 
@@ -68,6 +68,7 @@ export interface RunnerMembers extends MemberRequests {
 }
 
 export interface NodeRunner {
+  readonly leadership?: LeadershipControl | undefined
   /** Exists if the members of the cluster can change. */
   readonly members?: RunnerMembers | undefined
   /** Exists if the runner itself carries the messages between nodes. It then breaks links in place of the proxies. */

@@ -6,6 +6,7 @@ import { http } from '../clients/http.ts'
 import type { DefinedNode } from '../defined-node.ts'
 import type { Unreachable } from '../env.ts'
 import { undici } from '../lazy-packages.ts'
+import { MemberApi } from '../member-api.ts'
 import { freePorts } from '../network/free-ports.ts'
 import type { NodePorts } from '../network/links.ts'
 import { startChild } from '../processes/children.ts'
@@ -67,6 +68,9 @@ export function realSystem(options: RealSystemOptions): System {
 }
 
 export class ProgramRunner implements NodeRunner {
+  /** Programs without members refuse these requests. */
+  readonly members: MemberApi
+  readonly leadership: MemberApi
   readonly #options: ProgramRunnerOptions
   readonly #site: RunnerSite
   readonly #agent: Agent
@@ -85,6 +89,11 @@ export class ProgramRunner implements NodeRunner {
       }
     }
     this.#site = site
+    this.members = new MemberApi(
+      ({ node, timeoutMs }, request, done) => void this.#send(node, request, AbortSignal.timeout(timeoutMs)).then(done),
+      site.emit,
+    )
+    this.leadership = this.members
     this.#agent = new (undici().Agent)({
       keepAliveTimeout: keepAliveMs,
       keepAliveMaxTimeout: keepAliveMs,
@@ -174,7 +183,7 @@ export class ProgramRunner implements NodeRunner {
     const { directory, log, nodes, ports: proxies } = this.#site
     return {
       program,
-      setup: { id, nodes, addresses: this.addresses(), options },
+      setup: { id, nodes, ...this.members.identityOf(id), addresses: this.addresses(), options },
       directory: join(directory, id),
       clientListen: { host, port: ports[id]?.client ?? 0 },
       peerListen: { host, port: ports[id]?.peer ?? 0 },

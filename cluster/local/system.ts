@@ -9,6 +9,7 @@ import type { VulnerableFiles } from '../disk/damage.ts'
 import type { SyncWatcher } from '../disk/tracer/traced-disk.ts'
 import type { Clock } from '../env.ts'
 import { type EventWithoutTime, SystemEvents } from '../events.ts'
+import type { MemberState } from '../members.ts'
 import { LinkProxies, type NodePorts, type SharedPort } from '../network/links.ts'
 import { tailOf } from '../processes/children.ts'
 import type { Random } from '../random.ts'
@@ -19,6 +20,7 @@ import {
   type Controls,
   clientLinks,
   type Link,
+  membersOf,
   type NodeAccess,
   type NodeId,
   type NodeMessage,
@@ -27,6 +29,7 @@ import {
   type System,
   type SystemEvent,
 } from '../system.ts'
+import { processMembers } from './members.ts'
 import { NodeChild, type NodeEvent, type StopOptions } from './node-child.ts'
 import type { NodeRunner, RunnerSite } from './node-runner.ts'
 
@@ -73,7 +76,8 @@ export function processSystem(options: ProcessSystemOptions): System {
 class ProcessSystem implements System {
   readonly nodes: readonly NodeId[]
   readonly links: readonly Link[]
-  readonly controls: Partial<Controls>
+  /** Those that change the cluster exist once the system has started. */
+  controls: Partial<Controls>
   readonly #options: ProcessSystemOptions
   readonly #directory: string
   readonly #logDirectory: string
@@ -82,6 +86,7 @@ class ProcessSystem implements System {
   #lastSpawn: Promise<void> = Promise.resolve()
   readonly #damaged = new Set<NodeId>()
   readonly #upgrades = new Map<NodeId, 'at next start' | 'done'>()
+  readonly #wiped = new Set<NodeId>()
   #proxies: LinkProxies | undefined
   /** `undefined` until the proxies have opened their ports. */
   #runner: NodeRunner | undefined
@@ -106,7 +111,7 @@ class ProcessSystem implements System {
         restart: (node) => {
           const child = this.#child(node)
           child.disk.arm(undefined)
-          if (this.#runner) this.#whileRunning(() => child.start())
+          if (this.#runner && !this.#wiped.has(node)) this.#whileRunning(() => child.start())
         },
         arm: (node, point) => this.#child(node).disk.arm(point),
         stop: (node) => this.#child(node).stop(options),
@@ -193,6 +198,7 @@ class ProcessSystem implements System {
       emit: (event) => this.#emit(event),
     })
     this.#runner = runner
+    this.controls = { ...this.controls, ...this.#clusterControls(runner) }
     if (runner.status) {
       this.status = (node, timeoutMs, done) => {
         if (this.#child(node).takesRequests && !this.#stopped) runner.status?.(node, timeoutMs, done)
@@ -206,6 +212,19 @@ class ProcessSystem implements System {
       await this.#until(() => group.every((child) => child.takesRequests))
     }
     await runner.prepare?.()
+  }
+
+  #clusterControls({ leadership, members }: NodeRunner): Partial<Controls> {
+    return {
+      ...(leadership && { leadership }),
+      ...(members && {
+        members: processMembers({
+          ...{ runner: members, directory: this.#directory, wiped: this.#wiped, damaged: this.#damaged },
+          retire: (node, done) => this.#child(node).retire(done),
+          emit: (event) => this.#emit(event),
+        }),
+      }),
+    }
   }
 
   stop(done: () => void): void {
@@ -267,12 +286,16 @@ class ProcessSystem implements System {
     return this.#events.steppedDown()
   }
 
+  memberState(node: NodeId): MemberState {
+    return this.#events.memberState(node)
+  }
+
   hasOneLeader(): boolean {
     return this.#runner?.hasOneLeader?.() ?? true
   }
 
   absentNodes(): readonly NodeId[] {
-    return this.nodes.filter((node) => !this.#child(node).takesRequests)
+    return membersOf(this).filter((node) => !this.#child(node).takesRequests)
   }
 
   addresses(): Readonly<Record<NodeId, string>> {
@@ -319,12 +342,14 @@ class ProcessSystem implements System {
 
   /** A system may lose data if the files of a majority are damaged. So the first ones stay the only ones. */
   #damage(node: NodeId, how: 'flip' | 'truncate'): void {
-    const isMinority = this.#damaged.size < Math.floor((this.nodes.length - 1) / 2)
+    // A member whose removal was requested may be gone already.
+    const voters = this.nodes.filter((each) => this.memberState(each) === 'member')
+    const isMinority = this.#damaged.size < Math.floor((voters.length - 1) / 2)
     if (this.#options.files && !isMinority && !this.#damaged.has(node)) {
       const what = 'a run damages files only on a minority of the nodes, always the same ones'
       return this.#emit({ type: 'command-failed', node, what })
     }
-    this.#damaged.add(node)
+    if (this.#options.files && !this.#wiped.has(node)) this.#damaged.add(node)
     this.#child(node).damage(how)
   }
 

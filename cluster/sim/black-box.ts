@@ -32,6 +32,7 @@ export function blackBox(system: SimSystem, clock: Clock, random: Random): Syste
     },
     subscribe: (listener) => events.subscribe(listener),
     leader: (draw) => events.actingLeader(draw),
+    memberState: (node) => events.memberState(node),
     steppedDown: () => events.steppedDown(),
     status: (node, timeoutMs, done) =>
       system.status(node, timeoutMs, (status) => done(status && { ...status, commit: status.applied, counters: {} })),
@@ -69,8 +70,8 @@ function polledEvents(system: System, clock: Clock): SystemEvents {
   return events
 }
 
-function lateControls(controls: SimSystem['controls'], clock: Clock, random: Random): Partial<Controls> {
-  const { crash, disk, links, pause, power, weather } = controls
+function lateControls(controls: Controls, clock: Clock, random: Random): Partial<Controls> {
+  const { crash, disk, links, members, pause, power, weather } = controls
   const [toLinks, toNodes] = [queue(clock, random), queue(clock, random)]
   const starts = new Map<NodeId, Cancel>()
   const instead = (run: (node: NodeId) => void) =>
@@ -89,6 +90,7 @@ function lateControls(controls: SimSystem['controls'], clock: Clock, random: Ran
       ),
       ...(crash.arm && { arm: toNodes(crash.arm) }),
     },
+    members: { ...members, wipe: (node, done) => instead(() => members.wipe(node, done))(node) },
     power: { cut: instead(power.cut) },
     pause: { pause: toNodes(pause.pause), resume: toNodes(pause.resume) },
     disk: { slow: toNodes(disk.slow), fail: toNodes(disk.fail), heal: toNodes(disk.heal) },

@@ -1,11 +1,14 @@
 /** The controls of a simulated system. They take effect at once, and events report what they did. */
 import type { EventWithoutTime } from '../events.ts'
+import type { MemberApi } from '../member-api.ts'
 import type { Controls, Link, NodeId } from '../system.ts'
 import type { SimLink } from './network.ts'
 import type { SimNode } from './node.ts'
 
 /** The parts of a simulated system that its controls use. */
 export interface ControlledSystem {
+  readonly api: MemberApi
+  after(us: number, run: () => void): void
   node(id: NodeId): SimNode | undefined
   link(link: Link): SimLink | undefined
   emit(event: EventWithoutTime): void
@@ -16,8 +19,37 @@ export interface ControlledSystem {
   nodeDied(node: NodeId, how: string, hadUnsyncedData?: boolean): void
 }
 
-export function simControls(system: ControlledSystem): Omit<Controls, 'members'> {
-  return { ...processControls(system), ...linkControls(system), ...machineControls(system) }
+export function simControls(system: ControlledSystem): Controls {
+  const processes = processControls(system)
+  return {
+    ...processes,
+    ...linkControls(system),
+    ...machineControls(system),
+    ...clusterControls(system, processes.crash),
+  }
+}
+
+function clusterControls(system: ControlledSystem, crash: Controls['crash']): Pick<Controls, 'members' | 'leadership'> {
+  const { api } = system
+  return {
+    leadership: api,
+    members: {
+      list: (via, done) => api.list(via, done),
+      add: (via, id, done) => api.add(via, id, done),
+      remove: (via, member, done) => api.remove(via, member, done),
+      wipe(id, done) {
+        crash.kill(id)
+        system.node(id)?.wipe()
+        api.wiped(id)
+        system.after(0, done)
+      },
+      join(id, members) {
+        api.joins(id, members)
+        system.node(id)?.join(api.identityOf(id))
+      },
+      mark: (node, state, why) => system.emit({ type: 'member', node, state, why }),
+    },
+  }
 }
 
 function processControls(system: ControlledSystem): Pick<Controls, 'crash' | 'pause'> {

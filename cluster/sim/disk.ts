@@ -29,7 +29,7 @@ export class SimDisk {
   readonly #crashRandom: Random
   readonly #flipRandom: Random
   readonly #onOperation: ((what: string) => void) | undefined
-  readonly #files = new Files()
+  #files = new Files()
   #queue: { readonly operation: Operation; readonly enter: Enter }[] = []
   #isRunning = false
   /** Raised by each kill, so that an interrupted operation does not end the first one of the next incarnation. */
@@ -127,6 +127,11 @@ export class SimDisk {
   cutPower(): boolean {
     this.kill()
     return this.#files.losePower(this.#crashRandom)
+  }
+
+  /** Deletes all files for good. The node must be dead. */
+  wipe(): void {
+    this.#files = new Files()
   }
 
   slow(latencyUs: number): void {

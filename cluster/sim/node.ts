@@ -73,6 +73,7 @@ export class SimNode {
   #incarnation = 0
   #isAlive = false
   #isPaused = false
+  #isWiped = false
   #deferred: (() => void)[] = []
   #running: RunningNode | undefined
   #listener: NetworkListener | undefined
@@ -96,6 +97,23 @@ export class SimNode {
 
   get isPaused(): boolean {
     return this.#isPaused
+  }
+
+  /** A wiped node must not start before `join`, as it would found the cluster again. */
+  get isWiped(): boolean {
+    return this.#isWiped
+  }
+
+  /** Deletes all files of the dead node. */
+  wipe(): void {
+    this.#trace?.('wipe')
+    this.#isWiped = true
+    this.disk.wipe()
+  }
+
+  join(identity: Pick<NodeSetup, 'joinsAs'>): void {
+    this.#isWiped = false
+    this.#setup = { ...this.#setup, ...identity }
   }
 
   start(): void {

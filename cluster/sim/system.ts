@@ -2,6 +2,8 @@
 
 import type { Cancel } from '../env.ts'
 import { type EventWithoutTime, SystemEvents } from '../events.ts'
+import { MemberApi } from '../member-api.ts'
+import type { MemberState } from '../members.ts'
 import type { NodeProgram } from '../program.ts'
 import { parseStatus } from '../program-api.ts'
 import { Audit } from '../raft-kv/audit/audit.ts'
@@ -48,7 +50,7 @@ export interface SimSystemOptions {
 export class SimSystem implements System {
   readonly nodes: readonly NodeId[]
   readonly links: readonly Link[]
-  readonly controls: Omit<Controls, 'members'>
+  readonly controls: Controls
   #scheduler: Scheduler
   #nodes = new Map<NodeId, SimNode>()
   /** By sender, then by receiver. */
@@ -99,7 +101,19 @@ export class SimSystem implements System {
       ofSender.set(link.to, new SimLink(link, scheduler, random.fork(`link ${link.from} ${link.to}`)))
     }
     this.links = links === 'peers' ? peerLinks(nodes) : clientLinks(nodes)
+    const api = new MemberApi(
+      ({ node, timeoutMs }, request, done) => {
+        const connection = this.connect(node)
+        connection.send(request, timeoutMs, (answer) => {
+          connection.close()
+          done('lost' in answer ? answer.lost : answer)
+        })
+      },
+      (event) => this.#emit(event),
+    )
     this.controls = simControls({
+      api,
+      after: (us, run) => scheduler.after(us, run),
       node: (id) => this.#nodes.get(id),
       link: ({ from, to }) => this.#link(from, to),
       emit: (event) => this.#emit(event),
@@ -151,6 +165,10 @@ export class SimSystem implements System {
     return this.#events.leader
   }
 
+  memberState(node: NodeId): MemberState {
+    return this.#events.memberState(node)
+  }
+
   status(node: NodeId, timeoutMs: number, done: (status: NodeStatus | undefined) => void): void {
     const connection = this.connect(node)
     connection.send({ method: 'GET', path: '/status', body: undefined }, timeoutMs, (answer) => {
@@ -190,7 +208,7 @@ export class SimSystem implements System {
 
   #startNode(id: NodeId, afterUs = 0): void {
     const node = this.#nodes.get(id)
-    if (!node || node.isAlive || this.#isStopped || this.#starting.get(id)?.hasBegun) return
+    if (!node || node.isAlive || node.isWiped || this.#isStopped || this.#starting.get(id)?.hasBegun) return
     this.#cancelStart(id)
     const start = (): void => {
       // A real child process takes some time to start, too.

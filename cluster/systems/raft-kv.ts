@@ -22,6 +22,8 @@ export const raftKvSystem = builtInSystem('raft-kv', 'peers', {
   nodes: { default: 5, min: 1, max: 9 },
   options: raftKvOptions,
   supportsBugs: true,
+  hasMembers: true,
+  movesLeader: true,
   // Shorter time-outs, as in simulation, would only replace leaders all the time on a busy machine.
   vary: {
     nodes: [3, 3, 5],

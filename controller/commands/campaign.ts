@@ -17,7 +17,15 @@ import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
 import { defaults, drawPlan, whyUnsupported } from '../plan/draw-plan.ts'
 import { systemNamed, usualWorkloads } from '../plan/parts.ts'
-import { addCampaign, type CampaignOptions, nameList, planOptionsFrom, whole, workloadsOption } from './options.ts'
+import {
+  addCampaign,
+  addChanges,
+  type CampaignOptions,
+  nameList,
+  planOptionsFrom,
+  whole,
+  workloadsOption,
+} from './options.ts'
 
 export interface CampaignCommandOptions extends Omit<CampaignOptions, 'faults'> {
   readonly workloads?: readonly string[]
@@ -49,10 +57,12 @@ export function campaignCommand(): Command {
     )
     .option('--bug <name>', 'a known bug that the nodes have (default: none)')
     .option('--resume <dir>', 'continue this campaign with its stored settings (default: a new campaign)')
-  return addCampaign(command).action(async (options: CampaignCommandOptions) => {
-    const isNew = isOpenEnded(options) && command.getOptionValueSource('firstSeed') === 'default'
-    process.exitCode = await campaign(isNew ? { ...options, firstSeed: seedOfNow() } : options)
-  })
+  return addCampaign(addChanges(command, 'with --for, in a third of the runs')).action(
+    async (options: CampaignCommandOptions) => {
+      const isNew = isOpenEnded(options) && command.getOptionValueSource('firstSeed') === 'default'
+      process.exitCode = await campaign(isNew ? { ...options, firstSeed: seedOfNow() } : options)
+    },
+  )
 }
 
 async function campaign(options: CampaignCommandOptions): Promise<number> {
@@ -79,7 +89,11 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
   const { seed: _seed, ...common } = planOptionsFrom(setup)
   if (isOpenEnded(options)) {
     const { firstSeed, for: forMs, workloads } = options
-    const open: CampaignDefinition = { campaign: 1, runs: [], open: { firstSeed, forMs, workloads, faultSets, common } }
+    const open: CampaignDefinition = {
+      campaign: 1,
+      runs: [],
+      open: { firstSeed, forMs, workloads, faultSets, common: { hasChanges: faultSets === undefined, ...common } },
+    }
     const { idAt, planned } = realRuns(open)
     for (let index = 0; index < trialPlans; index++) planned(idAt(index))
     return open

@@ -6,7 +6,7 @@ import type { Fault } from '../../cluster/fault.ts'
 import type { OptionSpec } from '../../cluster/settings.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
-import { faults, restartFaults } from '../../nemesis/registry.ts'
+import { builtInFaults } from '../../nemesis/registry.ts'
 import { workloads } from '../../workloads/index.ts'
 import { systemNamed } from '../plan/parts.ts'
 
@@ -34,7 +34,7 @@ function listText(): string {
   const lines: string[] = []
   section(lines, 'systems (--system NAME, options by --set)', systems)
   section(lines, 'workloads (--workload NAME, options by --with)', workloads)
-  section(lines, 'faults (--faults NAME,NAME)', { ...faults, ...restartFaults })
+  section(lines, 'faults (--faults NAME,NAME)', builtInFaults)
   section(lines, 'bugs (--bug NAME)', bugs)
   lines.push('models (--model NAME)', ...Object.keys(models).map((name) => `  ${name}`), '')
   section(lines, 'objects (--model NAME, for histories of other objects than a key-value store)', objects)

@@ -10,7 +10,15 @@ import { defaults, drawPlan } from '../plan/draw-plan.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { drawSimPlan } from '../plan/vary-plan.ts'
 import { campaignFrom } from './campaign.ts'
-import { addDatabase, addSetup, type CampaignOptions, duration, planOptionsFrom, workloadsOption } from './options.ts'
+import {
+  addChanges,
+  addDatabase,
+  addSetup,
+  type CampaignOptions,
+  duration,
+  planOptionsFrom,
+  workloadsOption,
+} from './options.ts'
 import { limitOption, prunedText, pruneRoot } from './prune.ts'
 
 interface NightlyOptions extends Omit<CampaignOptions, 'firstSeed' | 'faults'> {
@@ -33,7 +41,7 @@ export function nightlyCommand(): Command {
     .option('--bug <name>', 'a known bug that the nodes have (default: none)')
     .addOption(workloadsOption())
     .addOption(limitOption())
-  return addSetup(addDatabase(command)).action(async (options: NightlyOptions) => {
+  return addSetup(addDatabase(addChanges(command, 'in some of the runs'))).action(async (options: NightlyOptions) => {
     process.exitCode = await nightly(options)
   })
 }
@@ -64,7 +72,7 @@ async function nightly(options: NightlyOptions): Promise<number> {
     if (isSimulated && !signal.aborted) {
       const { seed: _seed, ...planOptions } = planOptionsFrom(options)
       const seeds = simulatedRuns(
-        { ...planOptions, isSwarm: true, hasScenarios: true },
+        { hasChanges: true, ...planOptions, isSwarm: true, hasScenarios: true },
         seedOfToday(),
         Number.POSITIVE_INFINITY,
         options.workloads,

@@ -23,6 +23,7 @@ export interface SetupOptions {
   readonly opTimeout?: number
   readonly recovery?: number
   readonly scenarios?: boolean
+  readonly changes?: boolean
   readonly vary?: boolean
   readonly restarts?: boolean
   readonly root: string
@@ -66,6 +67,13 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
       above0(longestMs),
     )
     .option('--root <dir>', 'where the directories of runs are created', defaultRoot)
+}
+
+/** `usually` says when the command draws changes without the flag. */
+export function addChanges(command: Command, usually: string): Command {
+  return command
+    .option('--changes', `unless --faults is given, also draw membership and move-leader (default: ${usually})`)
+    .option('--no-changes', 'draw neither membership nor move-leader (default: see --changes)')
 }
 
 export function workloadsOption(): Option {
@@ -194,6 +202,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.recovery === undefined ? {} : { recoveryMs: options.recovery }),
     ...(options.scenarios && { hasScenarios: true }),
     ...(options.restarts && { hasRestarts: true }),
+    ...(options.changes !== undefined && { hasChanges: options.changes }),
     ...(options.vary && { isVaried: true }),
   }
 }
@@ -201,7 +210,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
 /** All settings that a plan contains. They cannot be combined with `--plan`. */
 export const settings = [
   ...['seed', 'system', 'bug', 'nodes', 'workload', 'faults', 'clients', 'time', 'faultLength', 'calm'],
-  ...['set', 'with', 'opTimeout', 'recovery', 'scenarios', 'vary', 'restarts'],
+  ...['set', 'with', 'opTimeout', 'recovery', 'scenarios', 'vary', 'restarts', 'changes'],
 ]
 
 const longestHours = 1e9

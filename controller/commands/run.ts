@@ -8,7 +8,7 @@ import { systemNamed } from '../plan/parts.ts'
 import { annotateRun, coloured } from '../run/display.ts'
 import { interruptSignal } from '../run/interrupt.ts'
 import type { EndedRun } from '../run/run.ts'
-import { addSetup, addYes, nameList, planOptionsFrom, type SetupOptions, settings } from './options.ts'
+import { addChanges, addSetup, addYes, nameList, planOptionsFrom, type SetupOptions, settings } from './options.ts'
 import { safeJson } from './safe-output.ts'
 
 interface RunCommandOptions extends SetupOptions {
@@ -53,7 +53,7 @@ export function runCommand(): Command {
       'check during the run; at the first violation freeze all nodes, keep their files, and end the run',
       false,
     )
-  addYes(command)
+  addYes(addChanges(command, 'with --vary, unless a seed is given'))
     .option('--quiet', 'do not show the progress', false)
     .addOption(
       new Option('--json', 'print only the summary of the run, as in summary.json')

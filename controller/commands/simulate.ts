@@ -15,6 +15,7 @@ import { storeSimulated } from '../simulate/store-simulated.ts'
 import { traceTable } from '../simulate/trace-table.ts'
 import {
   addCampaign,
+  addChanges,
   type CampaignOptions,
   finite,
   jobCount,
@@ -94,11 +95,15 @@ export function simulateCommand(): Command {
       '--bug <names>',
       'a known bug that the nodes have, with the options that make it visible; with several, separated by commas, each seed draws one (default: none)',
     )
+  addChanges(command, 'in half of the runs, unless --seed, --first-seed, --bug or --plain is given')
   return addCampaign(command, { isSwarm: true }).action(async (options: SimulateOptions) => {
     const isOne = options.seed !== undefined || options.plan !== undefined
     if (!isOne && options.trace) throw needsOne('--trace, --from or --until', '--trace')
     if (!isOne && options.failFast) throw needsOne('--fail-fast')
-    process.exitCode = isOne ? simulateOne(options) : await simulateSeeds(options)
+    // A command with a seed keeps the plans that it had before there were changes.
+    const isOpen =
+      command.getOptionValueSource('firstSeed') === 'default' && !options.plain && !options.bug && !options.faults
+    process.exitCode = isOne ? simulateOne(options) : await simulateSeeds({ changes: isOpen, ...options })
   })
 }
 
@@ -121,7 +126,9 @@ async function simulateSeeds(options: SimulateOptions): Promise<number> {
     await campaign.run(planned, { forMs, jobs })
     // Workers on other machines drop seeds that they have not simulated yet, so no seed separates old from new.
     return campaign.end(
-      options.database === undefined ? `--first-seed ${firstSeed + campaign.results.finished}` : undefined,
+      options.database === undefined
+        ? `--first-seed ${firstSeed + campaign.results.finished}${options.changes ? ' --changes' : ''}`
+        : undefined,
     )
   })
 }

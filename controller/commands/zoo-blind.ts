@@ -27,7 +27,7 @@ export async function blindRows(bugs: ReadonlyMap<string, string>, options: Blin
   const { firstSeed, realFor, signal, simulatedFor } = options
   const rows: (readonly [name: string, simulated: Search, real: Search])[] = []
   for (const [name, bug] of bugs) {
-    const common = { system: 'raft-kv-blind', systemOptions: { bug } }
+    const common = { system: 'raft-kv-blind', systemOptions: { bug }, hasChanges: true }
     const seeds = simulatedRuns({ ...common, isSwarm: true, hasScenarios: true }, firstSeed, Number.POSITIVE_INFINITY)
     const simulated = await search(seeds, simulatedFor, options)
     const real = await search(realRuns({ campaign: 1, runs: [], open: { firstSeed, common } }), realFor, options)

@@ -182,7 +182,9 @@ function fewerSteps(plan: Plan): Plan[] {
       step === 'choose' && place > (begins[0]?.place ?? place) ? [steps.slice(0, place)] : [],
     )
     const without = begins.map(({ name, place }) =>
-      steps.filter((step, other) => other !== place && !(step.step === 'end' && step.fault === name)),
+      steps.filter(
+        (step, other) => other !== place && !((step.step === 'end' || step.step === 'finish') && step.fault === name),
+      ),
     )
     return [...shorter, ...(begins.length > 1 ? without : [])].map((left) =>
       withScenarios(plan, list.with(at, { ...scenario, steps: left })),

@@ -279,7 +279,7 @@ function vacuousFindings({ counts, verdict }: Omit<Verdict, 'problem'>, plan: Pl
   return kinds.flatMap((kind) => {
     const ofKind = evidence.filter(({ planned }) => planned.fault === kind)
     if (ofKind.some(({ effect }) => effect !== undefined)) return []
-    if (tookEffect && ofKind.length < tellingTries && plan.scenarios) return []
+    if (tookEffect && ofKind.length < tellingTries && plan.scenarios && kind !== 'membership') return []
     const unconfirmed = ofKind.find((each) => each.unconfirmed !== undefined)?.unconfirmed
     if (unconfirmed !== undefined) return [finding('vacuous', `the fault ${kind} is unconfirmed: ${unconfirmed}`)]
     const why =

@@ -70,6 +70,7 @@ const schemas = {
   systemOptions: values,
   workloadOptions: values,
   hasScenarios: flag,
+  hasChanges: flag,
   isVaried: flag,
   hasRestarts: flag,
 } satisfies Record<keyof Given, readonly [v.GenericSchema, string]>
@@ -80,6 +81,7 @@ const optionOfFlag: Readonly<Record<string, keyof Given>> = {
   set: 'systemOptions',
   with: 'workloadOptions',
   scenarios: 'hasScenarios',
+  changes: 'hasChanges',
   vary: 'isVaried',
   restarts: 'hasRestarts',
 }

@@ -85,6 +85,7 @@ function drawn(names: Named, settings: Settings): Planned {
     seed: String(settings.seed ?? randomInt(1_000_000_000)),
     systemOptions: storedOptions(settings.systemOptions ?? {}),
     hasScenarios: settings.hasScenarios ?? leavesFaultsOpen(names, settings),
+    hasChanges: settings.hasChanges ?? (settings.isVaried === true && settings.seed === undefined),
   }
   return { plan: planOf(options), repeat: repeatCommand(options) }
 }

@@ -14,6 +14,7 @@ import { nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
 import { faults, nameIn, parseFault } from '../../nemesis/registry.ts'
 import { drawScenarios } from '../../nemesis/scenarios.ts'
 import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'
+import { drawnChanges, unsupportedChanges } from './changes.ts'
 import { promisedIsolation } from './expected-isolation.ts'
 import {
   asWorkloadUsage,
@@ -46,6 +47,8 @@ export interface PlanOptions {
   readonly workloadOptions?: Readonly<Record<string, unknown>>
   /** Whether the faults are scenarios, which react to the system. Default: false, and they have fixed times. */
   readonly hasScenarios?: boolean
+  /** Whether the faults that are left open include those that change the cluster, such as `membership`. Default: false. */
+  readonly hasChanges?: boolean
   /** Whether the seed also draws the settings that are left open: see `vary-plan.ts`. Default: false. */
   readonly isVaried?: boolean
   /** Whether a varied plan with open faults also draws `restart` and `upgrade`. Default: false, as older seeds need. */
@@ -123,23 +126,30 @@ export function drawPlan(options: PlanOptions): Plan {
       ? promisedIsolation(system, { name: systemName, nodes, options: givenOptions }, workload)
       : {}
   const workloadGiven = { ...reproduction?.workloadOptions, ...options.workloadOptions, ...promised }
-  const unsupported = options.isSimulated ? {} : (system.withoutFaults?.(givenOptions, nodes) ?? {})
+  const faultNaming = { known: faultsFor(system, options.inline), names: nodeNames({ ...system, nodes }) }
+  const unsupported = {
+    ...unsupportedChanges(system, nodes, faultNaming.known),
+    ...(!options.isSimulated && system.withoutFaults?.(givenOptions, nodes)),
+  }
   const chosenFaults =
     options.faults ?? reproduction?.faults ?? workload.faults ?? (system.simulatedLinks ? undefined : defaults.faults)
-  const wantedFaults = chosenFaults ?? Object.keys(faults)
-  const faultNaming = { known: faultsFor(system, options.inline), names: nodeNames({ ...system, nodes }) }
-  for (const name of wantedFaults) parseFault(name, faultNaming)
-  refuseRestarts(wantedFaults, {
+  const setting = {
     ...faultNaming,
     kind: system,
     system: { nodes, options: givenOptions },
     isSimulated: options.isSimulated,
-  })
+  }
+  const added = options.hasChanges && !options.faults ? drawnChanges(system, nodes, faultNaming.known) : []
+  const usualFaults = chosenFaults ?? Object.keys(faults)
+  const wantedFaults = [...usualFaults, ...added.filter((name) => !usualFaults.includes(name))]
+  for (const name of wantedFaults) parseFault(name, faultNaming)
+  refuseRestarts(wantedFaults, setting)
   if (options.faults) refuseUnsupported(options.faults, unsupported)
   const supportedFaults = wantedFaults.filter((name) => whyUnsupported(name, unsupported) === undefined)
   const durationMs =
     options.durationMs ?? (reproduction?.timeLimitS ? reproduction.timeLimitS * 1000 : defaults.durationMs)
-  const faultNames = chosenFaults ? supportedFaults : someFaults(supportedFaults, options.seed, durationMs)
+  const breaking = supportedFaults.filter((name) => !added.includes(name))
+  const faultNames = chosenFaults ? supportedFaults : [...someFaults(breaking, options.seed, durationMs), ...added]
   const drawn = {
     ...faultNaming,
     faults: faultNames,

@@ -9,7 +9,7 @@ import type { SystemKind, UnsupportedFaults } from '../../cluster/system-kind.ts
 import { bugs, drawOptions } from '../../cluster/systems/raft-kv.ts'
 import { lookUp } from '../../cluster/usage.ts'
 import { nodeNames, type Plan } from '../../nemesis/plan.ts'
-import { faults, nameIn, parseFault } from '../../nemesis/registry.ts'
+import { changes, faults, isMembership, nameIn, parseFault } from '../../nemesis/registry.ts'
 import {
   drawEach,
   drawNemesis,
@@ -23,6 +23,7 @@ import {
 } from '../../nemesis/swarm.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { kvWorkloads, workloads } from '../../workloads/index.ts'
+import { drawnChanges, fewestForMembership, unsupportedChanges } from './changes.ts'
 import { defaults, drawPlan, leftOutOf, type PlanOptions, refuseUnsupported, whyUnsupported } from './draw-plan.ts'
 import { faultsFor, requireSimulated, type SystemPart, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
 import { refuseRestarts, supportedRestarts } from './restarts.ts'
@@ -79,10 +80,17 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   const random = seededRandom(given.seed).fork('swarm')
   const ranges = isSimulation ? simulationRanges(kind, given, random) : rangesOf(kind, named, vary, given)
   const pick = isSimulation ? independentPicker(random) : stratifiedPicker(given.seed)
-  const drawn = drawSettings(
-    pick,
-    withGiven(withNamedNodes(ranges, given.faults ?? vary.faults ?? named.faults), given),
-  )
+  const known = faultsFor(kind, given.inline)
+  const chosen = given.faults ?? vary.faults ?? named.faults
+  // A bug that needs a change of the cluster gets one in every run.
+  const addsChanges =
+    (given.faults ?? vary.faults) === undefined &&
+    (reproduction?.faults?.some((name) => Object.hasOwn(changes, nameIn(name))) ||
+      (given.hasChanges === true && pick('changes', isSimulation ? [true, false] : [true, false, false])))
+  const changesMembers = kind.hasMembers && (addsChanges || chosen?.some((name) => isMembership(name, { known })))
+  const isSizeOpen = !isSimulation && vary.nodes === undefined && named.nodes === undefined
+  const sized = changesMembers ? withRoomForChanges(ranges, isSizeOpen && kind.nodes.max >= 5) : ranges
+  const drawn = drawSettings(pick, withGiven(withNamedNodes(sized, chosen), given))
   const plan = drawPlan({
     ...given,
     ...drawn,
@@ -91,14 +99,18 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
     faults: [],
   })
   const { nodes, options } = plan.system
-  const unsupported = given.isSimulated ? unsupportedInSimulation(kind) : (kind.withoutFaults?.(options, nodes) ?? {})
-  const naming = { known: faultsFor(kind, given.inline), names: nodeNames(plan.system) }
+  const unsupported = {
+    ...unsupportedChanges(kind, nodes, known),
+    ...(given.isSimulated ? unsupportedInSimulation(kind) : kind.withoutFaults?.(options, nodes)),
+  }
+  const naming = { known, names: nodeNames(plan.system) }
   const setting = { ...naming, kind, system: plan.system, isSimulated: given.isSimulated }
   const open = openFaults(kind, named, workloadFor(kind, plan.workload.name, given.inline))
   // A system that is never killed may keep its data only in memory.
   const restarts = given.hasRestarts && open.map(nameIn).includes('kill') ? supportedRestarts(setting) : []
-  const wanted =
-    given.faults ?? vary.faults ?? withMore(open, [...(kind.faults ?? []).map(({ name }) => name), ...restarts])
+  const own = (kind.faults ?? []).map(({ name }) => name)
+  const added = addsChanges ? drawnChanges(kind, nodes, known) : []
+  const wanted = given.faults ?? vary.faults ?? withMore(open, [...own, ...restarts, ...added])
   for (const name of wanted) parseFault(name, naming)
   refuseRestarts(wanted, setting)
   refuseUnsupported(given.faults ?? [], unsupported)
@@ -142,6 +154,16 @@ function withMore(chosen: readonly string[], more: readonly string[]): readonly 
 function withNamedNodes(ranges: Ranges, chosen: readonly string[] = []): Ranges {
   const fewest = Math.max(...chosen.map((choice) => Number(/:n(\d+)$/.exec(choice)?.[1] ?? 0)))
   const nodes = ranges.nodes.filter((size) => size >= fewest)
+  return nodes.length === 0 ? ranges : { ...ranges, nodes }
+}
+
+/** Of five nodes, four are members much of the time. Most mistakes in changing members need that even size. */
+function withRoomForChanges(ranges: Ranges, takesFive: boolean): Ranges {
+  const nodes = takesFive
+    ? [5]
+    : ranges.nodes.flatMap((size) =>
+        size < fewestForMembership ? [] : size > fewestForMembership ? [size, size, size] : size,
+      )
   return nodes.length === 0 ? ranges : { ...ranges, nodes }
 }
 

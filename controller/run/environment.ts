@@ -114,6 +114,7 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   if (options.isVaried) words.push('--vary')
   if (options.hasScenarios) words.push('--scenarios')
   if (options.hasRestarts) words.push('--restarts')
+  if (options.hasChanges) words.push('--changes')
   add('--seed', options.seed)
   return words
 }

@@ -10,7 +10,7 @@ import type { Cancel } from '../../cluster/env.ts'
 import { LeaderTracker } from '../../cluster/events.ts'
 import { apiOperations } from '../../cluster/program-api.ts'
 import { seededRandom } from '../../cluster/random.ts'
-import type { NodeId, NodeStatus, SystemEvent } from '../../cluster/system.ts'
+import { membersOf, type NodeId, type NodeStatus, type SystemEvent } from '../../cluster/system.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
 import type { FaultEvidence, PlannedFault, Recovery } from '../../nemesis/plan.ts'
@@ -79,7 +79,8 @@ export class Session {
   #shortened: SessionResult['shortened']
   #baseline: Baseline | undefined
   #recovery: Recovery | undefined
-  #crashes: string[] = []
+  /** `mayBeRemoved`: the node exited after its removal had been requested. */
+  #crashes: { readonly node: NodeId; readonly how: string; readonly mayBeRemoved: boolean }[] = []
   #harness: string[] = []
   #isInterrupted = false
   #events: SystemEvent[] = []
@@ -290,7 +291,10 @@ export class Session {
     const mayFailOver = this.#options.thirdParty === undefined || this.leaders.previous !== undefined
     if (!plan.sweep || !mayFailOver || !crash || leader === undefined || this.#isInterrupted)
       return this.#collectStatuses()
-    if (round > system.nodes.length) return this.#recoverOnceMore()
+    const members = membersOf(system)
+    // Of fewer than three members, none can be spared.
+    if (members.length < Math.min(3, system.nodes.length)) return this.#collectStatuses()
+    if (round > members.length) return this.#recoverOnceMore()
     if (round === 1) this.#enter('sweep')
     crash.kill(leader)
     // Before the election, the reads would use up their attempts.
@@ -331,6 +335,7 @@ export class Session {
             awaitOp,
             timeoutMs,
             baseline: this.#baseline,
+            unsettled: () => this.#schedule?.unsettled() ?? [],
             done,
           })
   }
@@ -357,8 +362,9 @@ export class Session {
     const requestStatus = system.status?.bind(system)
     if (!requestStatus || this.#frozenUs !== undefined) return this.#finish([])
     const statuses: NodeStatus[] = []
-    let open = system.nodes.length
-    for (const node of system.nodes) {
+    const members = membersOf(system)
+    let open = members.length
+    for (const node of members) {
       requestStatus(node, statusTimeoutMs, (status) => {
         if (status) statuses.push(status)
         open--
@@ -383,7 +389,7 @@ export class Session {
       recovery: this.#recovery,
       nodes,
       unread: this.#finalReads?.unread ?? [],
-      crashes: this.#crashes,
+      crashes: this.#crashes.map(({ node, how }) => `${node}: ${how}`),
       harness: this.#harness,
       isInterrupted: this.#isInterrupted,
       ...(this.#shortened && { shortened: this.#shortened }),
@@ -398,7 +404,7 @@ export class Session {
     this.leaders.observe(event)
     if (this.#phase === 'start') this.#early.push(event)
     else this.#forward(event)
-    if (event.type === 'node-dead' && !event.wanted) this.#crashes.push(`${event.node}: ${event.how}`)
+    this.#countCrashes(event)
     // A node that was just starting when all others were frozen is frozen as well.
     const isStarting = event.type === 'node-started' || event.type === 'node-ready'
     if (isStarting && this.#frozenUs !== undefined) this.#options.system.controls.pause?.pause(event.node)
@@ -406,6 +412,17 @@ export class Session {
     this.#harness.push(event.what)
     // Not synchronously, because this may have been called by a fault.
     this.#options.clock.after(0, () => this.interrupt())
+  }
+
+  /** A third-party node may exit when it has been removed. The proof of its removal may come later. */
+  #countCrashes(event: SystemEvent): void {
+    const { system, thirdParty } = this.#options
+    if (event.type === 'member' && event.state === 'removed')
+      this.#crashes = this.#crashes.filter(({ node, mayBeRemoved }) => node !== event.node || !mayBeRemoved)
+    if (event.type !== 'node-dead' || event.wanted) return
+    const { node, how } = event
+    const state = thirdParty && system.memberState?.(node)
+    if (state !== 'removed') this.#crashes.push({ node, how, mayBeRemoved: state === 'leaving' })
   }
 
   /** Passes an event on, with its time on the history's clock. */

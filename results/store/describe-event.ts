@@ -36,6 +36,8 @@ export function describeEvent(event: SystemEvent): string {
       return `clock corrected by ${event.jumpedUs / 1000} ms`
     case 'member':
       return `${event.state}: ${event.why}`
+    case 'leadership-transferred':
+      return `transferred its leadership to ${event.to}`
     case 'trace':
       return describeTrace(event.event)
     case 'command-failed':

@@ -9,6 +9,7 @@ import type { Destination } from '../generators/generator.ts'
 export class ClientView {
   readonly #nodes: readonly NodeId[]
   readonly #random: Random
+  readonly #isEmpty: (node: NodeId) => boolean
   #leader: number
   /**
    * The believed leader that failed last without naming another one. Hints to it are ignored: during a partition, nodes
@@ -17,8 +18,12 @@ export class ClientView {
   #suspected: NodeId | undefined
   #failures = 0
 
-  /** `nodes` are those that serve clients. Clients start with different ones as their believed leader. */
-  constructor(client: number, nodes: readonly NodeId[], random: Random) {
+  /**
+   * `nodes` are those that serve clients. Clients start with different ones as their believed leader.
+   * They skip a node while it `isEmpty`. A removed node that still runs gets requests, as it must not serve old data.
+   */
+  constructor(client: number, nodes: readonly NodeId[], random: Random, isEmpty = (_node: NodeId) => false) {
+    this.#isEmpty = isEmpty
     this.#nodes = nodes
     this.#random = random
     this.#leader = client % nodes.length
@@ -29,7 +34,7 @@ export class ClientView {
       case 'leader':
         return this.#believed()
       case 'previous':
-        return this.#nodes.find((node) => node === leaders.previous) ?? this.#believed()
+        return this.#nodes.find((node) => node === leaders.previous && !this.#isEmpty(node)) ?? this.#believed()
       case 'any':
         return this.#at(destination.draw)
       default:
@@ -59,7 +64,7 @@ export class ClientView {
     // The failure of another node says nothing about the believed leader.
     if (from !== this.#believed()) return
     if (hinted < 0) this.#suspected = from
-    this.#leader = (this.#leader + 1) % this.#nodes.length
+    this.#leader = (this.#nodes.indexOf(from) + 1) % this.#nodes.length
   }
 
   /** 5 to 20 ms, doubled after each further failure in a row, up to 100 ms. */
@@ -73,8 +78,11 @@ export class ClientView {
   }
 
   #at(number: number): NodeId {
-    const node = this.#nodes[number % this.#nodes.length]
-    if (node === undefined) throw new RangeError('the system has no nodes')
-    return node
+    const { length } = this.#nodes
+    for (let skipped = 0; ; skipped++) {
+      const node = this.#nodes[(number + skipped) % length]
+      if (node === undefined) throw new RangeError('the system has no nodes')
+      if (skipped === length || !this.#isEmpty(node)) return node
+    }
   }
 }

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import type { Cancel, Clock } from '../../cluster/env.ts'
 import type { LeaderTracker } from '../../cluster/events.ts'
+import { isEmpty } from '../../cluster/members.ts'
 import type { Reply } from '../../cluster/operation.ts'
 import type { Random } from '../../cluster/random.ts'
 import { type Connection, type NodeId, type System, servingNodesOf } from '../../cluster/system.ts'
@@ -69,7 +70,9 @@ class Interpreter implements Interpretation {
     this.#startUs = clock.monotonicUs()
     this.#clients = Array.from({ length: clients }, (_, number) => ({
       number,
-      view: new ClientView(number, servingNodesOf(system), random.fork(`client/${number}`)),
+      view: new ClientView(number, servingNodesOf(system), random.fork(`client/${number}`), (node) =>
+        isEmpty(system.memberState?.(node)),
+      ),
       connections: new Map(),
       count: 0,
       state: 'scheduled',

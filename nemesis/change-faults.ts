@@ -1,0 +1,46 @@
+/** The faults that change who is a member, and who leads. */
+import { knownPick, leaderOf, type MemberChange, shuffled } from '../cluster/fault.ts'
+import { defineFault } from '../cluster/faults/define-fault.ts'
+
+const changes: Readonly<Record<MemberChange, number>> = {
+  remove: 25,
+  'remove-leader': 20,
+  add: 30,
+  replace: 15,
+  'remove-several': 10,
+  even: 0,
+  grow: 0,
+}
+
+export const membership = defineFault({
+  name: 'membership',
+  summary: 'remove members, wipe them, and add them again as new members',
+  picks: changes,
+  rarePicks: ['remove-several'],
+  resolve(target, view) {
+    const [named] = target.nodes ?? []
+    const { node, text } = named === undefined ? leaderOf(target, view) : { node: named, text: named }
+    return { nodes: [node], links: [], text: `${target.pick}, sent to ${text}` }
+  },
+  action: ({ pick }) => ({ control: 'members', change: knownPick(changes, pick) }),
+  // Only the responses and lists prove a change: see `Change.evidence`.
+  effect: () => undefined,
+})
+
+export const moveLeader = defineFault({
+  name: 'move-leader',
+  summary: 'ask the leader to transfer its leadership to another member',
+  picks: { leader: 1 },
+  takesNodes: true,
+  resolve(target, view) {
+    const leader = leaderOf(target, view)
+    const others = view.nodes.filter((node) => node !== leader.node)
+    // As for etcd: a named follower takes over, and a named leader hands over to any other member.
+    const to = others.find((node) => target.nodes?.includes(node)) ?? shuffled(target, others)[0]
+    if (to === undefined) return { nodes: [], links: [], text: 'no other member can take over' }
+    return { nodes: [leader.node, to], links: [], text: `from ${leader.text} to ${to}` }
+  },
+  action: () => ({ control: 'leadership' }),
+  // The response proves it: see `Transfer.evidence`.
+  effect: () => undefined,
+})

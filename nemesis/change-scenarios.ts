@@ -1,0 +1,145 @@
+/**
+ * Scenarios that change the members while nodes are cut off or restart. Most begin with an even number of voters: only
+ * there can two changes of one member each lead to majorities that do not overlap.
+ */
+import type { Scenario, Script } from './script.ts'
+
+export const changeScenarios: Readonly<Record<string, Scenario>> = {
+  /** Replace a member, and perhaps take the leader out meanwhile. */
+  turnover: {
+    needs: ['membership'],
+    write(s) {
+      s.finish(s.change(s.random.pick(['remove', 'remove-leader'])))
+      s.writes(s.random.pick([5, 50]), [], 2)
+      const add = s.change('grow')
+      if (s.has('partition') && s.random.chance(0.5)) {
+        s.wait(0, 0.5)
+        const old = s.choose('leader', 1)
+        s.hit(s.anyWay(), old)
+        s.election([old])
+      }
+      s.finish(add)
+    },
+  },
+
+  /** Ask an isolated leader to remove all other members, while these elect its successor. */
+  purge: {
+    needs: ['membership', 'partition'],
+    write(s) {
+      s.finish(s.change(s.random.pick(['even', 'grow'])))
+      const old = s.choose('leader', 1)
+      s.hit('partition', old)
+      s.wait(0.05, 0.2)
+      s.change('remove-several', { at: old })
+      s.failover([old])
+      s.writes(20, [old], 2)
+      s.wait(0.3, 0.6)
+    },
+  },
+
+  /** An isolated leader accepts a change that is lost. It returns, and is in one half of a split with another change. */
+  revoked: {
+    minNodes: 4,
+    needs: ['membership', 'partition'],
+    write(s) {
+      s.finish(s.change('even'))
+      const { cut, gone, old } = loseChange(s)
+      s.failover([old])
+      // After many writes, the old leader needs a snapshot.
+      s.writes(s.random.pick([5, 5, 100, 700]), [old], 12)
+      s.end(cut)
+      s.wait(1, 1.5)
+      const ally = s.choose('follower', half(s) - 1, [old, gone])
+      const rest = s.choose('follower', s.nodes, [old, ally])
+      const next = s.choose('leader', 1, [old, ally])
+      s.hit('partition', old, rest)
+      s.hit('partition', ally, rest)
+      s.wait(0.05, 0.2)
+      s.change('remove', { at: next, of: ally })
+      s.wait(2.5, 3)
+    },
+  },
+
+  /** Two leaders in a row each accept a change. The second gets its request as soon as it is elected, and then loses a voter. */
+  rivals: {
+    minNodes: 4,
+    needs: ['membership', 'partition'],
+    keepsLinks: true,
+    write(s) {
+      s.finish(s.change('even'))
+      const behind = s.choose('follower', half(s) - 1)
+      const lag = s.hit('partition', behind)
+      s.writes(30, [behind], 2)
+      const slow = s.has('weather:slow') ? s.drawn('weather:slow', 'all') : undefined
+      const { cut, old } = loseChange(s, [behind])
+      s.end(lag)
+      s.election([old])
+      const next = s.choose('leader', 1, [old, behind])
+      const rest = s.choose('follower', s.nodes, [old, behind])
+      s.hit('partition', behind, rest)
+      s.hit('partition', old, rest)
+      s.change('remove', { at: next, of: old })
+      if (slow) s.end(slow)
+      s.end(cut)
+      s.wait(2.5, 3)
+    },
+  },
+
+  /** The leader removes itself while its followers are frozen. They wake up on both sides of a split. */
+  farewell: {
+    minNodes: 4,
+    needs: ['membership', 'partition', 'pause'],
+    keepsLinks: true,
+    write(s) {
+      s.finish(s.change('even'))
+      s.writes(10, [], 2)
+      const old = s.choose('leader', 1)
+      const ally = s.choose('follower', half(s) - 1, [old])
+      const rest = s.choose('follower', s.nodes, [old, ally])
+      const [frozenAlly, frozenRest] = [s.hit('pause', ally), s.hit('pause', rest)]
+      s.wait(0, 0.1)
+      s.change('remove-leader', { at: old })
+      s.wait(0.01, 0.1)
+      s.hit('partition', old, rest)
+      s.hit('partition', ally, rest)
+      s.wait(0.05, 0.2)
+      s.end(frozenAlly)
+      s.end(frozenRest)
+      s.wait(2, 2.5)
+    },
+  },
+
+  /** A node restarts several times with many writes in between, and must then know its peers without their help. */
+  relapse: {
+    needs: ['membership', 'partition', 'kill'],
+    keepsLinks: true,
+    write(s) {
+      s.finish(s.change(s.random.pick(['even', 'add'])))
+      const node = s.choose('follower', 1)
+      const writes = s.random.pick([100, 600])
+      s.writes(writes, [], 10)
+      s.blink(s.hit('kill', node))
+      s.writes(writes, [], 10)
+      s.hit('partition', node)
+      s.blink(s.hit('kill', node))
+      s.wait(2, 2.5)
+    },
+  },
+}
+
+/** Isolates the leader, and asks it to remove a follower that is not `spared`. */
+function loseChange(s: Script, spared: readonly string[] = []) {
+  const old = s.choose('leader', 1, spared)
+  const gone = s.choose('follower', 1, [old, ...spared])
+  const cut = s.hit('partition', old)
+  s.wait(0.1, 0.25)
+  const change = s.change('remove', { at: old, of: gone })
+  s.wait(0.1, 0.1)
+  s.end(change)
+  return { cut, gone, old }
+}
+
+/** Half of the voters after the change `even`. */
+function half({ nodes }: Script): number {
+  return nodes >> 1
+}

@@ -1,0 +1,192 @@
+/** One occurrence of the fault `membership`: chooses nodes, and sends requests until they succeed or its time is over. */
+import type { Cancel, Clock } from '../../cluster/env.ts'
+import type { MemberChange } from '../../cluster/fault.ts'
+import type { ChangeReply, MemberState } from '../../cluster/members.ts'
+import { seededRandom } from '../../cluster/random.ts'
+import type { NodeId } from '../../cluster/system.ts'
+import type { Roster } from './roster.ts'
+
+export interface ChangeOptions {
+  readonly change: MemberChange
+  readonly draw: number
+  /** The nodes that are removed first. */
+  readonly subjects: readonly NodeId[]
+  readonly roster: Roster
+  readonly clock: Clock
+  /** The node for the next request. */
+  receiver(): NodeId
+  onFailure(node: NodeId): void
+  /** The number of voters below which no member is removed. */
+  fewestVoters(): number
+  /** Whether the files of a node are damaged for good. */
+  hasDamage(): boolean
+}
+
+/** Code that yields the time for which it waits, in ms. */
+type Script<Result = void> = Generator<number, Result>
+
+const stepMs = 10
+const retryMs = 50
+/** A node that is replaced keeps running with its data for up to this time. */
+const lingerMs = 500
+/** `remove-several` sends the next request after this time, also if the last one is still open. */
+const inRowMs = 30
+
+export class Change {
+  /** Whether it has done all that it wanted. */
+  isDone = false
+  /** The requests that were sent, with their latest errors. */
+  readonly #errors = new Map<string, string>()
+  readonly #confirmed = new Set<string>()
+  readonly #options: ChangeOptions
+  readonly #script: Script
+  #cancel: Cancel = () => {}
+
+  constructor(options: ChangeOptions) {
+    this.#options = options
+    this.#script = this.#play()
+    this.#resume()
+  }
+
+  /** Sends no further request. Those that were sent may still take effect. */
+  end(): void {
+    this.#cancel()
+  }
+
+  get evidence(): { readonly effect: string } | { readonly unconfirmed: string } {
+    const others = [...this.#errors].flatMap(([what, error]) => (this.#confirmed.has(what) ? [] : `${what}: ${error}`))
+    if (this.#confirmed.size > 0)
+      return { effect: [...this.#confirmed, ...others.map((each) => `not ${each}`)].join('; ') }
+    if (others.length > 0) return { unconfirmed: others.map((each) => `not ${each}`).join('; ') }
+    if (this.isDone) return { unconfirmed: 'there was nothing to change' }
+    return {
+      unconfirmed: this.#options.roster.hasListed ? 'no node could be added or removed' : 'no node listed the members',
+    }
+  }
+
+  #resume(): void {
+    const { done = false, value } = this.#script.next()
+    this.isDone = done
+    if (value !== undefined) this.#cancel = this.#options.clock.after(value * 1000, () => this.#resume())
+  }
+
+  *#play(): Script {
+    const { change, roster } = this.#options
+    while (!roster.hasListed) yield stepMs
+    const hasSpare = (): boolean => roster.in('removed', 'wiped', 'joining').length > 0
+    switch (change) {
+      case 'remove':
+      case 'remove-leader':
+        return yield* this.#mayShrink() ? this.#remove() : this.#add()
+      case 'add':
+        return yield* hasSpare() ? this.#add() : this.#replace()
+      case 'replace':
+        return yield* this.#replace()
+      case 'remove-several':
+        return yield* this.#removeSeveral()
+      case 'even':
+        if (this.#voters().length % 2 === 1) yield* this.#mayShrink() ? this.#remove() : this.#add()
+        return
+      case 'grow':
+        while (hasSpare() && this.#mayGrow()) yield* this.#add()
+        return
+      default:
+        change satisfies never
+    }
+  }
+
+  *#replace(): Script {
+    if (this.#mayShrink()) {
+      yield* this.#remove()
+      yield seededRandom(this.#options.draw).fork('linger').between(0, lingerMs)
+    }
+    yield* this.#add()
+  }
+
+  *#remove(): Script {
+    const { receiver, roster } = this.#options
+    const [node] = this.#options.change === 'remove-leader' ? [receiver()] : this.#removable()
+    if (node === undefined) return
+    const isVoter = (): boolean => this.#voters().includes(node)
+    while (isVoter()) {
+      // An overlapping occurrence may have removed another node meanwhile.
+      if (!this.#mayShrink()) return
+      yield* this.#send(`removed ${node}`, (to, done) => roster.remove(to, node, done), isVoter)
+    }
+    if (this.#errors.has(`removed ${node}`)) this.#confirmed.add(`removed ${node}`)
+  }
+
+  /** Asks one node to remove all others. A correct leader accepts no second change before the first has committed. */
+  *#removeSeveral(): Script {
+    const { hasDamage, receiver, roster } = this.#options
+    if (hasDamage() || !this.#mayShrink()) return yield* this.#mayShrink() ? this.#remove() : this.#add()
+    const to = receiver()
+    for (const node of this.#removable().filter((each) => each !== to)) {
+      const hasShrunk = this.#confirmed.size > 0
+      if (hasShrunk && !this.#mayShrink()) return
+      if (!this.#voters().includes(node)) continue
+      this.#errors.set(`removed ${node}`, `${to} did not respond`)
+      roster.remove(to, node, (reply) => this.#record(`removed ${node}`, to, reply))
+      yield inRowMs
+    }
+  }
+
+  *#add(): Script {
+    const { roster } = this.#options
+    const node = roster.in('joining')[0] ?? roster.in('wiped')[0] ?? this.#shuffled(roster.in('removed'))[0]
+    if (node === undefined) return
+    const is = (...states: MemberState[]): boolean => roster.in(...states).includes(node)
+    for (; is('removed'); yield stepMs) roster.wipe(node)
+    const isOutside = (): boolean => is('wiped', 'joining')
+    while (isOutside() && !this.#confirmed.has(`added ${node}`)) {
+      if (!this.#mayGrow()) return
+      yield* this.#send(`added ${node}`, (to, done) => roster.add(to, node, done), isOutside)
+    }
+    if (this.#errors.has(`added ${node}`)) this.#confirmed.add(`added ${node}`)
+    while (is('joining', 'learner')) yield stepMs
+  }
+
+  /** Sends one request. Waits for its response, or until a list has shown that it is no longer `needed`. */
+  *#send(what: string, send: (to: NodeId, done: (reply: ChangeReply) => void) => void, needed: () => boolean): Script {
+    const to = this.#options.receiver()
+    let isOpen = true
+    this.#errors.set(what, this.#errors.get(what) ?? `${to} did not respond`)
+    send(to, (reply) => {
+      isOpen = false
+      this.#record(what, to, reply)
+    })
+    while (isOpen && needed()) yield stepMs
+    if (needed()) yield retryMs
+  }
+
+  #record(what: string, to: NodeId, reply: ChangeReply): void {
+    if (reply.type === 'ok') return void this.#confirmed.add(what)
+    this.#errors.set(what, `${to}: ${reply.error}`)
+    this.#options.onFailure(to)
+  }
+
+  /** The voters in the order in which they are removed. A removal with an unknown outcome is repeated before others. */
+  #removable(): readonly NodeId[] {
+    const { receiver, roster, subjects } = this.#options
+    const leader = receiver()
+    const order = [...roster.in('leaving'), ...this.#shuffled(roster.in('member'))].filter((node) => node !== leader)
+    return [...new Set([...subjects, ...order])].filter((node) => this.#voters().includes(node))
+  }
+
+  #voters(): readonly NodeId[] {
+    return this.#options.roster.in('member', 'leaving')
+  }
+
+  #mayShrink(): boolean {
+    return this.#voters().length > this.#options.fewestVoters()
+  }
+
+  /** Two voters need each other, and the second is started only after a list, which needs a quorum. */
+  #mayGrow(): boolean {
+    return this.#voters().length > 1 || this.#options.roster.hasLearners
+  }
+
+  #shuffled(nodes: readonly NodeId[]): readonly NodeId[] {
+    return seededRandom(this.#options.draw).fork('membership').shuffle(nodes)
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * The membership changes of one run. They outlast the occurrences of the fault: a removed node stays outside until a
+ * later occurrence adds it again.
+ */
+import type { Clock } from '../../cluster/env.ts'
+import type { MemberChange } from '../../cluster/fault.ts'
+import type { Target } from '../../cluster/fault-target.ts'
+import type { MembersControl } from '../../cluster/members.ts'
+import { membersOf, type NodeId, type System } from '../../cluster/system.ts'
+import { Change } from './change.ts'
+import { Roster } from './roster.ts'
+
+export interface MembershipOptions {
+  readonly system: System
+  readonly control: MembersControl
+  /** Knows what other faults do to the nodes. */
+  readonly shared: { isDead(node: NodeId): boolean; startUnlessKilled(node: NodeId): void }
+  readonly clock: Clock
+}
+
+export class Membership {
+  readonly #options: MembershipOptions
+  readonly #roster: Roster
+  /** Requests that have failed at the known leader since it became known, and at any node. */
+  #failures = { leader: undefined as NodeId | undefined, atLeader: 0, all: 0 }
+  #awaitsList = false
+
+  constructor(options: MembershipOptions) {
+    const { clock, control, shared, system } = options
+    this.#options = options
+    this.#roster = new Roster({
+      ...{ clock, control, nodes: system.nodes },
+      receiver: () => this.#receiver(),
+      onFailure: (node) => this.#onFailure(node),
+      start: (node) => shared.startUnlessKilled(node),
+    })
+  }
+
+  /** `target.nodes` names the node that gets all requests, and `target.from` the nodes that are removed first. */
+  begin(change: MemberChange, { draw, from = [], nodes = [] }: Target): Change {
+    const { clock, control, system } = this.#options
+    const damaged = (): number => control.damagedNodes?.().length ?? 0
+    return new Change({
+      ...{ change, clock, draw, roster: this.#roster, subjects: from },
+      receiver: () => nodes[0] ?? this.#receiver(),
+      onFailure: (node) => nodes.length === 0 && this.#onFailure(node),
+      // Damaged nodes must remain a minority.
+      fewestVoters: () => Math.max(system.nodes.length >= 5 ? 3 : 2, 2 * damaged() + 1),
+      hasDamage: () => damaged() > 0,
+    })
+  }
+
+  /** All faults have ended. The recovery needs a list from after this moment. */
+  heal(): void {
+    if (this.#roster.in('member').length === this.#options.system.nodes.length) return
+    this.#awaitsList = true
+    this.#roster.refresh(() => {
+      this.#awaitsList = false
+    })
+  }
+
+  /** What keeps the recovery from being complete. */
+  unsettled(): readonly string[] {
+    if (this.#awaitsList) return ['no node has listed the members']
+    return this.#roster.in('learner').map((node) => `${node}: still a learner`)
+  }
+
+  stop(): void {
+    this.#roster.stop()
+  }
+
+  /** The known leader. If there is none, or if it has failed repeatedly, the members are tried in turn until one succeeds. */
+  #receiver(): NodeId {
+    const { shared, system } = this.#options
+    const members = membersOf(system)
+    const living = members.filter((node) => !shared.isDead(node))
+    const candidates = living.length > 0 ? living : members
+    const leader = candidates.find((node) => node === system.leader?.())
+    if (leader !== this.#failures.leader) this.#failures = { ...this.#failures, leader, atLeader: 0 }
+    const { all, atLeader } = this.#failures
+    if (leader !== undefined && atLeader < patience) return leader
+    return candidates[all % candidates.length] ?? system.nodes[0] ?? ''
+  }
+
+  #onFailure(node: NodeId): void {
+    this.#failures.all++
+    if (node === this.#failures.leader) this.#failures.atLeader++
+  }
+}
+
+/** Failures at the known leader after which the other members are tried as well. */
+const patience = 3

@@ -1,0 +1,207 @@
+/**
+ * What the tester knows about the members of a cluster, and what follows from it for their processes. A request with an
+ * unknown outcome may still commit, so only a list of members decides that a node is wiped or started. Uses callbacks,
+ * never promises.
+ */
+import type { Cancel, Clock } from '../../cluster/env.ts'
+import type { ChangeReply, Member, MemberState, MembersControl, Via } from '../../cluster/members.ts'
+import type { NodeId } from '../../cluster/system.ts'
+
+export interface RosterOptions {
+  readonly nodes: readonly NodeId[]
+  readonly control: MembersControl
+  readonly clock: Clock
+  /** Chooses the node for the next list. */
+  receiver(): NodeId
+  /** The receiver has failed, so another node should be tried. */
+  onFailure(node: NodeId): void
+  /** Starts a node, unless another fault keeps it dead. */
+  start(node: NodeId): void
+}
+
+interface Seat {
+  state: MemberState
+  /** The member that the node's data belongs to. Unknown before the first list, and after a wipe. */
+  id: string | undefined
+  /** Requests about the node that are open, or whose outcome is unknown. */
+  doubts: number
+  /** Counts confirmed removals and wipes. A list that was already on its way may not show them. */
+  version: number
+  /** A list has shown that the removed member is gone, and its data may be deleted. */
+  isGone: boolean
+  isBeingWiped: boolean
+}
+
+const pollUs = 100_000
+/** The interval while no change is expected. A request that has timed out may commit at any time. */
+const slowPollUs = 500_000
+const listTimeoutMs = 1000
+const changeTimeoutMs = 2000
+
+export class Roster {
+  /** Whether a list has ever shown a learner. Such a system can grow from a single voter without losing its quorum. */
+  hasLearners = false
+  /** Whether a list has shown the ids of the members. */
+  hasListed = false
+  readonly #options: RosterOptions
+  readonly #seats: ReadonlyMap<NodeId, Seat>
+  #isListing = false
+  #waiting: (() => void)[] = []
+  #isStopped = false
+  #cancel: Cancel = () => {}
+
+  constructor(options: RosterOptions) {
+    this.#options = options
+    const founder = {
+      state: 'member',
+      id: undefined,
+      doubts: 0,
+      version: 0,
+      isGone: false,
+      isBeingWiped: false,
+    } as const
+    this.#seats = new Map(options.nodes.map((node) => [node, { ...founder }]))
+    this.#listAfter(0)
+  }
+
+  /** The nodes that are in one of these states, in the order of the pool. */
+  in(...states: readonly MemberState[]): readonly NodeId[] {
+    return this.#options.nodes.filter((node) => states.includes(this.#seat(node).state))
+  }
+
+  /** Requests a new list as soon as possible, and calls `done` after one has arrived. */
+  refresh(done = (): void => {}): void {
+    this.#waiting.push(done)
+    this.#listAfter(0)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#cancel()
+  }
+
+  /** Asks `receiver` to remove a member. */
+  remove(receiver: NodeId, node: NodeId, done: (reply: ChangeReply) => void): void {
+    const seat = this.#seat(node)
+    const { id } = seat
+    if (id === undefined) return done({ type: 'fail', error: `no list of members has shown ${node}` })
+    this.#request(node, 'leaving', `${receiver} was asked to remove it`)
+    this.#options.control.remove(via(receiver), { id, node }, (reply) => {
+      if (this.#isStopped) return
+      if (seat.id === id && seat.state === 'leaving') {
+        if (reply.type === 'ok') {
+          seat.version++
+          this.#mark(node, 'removed', `${receiver} confirmed its removal`)
+        } else if (reply.type === 'fail' && --seat.doubts === 0) this.#mark(node, 'member', `refused: ${reply.error}`)
+      }
+      if (reply.type !== 'fail') this.refresh()
+      done(reply)
+    })
+  }
+
+  /** Asks `receiver` to add a node that is `wiped` or `joining`. */
+  add(receiver: NodeId, node: NodeId, done: (reply: ChangeReply) => void): void {
+    const seat = this.#seat(node)
+    this.#request(node, 'joining', `${receiver} was asked to add it`)
+    this.#options.control.add(via(receiver), node, (reply) => {
+      if (this.#isStopped) return
+      if (seat.state === 'joining' && reply.type === 'fail' && --seat.doubts === 0)
+        this.#mark(node, 'wiped', `refused: ${reply.error}`)
+      if (reply.type !== 'fail') this.refresh()
+      done(reply)
+    })
+  }
+
+  /** Wipes a removed node. Does nothing until a list has shown that it is gone. */
+  wipe(node: NodeId): void {
+    const seat = this.#seat(node)
+    if (!seat.isGone || seat.isBeingWiped) return
+    seat.isBeingWiped = true
+    this.#options.control.wipe(node, () => {
+      Object.assign(seat, { id: undefined, isGone: false, isBeingWiped: false, version: seat.version + 1 })
+      if (this.#isStopped) return
+      this.#mark(node, 'wiped', 'its data was deleted')
+      this.refresh()
+    })
+  }
+
+  #request(node: NodeId, state: MemberState, why: string): void {
+    const seat = this.#seat(node)
+    if (seat.state !== state) this.#mark(node, state, why)
+    seat.doubts++
+  }
+
+  #listAfter(us: number): void {
+    if (this.#isListing || this.#isStopped) return
+    this.#cancel()
+    this.#cancel = this.#options.clock.after(us, () => this.#list())
+  }
+
+  #list(): void {
+    const { control, nodes, onFailure } = this.#options
+    const receiver = this.#options.receiver()
+    const versions = nodes.map((node) => this.#seat(node).version)
+    this.#isListing = true
+    const waiting = this.#waiting.length
+    control.list({ node: receiver, timeoutMs: listTimeoutMs }, (members) => {
+      this.#isListing = false
+      if (this.#isStopped) return
+      if (members === undefined) {
+        onFailure(receiver)
+        return this.#listAfter(pollUs)
+      }
+      this.hasListed = true
+      this.hasLearners ||= members.some(({ isLearner }) => isLearner)
+      for (const [at, node] of nodes.entries()) {
+        const { isBeingWiped, version } = this.#seat(node)
+        if (version === versions[at] && !isBeingWiped) this.#learn(node, members, receiver)
+      }
+      for (const done of this.#waiting.splice(0, waiting)) done()
+      const isBusy = this.#waiting.length > 0 || this.in('learner').length > 0
+      this.#listAfter(isBusy ? pollUs : slowPollUs)
+    })
+  }
+
+  /** Draws the conclusions for one node from a list. */
+  #learn(node: NodeId, members: readonly Member[], receiver: NodeId): void {
+    const { control, start } = this.#options
+    const seat = this.#seat(node)
+    const listed = members.filter((member) => member.node === node)
+    const isRunning = seat.state !== 'wiped' && seat.state !== 'joining'
+    if (isRunning) seat.id ??= listed[0]?.id
+    const own = listed.find(({ id }) => id === seat.id)
+    const [any] = listed
+    if (!isRunning) {
+      if (any === undefined) return
+      seat.id = any.id
+      this.#mark(node, any.isLearner ? 'learner' : 'member', `${receiver} listed it`)
+      control.join(node, members)
+      start(node)
+    } else if (own === undefined) {
+      // A member that vanishes without a request is the system's mistake, and must not cost the node its data.
+      if (seat.state === 'leaving') this.#mark(node, 'removed', `${receiver} no longer listed it`)
+      seat.isGone = seat.state === 'removed'
+      // A late request has added the node again, under a new id.
+      if (any !== undefined) this.wipe(node)
+    } else if (seat.state === 'removed') {
+      seat.isGone = false
+      this.#mark(node, 'member', `${receiver} listed it again`)
+    } else if (own.isLearner) control.promote?.(via(receiver), own, () => {})
+    else if (seat.state === 'learner') this.#mark(node, 'member', `${receiver} listed it as a voter`)
+  }
+
+  #mark(node: NodeId, state: MemberState, why: string): void {
+    Object.assign(this.#seat(node), { state, doubts: 0 })
+    this.#options.control.mark(node, state, why)
+  }
+
+  #seat(node: NodeId): Seat {
+    const seat = this.#seats.get(node)
+    if (seat === undefined) throw new RangeError(`no node ${node}`)
+    return seat
+  }
+}
+
+function via(node: NodeId): Via {
+  return { node, timeoutMs: changeTimeoutMs }
+}

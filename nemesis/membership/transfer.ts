@@ -1,0 +1,45 @@
+/** One occurrence of the fault `move-leader`: asks the leader to hand over, until it has done so or the time is over. */
+import type { Cancel, Clock } from '../../cluster/env.ts'
+import type { LeadershipControl, NodeId } from '../../cluster/system.ts'
+
+export interface TransferOptions {
+  readonly control: LeadershipControl
+  readonly clock: Clock
+  /** The leader and its successor. `attempt` counts from 0. */
+  nodes(attempt: number): readonly NodeId[]
+}
+
+const timeoutMs = 2000
+const retryUs = 200_000
+
+export class Transfer {
+  isDone = false
+  evidence: { readonly effect: string } | { readonly unconfirmed: string } = { unconfirmed: 'no node responded' }
+  readonly #options: TransferOptions
+  #isEnded = false
+  #cancel: Cancel = () => {}
+
+  constructor(options: TransferOptions) {
+    this.#options = options
+    this.#send(0)
+  }
+
+  end(): void {
+    this.#isEnded = true
+    this.#cancel()
+  }
+
+  #send(attempt: number): void {
+    const { clock, control, nodes } = this.#options
+    const [node, to] = nodes(attempt)
+    if (node === undefined || to === undefined) return
+    control.transfer({ node, timeoutMs }, to, (reply) => {
+      this.isDone = reply.type === 'ok'
+      this.evidence =
+        reply.type === 'ok'
+          ? { effect: `${to} took over from ${node}` }
+          : { unconfirmed: `${node} did not hand over to ${to}: ${reply.error}` }
+      if (!this.isDone && !this.#isEnded) this.#cancel = clock.after(retryUs, () => this.#send(attempt + 1))
+    })
+  }
+}

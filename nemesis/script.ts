@@ -1,0 +1,165 @@
+/** The language in which scenarios write their steps. */
+import { drawTarget, type MemberChange } from '../cluster/fault.ts'
+import type { Place, Target } from '../cluster/fault-target.ts'
+import type { Random } from '../cluster/random.ts'
+import { type FaultNames, nameIn, parseFault } from './registry.ts'
+import type { Label, Step } from './scenario.ts'
+
+export interface DrawScenariosOptions extends FaultNames {
+  /** The faults that may be used, as `NAME` or `NAME:TARGET`. */
+  readonly faults: readonly string[]
+  /** Targets that are never drawn, as `NAME:TARGET`. */
+  readonly without: readonly string[]
+  readonly nodes: number
+  readonly random: Random
+  /** Length of the main phase. */
+  readonly durationMs: number
+  /** The length of faults that the system needs to fail over, if it is known. */
+  readonly faultLengthMs?: number | undefined
+  /** Time without faults after each scenario, for systems that need longer to recover. */
+  readonly calmMs?: number | undefined
+  /** The share of scenarios during which all links are slow. */
+  readonly slowShare: number
+}
+
+export interface Scenario {
+  /** The faults that it cannot do without. */
+  readonly needs: readonly string[]
+  /** Default: 3. */
+  readonly minNodes?: number
+  /** No slow links are added to it, because its steps depend on the delay of the links. */
+  readonly keepsLinks?: true
+  write(script: Script): void
+}
+
+/** `fault` is `NAME:TARGET`, or `NAME` for all its targets. */
+export function allows(faults: readonly string[], fault: string): boolean {
+  return faults.includes(fault) || faults.includes(nameIn(fault))
+}
+
+/** Writes the steps of one scenario. */
+export class Script {
+  readonly steps: Step[] = []
+  readonly random: Random
+  readonly nodes: number
+  readonly #options: DrawScenariosOptions
+
+  constructor(options: DrawScenariosOptions) {
+    this.#options = options
+    this.random = options.random
+    this.nodes = options.nodes
+  }
+
+  /** The size of the largest minority, or 1 if partitions may only isolate the leader. */
+  get minority(): number {
+    return Math.min((this.nodes - 1) >> 1, this.has('partition') ? this.nodes : 1)
+  }
+
+  has(fault: string): boolean {
+    const { faults, without } = this.#options
+    return allows(faults, fault) && !(fault.includes(':') && without.includes(fault))
+  }
+
+  /** A fault that takes nodes out of the cluster. */
+  anyWay(): string {
+    const target = this.has('partition') ? '' : ':leader'
+    return this.random.pick(['partition', 'partition', ...['kill', 'pause'].filter((name) => this.has(name + target))])
+  }
+
+  choose(role: 'leader' | 'follower', count: number, outside: readonly Label[] = []): Label {
+    const as = `${role}${this.steps.filter((step) => step.step === 'choose' && step.role === role).length + 1}`
+    this.steps.push({ step: 'choose', as, role, count, outside, draw: this.random.uint32() })
+    return as
+  }
+
+  /** Begins a fault on chosen nodes. Returns the name for `end`. */
+  hit(fault: string, on: Label, from?: Label): string {
+    const { fixed, name } = parseFault(fault)
+    return this.#begin(
+      name,
+      { pick: fixed.pick ?? 'these', draw: this.random.uint32() },
+      { on, ...(from === undefined ? {} : { from }) },
+    )
+  }
+
+  /** Begins a fault with a random target, at the place if one is given. */
+  drawn(choice = this.random.pick(this.#options.faults), at?: Place): string {
+    const { without } = this.#options
+    const { fault, fixed, name } = parseFault(choice, this.#options)
+    const picks = fault.picksWithout?.(without) ?? fault.picks
+    for (;;) {
+      const target = { ...drawTarget({ ...fault, picks }, this.random), ...fixed, ...(at && { at }) }
+      const isUsual = !without.includes(`${name}:${target.pick}`) && !fault.rarePicks?.includes(target.pick)
+      if (fixed.pick !== undefined || isUsual) return this.#begin(name, target)
+    }
+  }
+
+  /** Begins a change of members. `at` gets the requests, and `of` is removed. Default: the leader, and a follower. */
+  change(pick: MemberChange, { at, of }: { readonly at?: Label; readonly of?: Label } = {}): string {
+    return this.#begin(
+      'membership',
+      { pick, draw: this.random.uint32() },
+      { ...(at && { on: at }), ...(of && { from: of }) },
+    )
+  }
+
+  /** Waits until a change of members is complete. */
+  finish(fault: string, failovers = 6): void {
+    this.steps.push({ step: 'finish', fault, failovers })
+  }
+
+  /** Waits until a node outside says that it leads. It may not have committed anything yet. */
+  election(outside: readonly Label[]): void {
+    this.steps.push({ step: 'election', outside, failovers: 4 })
+  }
+
+  /** Begins one more fault at a random point of the steps so far at which they wait. It lasts until the scenario ends. */
+  overlap(choice: string): void {
+    const waits = this.steps.flatMap(({ step }, at) =>
+      ['wait', 'writes', 'failover', 'finish'].includes(step) ? at : [],
+    )
+    this.drawn(choice)
+    this.steps.splice(this.random.pick(waits), 0, ...this.steps.splice(-1))
+  }
+
+  end(fault: string): void {
+    this.steps.push({ step: 'end', fault })
+  }
+
+  /** Lets frozen nodes run for a moment. Returns the name of the fault that freezes them again. */
+  turn(pause: string, nodes: Label): string {
+    this.end(pause)
+    this.wait(0.08, 0.15)
+    const again = this.hit('pause', nodes)
+    this.wait(0.1, 0.1)
+    return again
+  }
+
+  /** Ends a fault almost at once. */
+  blink(fault: string): void {
+    this.wait(0.03, 0.03)
+    this.end(fault)
+  }
+
+  /** Waits for a random time between these multiples of the failover time. */
+  wait(min: number, max: number): void {
+    this.steps.push({
+      step: 'wait',
+      failovers: this.random.between(Math.round(min * 100), Math.round(max * 100)) / 100,
+    })
+  }
+
+  writes(count: number, outside: readonly Label[], failovers = 4): void {
+    if (count > 0) this.steps.push({ step: 'writes', count, outside, failovers })
+  }
+
+  failover(outside: readonly Label[]): void {
+    this.steps.push({ step: 'failover', outside })
+  }
+
+  #begin(fault: string, target: Target, nodes: { on?: Label; from?: Label } = {}): string {
+    const as = `${fault}${this.steps.filter((step) => step.step === 'begin' && step.fault === fault).length + 1}`
+    this.steps.push({ step: 'begin', as, fault, target, ...nodes })
+    return as
+  }
+}
