@@ -13,12 +13,14 @@ const maxKeyLength = 512
 /** The longest value, appended text or transaction, in characters: it is written to the log and sent to every node. */
 const maxValueLength = 256 * 1024
 
+const operationsByAction = Map.groupBy(Object.entries(apiOperations), ([, { action }]) => action)
+
 export function route({ method, path, body }: ApiRequest): Route {
   const [, area, rawKey, action, ...rest] = (path.split('?', 1)[0] ?? '').split('/')
   if (area === 'status' && rawKey === undefined) {
     return method === 'GET' ? { to: 'status' } : refuse(405, 'method', `${method} is not allowed here; use GET`)
   }
-  const operations = Object.entries(apiOperations).filter(([, operation]) => operation.action === action)
+  const operations = operationsByAction.get(action) ?? []
   if (area !== 'kv' || rawKey === undefined || rest.length > 0 || operations.length === 0) {
     const actions = Object.values(apiOperations).flatMap((operation) => operation.action ?? [])
     const paths = ['/status', '/members', '/leader', '/kv/KEY', ...actions.map((each) => `/kv/KEY/${each}`)]

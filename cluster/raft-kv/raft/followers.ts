@@ -92,6 +92,12 @@ export class Followers {
   #reachedBy(quorum: number, own: number, of: (progress: Progress) => number): number {
     const values = this.#voters.map(of)
     if (this.#countsItself) values.push(own)
-    return values.sort((a, b) => b - a)[quorum - 1] ?? 0
+    // With so few values, counting is several times faster than sorting.
+    let highest = 0
+    for (const value of values) {
+      if (value > highest && values.reduce((count, other) => count + Number(other >= value), 0) >= quorum)
+        highest = value
+    }
+    return highest
   }
 }
