@@ -38,13 +38,17 @@ export class RunError extends Error {
   }
 }
 
+/** With a large young generation, most objects of a run die before a collection would copy them. */
+const resourceLimits = { maxYoungGenerationSizeMb: 192 }
+
 /** The threads that simulate. A new one needs half a second until it is fast, so they stay until `stop`. */
 export class Threads {
   readonly #workers = new Map<number, Worker>()
 
   /** Rejects with a `RunError` if the simulation crashes. */
   async simulate(at: number, planned: PlannedRun): Promise<FinishedRun> {
-    const worker = this.#workers.get(at) ?? new Worker(new URL('./simulation-thread.ts', import.meta.url))
+    const worker =
+      this.#workers.get(at) ?? new Worker(new URL('./simulation-thread.ts', import.meta.url), { resourceLimits })
     this.#workers.set(at, worker)
     worker.postMessage(planned)
     const [finished] = await once(worker, 'message').catch((cause: unknown) => {
