@@ -2,6 +2,7 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { join, resolve } from 'node:path'
+import { InvalidArgumentError } from 'commander'
 import { $ } from 'zx'
 import { packChecker } from '../pack-checker.ts'
 import type { Job } from './rows.ts'
@@ -75,4 +76,10 @@ export async function measure(command: readonly string[], limits: Limits, scratc
 
 export async function hasGnuTime(): Promise<boolean> {
   return (await tried`command time --version`).stdall.includes('GNU')
+}
+
+/** Parses an option of a benchmark. */
+export function wholeNumber(text: string): number {
+  if (!/^[1-9]\d*$/.test(text)) throw new InvalidArgumentError('Expected a whole number above 0.')
+  return Number(text)
 }

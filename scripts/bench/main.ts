@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { Command, InvalidArgumentError } from 'commander'
+import { Command } from 'commander'
 import {
   type Contender,
   hasGnuTime,
@@ -15,6 +15,7 @@ import {
   packageIn,
   porcupineIn,
   thisChecker,
+  wholeNumber,
 } from './contenders.ts'
 import { type Job, rows } from './rows.ts'
 
@@ -66,11 +67,6 @@ try {
   }
 } finally {
   rmSync(scratch, { recursive: true })
-}
-
-function wholeNumber(text: string): number {
-  if (!/^[1-9]\d*$/.test(text)) throw new InvalidArgumentError('Expected a whole number above 0.')
-  return Number(text)
 }
 
 function rowsNamed(start: string): typeof rows {
