@@ -4,7 +4,7 @@ import type { ApiAnswer, ApiRequest } from '../../program-api.ts'
 import type { Change } from '../raft/configuration.ts'
 import type { MemberId, NodeId } from '../raft/message.ts'
 
-export type MemberRequest = { readonly type: 'list' } | { readonly type: 'transfer'; readonly to: MemberId } | Change
+export type MemberRequest = { readonly type: 'list' } | { readonly type: 'transfer'; readonly id: MemberId } | Change
 
 /**
  * Returns the request, or a refusal. Returns `undefined` for a path outside of `/members` and `/leader`. `nodes` are
@@ -18,7 +18,7 @@ export function routeMembers(request: ApiRequest, nodes: readonly NodeId[]): Mem
     if (rest !== undefined) return refuse(404, 'path', `no such path: ${path}; there is /leader`)
     if (method !== 'POST') return wrongMethod(method, 'POST')
     const fields = fieldsOf(body, { to: memberId })
-    return 'status' in fields ? fields : { type: 'transfer', to: fields.values.to ?? '' }
+    return 'status' in fields ? fields : { type: 'transfer', id: fields.values.to ?? '' }
   }
   if (rest !== undefined) {
     const id = rest.slice(1)

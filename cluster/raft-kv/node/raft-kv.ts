@@ -5,32 +5,27 @@
  */
 
 import type { Env } from '../../env.ts'
-import type { KvRequest } from '../../operation.ts'
 import type { NodeProgram, NodeSetup, RunningNode } from '../../program.ts'
 import type { Answer, ApiAnswer, ApiRequest } from '../../program-api.ts'
 import { readOptions } from '../../settings.ts'
 import { bugs, rulesWith } from '../bugs/index.ts'
 import { steps } from '../bugs/steps.ts'
-import { type MemberRequest, routeMembers } from '../kv/member-routes.ts'
-import { readAnswer, route } from '../kv/routes.ts'
-import { routeSession } from '../kv/session-routes.ts'
-import { decodeSessionCommand, encodeSessionCommand, isSessionPayload } from '../kv/sessions.ts'
-import { decodeCommand, encodeCommand, KvStore } from '../kv/store.ts'
+import { decodeSessionCommand, isSessionPayload } from '../kv/sessions.ts'
+import { decodeCommand, KvStore } from '../kv/store.ts'
 import { decodeConfiguration } from '../raft/configuration.ts'
 import { maxApplied } from '../raft/log.ts'
-import type { Entry, LogPosition, MemberId, Message, SnapshotChunk, SnapshotHead } from '../raft/message.ts'
+import type { Entry, LogPosition, Message, SnapshotChunk, SnapshotHead } from '../raft/message.ts'
 import { Raft } from '../raft/raft.ts'
-import type { Ready, ReadyRead, Role } from '../raft/ready.ts'
+import type { Ready, Role } from '../raft/ready.ts'
 import { rules } from '../raft/rules.ts'
-import { membersAnswer, refusalAnswer } from './member-answers.ts'
+import { membersAnswer } from './member-answers.ts'
 import { type RaftKvOptions, raftKvOptions } from './options.ts'
 import { Peers } from './peers.ts'
-import { notDone, Pending } from './pending.ts'
+import { notDone } from './pending.ts'
 import { ProgressReporter } from './progress.ts'
 import { RaftTracer } from './raft-tracer.ts'
+import { Requests } from './requests.ts'
 import { type Recovered, Storage } from './storage.ts'
-
-const maxPendingReads = 10_000
 
 export const raftKv: NodeProgram = {
   start(env, setup, ready) {
@@ -54,15 +49,12 @@ class RaftKvNode implements RunningNode {
   #incomingStore = new KvStore()
   /** The snapshot that this node is writing. */
   #snapshot: SnapshotInProgress | undefined
-  #pending = new Pending()
   #progress: ProgressReporter
   #tracer: RaftTracer
   #raft: Raft | undefined
   #peers: Peers | undefined
-  #tick = 0
+  #requests: Requests | undefined
   #applied: LogPosition = { index: 0, term: 0 }
-  #nextReadId = 1
-  #waitingReads: ReadyRead[] = []
   #isWriting = false
   #lastIndex = 0
   #reported: { role: Role; term: number } = { role: 'follower', term: -1 }
@@ -108,6 +100,15 @@ class RaftKvNode implements RunningNode {
     )
     const peers = new Peers(this.#env.network, this.#setup, this.#raft)
     this.#peers = peers
+    this.#requests = new Requests({
+      raft: this.#raft,
+      peers,
+      setup: this.#setup,
+      options: this.#options,
+      steps: this.#steps,
+      store: () => this.#store,
+      applied: () => this.#applied.index,
+    })
     this.#tracer.started(this.#raft, this.#setup, restored)
     if (droppedBytes > 0) this.#env.report({ type: 'wal-repaired', droppedBytes })
     const { term } = hardState
@@ -125,12 +126,8 @@ class RaftKvNode implements RunningNode {
 
   #scheduleTick(): void {
     this.#env.clock.after(this.#options.tickMs * 1000, () => {
-      this.#tick++
-      const expired = this.#pending.expire(this.#tick)
-      this.#input((raft) => {
-        raft.forgetReads(expired)
-        raft.tick()
-      })
+      this.#requests?.tick()
+      this.#input((raft) => raft.tick())
       this.#scheduleTick()
     })
   }
@@ -143,81 +140,8 @@ class RaftKvNode implements RunningNode {
   }
 
   handle(request: ApiRequest, answer: Answer): void {
-    const raft = this.#raft
-    if (!raft) return answer(notDone('starting'))
-    const inSession = routeSession(request)
-    if (inSession) {
-      if ('status' in inSession) return answer(inSession)
-      this.#propose(raft, encodeSessionCommand(inSession), answer)
-      return this.#processReadies()
-    }
-    const aboutMembers = routeMembers(request, this.#setup.nodes)
-    if (aboutMembers) {
-      if ('status' in aboutMembers) return answer(aboutMembers)
-      this.#serveMembers(raft, aboutMembers, answer)
-      return this.#processReadies()
-    }
-    const target = route(request)
-    switch (target.to) {
-      case 'refused':
-        return answer(target.answer)
-      case 'status':
-        return answer({ status: 200, body: this.#status(raft) })
-      case 'kv':
-        this.#serve(raft, target.request, answer)
-        return this.#processReadies()
-      default:
-        return target satisfies never
-    }
-  }
-
-  #serve(raft: Raft, request: KvRequest, client: Answer): void {
-    const answer = this.#steps.answerFor(request, client, { role: raft.role, store: this.#store })
-    if (request.f === 'read') this.#read(raft, () => readAnswer(this.#store, request.key), answer)
-    else this.#propose(raft, encodeCommand(request), answer)
-  }
-
-  #serveMembers(raft: Raft, request: MemberRequest, answer: Answer): void {
-    if (request.type === 'list') return this.#read(raft, () => membersAnswer(raft.committedConfiguration), answer)
-    const id = request.type === 'transfer' ? request.to : request.type === 'add' ? request.member.id : request.id
-    const result = request.type === 'transfer' ? raft.transfer(id) : raft.change(request)
-    if (result === 'not_leader') return answer(this.#notLeader(raft.leader))
-    if (typeof result === 'string') return answer(refusalAnswer(result, id, raft.configuration))
-    if (result)
-      return this.#pending.addProposal(result.index, { term: result.term, answer, deadlineTick: this.#deadlineTick() })
-    // The leader gives a transfer up after one election time-out, and the election may take another.
-    this.#pending.addTransfer({ to: id, answer, deadlineTick: this.#tick + 2 * this.#options.electionTicks })
-  }
-
-  #read(raft: Raft, read: () => ApiAnswer, answer: Answer): void {
-    if (this.#pending.reads >= maxPendingReads) return answer(notDone('overloaded'))
-    const id = this.#nextReadId++
-    if (!raft.readIndex(id)) return answer(this.#notLeader(raft.leader))
-    this.#pending.addRead(id, { read, answer, deadlineTick: this.#deadlineTick() })
-  }
-
-  #propose(raft: Raft, payload: string, answer: Answer): void {
-    const proposed = raft.propose(payload)
-    if (proposed === 'not_leader') return answer(this.#notLeader(raft.leader))
-    if (typeof proposed === 'string') return answer(notDone(proposed))
-    this.#pending.addProposal(proposed.index, { term: proposed.term, answer, deadlineTick: this.#deadlineTick() })
-  }
-
-  #deadlineTick(): number {
-    return this.#tick + Math.ceil(this.#options.requestTimeoutMs / this.#options.tickMs)
-  }
-
-  /** Clients know nodes, so `leader` names one. `members` are those in force here, committed or not. */
-  #status(raft: Raft): ApiAnswer['body'] {
-    const leader = raft.leader && this.#peers?.nodeOf(raft.leader)
-    return { ...raft.status(), leader, applied: this.#applied.index, members: raft.configuration.members }
-  }
-
-  #notLeader(member: MemberId | undefined): ApiAnswer {
-    const leader = member && this.#peers?.nodeOf(member)
-    const known =
-      !member || leader === this.#setup.id ? {} : { leader, address: this.#peers?.addressOf(member) ?? null }
-    return { status: 409, body: { error: 'not_leader', ...known, message: 'send the request to the leader' } }
+    if (!this.#requests) return answer(notDone('starting'))
+    if (this.#requests.handle(request, answer)) this.#processReadies()
   }
 
   /** Processes Readies until there is no more work, or until the disk has to finish a write first. */
@@ -225,7 +149,7 @@ class RaftKvNode implements RunningNode {
     const raft = this.#raft
     if (!raft) return
     this.#tracer.roleMayHaveChanged()
-    this.#pending.confirmTransfers(raft.leader)
+    this.#requests?.pending.confirmTransfers(raft.leader)
     if (this.#isWriting) return
     for (let next = raft.ready(); next; next = raft.ready()) {
       const ready = this.#steps.work(next)
@@ -269,8 +193,7 @@ class RaftKvNode implements RunningNode {
     for (const entry of ready.committed) this.#apply(entry)
     if (ready.committed.length > 0 || ready.chunk?.done) this.#progress.changed()
     if (ready.lostReads.length > 0) this.#env.report({ type: 'read-lost', reads: ready.lostReads.length })
-    for (const id of ready.lostReads) this.#pending.takeRead(id)?.answer(this.#notLeader(raft.leader))
-    this.#answerReads(ready.reads)
+    this.#requests?.answerReads(ready)
     raft.advance()
   }
 
@@ -286,7 +209,7 @@ class RaftKvNode implements RunningNode {
 
   #apply(entry: Entry): void {
     this.#applied = { index: entry.index, term: entry.term }
-    const answer = this.#pending.takeProposal(entry.index, entry.term)
+    const answer = this.#requests?.pending.takeProposal(entry.index, entry.term)
     if (entry.kind === 'noop') return
     if (entry.kind === 'configuration') return answer?.(membersAnswer(decodeConfiguration(entry)))
     const result = this.#execute(entry)
@@ -298,22 +221,6 @@ class RaftKvNode implements RunningNode {
     if (!isSessionPayload(payload)) return { status: 200, body: execute(payload) }
     const { replaceSession } = this.#steps
     return this.#store.sessions.apply(decodeSessionCommand(payload), { index, execute, replaceSession })
-  }
-
-  #answerReads(reads: readonly ReadyRead[]): void {
-    if (reads.length > 0) this.#waitingReads.push(...reads)
-    if (this.#waitingReads.length === 0) return
-    const stillWaiting: ReadyRead[] = []
-    for (const read of this.#waitingReads) {
-      if (read.index > this.#applied.index) {
-        stillWaiting.push(read)
-        continue
-      }
-      const waiting = this.#pending.takeRead(read.id)
-      if (!waiting) continue // The deadline of the read has passed.
-      waiting.answer(waiting.read())
-    }
-    this.#waitingReads = stillWaiting
   }
 
   #send(messages: readonly Message[]): void {
@@ -335,7 +242,7 @@ class RaftKvNode implements RunningNode {
   #reportRole(raft: Raft): void {
     const { role, term } = raft
     if (role === this.#reported.role && term === this.#reported.term) return
-    if (this.#reported.role === 'leader') this.#pending.loseProposals()
+    if (this.#reported.role === 'leader') this.#requests?.pending.loseProposals()
     this.#reported = { role, term }
     this.#env.report({ type: 'role', role, term })
   }

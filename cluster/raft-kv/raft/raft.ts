@@ -8,7 +8,7 @@ import assert from 'node:assert/strict'
 import type { Random } from '../../random.ts'
 import { type Change, isVoter, memberOf, votersOf } from './configuration.ts'
 import { Election, isAboutNextTerm } from './election.ts'
-import { acceptAppend, acceptChunk, type FollowerParts, type Incoming, receivedOf } from './follower.ts'
+import { Follower } from './follower.ts'
 import { type ChangeRefusal, Leadership, type TransferRefusal } from './leadership.ts'
 import { Log } from './log.ts'
 import { Membership } from './membership.ts'
@@ -21,7 +21,6 @@ import type {
   MemberId,
   Message,
   Snapshot,
-  SnapshotChunk,
   SnapshotRequest,
   VoteReply,
   VoteRequest,
@@ -36,7 +35,7 @@ export class Raft {
   readonly #newestSnapshot: () => Snapshot | undefined
   readonly #log: Log
   readonly #membership: Membership
-  readonly #parts: FollowerParts
+  readonly #follower: Follower
   readonly #election: Election
   readonly #counters: RaftCounters = {
     elections: 0,
@@ -64,8 +63,6 @@ export class Raft {
   #messages: Message[] = []
   /** All other messages: they may reveal state that is not synced yet. */
   #afterSync: Message[] = []
-  #incoming: Incoming = { term: 0, index: 0, received: 0 }
-  #chunk: SnapshotChunk | undefined
   #reads: ReadyRead[] = []
   #lostReads: number[] = []
   /** How far the log is synced and applied when the driver has finished the current Ready, if there is one. */
@@ -89,7 +86,7 @@ export class Raft {
     this.#election = new Election(rules)
     this.#log = new Log(restored)
     this.#membership = new Membership(options, restored, rules)
-    this.#parts = { log: this.#log, membership: this.#membership, rules }
+    this.#follower = new Follower({ log: this.#log, membership: this.#membership, rules, counters: this.#counters })
     this.#appliedConfiguration = this.#membership.at(restored.snapshot.index)
     this.#log.commitTo(rules.committedAtStart(this.#log.base.index, this.#log.lastIndex))
     this.#term = restored.hardState.term
@@ -149,8 +146,8 @@ export class Raft {
       return
     }
     if (++this.#electionElapsed >= this.#electionTimeout) {
-      if (this.#membership.mayCampaign(this.#log.commit))
-        this.#campaign(this.#options.preVote ? 'pre-candidate' : 'candidate')
+      const role = this.#options.preVote ? 'pre-candidate' : 'candidate'
+      if (this.#membership.mayCampaign(this.#log.commit)) this.#campaign(role)
       else this.#follow(this.#term, undefined)
       return
     }
@@ -165,17 +162,7 @@ export class Raft {
   /** Handles a message of a peer. Requests may come from members that this node does not know yet. Thesis 4.1. */
   step(message: Message): void {
     if (!this.#rules.isRecipient(message.to, this.#options.id) || message.from === this.#options.id) return
-    if (message.type === 'vote-request' && this.#rules.dismissesCandidate(message.from, this.committedConfiguration)) {
-      const reply = {
-        type: 'vote-reply',
-        from: message.to,
-        to: message.from,
-        term: this.#term,
-        pre: message.pre,
-      } as const
-      this.#afterSync.push({ ...reply, granted: false, isRemoved: true })
-      return
-    }
+    if (message.type === 'vote-request' && this.#dismisses(message)) return
     if (this.#ignores(message)) return
     if (message.term > this.#term && !isAboutNextTerm(message)) this.#follow(message.term, undefined)
     switch (message.type) {
@@ -186,10 +173,8 @@ export class Raft {
         this.#onVoteReply(message)
         break
       case 'append-request':
-        this.#onAppendRequest(message)
-        break
       case 'snapshot-request':
-        this.#onSnapshotRequest(message)
+        this.#onLeaderRequest(message)
         break
       case 'append-reply':
         if (message.term === this.#term) this.#leadership?.onAppendReply(message)
@@ -257,7 +242,7 @@ export class Raft {
       this.#afterSync.length > 0 ||
       this.#reads.length > 0 ||
       this.#lostReads.length > 0 ||
-      this.#chunk !== undefined ||
+      this.#follower.hasChunk ||
       this.#log.hasUnsaved ||
       this.#log.hasUnapplied ||
       this.#mustPersist()
@@ -274,7 +259,7 @@ export class Raft {
       send: mustPersist ? [] : this.#messages,
       hardState,
       entries: this.#log.takeUnsaved(),
-      chunk: this.#chunk,
+      chunk: this.#follower.takeChunk(),
       sendAfterSync: mustPersist ? [...this.#afterSync, ...this.#messages] : this.#afterSync,
       committed: this.#log.unapplied(),
       reads: this.#reads,
@@ -282,11 +267,10 @@ export class Raft {
       configuration: this.#membership.current,
     }
     this.#saved = hardState ?? this.#saved
-    const applied = ready.committed.at(-1)?.index ?? (this.#chunk?.done ? this.#chunk.index : this.#log.applied)
+    const applied = ready.committed.at(-1)?.index ?? (ready.chunk?.done ? ready.chunk.index : this.#log.applied)
     this.#pendingReady = { synced: this.#log.lastIndex, applied, configuration: this.#membership.at(applied) }
     this.#messages = []
     this.#afterSync = []
-    this.#chunk = undefined
     this.#reads = []
     this.#lostReads = []
     return ready
@@ -310,6 +294,14 @@ export class Raft {
 
   #mustPersist(): boolean {
     return this.#rules.mustPersist(this.#saved, { term: this.#term, vote: this.#vote })
+  }
+
+  /** Tells a candidate whose removal is committed to stop. Returns false for other candidates. */
+  #dismisses({ from, to, pre }: VoteRequest): boolean {
+    if (!this.#rules.dismissesCandidate(from, this.committedConfiguration)) return false
+    const refusal = { granted: false, isRemoved: true } as const
+    this.#afterSync.push({ type: 'vote-reply', from: to, to: from, term: this.#term, pre, ...refusal })
+    return true
   }
 
   #ignores(message: Message): boolean {
@@ -439,7 +431,9 @@ export class Raft {
     this.#leadership = new Leadership(
       {
         options: this.#options,
-        ...this.#parts,
+        log: this.#log,
+        membership: this.#membership,
+        rules: this.#rules,
         newestSnapshot: this.#newestSnapshot,
         send: (message) => {
           if (message.type === 'append-request') this.#counters.appendsSent++
@@ -451,53 +445,16 @@ export class Raft {
     )
   }
 
-  #onAppendRequest(request: AppendRequest): void {
-    const { from, prev } = request
-    const round = this.#rules.roundConfirmed(request.term, this.#term, request.round)
-    const reply = { type: 'append-reply', from: this.#options.id, to: from, round } as const
-    if (request.term < this.#term) {
-      // The higher term makes the stale leader step down; it does not read the other fields.
-      const refusal = { ok: false, refused: prev.index, conflict: { index: 0, term: 0 } } as const
-      this.#afterSync.push({ ...reply, term: this.#term, ...refusal })
-      return
+  #onLeaderRequest(request: AppendRequest | SnapshotRequest): void {
+    if (request.term === this.#term) {
+      assert(this.#rules.mayMeetLeader(this.#role), `${request.from} also leads term ${this.#term}`)
+      this.#follow(this.#term, request.from)
     }
-    this.#followLeader(from)
-    const accepted = acceptAppend(this.#parts, request)
-    if (accepted.ok) {
-      this.#counters.entriesTruncated += accepted.truncated
-      this.#afterSync.push({ ...reply, term: this.#term, ok: true, match: accepted.match })
-    } else {
-      this.#counters.appendsRefused++
-      this.#afterSync.push({ ...reply, term: this.#term, ...accepted })
-    }
-  }
-
-  #onSnapshotRequest({ from, term, chunk, ...request }: SnapshotRequest): void {
-    const { index } = chunk
-    const round = this.#rules.roundConfirmed(term, this.#term, request.round)
-    const reply = { type: 'snapshot-reply', from: this.#options.id, to: from, index, round } as const
-    if (term < this.#term) {
-      this.#afterSync.push({ ...reply, term: this.#term, match: 0, received: 0 })
-      return
-    }
-    this.#followLeader(from)
-    if (this.#chunk !== undefined) return // A Ready has one chunk at most. The leader will send this one again.
-    const incoming = acceptChunk(this.#parts, this.#incoming, term, chunk)
-    if (incoming !== this.#incoming) {
-      this.#incoming = incoming
-      this.#chunk = chunk
-      if (chunk.done) this.#counters.snapshotsInstalled++
-    }
-    const received = receivedOf(incoming, term, index)
-    this.#afterSync.push({ ...reply, term: this.#term, match: this.#log.commit, received })
+    const reply = this.#follower.handle(request, this.#term)
+    if (reply !== undefined) this.#afterSync.push(reply)
   }
 
   #onTimeoutNow(): void {
     if (this.#role !== 'leader' && this.#membership.mayCampaign(this.#log.commit)) this.#campaign('candidate', true)
-  }
-
-  #followLeader(leader: MemberId): void {
-    assert(this.#rules.mayMeetLeader(this.#role), `${leader} also leads term ${this.#term}`)
-    this.#follow(this.#term, leader)
   }
 }
