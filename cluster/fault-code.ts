@@ -37,8 +37,10 @@ export interface FaultContext<Client = unknown> {
   stop(node: DefinedNode): Promise<string | undefined>
   /** All later starts of the node run the second version of the system. */
   upgrade(node: DefinedNode): void
-  /** Waits until the node has started and is ready. Resolves with false as soon as the main phase is over. */
+  /** Waits until the node has started and is ready. Resolves with false once the main phase is over or it is no member. */
   ready(node: DefinedNode): Promise<boolean>
+  /** False from the proven removal of a node by the fault `membership` until it has joined again. */
+  isMember(node: DefinedNode): boolean
   /** Waits for this time, or until the main phase is over. */
   sleep(ms: number): Promise<void>
   /** Shared by all occurrences of this fault in one run. */

@@ -5,7 +5,7 @@
 import type { Scenario, Script } from './script.ts'
 
 export const changeScenarios: Readonly<Record<string, Scenario>> = {
-  /** Replace a member, and perhaps take the leader out meanwhile. */
+  /** Replace a member, and perhaps take the leader out meanwhile. It is also the first scenario of a run. */
   turnover: {
     needs: ['membership'],
     write(s) {
@@ -16,7 +16,7 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
         s.wait(0, 0.5)
         const old = s.choose('leader', 1)
         s.hit(s.anyWay(), old)
-        s.election([old])
+        s.failover([old])
       }
       s.finish(add)
     },

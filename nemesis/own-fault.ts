@@ -10,7 +10,7 @@ import type { Cancel, Clock } from '../cluster/env.ts'
 import type { Action, OwnFault } from '../cluster/fault.ts'
 import { AttemptFailed, type FaultContext, type Hold, isAttemptFailed } from '../cluster/fault-code.ts'
 import { readable } from '../cluster/processes/foreign-text.ts'
-import type { NodeAccess, NodeId, System } from '../cluster/system.ts'
+import { membersOf, type NodeAccess, type NodeId, type System } from '../cluster/system.ts'
 import { describeThrown, isOverTime, withinTime } from '../cluster/user-code.ts'
 import type { FaultEvidence } from './plan.ts'
 import type { BegunFault, SharedControls } from './shared-controls.ts'
@@ -179,6 +179,7 @@ export class Occurrence {
       pending.then(forget, forget)
       return pending
     }
+    const isMember = ({ id }: DefinedNode): boolean => membersOf(this.#options.system).includes(id)
     const until = async (isTrue: () => boolean): Promise<boolean> => {
       while (!this.#isMainPhaseOver && !signal.aborted) {
         if (isTrue()) return true
@@ -205,7 +206,9 @@ export class Occurrence {
       release: (held) => (signal.aborted ? undefined : this.#release(held)),
       stop: (node) => counted(() => this.#stop(node, signal)),
       upgrade: (node) => (signal.aborted ? undefined : this.#upgrade(node)),
-      ready: ({ id }) => counted(() => until(() => shared.isReady(id))),
+      isMember,
+      ready: (node) =>
+        counted(async () => (await until(() => shared.isReady(node.id) || !isMember(node))) && isMember(node)),
       sleep(ms) {
         const endUs = clock.monotonicUs() + ms * 1000
         return counted(async () => void (await until(() => clock.monotonicUs() >= endUs)))

@@ -36,6 +36,8 @@ export const upgrade = defineFault({
       context.upgrade(node)
       state.set(node.id, 'upgraded')
     }
+    // A node that joins later must not bring the first version back.
+    for (const node of context.all) if (!context.isMember(node)) whileDown(node)
     // Longer pauses, so that both versions serve side by side.
     return evidenceOf('upgraded', await roll(context, { nodes, pauseMs: [1000, 3000], whileDown }), nodes)
   },
@@ -50,17 +52,22 @@ interface Roll {
 
 /** Restarts nodes in a random order, each when the one before it is back. Returns those that it reached in time. */
 async function roll(context: FaultContext, { nodes, pauseMs, whileDown }: Roll): Promise<string[]> {
-  const { draw, ready, release, sleep, stop } = context
+  const { draw, isMember, ready, release, sleep, stop } = context
   const random = seededRandom(draw).fork('roll')
   const done: string[] = []
   for (const node of random.shuffle(nodes)) {
     if (done.length > 0) await sleep(random.between(...pauseMs))
-    if (!(await ready(node))) break
+    const isReady = await ready(node)
+    if (!isMember(node)) {
+      whileDown?.(node)
+      continue
+    }
+    if (!isReady) break
     const evidence = await stop(node)
     whileDown?.(node)
     release([node])
     done.push(evidence ? node.id : `${node.id} (after another fault had killed it)`)
-    if (!(await ready(node))) break
+    if (!(await ready(node)) && isMember(node)) break
   }
   return done
 }

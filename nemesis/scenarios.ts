@@ -249,11 +249,9 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
     nodes >= minNodes && needs.every((fault) => allows(faults, fault))
   const changesMembers = faults.some((choice) => isMembership(choice, options))
   const usual = deal(Object.entries(scenarios).filter(isPossible), count, random)
-  const changing = deal(
-    changesMembers ? Object.entries(changeScenarios).filter(isPossible) : [],
-    count,
-    random.fork('changes'),
-  )
+  const deck = changesMembers ? Object.entries(changeScenarios).filter(isPossible) : []
+  // A run without a confirmed change is vacuous, so the plainest scenario comes first.
+  const changing = [...deck.slice(0, 1), ...deal(deck, count, random.fork('changes'))]
   const own = faults.filter(isExtra)
   // With the fault `membership`, three of four scenarios are about it.
   const list = usual

@@ -270,7 +270,7 @@ export class Schedule {
   }
 
   #begin(entry: Entry): void {
-    const { clock, system } = this.#options
+    const { clock } = this.#options
     const { fault, planned } = entry
     // The `end` of the earlier one would undo the later one.
     if (this.#entries.some((other) => other.fault === fault && other.occurrence?.isOpen))

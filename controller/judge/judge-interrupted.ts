@@ -2,8 +2,10 @@
  * Completes stored runs before they are shown. If the controller was killed, the run is judged now: its history is
  * complete up to a few milliseconds before that moment.
  */
+
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { crashesIn } from '../../cluster/crashes.ts'
 import { cleanRun } from '../../results/store/clean.ts'
 import { lockDirectory, reasonOf } from '../../results/store/disk.ts'
 import { type RunRow, readRow, readRows } from '../../results/store/list/run-list.ts'
@@ -55,9 +57,7 @@ function outcomeOfInterrupted(dir: string): Outcome | undefined {
   if (history.length === 0) return undefined
   // A killed controller leaves no evidence, but its faults count as planned.
   const evidence = written.length > 0 ? written : plan.faults.map((planned) => ({ planned }))
-  const crashes = events.flatMap((event) =>
-    event.type === 'node-dead' && !event.wanted ? [`${event.node}: ${event.how}`] : [],
-  )
+  const crashes = crashesIn(events).map(({ node, how }) => `${node}: ${how}`)
   const result = { history, evidence, crashes, harness: [], nodes: [], unread: [], recovery: undefined }
   const workload = plan.workload.isOwn ? unchecked : workloadNamed(plan.workload.name)
   // Without evidence it is not known which faults were active, so the outcome does not say why.

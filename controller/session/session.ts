@@ -6,6 +6,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { KvModel } from 'porcupine-ts/models'
 import { type HistoryAlarm, HistoryMonitor } from 'porcupine-ts/monitor'
+import { crashesIn } from '../../cluster/crashes.ts'
 import type { Cancel } from '../../cluster/env.ts'
 import { LeaderTracker } from '../../cluster/events.ts'
 import { apiOperations } from '../../cluster/program-api.ts'
@@ -79,8 +80,7 @@ export class Session {
   #shortened: SessionResult['shortened']
   #baseline: Baseline | undefined
   #recovery: Recovery | undefined
-  /** `mayBeRemoved`: the node exited after its removal had been requested. */
-  #crashes: { readonly node: NodeId; readonly how: string; readonly mayBeRemoved: boolean }[] = []
+  #hasFailedToStart = false
   #harness: string[] = []
   #isInterrupted = false
   #events: SystemEvent[] = []
@@ -124,8 +124,7 @@ export class Session {
     this.#options.system.start((error) => {
       if (this.#phase !== 'start') return
       if (error) {
-        // The error already describes what happened during the start.
-        this.#crashes = []
+        this.#hasFailedToStart = true
         this.#harness = [`the system did not start: ${error.message}`]
         return this.#finish([])
       }
@@ -381,6 +380,9 @@ export class Session {
     this.#schedule?.stop()
     this.#unsubscribe()
     const onlyLeader = this.leaders.previous === undefined ? this.leaders.newest : undefined
+    const mayExitIfRemoved = this.#options.thirdParty !== undefined
+    // The error of a failed start already describes its crashes.
+    const crashes = this.#hasFailedToStart ? [] : crashesIn(this.#events, { mayExitIfRemoved })
     this.#options.done({
       history: this.history?.events ?? [],
       events: this.#events,
@@ -389,7 +391,7 @@ export class Session {
       recovery: this.#recovery,
       nodes,
       unread: this.#finalReads?.unread ?? [],
-      crashes: this.#crashes.map(({ node, how }) => `${node}: ${how}`),
+      crashes: crashes.map(({ node, how }) => `${node}: ${how}`),
       harness: this.#harness,
       isInterrupted: this.#isInterrupted,
       ...(this.#shortened && { shortened: this.#shortened }),
@@ -404,7 +406,6 @@ export class Session {
     this.leaders.observe(event)
     if (this.#phase === 'start') this.#early.push(event)
     else this.#forward(event)
-    this.#countCrashes(event)
     // A node that was just starting when all others were frozen is frozen as well.
     const isStarting = event.type === 'node-started' || event.type === 'node-ready'
     if (isStarting && this.#frozenUs !== undefined) this.#options.system.controls.pause?.pause(event.node)
@@ -412,17 +413,6 @@ export class Session {
     this.#harness.push(event.what)
     // Not synchronously, because this may have been called by a fault.
     this.#options.clock.after(0, () => this.interrupt())
-  }
-
-  /** A third-party node may exit when it has been removed. The proof of its removal may come later. */
-  #countCrashes(event: SystemEvent): void {
-    const { system, thirdParty } = this.#options
-    if (event.type === 'member' && event.state === 'removed')
-      this.#crashes = this.#crashes.filter(({ node, mayBeRemoved }) => node !== event.node || !mayBeRemoved)
-    if (event.type !== 'node-dead' || event.wanted) return
-    const { node, how } = event
-    const state = thirdParty && system.memberState?.(node)
-    if (state !== 'removed') this.#crashes.push({ node, how, mayBeRemoved: state === 'leaving' })
   }
 
   /** Passes an event on, with its time on the history's clock. */

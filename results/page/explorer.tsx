@@ -191,6 +191,14 @@ function Lanes({ data, ops, view, anomalous, selected }: LanesProps) {
     ...{ fromUs: fromUs + 1, toUs, kind: isSecond ? 'tint1' : 'tint0' },
     text: `${node}: ${version}`,
   }))
+  const members = data.members.periods.map(({ members, fromUs, toUs }, at) => ({
+    ...{ fromUs: fromUs + 1, toUs, kind: at % 2 === 0 ? 'tint0' : 'tint1' },
+    text: members.join(' '),
+  }))
+  const changes = data.members.states.map(({ node, text, fromUs, toUs }) => ({
+    ...{ fromUs: fromUs + 1, toUs, kind: 'info' },
+    text: `${node}: ${text}`,
+  }))
   return (
     <div class="lanes">
       <div class="ends">
@@ -199,6 +207,8 @@ function Lanes({ data, ops, view, anomalous, selected }: LanesProps) {
       </div>
       <Group name="faults" bars={faults} view={view} />
       <Group name="nodes" bars={states} view={view} />
+      <Group name="members" bars={members} view={view} />
+      <Group name="changes" bars={changes} view={view} />
       <Group name="versions" bars={versions} view={view} />
       <div class="ops">
         {groups.map(([name, own]) => (

@@ -28,7 +28,9 @@ export function Moment({ data }: { data: PageData }) {
           </thead>
           <tbody>
             {data.nodes.map((node) => {
-              const states = data.states.filter((of) => of.node === node && of.fromUs <= timeUs && of.toUs > timeUs)
+              const states = [...data.members.states, ...data.states].filter(
+                (of) => of.node === node && of.fromUs <= timeUs && of.toUs > timeUs,
+              )
               const version = data.versions.findLast((of) => of.node === node && of.fromUs <= timeUs)?.version
               const events = data.events.filter((event) => event.node === node && event.timeUs <= timeUs)
               return (

@@ -11,6 +11,7 @@ import type { LoadedRun } from '../store/run.ts'
 import { leaderships } from '../store/statistics.ts'
 import { type NodeEvent, nodeEvents, type State, statesOf } from './lane-states.ts'
 import { type NodeLog, readLogs } from './logs.ts'
+import { type MemberHistory, memberHistory } from './members.ts'
 import { type VersionPeriod, versionPeriods } from './versions.ts'
 
 /** Times are µs on the history's clock. */
@@ -23,6 +24,7 @@ export interface PageData {
   readonly core: readonly number[]
   readonly bands: readonly Band[]
   readonly states: readonly State[]
+  readonly members: MemberHistory
   readonly versions: readonly VersionPeriod[]
   readonly events: readonly NodeEvent[]
   readonly logs: readonly NodeLog[]
@@ -77,6 +79,7 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
     core: shown.filter(isInCore).map(({ invocation }) => invocation.index),
     bands: bandsOf(run.evidence, endUs),
     states: statesOf(events, leaderships(events, endUs), endUs),
+    members: memberHistory(events, endUs),
     versions: versionPeriods(events, endUs),
     events: nodeEvents(events).slice(0, eventsAtMost),
     logs: readLogs(run, broke.timeUs),

@@ -10,6 +10,7 @@ import type { Outcome } from '../store/outcome.ts'
 import { type Leadership, leaderships } from '../store/statistics.ts'
 import { count, duration, moment } from './figures.ts'
 import { statesOf } from './lane-states.ts'
+import { lastChanges } from './members.ts'
 import { versionsAt } from './versions.ts'
 
 export interface Situation {
@@ -42,6 +43,8 @@ interface Answer {
 
 /** Only events within this time before or after an answer are related to it. */
 export const nearUs = 1_000_000
+/** A wrong change of members shows only after the next election. */
+const changeNearUs = 5_000_000
 /** Released systems are asked every 200 ms who leads, so the end of a leadership is recorded late. */
 const pollUs = 250_000
 
@@ -68,6 +71,7 @@ export function whyOf(situation: Situation): Explanation {
   const sentences = [
     ...(isAboutLevel ? [`The isolation level was set to '${isolation}'`] : []),
     ...known.map(({ text }) => text),
+    ...(isAboutLevel ? [] : changeOfMembers(first?.answer ?? answers.at(-1), events)),
     ...nearestOwnFault(first?.answer ?? answers.at(-1), faults, lastUs),
     ...versionsAt(events, lastUs, 'the anomaly showed'),
     ...(isBroken ? [`What broke first inside, at ${moment(invariant.timeUs)}: ${invariant.sentence}`] : []),
@@ -190,7 +194,10 @@ function cutOff(
   timeUs: number,
   events: readonly SystemEvent[],
 ): { readonly from: string; readonly sinceUs: number } | undefined {
-  const nodes = startedNodes(events)
+  const outside = lastChanges(events, timeUs).flatMap((change) =>
+    change.isOutside && change.node !== node ? change.node : [],
+  )
+  const nodes = new Set([...startedNodes(events)].filter((each) => !outside.includes(each)))
   const cuts = new Map<string, number>()
   for (const event of events) {
     if (event.timeUs > timeUs || (event.type !== 'link-cut' && event.type !== 'link-healed')) continue
@@ -255,6 +262,18 @@ function afterWrite(event: SystemEvent, node: string, events: readonly SystemEve
   const lostBytes = (areAll ? together : [event]).reduce((sum, dead) => sum + (dead.lostBytes ?? 0), 0)
   const lost = lostBytes === 0 ? '' : ` and lost ${count(lostBytes)} unsynced bytes`
   return `${areAll ? 'all nodes' : 'it'} died (${how})${lost}`
+}
+
+/** The removal of the answering node, or else its own last change or that of any node shortly before the answer. */
+function changeOfMembers(answer: Answer | undefined, events: readonly SystemEvent[]): string[] {
+  if (answer === undefined) return []
+  const changes = lastChanges(events, answer.timeUs)
+  const recent = changes.filter(({ timeUs }) => answer.timeUs - timeUs <= changeNearUs)
+  const change =
+    changes.find(({ node, isOutside }) => node === answer.node && isOutside) ??
+    recent.find(({ node }) => node === answer.node) ??
+    recent.at(-1)
+  return change === undefined ? [] : [`${change.text} ${duration(answer.timeUs - change.timeUs)} earlier`]
 }
 
 /** No event shows what a fault of the user did to the nodes, so the one nearest to the answer is named with its evidence. */

@@ -1,4 +1,5 @@
 /** Chooses the messages between nodes that a failing run stores: those near the moment when it went wrong. */
+import { crashesIn } from '../../cluster/crashes.ts'
 import type { NodeMessage, SystemEvent } from '../../cluster/system.ts'
 import type { Outcome } from './outcome.ts'
 
@@ -31,8 +32,8 @@ const afterWeight = 4
 export function failureOf(outcome: Outcome | undefined, events: readonly SystemEvent[], endUs: number): Failure {
   const answers = (outcome?.anomaly?.core ?? []).map(({ callUs, returnUs = callUs }) => returnUs)
   if (answers.length > 0) return { timeUs: Math.max(...answers), what: 'the last answer of the anomaly arrived' }
-  const death = events.find((event) => event.type === 'node-dead' && !event.wanted)
-  if (outcome?.outcome === 'node-crash' && death?.type === 'node-dead')
+  const death = crashesIn(events)[0] ?? crashesIn(events, { mayExitIfRemoved: false })[0]
+  if (outcome?.outcome === 'node-crash' && death !== undefined)
     return { timeUs: death.timeUs, what: `${death.node} died` }
   return { timeUs: endUs, what: 'the run ended' }
 }
