@@ -109,8 +109,16 @@ test('a node that ignores the signal is killed after the limit, and a note says 
 })
 
 test.each<[string, PlannedFault, string[]]>([
-  ['a kill during the shutdown kills the node', planned('kill', 1100, 50), ['n1 SIGKILL', ...back]],
-  ['a power cut during the shutdown kills the node', planned('power', 1100, 50), ['n1 power cut', ...back]],
+  [
+    'a shutdown that a kill cuts short is repeated',
+    planned('kill', 1100, 50),
+    ['n1 SIGKILL', ...back, exited, ...back],
+  ],
+  [
+    'a shutdown that a power cut cuts short is repeated',
+    planned('power', 1100, 50),
+    ['n1 power cut', ...back, exited, ...back],
+  ],
   ['a dead node is restarted when it is back', planned('kill', 900, 3000), ['n1 SIGKILL', ...back, exited, ...back]],
   [
     'a frozen node continues in order to shut down',

@@ -15,9 +15,8 @@ export const restart = defineFault({
   targets: ['leader', 'leader', 'one', 'all'],
   timeoutMs,
   async begin(context) {
-    const { node, nodes, ready, stop } = context
-    // A single node stays down until the fault ends.
-    if (nodes.length === 1) return (await ready(node)) && stop(node)
+    const { nodes } = context
+    if (nodes.length === 1) return stopOne(context)
     const done = await roll(context, { nodes, pauseMs: [200, 1000] })
     return evidenceOf('restarted', done, nodes)
   },
@@ -42,6 +41,16 @@ export const upgrade = defineFault({
     return evidenceOf('upgraded', await roll(context, { nodes, pauseMs: [1000, 3000], whileDown }), nodes)
   },
 })
+
+/** The node stays down until the fault ends. If another fault cuts the shutdown short, it is repeated. */
+async function stopOne({ node, ready, release, stop }: FaultContext): Promise<Evidence> {
+  while (await ready(node)) {
+    const evidence = await stop(node)
+    if (evidence) return evidence
+    release()
+  }
+  return false
+}
 
 interface Roll {
   readonly nodes: readonly DefinedNode[]

@@ -1,7 +1,9 @@
 /** Tries one fault on a system that has no clients and no other faults, for `check-system`. */
+
 import type { Clock } from '../cluster/env.ts'
 import type { Fault } from '../cluster/fault.ts'
 import type { System } from '../cluster/system.ts'
+import { upgrade } from './restart-faults.ts'
 import { Schedule } from './schedule.ts'
 
 const forMs = 1_000
@@ -9,7 +11,8 @@ const pollUs = 20_000
 
 /** Begins the fault at its first target, and ends it. Says whether it took effect, and with which evidence or error. */
 export async function tryFault(fault: Fault, system: System, clock: Clock): Promise<{ works: boolean; text: string }> {
-  const [pick = 'one'] = Object.keys(fault.picks)
+  // The trial is too short for a rolling upgrade of all nodes.
+  const [pick = 'one'] = fault === upgrade ? ['one'] : Object.keys(fault.picks)
   const mistakes: string[] = []
   const schedule = new Schedule({
     ...{ system, clock, startUs: clock.monotonicUs(), known: { [fault.name]: fault } },
