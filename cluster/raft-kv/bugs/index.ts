@@ -4,6 +4,7 @@
  */
 import type { KnownBug } from '../../settings.ts'
 import { type Rules, rules } from '../raft/rules.ts'
+import { membershipBugs } from './membership.ts'
 import type { Steps } from './steps.ts'
 
 export interface Bug extends KnownBug {
@@ -324,4 +325,6 @@ export const bugs: Readonly<Record<string, Bug>> = {
     rules: { committedAtStart: (_snapshotIndex, lastIndex) => lastIndex },
     reproduction: { faults: ['partition:isolate-leader', 'kill:leader'], nodes: 3, options: plain },
   },
+
+  ...membershipBugs,
 }
