@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { checkCluster, clusterTemplate } from '../../cluster/already-running/definition.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
-import { faults as controlFaults, restartFaults } from '../../nemesis/registry.ts'
+import { builtInFaults as faults } from '../../nemesis/registry.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { files } from '../../results/store/run.ts'
 import { workloads } from '../../workloads/index.ts'
@@ -21,8 +21,6 @@ function page(name: string): string {
 }
 
 const fileNames = Object.fromEntries(Object.values(files).map((name) => [name, name]))
-
-const faults = { ...controlFaults, ...restartFaults }
 
 test.each([
   ['faults-and-workloads.md', { systems, workloads, faults, models, objects }],

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { MemberState } from '../../cluster/members.ts'
 import type { SystemEvent } from '../../cluster/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { ShownOperation } from '../store/operations.ts'
@@ -151,6 +152,18 @@ test.each<[string, Partial<Situation>, string]>([
   ['an invariant broke afterwards, so it explains nothing', { invariant: { ...invariant, timeUs: 11e6 } }, ''],
   ['no fault had begun', { faults: [fault('kill', 'n1', 11, 12)] }, 'No fault had begun yet.'],
   ['nothing is known', {}, ''],
+  ['a removed node answers', { events: member('n1', 'removed', 8.8) }, 'n1 had been removed 1.2 s earlier.'],
+  [
+    'a node that was removed long ago answers',
+    { events: [...member('n1', 'removed', 2), ...member('n2', 'leaving', 9)] },
+    'n1 had been removed 8 s earlier.',
+  ],
+  [
+    'a removal is open',
+    { events: member('n3', 'leaving', 9.5) },
+    'The removal of n3 had been requested 500 ms earlier.',
+  ],
+  ['a removal was refused', { events: [...member('n3', 'leaving', 9), ...member('n3', 'member', 9.1)] }, ''],
   ['no operation was answered', { operations: [{ process: 1, f: 'read', text: '', callUs: 1 }], faults: [] }, ''],
 ])('%s', (_title, { events = [], ...situation }, sentence) => {
   const { why = '' } = whyOf({ operations: [read], faults: [before], ...situation, events: [...started, ...events] })
@@ -175,6 +188,10 @@ function op(f: string, node: string, atS: number): ShownOperation {
 
 function role(node: string, term: number, atS: number, role: 'leader' | 'follower' = 'leader'): SystemEvent[] {
   return [{ timeUs: atS * 1e6, type: 'trace', node, event: { type: 'role', role, term } }]
+}
+
+function member(node: string, state: MemberState, atS: number): SystemEvent[] {
+  return [{ timeUs: atS * 1e6, type: 'member', node, state, why: '' }]
 }
 
 function death(node: string, atS: number, lostBytes = 0): SystemEvent[] {
