@@ -54,8 +54,11 @@ export function resultOf(output: Json | undefined): Json | undefined {
   return 'swapped' in output ? output.swapped : 'value' in output ? output.value : undefined
 }
 
-/** `ok`: the op took effect. `fail`: it certainly did not. `info`: it may or may not have. */
+/**
+ * `ok`: the op took effect. `fail`: it certainly did not. `info`: it may or may not have. `node` is present if a retry
+ * succeeded at another node than the one that was asked.
+ */
 export type Reply =
-  | { readonly type: 'ok'; readonly output: Output }
+  | { readonly type: 'ok'; readonly output: Output; readonly node?: NodeId }
   | { readonly type: 'fail'; readonly error: string; readonly leader?: NodeId }
   | { readonly type: 'info'; readonly error: string }

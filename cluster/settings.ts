@@ -58,6 +58,8 @@ export interface KnownBug {
   readonly summary: string
   /** Makes the bug visible: the defaults of every run with it. Options that would hide it are switched off. */
   readonly reproduction: RunSettings
+  /** It needs clients that retry, in sessions that expire after this many log entries. */
+  readonly sessionTtl?: number
 }
 
 /** Eleven days in ms. Larger values are almost certainly typing mistakes. */

@@ -1,5 +1,6 @@
 /** A kind of system under test: its options, and how its nodes are created. */
 
+import type { SessionSettings } from './clients/session-client.ts'
 import type { Clock } from './env.ts'
 import type { Fault } from './fault.ts'
 import type { OptionSpec, RunSettings, Variations } from './settings.ts'
@@ -18,6 +19,8 @@ export interface RealSetup {
   readonly workload: WorkloadSpec
   /** The kinds of the planned faults. Foreign programs must be started differently if faults change their clocks. */
   readonly faults?: readonly string[]
+  /** Present if the clients use sessions and retry. */
+  readonly sessions?: SessionSettings | undefined
 }
 
 /**
@@ -63,6 +66,8 @@ export interface SystemKind {
   readonly definesUpgrade?: boolean
   /** Its clients may repeat a request by themselves. Default: false. */
   readonly retries?: boolean
+  /** Its clients can retry in the sessions of our own store. Default: false. */
+  readonly hasSessions?: boolean
   /** The settings of its runs, where they differ from those of other systems. */
   readonly defaults?: RunSettings
   /** What campaigns vary, beyond what the defaults leave open. */

@@ -84,6 +84,7 @@ const plan = object({
   clients: wholeAbove0,
   durationMs: v.pipe(above0, withinWeek),
   opTimeoutMs: v.pipe(above0, withinWeek),
+  sessionTtl: v.optional(v.pipe(wholeAbove0, within32Bits)),
   recoveryMs: v.pipe(above0, withinWeek),
   faults: v.array(fault),
   scenarios: v.optional(

@@ -3,6 +3,7 @@
  * processes or in simulation.
  */
 
+import type { SessionSettings } from '../cluster/clients/session-client.ts'
 import type { ResolvedTarget, Target } from '../cluster/fault-target.ts'
 import type { NodeId } from '../cluster/system.ts'
 import type { Scenarios } from './scenario.ts'
@@ -65,6 +66,8 @@ export interface Plan {
   readonly durationMs: number
   /** An op without an answer after this time is indeterminate. */
   readonly opTimeoutMs: number
+  /** The clients retry in sessions, which expire after this many log entries. Default: they send each op once. */
+  readonly sessionTtl?: number
   /** A system that has not recovered this long after the last heal counts as stuck. */
   readonly recoveryMs: number
   /** The faults that begin at fixed times or events. */
@@ -88,6 +91,10 @@ export interface Plan {
 export function faultsOf({ faults, scenarios }: Plan): readonly Pick<PlannedFault, 'fault' | 'target'>[] {
   const steps = (scenarios?.list ?? []).flatMap((scenario) => scenario.steps)
   return [...faults, ...steps.filter((step) => step.step === 'begin')]
+}
+
+export function sessionsOf({ opTimeoutMs, sessionTtl }: Plan): SessionSettings | undefined {
+  return sessionTtl === undefined ? undefined : { ttl: sessionTtl, opTimeoutMs }
 }
 
 export function nodeNames({ names, nodes }: Pick<Plan['system'], 'names' | 'nodes'>): readonly NodeId[] {

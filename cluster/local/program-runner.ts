@@ -3,6 +3,7 @@
 import { dirname, join } from 'node:path'
 import type { Agent } from 'undici'
 import { http } from '../clients/http.ts'
+import { type ApiConnection, SessionClient, type SessionSettings } from '../clients/session-client.ts'
 import type { DefinedNode } from '../defined-node.ts'
 import type { Unreachable } from '../env.ts'
 import { undici } from '../lazy-packages.ts'
@@ -10,6 +11,7 @@ import { MemberApi } from '../member-api.ts'
 import { freePorts } from '../network/free-ports.ts'
 import type { NodePorts } from '../network/links.ts'
 import { startChild } from '../processes/children.ts'
+import { realClock } from '../processes/clock.ts'
 import { traceSuffix } from '../program.ts'
 import { type ApiAnswer, type ApiRequest, fromApi, parseStatus, toApi } from '../program-api.ts'
 import { seededRandom } from '../random.ts'
@@ -36,6 +38,8 @@ export interface ProgramRunnerOptions {
   readonly childEntry: string
   /** The ports `client` and `peer` at which each node listens. */
   readonly ports: NodePorts
+  /** Present if the clients use sessions and retry. */
+  readonly sessions?: SessionSettings | undefined
 }
 
 const host = '127.0.0.1'
@@ -121,15 +125,27 @@ export class ProgramRunner implements NodeRunner {
   }
 
   connect(node: NodeId): Connection {
+    const { sessions } = this.#options
+    const open = (to: NodeId): ApiConnection => this.#connectApi(to)
+    if (sessions) return new SessionClient({ ...sessions, node, nodes: this.#site.nodes, clock: realClock(), open })
+    const { send, close } = open(node)
+    return {
+      call: (request, timeoutMs, done) =>
+        send(toApi(request), timeoutMs, (end) =>
+          done('lost' in end ? replyToUnreachable(end.lost) : fromApi(request, end)),
+        ),
+      close,
+    }
+  }
+
+  #connectApi(node: NodeId): ApiConnection {
     const closing = new AbortController()
     return {
-      call: (request, timeoutMs, done) => {
-        if (closing.signal.aborted) return void setImmediate(done, replyToUnreachable('refused'))
+      send: (request, timeoutMs, done) => {
+        if (closing.signal.aborted) return void setImmediate(() => done({ lost: 'refused' }))
         // A time-out also closes the connection: the next op must not get a late answer.
         const signal = AbortSignal.any([closing.signal, AbortSignal.timeout(timeoutMs)])
-        void this.#send(node, toApi(request), signal).then((answer) => {
-          done(typeof answer === 'string' ? replyToUnreachable(answer) : fromApi(request, answer))
-        })
+        void this.#send(node, request, signal).then((end) => done(typeof end === 'string' ? { lost: end } : end))
       },
       close: () => closing.abort(),
     }

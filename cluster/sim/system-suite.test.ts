@@ -14,7 +14,7 @@ systemSuite('simulated', (options) => {
     run,
     get: (node, path) =>
       new Promise((resolve, reject) => {
-        const connection = system.connect(node)
+        const connection = system.connectApi(node)
         connection.send({ method: 'GET', path, body: undefined }, 3000, (end) => {
           connection.close()
           if ('lost' in end) reject(new Error(end.lost))

@@ -1,5 +1,6 @@
 /** A whole system in one process, on virtual time. It behaves like one of real processes. */
 
+import { SessionClient, type SessionSettings } from '../clients/session-client.ts'
 import type { Cancel } from '../env.ts'
 import { type EventWithoutTime, SystemEvents } from '../events.ts'
 import { MemberApi } from '../member-api.ts'
@@ -11,6 +12,7 @@ import type { Message } from '../raft-kv/raft/message.ts'
 import type { Random } from '../random.ts'
 import {
   type AuditResult,
+  type Connection,
   type Controls,
   clientLinks,
   type Endpoint,
@@ -45,6 +47,8 @@ export interface SimSystemOptions {
   readonly crashPoints?: CrashPointOptions
   /** Whether messages are copied as text, as in a real network, instead of being shared objects. */
   readonly encodesMessages?: boolean
+  /** Present if the clients use sessions and retry. */
+  readonly sessions?: SessionSettings | undefined
 }
 
 export class SimSystem implements System {
@@ -65,6 +69,7 @@ export class SimSystem implements System {
   #isStopped = false
   #restartRandom: Random
   #encodesMessages: boolean
+  #sessions: SessionSettings | undefined
   #onMessage: ((delivery: Delivery) => void) | undefined
 
   constructor(setup: SimSystemOptions) {
@@ -74,6 +79,7 @@ export class SimSystem implements System {
     this.#events = new SystemEvents(scheduler)
     this.#onMessage = setup.onMessage
     this.#encodesMessages = setup.encodesMessages ?? false
+    this.#sessions = setup.sessions
     this.#restartRandom = random.fork('restarts')
     const addresses = Object.fromEntries(nodes.map((node) => [node, `sim://${node}`]))
     const context: NodeContext = {
@@ -141,7 +147,14 @@ export class SimSystem implements System {
     this.#scheduler.after(0, done)
   }
 
-  connect(node: NodeId): SimConnection {
+  connect(node: NodeId): Connection {
+    if (!this.#sessions) return this.connectApi(node)
+    const open = (to: NodeId): SimConnection => this.connectApi(to)
+    return new SessionClient({ ...this.#sessions, node, nodes: this.nodes, clock: this.#scheduler, open })
+  }
+
+  /** A connection that sends each request once, to any path of the API. */
+  connectApi(node: NodeId): SimConnection {
     const target = this.#nodes.get(node)
     const request = this.#link('clients', node)
     const answer = this.#link(node, 'clients')
@@ -170,7 +183,7 @@ export class SimSystem implements System {
   }
 
   status(node: NodeId, timeoutMs: number, done: (status: NodeStatus | undefined) => void): void {
-    const connection = this.connect(node)
+    const connection = this.connectApi(node)
     connection.send({ method: 'GET', path: '/status', body: undefined }, timeoutMs, (answer) => {
       connection.close()
       done(answer && 'status' in answer ? parseStatus(node, answer) : undefined)

@@ -8,6 +8,7 @@ import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/def
 import type { NodePlace } from '../local/host.ts'
 import type { SystemKind } from '../system-kind.ts'
 import { externalSystem } from '../third-party/external-system.ts'
+import { withRetries } from './raft-kv-retries.ts'
 
 const entry = fileURLToPath(new URL('../raft-kv/node/standalone.ts', import.meta.url))
 
@@ -36,7 +37,12 @@ const definition = defineSystem({
   },
 })
 
-export const raftKvBlindSystem: SystemKind = { ...externalSystem(definition), blackBoxOf: 'raft-kv' }
+export const raftKvBlindSystem: SystemKind = {
+  ...externalSystem(definition),
+  blackBoxOf: 'raft-kv',
+  hasSessions: true,
+  real: (setup) => externalSystem(setup.sessions ? withRetries(definition, setup.sessions) : definition).real(setup),
+}
 
 function memberIdOf({ generation, id }: Pick<DefinedNode, 'generation' | 'id'>): string {
   return `${id}.${generation}`

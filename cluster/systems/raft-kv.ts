@@ -24,6 +24,7 @@ export const raftKvSystem = builtInSystem('raft-kv', 'peers', {
   supportsBugs: true,
   hasMembers: true,
   movesLeader: true,
+  hasSessions: true,
   // Shorter time-outs, as in simulation, would only replace leaders all the time on a busy machine.
   vary: {
     nodes: [3, 3, 5],

@@ -8,6 +8,7 @@ import { isFields } from '../../results/store/fields.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { defaults, drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
 import { systemNamed } from '../plan/parts.ts'
+import { withDrawnSessions } from '../plan/sessions.ts'
 import { drawSimPlan, longestTimeoutMs, planOf, type SimPlanOptions } from '../plan/vary-plan.ts'
 import { repeatCommand, repeatSimulated } from '../run/environment.ts'
 
@@ -55,7 +56,8 @@ export function simulatedRuns(
     planned(id) {
       const seed = id.slice('seed '.length)
       const workload = workloads[Number(seed) % workloads.length]
-      const asked = { ...options, ...(workload && { workload }) }
+      const named = { ...options, ...(workload && { workload }) }
+      const asked = options.isSwarm ? withDrawnSessions(named, seed) : named
       const plan = drawSimPlan(asked, seed)
       return { id, mode: 'sim', group: asWord(plan.workload.name), plan, repeat: repeatSimulated(asked, seed) }
     },
@@ -134,7 +136,7 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
       const faults = faultSets[index % faultSets.length]
       const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
       const named = { ...(faults ? { faults } : { hasRestarts: true }), ...(workload && { workload }) }
-      const open = { ...common, ...named, seed, isVaried: true, hasScenarios: true }
+      const open = withDrawnSessions({ ...common, ...named, seed, isVaried: true, hasScenarios: true }, seed)
       const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
       const plan = planOf(asked)
       return { id, mode: 'real', group: asWord(plan.workload.name), plan, repeat: repeatCommand(asked) }

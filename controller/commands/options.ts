@@ -21,6 +21,7 @@ export interface SetupOptions {
   readonly set: Readonly<Record<string, unknown>>
   readonly with: Readonly<Record<string, unknown>>
   readonly opTimeout?: number
+  readonly sessions?: number
   readonly recovery?: number
   readonly scenarios?: boolean
   readonly changes?: boolean
@@ -60,6 +61,11 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
       '--op-timeout <ms>',
       `an op without an answer after this time is indeterminate ${usually(`${defaults.opTimeoutMs}, or that of the system`)}`,
       above0(longestMs),
+    )
+    .option(
+      '--sessions <ttl>',
+      'for raft-kv: clients retry, in sessions that expire after this many log entries; 0 for no retries (default: 0, or that of the bug; drawn if many seeds draw their settings)',
+      whole(0, 2 ** 32),
     )
     .option(
       '--recovery <ms>',
@@ -199,6 +205,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.faultLength === undefined ? {} : { faultLengthMs: Math.ceil(options.faultLength * 1000) }),
     ...(options.calm === undefined ? {} : { calmMs: Math.ceil(options.calm * 1000) }),
     ...(options.opTimeout === undefined ? {} : { opTimeoutMs: options.opTimeout }),
+    ...(options.sessions === undefined ? {} : { sessionTtl: options.sessions }),
     ...(options.recovery === undefined ? {} : { recoveryMs: options.recovery }),
     ...(options.scenarios && { hasScenarios: true }),
     ...(options.restarts && { hasRestarts: true }),
@@ -210,7 +217,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
 /** All settings that a plan contains. They cannot be combined with `--plan`. */
 export const settings = [
   ...['seed', 'system', 'bug', 'nodes', 'workload', 'faults', 'clients', 'time', 'faultLength', 'calm'],
-  ...['set', 'with', 'opTimeout', 'recovery', 'scenarios', 'vary', 'restarts', 'changes'],
+  ...['set', 'with', 'opTimeout', 'sessions', 'recovery', 'scenarios', 'vary', 'restarts', 'changes'],
 ]
 
 const longestHours = 1e9

@@ -82,7 +82,8 @@ async function zoo(names: readonly string[], options: ZooOptions): Promise<numbe
   const table = [tableRow(columns), tableRow(columns.map(() => '---'))]
   let exitCode = 0
   for (const name of names) {
-    const seeds = simulatedRuns({ isSwarm: true, ...withBug(name) }, options.firstSeed, options.simulated)
+    const sessionTtl = name === noBug ? 0 : (lookUp<KnownBug>('bug', bugs, name).sessionTtl ?? 0)
+    const seeds = simulatedRuns({ isSwarm: true, ...withBug(name), sessionTtl }, options.firstSeed, options.simulated)
     const simulated = await outcomesOf(name, seeds, options.root, signal)
     const real = await outcomesOf(name, runsWith(name, options), options.root, signal)
     if (signal.aborted) {

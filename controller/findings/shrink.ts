@@ -102,6 +102,7 @@ const passes: readonly Pass[] = [
   fewerSteps,
   startingEarlier,
   withoutExtras,
+  ({ sessionTtl, ...plan }) => (sessionTtl === undefined ? [] : [plan]),
   // Scenarios count their nodes, so fewer nodes would change their meaning.
   (plan) =>
     below(plan.scenarios ? 0 : plan.system.nodes, [3, 4, 5]).map((nodes) => ({

@@ -43,6 +43,8 @@ export interface PlanOptions {
   readonly calmMs?: number
   readonly opTimeoutMs?: number
   readonly recoveryMs?: number
+  /** The clients retry in sessions, which expire after this many log entries; 0 for none. Default: 0, or that of the bug. */
+  readonly sessionTtl?: number
   readonly systemOptions?: Readonly<Record<string, unknown>>
   readonly workloadOptions?: Readonly<Record<string, unknown>>
   /** Whether the faults are scenarios, which react to the system. Default: false, and they have fixed times. */
@@ -106,6 +108,14 @@ export function drawPlan(options: PlanOptions): Plan {
       given: `--clients ${clients}`,
       expected: `at most ${maxClients} clients`,
       type: `--clients ${defaults.clients}`,
+    })
+  }
+  const sessionTtl = options.sessionTtl ?? bug?.sessionTtl ?? 0
+  if (sessionTtl > 0 && !system.hasSessions) {
+    throw new UsageError({
+      given: `--sessions ${sessionTtl} with --system ${systemName}`,
+      expected: 'a system with client sessions: raft-kv or raft-kv-blind',
+      type: 'the command without --sessions',
     })
   }
   const usual = usualWorkloads(system)
@@ -184,6 +194,7 @@ export function drawPlan(options: PlanOptions): Plan {
     clients,
     durationMs,
     opTimeoutMs: options.opTimeoutMs ?? reproduction?.opTimeoutMs ?? defaults.opTimeoutMs,
+    ...(sessionTtl > 0 && { sessionTtl }),
     recoveryMs: options.recoveryMs ?? reproduction?.recoveryMs ?? defaults.recoveryMs,
     ...(options.hasScenarios && faultNames.length > 0
       ? { faults: [], scenarios: drawScenarios({ ...drawn, faults: supportedFaults, slowShare: 0.3 }) }

@@ -80,6 +80,7 @@ function withKnownNames(plan: Plan, inline: Inline): Plan {
     workload: plan.workload.name,
     workloadOptions: plan.workload.options,
     clients: plan.clients,
+    sessionTtl: plan.sessionTtl ?? 0,
     faults: [],
     inline,
   })

@@ -3,6 +3,7 @@
  * and the faults.
  */
 
+import { attemptsPerTimeout } from '../../cluster/clients/session-client.ts'
 import { type Random, seededRandom } from '../../cluster/random.ts'
 import type { KnownBug, RunSettings, Variations } from '../../cluster/settings.ts'
 import type { SystemKind, UnsupportedFaults } from '../../cluster/system-kind.ts'
@@ -72,7 +73,8 @@ function drawBug(names: string | undefined, seed: string): { readonly bug?: stri
 }
 
 function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
-  const reproduction = given.bug === undefined ? undefined : lookUp<KnownBug>('bug', bugs, given.bug).reproduction
+  const bug = given.bug === undefined ? undefined : lookUp<KnownBug>('bug', bugs, given.bug)
+  const reproduction = bug?.reproduction
   // Simulated runs are cheap, so with a bug only the options of the nodes are fixed.
   const isSimulation = given.isSimulated === true && kind.simulatedLinks !== undefined
   const named: RunSettings = isSimulation ? {} : (reproduction ?? kind.defaults ?? {})
@@ -91,9 +93,13 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   const isSizeOpen = !isSimulation && vary.nodes === undefined && named.nodes === undefined
   const sized = changesMembers ? withRoomForChanges(ranges, isSizeOpen && kind.nodes.max >= 5) : ranges
   const drawn = drawSettings(pick, withGiven(withNamedNodes(sized, chosen), given))
+  // With sessions, the drawn timeout is that of an op's first attempt.
+  const hasRetries = (given.sessionTtl ?? bug?.sessionTtl ?? 0) > 0
+  const isDrawn = (given.opTimeoutMs ?? named.opTimeoutMs) === undefined
   const plan = drawPlan({
     ...given,
     ...drawn,
+    ...(hasRetries && isDrawn && { opTimeoutMs: drawn.opTimeoutMs * attemptsPerTimeout }),
     systemOptions: { ...drawn.systemOptions, ...reproduction?.options, ...given.systemOptions },
     workloadOptions: { ...drawn.workloadOptions, ...given.workloadOptions },
     faults: [],

@@ -107,6 +107,7 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   add('--fault-length', options.faultLengthMs === undefined ? undefined : options.faultLengthMs / 1000)
   add('--calm', options.calmMs === undefined ? undefined : options.calmMs / 1000)
   add('--op-timeout', options.opTimeoutMs)
+  add('--sessions', options.sessionTtl)
   add('--recovery', options.recoveryMs)
   for (const [name, value] of Object.entries(storedOptions(options.systemOptions ?? {})))
     add('--set', `${name}=${value}`)

@@ -10,7 +10,7 @@ import { storedOptions } from '../../cluster/secrets.ts'
 import { changedOptions } from '../../cluster/settings.ts'
 import type { System } from '../../cluster/system.ts'
 import type { SystemKind } from '../../cluster/system-kind.ts'
-import { faultsOf, nodeNames, type Plan } from '../../nemesis/plan.ts'
+import { faultsOf, nodeNames, type Plan, sessionsOf } from '../../nemesis/plan.ts'
 import { count } from '../../results/report/figures.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { cleanAfterDeath, cleanDirectory, cleanRun } from '../../results/store/clean.ts'
@@ -114,6 +114,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     seed: plan.seed,
     workload,
     faults: faultsOf(plan).map(({ fault }) => fault),
+    sessions: sessionsOf(plan),
   })
   const dismissCleaner = cleanAfterDeath(stored.dir)
   let stopped: Promise<readonly string[]> | undefined

@@ -10,7 +10,7 @@ import { Scheduler } from '../../cluster/sim/scheduler.ts'
 import { SimSystem } from '../../cluster/sim/system.ts'
 import type { System, SystemEvent } from '../../cluster/system.ts'
 import { lookUp } from '../../cluster/usage.ts'
-import type { Plan } from '../../nemesis/plan.ts'
+import { type Plan, sessionsOf } from '../../nemesis/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { watchedModel } from '../judge/decide.ts'
 import { judge } from '../judge/judge.ts'
@@ -68,6 +68,7 @@ export function runSimulated(plan: Plan, options: SimulateOptions = {}): Simulat
     options: { ...(systemOptions.bug === '' ? {} : systemOptions), ...(bug === undefined ? {} : { bug }) },
     scheduler,
     random,
+    sessions: sessionsOf(plan),
     ...(encodesMessages === undefined ? {} : { encodesMessages }),
     ...(crashPoints === undefined
       ? {}

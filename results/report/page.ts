@@ -174,11 +174,12 @@ function runPanel(run: LoadedRun): Html {
     options
       .filter((option) => option.isChanged === isChanged)
       .map(({ text }) => html`<code class="option">${text}</code> `)
+  const retries = plan.sessionTtl ? `; they retry, in sessions that expire after ${plan.sessionTtl} log entries` : ''
   const facts: [string, string | Html][] = [
     ...factsOf(run),
     [
       'clients',
-      `${plan.clients}, for ${duration(plan.durationMs * 1000)}, ${mode === 'sim' ? 'in simulation' : 'on real processes'}`,
+      `${plan.clients}, for ${duration(plan.durationMs * 1000)}, ${mode === 'sim' ? 'in simulation' : 'on real processes'}${retries}`,
     ],
     [
       'options',

@@ -45,6 +45,7 @@ export class ClientView {
   /** Learns from an answer. Returns how many microseconds the client must wait before its next op. */
   learn(node: NodeId, reply: Reply): number {
     if (reply.type === 'ok') {
+      if (reply.node !== undefined) this.#leader = Math.max(0, this.#nodes.indexOf(reply.node))
       this.#failures = 0
       this.#suspected = undefined
       return 0

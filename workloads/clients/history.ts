@@ -92,8 +92,9 @@ export class History {
   complete(client: number, reply: Reply): HistoryEvent {
     const invocation = this.#open[client]
     assert(invocation !== undefined, `client ${client} has no op open`)
+    const node = reply.type === 'ok' ? reply.node : undefined
     this.#open[client] = undefined
-    const event = this.#record(client, invocation, reply)
+    const event = this.#record(client, node === undefined ? invocation : { ...invocation, node }, reply)
     if (reply.type === 'info') this.#processes[client] = this.process(client) + this.#options.clients
     return event
   }

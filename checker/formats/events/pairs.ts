@@ -159,7 +159,9 @@ function checkArgument({ f, value: argument, index: begun }: HistoryEvent, { val
 function toOperation(invocation: HistoryEvent, completion: HistoryEvent | undefined): RecordedOperation {
   const isOk = completion?.type === 'ok'
   if (isOk) checkArgument(invocation, completion)
-  const { index: id, process, timeUs: call, client = completion?.client, node = completion?.node } = invocation
+  const { index: id, process, timeUs: call, client = completion?.client } = invocation
+  // The node of a retry that succeeded may differ from that of the first attempt.
+  const node = completion?.node ?? invocation.node
   const operation: Mutable<RecordedOperation> = {
     id,
     process,

@@ -317,6 +317,23 @@ export const bugs: Readonly<Record<string, Bug>> = {
   },
 
   /**
+   * A write in a session that has expired counts as new. A client that missed the response to its write, and retries after
+   * its session has expired, has the write applied twice.
+   */
+  'expired-session-accepted': {
+    summary: 'a write in an expired session counts as new, so a late retry is applied twice',
+    steps: { replaceSession: () => ({ ttl: 10, usedAt: 0 }) },
+    // The session must expire between two attempts of an op, and the op must last long enough for a failover.
+    reproduction: {
+      workload: 'append',
+      faults: ['kill:leader', 'pause:leader'],
+      nodes: 3,
+      opTimeoutMs: 2000,
+    },
+    sessionTtl: 10,
+  },
+
+  /**
    * A node that restarts treats its whole log as committed. Entries that never reached a majority are applied, and a
    * later leader has others in their place.
    */
