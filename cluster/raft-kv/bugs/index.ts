@@ -323,12 +323,13 @@ export const bugs: Readonly<Record<string, Bug>> = {
   'expired-session-accepted': {
     summary: 'a write in an expired session counts as new, so a late retry is applied twice',
     steps: { replaceSession: () => ({ ttl: 10, usedAt: 0 }) },
-    // The session must expire between two attempts of an op, and the op must last long enough for a failover.
+    // Slow links let a write commit after its attempt has timed out. Other writes then make its session expire.
     reproduction: {
       workload: 'append',
-      faults: ['kill:leader', 'pause:leader'],
+      faults: ['weather:crawling', 'kill:leader'],
       nodes: 3,
-      opTimeoutMs: 2000,
+      workloadOptions: { rate: 100 },
+      opTimeoutMs: 4000,
     },
     sessionTtl: 10,
   },

@@ -23,7 +23,14 @@ export function route({ method, path, body }: ApiRequest): Route {
   const operations = operationsByAction.get(action) ?? []
   if (area !== 'kv' || rawKey === undefined || rest.length > 0 || operations.length === 0) {
     const actions = Object.values(apiOperations).flatMap((operation) => operation.action ?? [])
-    const paths = ['/status', '/members', '/leader', '/kv/KEY', ...actions.map((each) => `/kv/KEY/${each}`)]
+    const paths = [
+      '/status',
+      '/members',
+      '/leader',
+      '/sessions',
+      '/kv/KEY',
+      ...actions.map((each) => `/kv/KEY/${each}`),
+    ]
     return refuse(404, 'path', `no such path: ${path}; there are ${paths.join(', ')}`)
   }
   const key = decodeKey(rawKey)

@@ -49,7 +49,7 @@ interface Wal {
 }
 
 /** The beginning of `[term, vote]` or `[index, term, kind, payload]`. */
-const walRecord = /^\[\d+,(null\]|"|\d+,"\w+",")/
+const walRecord = /^\[\d+,(null\]|"|\d+,"(noop|command|configuration)",")/
 
 export class SnapshotWriter {
   readonly #disk: Disk
