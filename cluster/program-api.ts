@@ -21,6 +21,14 @@ export interface ApiAnswer {
 /** Sends the answer to a request. */
 export type Answer = (answer: ApiAnswer) => void
 
+/** The settings of clients that retry in sessions. */
+export interface SessionSettings {
+  /** The number of log entries after which an idle session expires. */
+  readonly ttl: number
+  /** The timeout of a whole op in the plan. A first attempt gets a part of it. */
+  readonly opTimeoutMs: number
+}
+
 /** The type of a field that holds a transaction, as error messages name it. */
 export const partsType = 'list of ["r", KEY, null] and ["append", KEY, NUMBER]'
 

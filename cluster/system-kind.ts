@@ -1,8 +1,8 @@
 /** A kind of system under test: its options, and how its nodes are created. */
 
-import type { SessionSettings } from './clients/session-client.ts'
 import type { Clock } from './env.ts'
 import type { Fault } from './fault.ts'
+import type { SessionSettings } from './program-api.ts'
 import type { OptionSpec, RunSettings, Variations } from './settings.ts'
 import type { NodeId, System } from './system.ts'
 import type { WorkloadSpec } from './workload-spec.ts'

@@ -3,8 +3,8 @@
  * processes or in simulation.
  */
 
-import type { SessionSettings } from '../cluster/clients/session-client.ts'
 import type { ResolvedTarget, Target } from '../cluster/fault-target.ts'
+import type { SessionSettings } from '../cluster/program-api.ts'
 import type { NodeId } from '../cluster/system.ts'
 import type { Scenarios } from './scenario.ts'
 

@@ -4,15 +4,8 @@
  */
 import type { Clock, Unreachable } from '../env.ts'
 import type { NodeId, Reply, Request } from '../operation.ts'
-import { type ApiAnswer, type ApiRequest, fromApi, toApi } from '../program-api.ts'
+import { type ApiAnswer, type ApiRequest, fromApi, type SessionSettings, toApi } from '../program-api.ts'
 import { type Connection, replyToUnreachable } from '../system.ts'
-
-export interface SessionSettings {
-  /** The number of log entries after which an idle session expires. */
-  readonly ttl: number
-  /** The timeout of a whole op in the plan. A first attempt gets a part of it. */
-  readonly opTimeoutMs: number
-}
 
 /** A connection to the HTTP API of one node. `send` calls `done` exactly once and asynchronously, also after `close`. */
 export interface ApiConnection {

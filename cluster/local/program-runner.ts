@@ -3,7 +3,7 @@
 import { dirname, join } from 'node:path'
 import type { Agent } from 'undici'
 import { http } from '../clients/http.ts'
-import { type ApiConnection, SessionClient, type SessionSettings } from '../clients/session-client.ts'
+import { type ApiConnection, SessionClient } from '../clients/session-client.ts'
 import type { DefinedNode } from '../defined-node.ts'
 import type { Unreachable } from '../env.ts'
 import { undici } from '../lazy-packages.ts'
@@ -13,7 +13,7 @@ import type { NodePorts } from '../network/links.ts'
 import { startChild } from '../processes/children.ts'
 import { realClock } from '../processes/clock.ts'
 import { traceSuffix } from '../program.ts'
-import { type ApiAnswer, type ApiRequest, fromApi, parseStatus, toApi } from '../program-api.ts'
+import { type ApiAnswer, type ApiRequest, fromApi, parseStatus, type SessionSettings, toApi } from '../program-api.ts'
 import { seededRandom } from '../random.ts'
 import {
   type Connection,

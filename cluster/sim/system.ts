@@ -1,12 +1,12 @@
 /** A whole system in one process, on virtual time. It behaves like one of real processes. */
 
-import { SessionClient, type SessionSettings } from '../clients/session-client.ts'
+import { SessionClient } from '../clients/session-client.ts'
 import type { Cancel } from '../env.ts'
 import { type EventWithoutTime, SystemEvents } from '../events.ts'
 import { MemberApi } from '../member-api.ts'
 import type { MemberState } from '../members.ts'
 import type { NodeProgram } from '../program.ts'
-import { parseStatus } from '../program-api.ts'
+import { parseStatus, type SessionSettings } from '../program-api.ts'
 import { Audit } from '../raft-kv/audit/audit.ts'
 import type { Message } from '../raft-kv/raft/message.ts'
 import type { Random } from '../random.ts'

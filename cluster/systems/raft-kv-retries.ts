@@ -1,9 +1,11 @@
 /** Gives the definition of `raft-kv-blind` a client that retries in a session, as the library of a real store would. */
+
 import { type HttpClient, HttpError, http } from '../clients/http.ts'
-import { type ApiConnection, SessionClient, type SessionSettings } from '../clients/session-client.ts'
+import { type ApiConnection, SessionClient } from '../clients/session-client.ts'
 import { type DefinedNode, defineSystem, SurelyFailed, type SystemDefinition } from '../definitions/definition.ts'
 import type { Output, Request, Value } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
+import type { SessionSettings } from '../program-api.ts'
 
 interface RetryingClient extends HttpClient {
   perform(request: Request): Promise<Output>
