@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import type { PowerLoss } from '../disk/damage.ts'
 import { realClock } from '../processes/clock.ts'
 import { NodeChild } from './node-child.ts'
+import type { ProcessEvents } from './node-runner.ts'
 
 /** A running node whose process exits when it is killed, and whose power cuts finish on command. */
 function runningNode() {
@@ -64,4 +65,43 @@ test('a node that was dead before a power cut reports its loss, and restarts onl
   expect(steps).toEqual(['dead, lost undefined', 'cut'])
   await finishCut(3)
   expect(steps.slice(2)).toEqual(['dead, lost 3', 'node-started'])
+})
+
+test('a wiped node that exits is started again until it has been ready, and crashes only after that', () => {
+  const [deaths, starts]: [string[], ProcessEvents[]] = [[], []]
+  const timers: (() => void)[] = []
+  const child = new NodeChild({
+    ...{ id: 'n1', directory: '', machineRandom: undefined, spawnInTurn: (spawn) => spawn() },
+    clock: {
+      ...realClock(),
+      after(_us, run) {
+        timers.push(run)
+        return () => undefined
+      },
+    },
+    runner: {
+      start(_node, _incarnation, events) {
+        starts.push(events)
+        return { signal: () => undefined, stop: () => undefined, pids: () => [], isStopped: () => false }
+      },
+    },
+    emit: (event) => event.type === 'node-dead' && deaths.push(`${event.wanted ? 'expected' : 'crash'}: ${event.how}`),
+  })
+  child.retire(() => child.start())
+  starts[0]?.exit('exit 1')
+  expect(starts).toHaveLength(1)
+  timers.shift()?.()
+  starts[1]?.exit('exit 2')
+  child.kill()
+  timers.shift()?.()
+  expect(starts).toHaveLength(2)
+  child.start()
+  starts[2]?.ready()
+  starts[2]?.exit('exit 3')
+  expect(deaths).toEqual([
+    'expected: exit 1 before it had joined',
+    'expected: exit 2 before it had joined',
+    'crash: exit 3',
+  ])
+  expect(timers).toEqual([])
 })

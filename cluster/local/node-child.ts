@@ -55,6 +55,8 @@ export interface NodeChildOptions {
 const POLL_US = 2000
 const MAX_POLLS = 1000
 const defaultStopMs = 10_000
+/** The time after which a node that has failed to join is started again. */
+const rejoinUs = 1_000_000
 
 /** The methods return at once and may be repeated; events report their effects. */
 export class NodeChild {
@@ -76,6 +78,9 @@ export class NodeChild {
   /** Whether the processes have exited. Their death is reported when the tracer has ended too. */
   #hasExited = false
   #isRestartWanted = false
+  /** Whether a third-party node has not been ready since its wipe. Many programs exit if they cannot reach a member. */
+  #isJoining = false
+  #waitsToRejoin = false
   #hasLostPower = false
   /** What the power cuts since the last start have removed. */
   #loss: PowerLoss | undefined
@@ -204,6 +209,7 @@ export class NodeChild {
     this.kill()
     this.#onceDead(() => {
       this.#damage = undefined
+      this.#isJoining = this.#traced !== undefined
       done()
     })
   }
@@ -246,6 +252,7 @@ export class NodeChild {
 
   #spawnInTurn(): void {
     this.#options.spawnInTurn(() => {
+      if (this.#waitsToRejoin) return
       if (this.#isRestartWanted && this.#process === undefined && !this.#isLosingPower) this.#spawn()
     })
   }
@@ -262,6 +269,7 @@ export class NodeChild {
           if (this.#isKilled || this.#stopping || this.#process === undefined || this.#incarnation !== incarnation)
             return
           this.#isReady = true
+          this.#isJoining = false
           if (this.#damage) this.#damage = 'accepted'
           this.#traced?.nodeReady()
           emit({ type: 'node-ready' })
@@ -313,8 +321,20 @@ export class NodeChild {
       const exit = how === stopping.signal ? how : `${how} after ${stopping.signal}`
       emit({ type: 'node-dead', wanted: true, how: exit, stop: 'exited' })
     } else if (hasDiskFailed || this.#damage) emit({ type: 'node-dead', wanted: true, how: `disk: ${how}` })
+    else if (this.#isJoining) this.#rejoinLater(how)
     else emit({ type: 'node-dead', wanted: false, how })
     if (!this.#isKilled && !stopping) this.#onceDead(() => this.#repair())
+  }
+
+  /** A kill cancels the next start, like any other. */
+  #rejoinLater(how: string): void {
+    const { clock, emit } = this.#options
+    this.#isRestartWanted = this.#waitsToRejoin = true
+    clock.after(rejoinUs, () => {
+      this.#waitsToRejoin = false
+      if (this.#isRestartWanted) this.#spawnInTurn()
+    })
+    emit({ type: 'node-dead', wanted: true, how: `${how} before it had joined` })
   }
 
   #setPaused(isPaused: boolean): void {
