@@ -112,7 +112,10 @@ export const mongodb = defineSystem<Client>({
       return config.members.map(({ _id, host }: Document) => ({ id: _id, node: host }))
     },
     add: ({ mongo }, other) => reconfigure(mongo, (members) => [...members, memberOf(other)]),
-    remove: ({ mongo }, id) => reconfigure(mongo, (members) => members.filter(({ _id }) => String(_id) !== id)),
+    async remove({ mongo }, id, other) {
+      await stepDownIfAt(mongo, other.address)
+      await reconfigure(mongo, (members) => members.filter(({ _id }) => String(_id) !== id))
+    },
   },
   isolation: ({ w }) =>
     w === 'majority'
@@ -146,12 +149,23 @@ function memberOf(node: DefinedNode): Document {
   return { _id: node.index + node.generation * node.all.length, host: node.address, arbiterOnly: isArbiter(node) }
 }
 
+/** A primary cannot remove itself. It steps down, so that its successor can. */
+async function stepDownIfAt(mongo: MongoClient, address: string): Promise<void> {
+  const admin = mongo.db('admin')
+  try {
+    const { isWritablePrimary, me } = await admin.command({ hello: 1 })
+    if (isWritablePrimary && me === address) await admin.command({ replSetStepDown: 3, secondaryCatchUpPeriodSecs: 1 })
+  } catch (error) {
+    throw new SurelyFailed(String(error)) // No change was sent.
+  }
+}
+
 /** Only a primary responds. */
 function configOf(mongo: MongoClient): Promise<Document> {
   return mongo.db('admin').command({ replSetGetConfig: 1, commitmentStatus: true })
 }
 
-/** Errors from the validation of a configuration. For example, a primary cannot remove itself. */
+/** Errors from the validation of a configuration, which comes before it is stored. */
 const invalidChanges = ['InvalidReplicaSetConfig', 'NewReplicaSetConfigurationIncompatible', 'NodeNotElectable']
 
 /** The version makes this a compare-and-set, so a late request cannot undo a later change. */
