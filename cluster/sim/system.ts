@@ -109,7 +109,7 @@ export class SimSystem implements System {
     this.links = links === 'peers' ? peerLinks(nodes) : clientLinks(nodes)
     const api = new MemberApi(
       ({ node, timeoutMs }, request, done) => {
-        const connection = this.connect(node)
+        const connection = this.connectApi(node)
         connection.send(request, timeoutMs, (answer) => {
           connection.close()
           done('lost' in answer ? answer.lost : answer)
