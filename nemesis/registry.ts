@@ -22,7 +22,7 @@ export const faults = {
   'crash-point': crashPoint,
 } satisfies Record<string, Fault>
 
-/** The built-in faults that have code. No run has them by default, and an own fault may take their names. */
+/** The built-in faults that have code. Varied plans draw them with `--changes`. An own fault may take their names. */
 export const restartFaults = { restart, upgrade }
 
 /**

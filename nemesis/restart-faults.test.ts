@@ -20,7 +20,10 @@ function planned(fault: string, atMs: number, forMs: number, hit = ['n1']): Plan
 }
 
 /** Runs a plan on nodes that are ready 200 ms after their start, and exit with code 3 some time after SIGTERM. */
-async function run(plan: readonly PlannedFault[], { exitMs = 300, mainMs = 12_000 } = {}) {
+async function run(
+  plan: readonly PlannedFault[],
+  { exitMs = 300, mainMs = 12_000, removedAtMs = Number.POSITIVE_INFINITY } = {},
+) {
   const clock = new Scheduler()
   const events = new SystemEvents(clock)
   const seen: SystemEvent[] = []
@@ -54,6 +57,7 @@ async function run(plan: readonly PlannedFault[], { exitMs = 300, mainMs = 12_00
   const upgraded: string[] = []
   const system: Partial<System> = {
     ...{ nodes, links: [], subscribe: (listener) => events.subscribe(listener) },
+    memberState: (node) => (node === 'n1' && clock.monotonicUs() >= removedAtMs * 1000 ? 'removed' : 'member'),
     access: { nodes: nodes.map((id) => ({ id }) as DefinedNode), open: () => expect.unreachable() },
     controls: {
       crash: {
@@ -151,6 +155,12 @@ test('each node is upgraded once', async () => {
     nodes,
     ['upgraded n1', expect.stringMatching(/^upgraded n[23], then n[23]$/), undefined],
   ])
+})
+
+test.each([0, 1100])('a node that is removed at %i ms is not restarted, but returns upgraded', async (removedAtMs) => {
+  const { effects, steps, upgraded } = await run([planned('upgrade', 1000, 100, nodes)], { removedAtMs })
+  expect([upgraded.toSorted(), steps.filter((step) => step.startsWith('n1'))]).toEqual([nodes, []])
+  expect(effects).toEqual([expect.stringMatching(/^upgraded n[23], then n[23]$/)])
 })
 
 test('an upgrade goes no further when the main phase is over', async () => {

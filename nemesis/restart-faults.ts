@@ -14,11 +14,10 @@ export const restart = defineFault({
   summary: 'stop a node with SIGTERM and start it again; several nodes restart one after the other',
   targets: ['leader', 'leader', 'one', 'all'],
   timeoutMs,
-  async begin(context) {
+  begin(context) {
     const { nodes } = context
     if (nodes.length === 1) return stopOne(context)
-    const done = await roll(context, { nodes, pauseMs: [200, 1000] })
-    return evidenceOf('restarted', done, nodes)
+    return roll(context, { verb: 'restarted', nodes, pauseMs: [200, 1000] })
   },
 })
 
@@ -28,17 +27,17 @@ export const upgrade = defineFault({
   targets: ['all'],
   isOnce: true,
   timeoutMs,
-  async begin(context) {
+  begin(context) {
     const { state } = context
-    const nodes = context.nodes.filter(({ id }) => !state.has(id))
     const whileDown = (node: DefinedNode): void => {
       context.upgrade(node)
       state.set(node.id, 'upgraded')
     }
     // A node that joins later must not bring the first version back.
     for (const node of context.all) if (!context.isMember(node)) whileDown(node)
+    const nodes = context.nodes.filter(({ id }) => !state.has(id))
     // Longer pauses, so that both versions serve side by side.
-    return evidenceOf('upgraded', await roll(context, { nodes, pauseMs: [1000, 3000], whileDown }), nodes)
+    return roll(context, { verb: 'upgraded', nodes, pauseMs: [1000, 3000], whileDown })
   },
 })
 
@@ -53,22 +52,25 @@ async function stopOne({ node, ready, release, stop }: FaultContext): Promise<Ev
 }
 
 interface Roll {
+  readonly verb: string
   readonly nodes: readonly DefinedNode[]
   /** Range of the time between a node's return and the stop of the next one. */
   readonly pauseMs: readonly [min: number, max: number]
   whileDown?(node: DefinedNode): void
 }
 
-/** Restarts nodes in a random order, each when the one before it is back. Returns those that it reached in time. */
-async function roll(context: FaultContext, { nodes, pauseMs, whileDown }: Roll): Promise<string[]> {
+/** Restarts nodes in a random order, each when the one before it is back. Leaves out those that are removed meanwhile. */
+async function roll(context: FaultContext, { nodes, pauseMs, verb, whileDown }: Roll): Promise<Evidence> {
   const { draw, isMember, ready, release, sleep, stop } = context
   const random = seededRandom(draw).fork('roll')
   const done: string[] = []
+  let members = nodes.length
   for (const node of random.shuffle(nodes)) {
     if (done.length > 0) await sleep(random.between(...pauseMs))
     const isReady = await ready(node)
     if (!isMember(node)) {
       whileDown?.(node)
+      members--
       continue
     }
     if (!isReady) break
@@ -78,12 +80,8 @@ async function roll(context: FaultContext, { nodes, pauseMs, whileDown }: Roll):
     done.push(evidence ? node.id : `${node.id} (after another fault had killed it)`)
     if (!(await ready(node)) && isMember(node)) break
   }
-  return done
-}
-
-function evidenceOf(what: string, done: readonly string[], { length }: readonly DefinedNode[]): Evidence {
-  const part = done.length < length ? `; the main phase ended after ${done.length} of ${length} nodes` : ''
-  return done.length > 0 && `${what} ${done.join(', then ')}${part}`
+  const part = done.length < members ? `; the main phase ended after ${done.length} of ${members} nodes` : ''
+  return done.length > 0 && `${verb} ${done.join(', then ')}${part}`
 }
 
 /** Notes for the outcome of a run: the nodes that were killed because they did not exit in time. */

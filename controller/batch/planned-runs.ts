@@ -135,7 +135,7 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
       const index = Number(seed) - firstSeed
       const faults = faultSets[index % faultSets.length]
       const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
-      const named = { ...(faults ? { faults } : { hasRestarts: true }), ...(workload && { workload }) }
+      const named = { ...(faults && { faults }), ...(workload && { workload }) }
       const open = withDrawnSessions({ ...common, ...named, seed, isVaried: true, hasScenarios: true }, seed)
       const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
       const plan = planOf(asked)

@@ -122,7 +122,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       (each) => allFaults[each] ?? [],
     )
     works = (await tryFaults([...(kind.faults ?? []), ...restarts], system, clock)) && works
-    if (kind.hasMembers) {
+    if (kind.hasMembers && !system.absentNodes?.().length) {
       await untilRecovered(system)
       works = (await tryMembers(system, say)) && works
     }

@@ -26,7 +26,6 @@ export interface SetupOptions {
   readonly scenarios?: boolean
   readonly changes?: boolean
   readonly vary?: boolean
-  readonly restarts?: boolean
   readonly root: string
 }
 
@@ -78,8 +77,11 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
 /** `usually` says when the command draws changes without the flag. */
 export function addChanges(command: Command, usually: string): Command {
   return command
-    .option('--changes', `unless --faults is given, also draw membership and move-leader (default: ${usually})`)
-    .option('--no-changes', 'draw neither membership nor move-leader (default: see --changes)')
+    .option(
+      '--changes',
+      `unless --faults is given, also draw membership and move-leader, and in varied real runs restart and upgrade (default: ${usually})`,
+    )
+    .option('--no-changes', 'draw none of these faults (default: see --changes)')
 }
 
 export function workloadsOption(): Option {
@@ -208,7 +210,6 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.sessions === undefined ? {} : { sessionTtl: options.sessions }),
     ...(options.recovery === undefined ? {} : { recoveryMs: options.recovery }),
     ...(options.scenarios && { hasScenarios: true }),
-    ...(options.restarts && { hasRestarts: true }),
     ...(options.changes !== undefined && { hasChanges: options.changes }),
     ...(options.vary && { isVaried: true }),
   }
@@ -217,7 +218,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
 /** All settings that a plan contains. They cannot be combined with `--plan`. */
 export const settings = [
   ...['seed', 'system', 'bug', 'nodes', 'workload', 'faults', 'clients', 'time', 'faultLength', 'calm'],
-  ...['set', 'with', 'opTimeout', 'sessions', 'recovery', 'scenarios', 'vary', 'restarts', 'changes'],
+  ...['set', 'with', 'opTimeout', 'sessions', 'recovery', 'scenarios', 'vary', 'changes'],
 ]
 
 const longestHours = 1e9

@@ -40,7 +40,6 @@ export function runCommand(): Command {
     )
     .option('--no-scenarios', 'draw faults with fixed times (default: see --scenarios)')
     .option('--vary', 'draw the settings that are left open, as a campaign does for each run', false)
-    .option('--restarts', 'with --vary and open faults, also draw restart and upgrade, as a campaign does', false)
     .addOption(
       new Option(
         '--plan <file>',

@@ -73,7 +73,6 @@ const schemas = {
   hasScenarios: flag,
   hasChanges: flag,
   isVaried: flag,
-  hasRestarts: flag,
 } satisfies Record<keyof Given, readonly [v.GenericSchema, string]>
 
 /** The option of `run` for each flag of the command that has another name. */
@@ -85,7 +84,6 @@ const optionOfFlag: Readonly<Record<string, keyof Given>> = {
   scenarios: 'hasScenarios',
   changes: 'hasChanges',
   vary: 'isVaried',
-  restarts: 'hasRestarts',
 }
 
 /** Throws a `UsageError` for an unknown option or a wrong value. */

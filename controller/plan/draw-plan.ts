@@ -53,8 +53,6 @@ export interface PlanOptions {
   readonly hasChanges?: boolean
   /** Whether the seed also draws the settings that are left open: see `vary-plan.ts`. Default: false. */
   readonly isVaried?: boolean
-  /** Whether a varied plan with open faults also draws `restart` and `upgrade`. Default: false, as older seeds need. */
-  readonly hasRestarts?: boolean
   /** The objects behind `system`, `workload` and `faults`. Default: none, and all names are looked up. */
   readonly inline?: Inline
 }

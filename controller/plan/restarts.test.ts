@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { defineFault } from '../../cluster/faults/define-fault.ts'
+import { externalSystem } from '../../cluster/third-party/external-system.ts'
 import { faultsOf } from '../../nemesis/plan.ts'
 import type { PlanOptions } from './draw-plan.ts'
 import { named } from './inline.ts'
@@ -32,10 +33,16 @@ test('an own fault may have the name upgrade', () => {
 
 test.each<[Partial<PlanOptions>, string[]]>([
   [second, []],
-  [{ hasRestarts: true }, ['restart']],
-  [{ hasRestarts: true, ...second }, ['restart', 'upgrade']],
+  [{ hasChanges: true }, ['restart']],
+  [{ hasChanges: true, ...second }, ['restart', 'upgrade']],
 ])('varied plans with %j draw %j', (options, expected) => {
   const plans = ['1', '2', '3'].map((seed) => planOf({ seed, isVaried: true, hasScenarios: true, ...options }))
   const drawn = plans.flatMap(faultsOf).map(({ fault }) => fault)
   expect(['restart', 'upgrade'].filter((name) => drawn.includes(name))).toEqual(expected)
+})
+
+test('a second version whose program is missing is refused before the run', () => {
+  const upgrade = { start: () => ['/no/such/program'] }
+  const kind = externalSystem({ ports: { http: 'both' }, start: () => ['sh'], upgrade, connect() {}, operations: {} })
+  expect(() => kind.prepare?.(1, {})).toThrow('in its second version, there is no program /no/such/program')
 })

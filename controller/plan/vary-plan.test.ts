@@ -118,9 +118,7 @@ test('a campaign for a time has no end, and its repeat commands name what was dr
   const runs = realRuns(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }))
   const planned = Array.from({ length: 30 }, (_none, at) => runs.planned(runs.idAt(at)))
   expect(runs.count).toBe(Infinity)
-  expect(planned[1]?.repeat).toBe(
-    'npx faultline run --system zookeeper --vary --scenarios --restarts --changes --seed 8',
-  )
+  expect(planned[1]?.repeat).toBe('npx faultline run --system zookeeper --vary --scenarios --changes --seed 8')
   expect(
     valuesOf(
       planned.map(({ plan }) => plan),

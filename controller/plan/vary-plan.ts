@@ -113,7 +113,7 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   const setting = { ...naming, kind, system: plan.system, isSimulated: given.isSimulated }
   const open = openFaults(kind, named, workloadFor(kind, plan.workload.name, given.inline))
   // A system that is never killed may keep its data only in memory.
-  const restarts = given.hasRestarts && open.map(nameIn).includes('kill') ? supportedRestarts(setting) : []
+  const restarts = given.hasChanges && open.map(nameIn).includes('kill') ? supportedRestarts(setting) : []
   const own = (kind.faults ?? []).map(({ name }) => name)
   const added = addsChanges ? drawnChanges(kind, nodes, known) : []
   const wanted = given.faults ?? vary.faults ?? withMore(open, [...own, ...restarts, ...added])

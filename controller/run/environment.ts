@@ -114,7 +114,6 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   for (const [name, value] of Object.entries(options.workloadOptions ?? {})) add('--with', `${name}=${value}`)
   if (options.isVaried) words.push('--vary')
   if (options.hasScenarios) words.push('--scenarios')
-  if (options.hasRestarts) words.push('--restarts')
   if (options.hasChanges) words.push('--changes')
   add('--seed', options.seed)
   return words
