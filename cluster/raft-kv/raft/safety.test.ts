@@ -35,4 +35,18 @@ describe('random schedules with changes of the members and transfers', () => {
   it('keep all safety properties. Once healed, all members make progress, and removed nodes do not disturb them', () => {
     for (let seed = 0; seed < caseCount(500); seed++) runSchedule(seed, rules, 'changes')
   })
+
+  it.each<[string, Partial<Rules>]>([
+    ['a change before a commit in the own term', { mayChangeInTerm: () => true }],
+    ['overlapping changes', { previousChangeIsDone: () => true }],
+    ['members that are missing in a snapshot', { isInSnapshot: ({ isSelf, isLoaded }) => isSelf || !isLoaded }],
+    ['a removed leader that counts itself', { leaderCountsItself: () => true }],
+    ['a leader that never campaigns after appending its removal', { mayCampaign: ({ isVoter }) => isVoter }],
+    ['learners that are never promoted', { isCaughtUp: () => false }],
+  ])('detect %s', (_, wrong) => {
+    const search = () => {
+      for (let seed = 0; seed < 500; seed++) runSchedule(seed, { ...rules, ...wrong }, 'changes')
+    }
+    expect(search).toThrow()
+  })
 })
