@@ -46,7 +46,10 @@ try {
   for (let round = 0; round <= options.rounds; round++) {
     for (const cluster of round % 2 === 0 ? [current, release] : [release, current]) {
       const measured = await measure(cluster)
-      if (round > 0) cluster.rounds.push(measured)
+      if (round === 0) continue
+      cluster.rounds.push(measured)
+      const [perSecond, perCpuSecond] = [Math.round(measured.perSecond), Math.round(measured.perCpuSecond)]
+      console.log(`round ${round}, ${cluster.name}: ${perSecond} ops per second, ${perCpuSecond} per CPU second`)
     }
   }
   console.log(`Medians of ${options.rounds} rounds with ${options.ops} ops and ${options.clients} clients:`)
