@@ -58,6 +58,8 @@ export interface KnownBug {
   readonly summary: string
   /** Makes the bug visible: the defaults of every run with it. Options that would hide it are switched off. */
   readonly reproduction: RunSettings
+  /** The scenarios that show it. They replace faults at fixed times, unless the faults are given. */
+  readonly scenarios?: readonly string[]
   /** It needs clients that retry, in sessions that expire after this many log entries. */
   readonly sessionTtl?: number
 }

@@ -2,6 +2,7 @@
  * Scenarios that change the members while nodes are cut off or restart. Most begin with an even number of voters: only
  * there can two changes of one member each lead to majorities that do not overlap.
  */
+import type { Label } from './scenario.ts'
 import type { Scenario, Script } from './script.ts'
 
 export const changeScenarios: Readonly<Record<string, Scenario>> = {
@@ -45,18 +46,31 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
       s.finish(s.change('even'))
       const { cut, gone, old } = loseChange(s)
       s.failover([old])
-      // After many writes, the old leader needs a snapshot.
-      s.writes(s.random.pick([5, 5, 100, 700]), [old], 12)
+      s.writes(5, [old])
       s.end(cut)
-      s.wait(1, 1.5)
-      const ally = s.choose('follower', half(s) - 1, [old, gone])
-      const rest = s.choose('follower', s.nodes, [old, ally])
-      const next = s.choose('leader', 1, [old, ally])
-      s.hit('partition', old, rest)
-      s.hit('partition', ally, rest)
-      s.wait(0.05, 0.2)
-      s.change('remove', { at: next, of: ally })
-      s.wait(2.5, 3)
+      splitAround(s, old, gone)
+    },
+  },
+
+  /** The same with a long tail: while no side has a majority, the leader accepts many writes, and then a change. It restarts later. */
+  backlog: {
+    minNodes: 4,
+    needs: ['membership', 'partition', 'kill'],
+    keepsLinks: true,
+    write(s) {
+      s.finish(s.change('even'))
+      const old = s.choose('leader', 1)
+      const gone = s.choose('follower', half(s) - 1, [old])
+      const [cut, stall] = [s.hit('partition', old), s.hit('partition', gone)]
+      s.wait(2, 4)
+      s.finish(s.change('remove', { at: old, of: gone }), 0.1)
+      // A dead node misses the first entries of the next leader, so it may need a snapshot.
+      const kill = s.hit('kill', old)
+      s.end(cut)
+      s.end(stall)
+      s.writes(s.random.pick([10, 20]), [old], 6)
+      s.end(kill)
+      splitAround(s, old, gone)
     },
   },
 
@@ -128,15 +142,26 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
 }
 
 /** Isolates the leader, and asks it to remove a follower that is not `spared`. */
-function loseChange(s: Script, spared: readonly string[] = []) {
+function loseChange(s: Script, spared: readonly Label[] = []) {
   const old = s.choose('leader', 1, spared)
   const gone = s.choose('follower', 1, [old, ...spared])
   const cut = s.hit('partition', old)
   s.wait(0.1, 0.25)
-  const change = s.change('remove', { at: old, of: gone })
-  s.wait(0.1, 0.1)
-  s.end(change)
+  s.finish(s.change('remove', { at: old, of: gone }), 0.1)
   return { cut, gone, old }
+}
+
+/** Lets the old leader catch up, and splits the voters in halves. The half without it is asked to remove one of its allies. */
+function splitAround(s: Script, old: Label, gone: Label): void {
+  s.wait(1, 1.5)
+  const ally = s.choose('follower', half(s) - 1, [old, gone])
+  const rest = s.choose('follower', s.nodes, [old, ally])
+  const next = s.choose('leader', 1, [old, ally])
+  s.hit('partition', old, rest)
+  s.hit('partition', ally, rest)
+  s.wait(0.05, 0.2)
+  s.change('remove', { at: next, of: ally })
+  s.wait(2.5, 3)
 }
 
 /** Half of the voters after the change `even`. */

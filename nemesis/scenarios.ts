@@ -243,7 +243,7 @@ function handOver(s: Script, first: Outage | undefined, times: number): void {
 
 /** Each scenario that the faults and the number of nodes allow occurs once before any occurs again. There must be at least one fault. */
 export function drawScenarios(options: DrawScenariosOptions): Scenarios {
-  const { calmMs, durationMs, faultLengthMs = 2000, faults, nodes, random, slowShare } = options
+  const { calmMs, durationMs, faultLengthMs = 2000, faults, nodes, only, random, slowShare } = options
   const count = Math.min(mostScenarios, Math.ceil(durationMs / faultLengthMs))
   const isPossible = ([, { minNodes = 3, needs }]: Card): boolean =>
     nodes >= minNodes && needs.every((fault) => allows(faults, fault))
@@ -254,20 +254,22 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const changing = [...deck.slice(0, 1), ...deal(deck, count, random.fork('changes'))]
   const own = faults.filter(isExtra)
   // With the fault `membership`, three of four scenarios are about it.
-  const list = usual
-    .map((card, at) => (at % 4 < 3 && changing.shift()) || card)
-    .map(([name, { write, keepsLinks }], at) => {
-      const script = new Script({ ...options, random: random.fork(`scenario ${at}`) })
-      // The first scenario measures the failover time.
-      const isSlow = at > 0 && !keepsLinks && script.has('weather:slow') && script.random.chance(slowShare)
-      const isCrawling = isSlow && script.has('weather:crawling') && script.random.chance(0.25)
-      if (isSlow) script.drawn(isCrawling ? 'weather:crawling' : 'weather:slow', 'all')
-      write(script)
-      // A second change of members would take the size that a scenario has prepared.
-      const extra = Object.hasOwn(changeScenarios, name) ? own.filter((choice) => !isMembership(choice, options)) : own
-      if (extra.length > 0 && script.random.chance(ownShare)) script.overlap(script.random.pick(extra))
-      return { id: `s${at + 1}`, name, steps: script.steps }
-    })
+  const mixed = usual.map((card, at) => (at % 4 < 3 && changing.shift()) || card)
+  const named = Object.entries({ ...scenarios, ...changeScenarios }).filter(
+    (card) => only?.includes(card[0]) && isPossible(card),
+  )
+  const list = (named.length > 0 ? deal(named, count, random) : mixed).map(([name, { write, keepsLinks }], at) => {
+    const script = new Script({ ...options, random: random.fork(`scenario ${at}`) })
+    // The first scenario measures the failover time.
+    const isSlow = at > 0 && !keepsLinks && script.has('weather:slow') && script.random.chance(slowShare)
+    const isCrawling = isSlow && script.has('weather:crawling') && script.random.chance(0.25)
+    if (isSlow) script.drawn(isCrawling ? 'weather:crawling' : 'weather:slow', 'all')
+    write(script)
+    // A second change of members would take the size that a scenario has prepared.
+    const extra = Object.hasOwn(changeScenarios, name) ? own.filter((choice) => !isMembership(choice, options)) : own
+    if (extra.length > 0 && script.random.chance(ownShare)) script.overlap(script.random.pick(extra))
+    return { id: `s${at + 1}`, name, steps: script.steps }
+  })
   return { failoverMs: Math.ceil(faultLengthMs / 2), ...(calmMs === undefined ? {} : { calmMs }), list }
 }
 

@@ -18,6 +18,8 @@ export interface DrawScenariosOptions extends FaultNames {
   readonly faultLengthMs?: number | undefined
   /** Time without faults after each scenario, for systems that need longer to recover. */
   readonly calmMs?: number | undefined
+  /** The names of the only scenarios that are drawn. Default: all that the faults allow. */
+  readonly only?: readonly string[] | undefined
   /** The share of scenarios during which all links are slow. */
   readonly slowShare: number
 }

@@ -158,6 +158,7 @@ export function drawPlan(options: PlanOptions): Plan {
     options.durationMs ?? (reproduction?.timeLimitS ? reproduction.timeLimitS * 1000 : defaults.durationMs)
   const breaking = supportedFaults.filter((name) => !added.includes(name))
   const faultNames = chosenFaults ? supportedFaults : [...someFaults(breaking, options.seed, durationMs), ...added]
+  const only = options.faults ? undefined : bug?.scenarios
   const drawn = {
     ...faultNaming,
     faults: faultNames,
@@ -194,8 +195,8 @@ export function drawPlan(options: PlanOptions): Plan {
     opTimeoutMs: options.opTimeoutMs ?? reproduction?.opTimeoutMs ?? defaults.opTimeoutMs,
     ...(sessionTtl > 0 && { sessionTtl }),
     recoveryMs: options.recoveryMs ?? reproduction?.recoveryMs ?? defaults.recoveryMs,
-    ...(options.hasScenarios && faultNames.length > 0
-      ? { faults: [], scenarios: drawScenarios({ ...drawn, faults: supportedFaults, slowShare: 0.3 }) }
+    ...((options.hasScenarios || only) && faultNames.length > 0
+      ? { faults: [], scenarios: drawScenarios({ ...drawn, faults: supportedFaults, only, slowShare: 0.3 }) }
       : { faults: plannedFaults(drawn) }),
     ...leftOutOf(wantedFaults, unsupported),
     ...inlineOf(options.inline),

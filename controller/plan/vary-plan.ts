@@ -128,7 +128,8 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
     ...naming,
     faults: usable,
     without: Object.keys(unsupported),
-    hasScenarios: given.hasScenarios === true,
+    // A bug that needs a scenario gets random ones.
+    hasScenarios: given.hasScenarios === true || bug?.scenarios !== undefined,
     pick,
     faultLengthMs: given.faultLengthMs ?? named.faultLengthMs,
     calmMs: given.calmMs ?? named.calmMs,

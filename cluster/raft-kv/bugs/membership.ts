@@ -15,21 +15,28 @@ export const membershipBugs: Readonly<Record<string, KnownBug & { readonly rules
     rules: {
       mayChangeInTerm: () => true,
     },
-    reproduction: { faults: ['membership', 'partition'], nodes: 4, options: { ...plain, noopOnElection: false } },
+    reproduction: {
+      faults: ['membership', 'partition', 'weather:slow'],
+      nodes: 4,
+      options: { ...plain, noopOnElection: false },
+    },
+    scenarios: ['rivals'],
   },
 
   /** An isolated leader that is asked to remove all others becomes the only voter, and commits alone. */
   'overlapping-changes': {
     summary: 'a leader changes the members before the previous change is committed',
     rules: { previousChangeIsDone: () => true },
-    reproduction: { faults: ['membership', 'partition:isolate-leader'], options: plain },
+    reproduction: { faults: ['membership', 'partition'], nodes: 3, options: plain },
+    scenarios: ['purge'],
   },
 
   /** A deposed leader goes on obeying its own change after the new leader has replaced that entry. */
   'truncation-keeps-configuration': {
     summary: 'a configuration stays in force after its entry was truncated',
     rules: { survivesTruncation: () => true },
-    reproduction: { faults: ['membership', 'partition:isolate-leader'], nodes: 4, options: plain },
+    reproduction: { faults: ['membership', 'partition'], nodes: 4, options: plain },
+    scenarios: ['revoked'],
   },
 
   /** The same damage, if a snapshot replaces the deposed leader's log and ends before the index of its change. */
@@ -37,10 +44,12 @@ export const membershipBugs: Readonly<Record<string, KnownBug & { readonly rules
     summary: 'a configuration with a higher index stays in force after a snapshot has replaced the log',
     rules: { survivesSnapshot: (configurationIndex, snapshotIndex) => configurationIndex > snapshotIndex },
     reproduction: {
-      faults: ['membership', 'partition:isolate-leader'],
+      faults: ['membership', 'partition', 'kill'],
       nodes: 4,
+      opTimeoutMs: 200,
       options: { ...plain, snapshotEvery: 20, keepEntries: 0 },
     },
+    scenarios: ['backlog'],
   },
 
   /**
@@ -57,6 +66,7 @@ export const membershipBugs: Readonly<Record<string, KnownBug & { readonly rules
   'removed-leader-counts-itself': {
     summary: 'a leader that is removing itself still counts itself in quorums',
     rules: { leaderCountsItself: () => true },
-    reproduction: { faults: ['membership', 'partition'], nodes: 4, options: plain },
+    reproduction: { faults: ['membership', 'partition', 'pause'], nodes: 4, options: plain },
+    scenarios: ['farewell'],
   },
 }
