@@ -14,6 +14,7 @@ export const etcd = defineSystem({
     // A running node keeps 5,000 entries before its snapshot, but a restarted one keeps none. So a short run transfers a
     // snapshot only if a follower misses about this many entries, and a node that has restarted meanwhile then leads.
     'snapshot-count': { summary: 'entries between snapshots (0: the default of etcd)', default: 0 },
+    'strict-reconfig-check': { summary: 'refuse changes of members until 5 s after a fault', default: true },
     program: { summary: 'the name or absolute path of the server', default: 'etcd' },
   },
   ports: { client: 'clients', peer: 'peers' },
@@ -22,6 +23,7 @@ export const etcd = defineSystem({
     ...['--name', id, '--data-dir', 'data', '--pre-vote'],
     ...['--heartbeat-interval', 50, '--election-timeout', 500],
     ...(options['snapshot-count'] ? ['--snapshot-count', Number(options['snapshot-count'])] : []),
+    ...(options['strict-reconfig-check'] === false ? ['--strict-reconfig-check=false'] : []),
     ...['--listen-client-urls', `http://${listen.client}`, '--advertise-client-urls', `http://${listen.client}`],
     ...['--listen-peer-urls', `http://${listen.peer}`, '--initial-advertise-peer-urls', `http://${shown.peer}`],
     ...['--initial-cluster', (joins ? members : all).map((node) => `${node.id}=http://${node.shown.peer}`).join(',')],
