@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -11,11 +11,18 @@ const directory = mkdtempSync(join(tmpdir(), 'faultline-calibration-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 test('each fault for third-party systems has a correct system and a broken twin', () => {
-  for (const fault of Object.keys({ ...faults, ...restartFaults })) {
-    const under = cases.filter(({ options }) => new RegExp(`--faults \\S*${fault}`).test(options))
+  for (const fault of [...Object.keys({ ...faults, ...restartFaults }), 'membership']) {
+    const under = cases.filter(({ options }) =>
+      new RegExp(`(--faults \\S*|"fault": ")${fault}`).test(withPlan(options)),
+    )
     expect([fault, new Set(under.map(({ isCorrect }) => isCorrect)).size]).toEqual([fault, 2])
   }
 })
+
+/** Replaces the path of a plan by its content. */
+function withPlan(options: string): string {
+  return options.replace(/--plan (\S+)/, (_all, path) => readFileSync(join(import.meta.dirname, '..', path), 'utf8'))
+}
 
 for (const each of cases.filter(({ isShort }) => isShort)) {
   const expected = each.isCorrect ? 'valid' : 'illegal'

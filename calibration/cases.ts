@@ -125,6 +125,18 @@ const combinations = [
   correct(`--system postgresql --time 25 --calm 3 ${combined}`),
 ]
 
+/** The plans ask an isolated leader to remove all other members. */
+const changing = '--faults membership,partition,kill --time 40'
+const membership = [
+  correct('--plan calibration/plans/purge.ok.json'),
+  broken('--plan calibration/plans/purge.bad.json'),
+  correct(`--system raft-kv-blind ${changing} --nodes 5 --scenarios`),
+  correct(`--system etcd ${changing}`),
+  correct(`--system etcd ${changing} --nodes 5 --set strict-reconfig-check=false`),
+  correct('--system etcd --faults membership,power,disk --time 40 --set strict-reconfig-check=false'),
+  correct(`--system mongodb ${changing}`),
+]
+
 const thirdParty = [
   correct(`${redis} --time 8 --fault-length 2.5 --faults pause:all`, short),
   correct(`${redis} ${paced} --faults kill,pause,clock --workload append`),
@@ -162,5 +174,6 @@ export const cases: readonly Case[] = [
   ...durability,
   ...crashPoints,
   ...combinations,
+  ...membership,
   ...thirdParty,
 ]
