@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { commandFor } from '../definitions/command-words.ts'
 import { fillEnvironment } from '../placeholders.ts'
+import { runningCluster } from './cluster.ts'
 import { checkCluster, clusterTemplate } from './definition.ts'
 
 afterEach(() => vi.unstubAllEnvs())
@@ -63,4 +64,12 @@ test.each([
   const words = commandFor(command, {})
   expect(words.join(' ')).not.toMatch(/first|second|third|half/)
   expect(words.map(fillEnvironment)).toEqual(filled)
+})
+
+test('a running cluster refuses members and their fault, and says why', () => {
+  const text = "nodes: { a: '127.0.0.1:1' }\noperations: { read: { request: 'GET /{key}' } }\n"
+  expect(() => clusterTemplate(`${text}members: {}`, '/')).toThrow(
+    'cannot wipe the nodes of a cluster that already runs',
+  )
+  expect(runningCluster(clusterTemplate(text, '/')!).withoutFaults?.({}, 1).membership).toContain('cannot wipe')
 })

@@ -15,6 +15,7 @@ import { parseText, readFields } from '../definitions/yaml/read-fields.ts'
 import { clusterFile } from '../definitions/yaml/schema.ts'
 import { clientFields, generalFields } from '../definitions/yaml/template.ts'
 import type { TxnPart } from '../operation.ts'
+import { isObject } from '../schema.ts'
 import type { NodeId } from '../system.ts'
 import type { WorkloadSpec } from '../workload-spec.ts'
 
@@ -79,6 +80,9 @@ export function isCluster(definition: unknown): definition is ClusterDefinition 
 export function clusterTemplate(text: string, directory: string, file?: string): ClusterDefinition | undefined {
   const given = parseText(text)
   if (!describesCluster(given)) return undefined
+  if (isObject(given) && 'members' in given) {
+    throw new DefinitionError('members needs `start`: the tester cannot wipe the nodes of a cluster that already runs')
+  }
   const fields = readFields(clusterFile, given)
   const definition = {
     ...generalFields(fields),

@@ -145,14 +145,16 @@ class Trial {
     attempt: (via: Via) => Promise<Result | undefined>,
   ): Promise<Result> {
     this.#responses.clear()
-    for (const endMs = performance.now() + this.#limitMs; performance.now() < endMs; await sleep(retryMs)) {
+    const endMs = performance.now() + this.#limitMs
+    do {
       for (const node of nodes) {
         const result = await attempt({ node, timeoutMs: requestMs })
         const mistake = this.#events.find((event) => event.type === 'harness')
         if (mistake) throw new StepFailed(mistake.what)
         if (result !== undefined) return result
       }
-    }
+      await sleep(retryMs)
+    } while (performance.now() < endMs)
     const responses = Array.from(this.#responses, ([request, response]) => `\n  ${request}: ${response}`)
     throw new StepFailed(`${failure} within ${this.#limitMs / 1000} s${responses.join('')}`)
   }

@@ -1,0 +1,76 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { type HttpClient, http } from '../../cluster/clients/http.ts'
+import { defineSystem, type Members } from '../../cluster/definitions/definition.ts'
+import { workload } from '../../cluster/fixtures/workload.ts'
+import { realClock } from '../../cluster/processes/clock.ts'
+import { externalSystem } from '../../cluster/third-party/external-system.ts'
+import { tryMembers } from './check-members.ts'
+
+const store = join(import.meta.dirname, '../../cluster/third-party/fixtures/store.ts')
+
+/** Starts three stores, and tries these members. Each directory has a file `stale` before that. */
+async function tried(members: Members<unknown>, limitMs: number) {
+  const directory = mkdtempSync(join(tmpdir(), 'faultline-members-'))
+  const definition = defineSystem<HttpClient>({
+    ports: { http: 'both' },
+    files: ({ generation, joins, members }) => ({ config: `${joins} ${generation} ${members.map(({ id }) => id)}` }),
+    start: ({ address }) => [process.execPath, store, address],
+    connect: ({ address }) => http(address),
+    retries: true,
+    operations: {
+      read: (client, key) => client.call('GET', `/${key}`),
+      write: (client, key, value) => client.call('PUT', `/${key}`, value),
+    },
+    members,
+  })
+  const nodes = ['n1', 'n2', 'n3']
+  const setup = { workload, nodes, options: {}, directory, logDirectory: directory, clock: realClock(), seed: 'a' }
+  const system = await externalSystem(definition).real(setup)
+  onTestFinished(async () => {
+    await new Promise<void>((resolve) => system.stop(resolve))
+    rmSync(directory, { recursive: true })
+  })
+  expect(await new Promise((resolve) => system.start(resolve))).toBeUndefined()
+  for (const node of nodes) writeFileSync(join(directory, node, 'stale'), '')
+  const lines: string[] = []
+  const say = (works: boolean, text: string): boolean => {
+    lines.push(`${works ? 'ok' : 'not ok'}: ${text.replace(/[\d.]+ s/, 'TIME')}`)
+    return works
+  }
+  await tryMembers(system, say, limitMs)
+  return { directory, lines }
+}
+
+const founders = () => new Map(['n1', 'n2', 'n3'].map((node) => [node, node]))
+const listOf = (members: ReadonlyMap<string, string>) => Array.from(members, ([id, node]) => ({ id, node }))
+
+test('a node is removed, wiped and added as a new generation, and a list without a quorum is reported', async () => {
+  const members = founders()
+  const { directory, lines } = await tried(
+    {
+      list: () => listOf(members),
+      add: (_client, { generation, id }) => members.set(`${id}.${generation}`, id),
+      remove: (_client, id) => members.delete(id),
+    },
+    600_000,
+  )
+  expect(lines).toEqual([
+    'ok: n3 was removed after TIME',
+    'ok: n3 was wiped, added again, and was ready after TIME',
+    expect.stringContaining('not ok: n1, n2, n3 listed the members while isolated.'),
+  ])
+  expect([...members.keys()]).toEqual(['n1', 'n2', 'n3.1'])
+  expect(readdirSync(join(directory, 'n3'))).toEqual(['config'])
+  expect(readFileSync(join(directory, 'n3/config'), 'utf8')).toBe('true 1 n1,n2,n3')
+  expect(readFileSync(join(directory, 'n1/config'), 'utf8')).toBe('false 0 n1,n2,n3')
+})
+
+test('a removal that fails is shown with its responses, and the node keeps its data', async () => {
+  const refuse = () => Promise.reject(new Error('forbidden'))
+  const { directory, lines } = await tried({ list: () => listOf(founders()), add: refuse, remove: refuse }, 1)
+  expect(lines).toEqual([expect.stringMatching(/members.remove did not remove n3 .*remove at n1: forbidden/s)])
+  expect(readdirSync(join(directory, 'n3'))).toContain('stale')
+})
