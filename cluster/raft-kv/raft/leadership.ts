@@ -7,7 +7,17 @@ import { type Change, encodeChange, type InvalidChange, isVoter, memberOf, whyIn
 import { Followers } from './followers.ts'
 import type { Log } from './log.ts'
 import type { Membership } from './membership.ts'
-import type { AppendReply, Entry, LogPosition, MemberId, Message, Snapshot, SnapshotReply } from './message.ts'
+import type {
+  AppendReply,
+  AppendRequest,
+  Entry,
+  LogPosition,
+  MemberId,
+  Message,
+  Snapshot,
+  SnapshotReply,
+  SnapshotRequest,
+} from './message.ts'
 import type { Progress } from './progress.ts'
 import { Reads } from './reads.ts'
 import type { RaftOptions, ReadyRead } from './ready.ts'
@@ -233,11 +243,7 @@ export class Leadership {
       const term = terms[i]
       if (term === undefined) progress.previousCompacted()
       // If the previous entry is compacted, the position before the first entry takes its place. It matches every log.
-      this.#sendAppend(
-        progress.peer,
-        term === undefined ? { index: 0, term: 0 } : { index: progress.next - 1, term },
-        [],
-      )
+      this.#sendAppend(progress, term === undefined ? { index: 0, term: 0 } : { index: progress.next - 1, term }, [])
     })
   }
 
@@ -253,22 +259,32 @@ export class Leadership {
       const prev = { index: progress.next - 1, term: log.termAt(progress.next - 1) ?? 0 }
       const entries = log.sliceUpTo(progress.next, options.maxEntriesPerAppend, maxPayloadPerAppend)
       if (entries.length === 0) break
-      this.#sendAppend(progress.peer, prev, entries)
+      this.#sendAppend(progress, prev, entries)
       progress.sent(prev.index + entries.length)
       hasSent = true
     }
     return hasSent
   }
 
-  #sendAppend(to: MemberId, prev: LogPosition, entries: ReturnType<Log['slice']>): void {
-    const { log, options, send } = this.#parts
+  #sendAppend(progress: Progress, prev: LogPosition, entries: ReturnType<Log['slice']>): void {
+    const { log, options } = this.#parts
     const { commit } = log
-    send({ type: 'append-request', from: options.id, to, term: this.#term, prev, entries, commit, round: this.#round })
+    const to = progress.peer
+    this.#request(progress, {
+      type: 'append-request',
+      from: options.id,
+      to,
+      term: this.#term,
+      prev,
+      entries,
+      commit,
+      round: this.#round,
+    })
   }
 
   /** Sends the next chunk of the newest snapshot. If there is a new snapshot since the last chunk, it starts over. */
   #sendChunk(progress: Progress): void {
-    const { log, options, newestSnapshot, send } = this.#parts
+    const { log, options, newestSnapshot } = this.#parts
     const snapshot = newestSnapshot()
     // A snapshot that ends before the log begins would leave a gap.
     if (snapshot === undefined || snapshot.index < log.base.index) return
@@ -276,7 +292,7 @@ export class Leadership {
     const offset = progress.nextChunk(head.index)
     const data = chunks[offset]
     if (data === undefined) return
-    send({
+    this.#request(progress, {
       type: 'snapshot-request',
       from: options.id,
       to: progress.peer,
@@ -285,6 +301,11 @@ export class Leadership {
       round: this.#round,
     })
     progress.sentChunk()
+  }
+
+  #request(progress: Progress, request: AppendRequest | SnapshotRequest): void {
+    const { membership, send } = this.#parts
+    send(progress.match < membership.current.index ? { ...request, lacksConfiguration: true } : request)
   }
 
   #acknowledged(progress: Progress, match: number): void {

@@ -74,6 +74,11 @@ interface Addressed {
   readonly term: number
 }
 
+interface FromLeader extends Addressed {
+  /** The recipient may lack the configuration in force, and so may take a removed node for a voter. */
+  readonly lacksConfiguration?: true
+}
+
 /**
  * RequestVote. With `pre` it only finds out whether an election would succeed (PreVote, thesis section 9.6); `term` is
  * then the sender's term + 1.
@@ -98,7 +103,7 @@ export interface VoteReply extends Addressed {
  * AppendEntries; without entries it is a heartbeat. `round` rises with each round of heartbeats. The reply repeats it
  * and so confirms leadership for ReadIndex (thesis section 6.4).
  */
-export interface AppendRequest extends Addressed {
+export interface AppendRequest extends FromLeader {
   readonly type: 'append-request'
   readonly prev: LogPosition
   readonly entries: readonly Entry[]
@@ -119,7 +124,7 @@ export type AppendReply = Addressed & {
   )
 
 /** InstallSnapshot. Raft section 7. */
-export interface SnapshotRequest extends Addressed {
+export interface SnapshotRequest extends FromLeader {
   readonly type: 'snapshot-request'
   readonly chunk: SnapshotChunk
   readonly round: number

@@ -54,6 +54,8 @@ export class Raft {
   #electionTimeout = 0
   /** Whether the leader has asked for the current election. */
   #isTransfer = false
+  /** Whether the leader's last request said that this node lacks the configuration in force. */
+  #lacksConfiguration = false
   /** The configuration as of the last applied entry. */
   #appliedConfiguration: Configuration
 
@@ -325,7 +327,7 @@ export class Raft {
 
   /** Without PreVote and CheckQuorum, a voter may depose a live leader, as in the paper. Other candidates may not. */
   #hasLiveLeader(candidate: MemberId): boolean {
-    const isKnown = isVoter(this.configuration, candidate)
+    const isKnown = this.#rules.isKnownVoter(isVoter(this.configuration, candidate), this.#lacksConfiguration)
     if (isKnown && !this.#options.checkQuorum && !this.#options.preVote) return false
     // A deposed leader may learn of the new term only from a voter that was added since.
     if (this.#leadership !== undefined) return isKnown || this.#leadership.hasQuorum
@@ -425,6 +427,7 @@ export class Raft {
   }
 
   #lead(): void {
+    this.#lacksConfiguration = false
     this.#role = 'leader'
     this.#leader = this.#options.id
     this.#election.end([])
@@ -449,6 +452,7 @@ export class Raft {
     if (request.term === this.#term) {
       assert(this.#rules.mayMeetLeader(this.#role), `${request.from} also leads term ${this.#term}`)
       this.#follow(this.#term, request.from)
+      this.#lacksConfiguration = request.lacksConfiguration === true
     }
     const reply = this.#follower.handle(request, this.#term)
     if (reply !== undefined) this.#afterSync.push(reply)

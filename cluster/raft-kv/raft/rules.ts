@@ -82,6 +82,7 @@ export interface Rules {
   readonly isRecipient: (to: MemberId, self: MemberId) => boolean
   readonly heedsReply: (isFromMember: boolean) => boolean
   readonly dismissesCandidate: (candidate: MemberId, committed: Configuration) => boolean
+  readonly isKnownVoter: (isVoter: boolean, lacksConfiguration: boolean) => boolean
   readonly ignoresCandidate: (candidacy: Candidacy) => boolean
   readonly mayHandOver: (match: number, lastIndex: number) => boolean
 }
@@ -220,6 +221,12 @@ export const rules: Rules = {
    * on raising the terms of members that lag behind its removal, and their replies would depose each leader.
    */
   dismissesCandidate: (candidate, committed) => committed.removed.includes(candidate),
+
+  /**
+   * A follower that lacks the leader's configuration trusts no candidate to be a voter. Otherwise a node whose removal is
+   * not committed could depose each leader before that follower has caught up, and the removal would never commit.
+   */
+  isKnownVoter: (isVoter, lacksConfiguration) => isVoter && !lacksConfiguration,
 
   /** A candidate must not disturb a live leader, unless that leader asked it to. Thesis 4.2.3. */
   ignoresCandidate: ({ isTransfer, hasLiveLeader }) => hasLiveLeader && !isTransfer,
