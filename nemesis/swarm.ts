@@ -117,7 +117,7 @@ export function drawNemesis(
     return { faults: [], scenarios: drawScenarios({ ...drawn, random: random.fork('scenarios') }) }
   }
   const drawnMix = drawFaultMix(random, ranges.faults)
-  // A run that may change its members always does. Other runs of the campaign leave them alone.
+  // The planner has already decided which runs change their members, so the subset keeps that fault.
   const mix = {
     ...drawnMix,
     faults: [...new Set([...drawnMix.faults, ...ranges.faults.filter((name) => isMembership(name, ranges))])],

@@ -208,7 +208,8 @@ function cutOff(
     else if (!cuts.has(peer)) cuts.set(peer, event.timeUs)
   }
   if (cuts.size === 0 || nodes.size - cuts.size > nodes.size / 2) return undefined
-  const from = cuts.size === nodes.size - 1 ? 'all other nodes' : [...cuts.keys()].sort().join(', ')
+  const all = outside.length === 0 ? 'all other nodes' : 'all other members'
+  const from = cuts.size === nodes.size - 1 ? all : [...cuts.keys()].sort().join(', ')
   return { from, sinceUs: Math.max(...cuts.values()) }
 }
 
