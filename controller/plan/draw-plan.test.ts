@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { systems } from '../../cluster/systems/index.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { UsageError } from '../../cluster/usage.ts'
+import { faultsOf } from '../../nemesis/plan.ts'
 import { faults as allFaults } from '../../nemesis/registry.ts'
 import { workloads } from '../../workloads/index.ts'
 import { drawPlan, type PlanOptions, refuseUnsupported } from './draw-plan.ts'
@@ -94,7 +95,7 @@ describe('a bug', () => {
     expect(plan.workload.options).toMatchObject(reproduction.workloadOptions ?? {})
     if (reproduction.nodes !== undefined) expect(plan.system.nodes).toBe(reproduction.nodes)
     if (reproduction.timeLimitS !== undefined) expect(plan.durationMs).toBe(reproduction.timeLimitS * 1000)
-    expect(new Set(plan.faults.map(({ fault }) => fault))).toEqual(new Set(reproduction.faults?.map(kindOf)))
+    expect(new Set(faultsOf(plan).map(({ fault }) => fault))).toEqual(new Set(reproduction.faults?.map(kindOf)))
   })
 
   test('does not change options that are given', () => {
