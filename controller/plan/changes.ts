@@ -6,12 +6,28 @@ import { changes } from '../../nemesis/registry.ts'
 /** With fewer nodes, a removal would leave a single voter. */
 export const fewestForMembership = 3
 
-/** `known` are the faults of the run. An own fault that has replaced a built-in one is always supported. */
-export function unsupportedChanges(
-  kind: SystemKind,
-  nodes: number,
-  known: Readonly<Record<string, Fault>>,
+export interface ChangeSetting {
+  readonly kind: SystemKind
+  readonly nodes: number
+  /** The faults of the run. An own fault that has replaced a built-in one is always supported. */
+  readonly known: Readonly<Record<string, Fault>>
+}
+
+/** Adds the changes that the system does not support. The getters of `others` start programs, so they are not run here. */
+export function withUnsupportedChanges(
+  others: UnsupportedFaults | undefined,
+  setting: ChangeSetting,
 ): UnsupportedFaults {
+  return Object.defineProperties(unsupportedChanges(setting), Object.getOwnPropertyDescriptors(others ?? {}))
+}
+
+/** The faults that `--changes` adds. */
+export function drawnChanges(setting: ChangeSetting): readonly string[] {
+  const unsupported = unsupportedChanges(setting)
+  return Object.keys(changes).filter((name) => isBuiltIn(name, setting.known) && unsupported[name] === undefined)
+}
+
+function unsupportedChanges({ kind, known, nodes }: ChangeSetting): UnsupportedFaults {
   const reasons = {
     membership: !kind.hasMembers
       ? 'it cannot add and remove nodes; a definition says how in `members`'
@@ -25,16 +41,6 @@ export function unsupportedChanges(
   )
 }
 
-/** The faults that `--changes` adds. */
-export function drawnChanges(
-  kind: SystemKind,
-  nodes: number,
-  known: Readonly<Record<string, Fault>>,
-): readonly string[] {
-  const unsupported = unsupportedChanges(kind, nodes, known)
-  return Object.keys(changes).filter((name) => isBuiltIn(name, known) && unsupported[name] === undefined)
-}
-
-function isBuiltIn(name: string, known: Readonly<Record<string, Fault>>): boolean {
+function isBuiltIn(name: string, known: ChangeSetting['known']): boolean {
   return Object.values(changes).some((fault) => fault === known[name])
 }

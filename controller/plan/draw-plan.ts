@@ -14,7 +14,7 @@ import { nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
 import { faults, nameIn, parseFault } from '../../nemesis/registry.ts'
 import { drawScenarios } from '../../nemesis/scenarios.ts'
 import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'
-import { drawnChanges, unsupportedChanges } from './changes.ts'
+import { drawnChanges, withUnsupportedChanges } from './changes.ts'
 import { promisedIsolation } from './expected-isolation.ts'
 import {
   asWorkloadUsage,
@@ -135,10 +135,11 @@ export function drawPlan(options: PlanOptions): Plan {
       : {}
   const workloadGiven = { ...reproduction?.workloadOptions, ...options.workloadOptions, ...promised }
   const faultNaming = { known: faultsFor(system, options.inline), names: nodeNames({ ...system, nodes }) }
-  const unsupported = {
-    ...unsupportedChanges(system, nodes, faultNaming.known),
-    ...(!options.isSimulated && system.withoutFaults?.(givenOptions, nodes)),
-  }
+  const changing = { kind: system, nodes, known: faultNaming.known }
+  const unsupported = withUnsupportedChanges(
+    options.isSimulated ? {} : system.withoutFaults?.(givenOptions, nodes),
+    changing,
+  )
   const chosenFaults =
     options.faults ?? reproduction?.faults ?? workload.faults ?? (system.simulatedLinks ? undefined : defaults.faults)
   const setting = {
@@ -147,7 +148,7 @@ export function drawPlan(options: PlanOptions): Plan {
     system: { nodes, options: givenOptions },
     isSimulated: options.isSimulated,
   }
-  const added = options.hasChanges && !options.faults ? drawnChanges(system, nodes, faultNaming.known) : []
+  const added = options.hasChanges && !options.faults ? drawnChanges(changing) : []
   const usualFaults = chosenFaults ?? Object.keys(faults)
   const wantedFaults = [...usualFaults, ...added.filter((name) => !usualFaults.includes(name))]
   for (const name of wantedFaults) parseFault(name, faultNaming)

@@ -5,7 +5,7 @@ import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
 import { planProblem } from '../../nemesis/plan-schema.ts'
 import { isFields } from '../../results/store/fields.ts'
-import { unsupportedChanges } from './changes.ts'
+import { withUnsupportedChanges } from './changes.ts'
 import { drawPlan, inlineOf, refuseUnsupported } from './draw-plan.ts'
 import { faultsFor, type Inline, inlineSystem, requireObjects, systemNamed } from './parts.ts'
 import { refuseRestarts } from './restarts.ts'
@@ -91,10 +91,10 @@ function withKnownNames(plan: Plan, inline: Inline): Plan {
   refuseUnsupported(
     faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`),
     // A plan for nodes that can be simulated may be meant for the simulation.
-    {
-      ...unsupportedChanges(kind, system.nodes, known),
-      ...(!kind.simulatedLinks && !kind.blackBoxOf && kind.withoutFaults?.(system.options, system.nodes)),
-    },
+    withUnsupportedChanges(
+      kind.simulatedLinks || kind.blackBoxOf ? {} : kind.withoutFaults?.(system.options, system.nodes),
+      { kind, nodes: system.nodes, known },
+    ),
   )
   return { ...plan, system, workload, ...inlineOf(inline) }
 }

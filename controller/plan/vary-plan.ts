@@ -24,7 +24,7 @@ import {
 } from '../../nemesis/swarm.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { kvWorkloads, workloads } from '../../workloads/index.ts'
-import { drawnChanges, fewestForMembership, unsupportedChanges } from './changes.ts'
+import { drawnChanges, fewestForMembership, withUnsupportedChanges } from './changes.ts'
 import { defaults, drawPlan, leftOutOf, type PlanOptions, refuseUnsupported, whyUnsupported } from './draw-plan.ts'
 import { faultsFor, requireSimulated, type SystemPart, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
 import { refuseRestarts, supportedRestarts } from './restarts.ts'
@@ -105,17 +105,17 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
     faults: [],
   })
   const { nodes, options } = plan.system
-  const unsupported = {
-    ...unsupportedChanges(kind, nodes, known),
-    ...(given.isSimulated ? unsupportedInSimulation(kind) : kind.withoutFaults?.(options, nodes)),
-  }
+  const unsupported = withUnsupportedChanges(
+    given.isSimulated ? unsupportedInSimulation(kind) : kind.withoutFaults?.(options, nodes),
+    { kind, nodes, known },
+  )
   const naming = { known, names: nodeNames(plan.system) }
   const setting = { ...naming, kind, system: plan.system, isSimulated: given.isSimulated }
   const open = openFaults(kind, named, workloadFor(kind, plan.workload.name, given.inline))
   // A system that is never killed may keep its data only in memory.
   const restarts = given.hasChanges && open.map(nameIn).includes('kill') ? supportedRestarts(setting) : []
   const own = (kind.faults ?? []).map(({ name }) => name)
-  const added = addsChanges ? drawnChanges(kind, nodes, known) : []
+  const added = addsChanges ? drawnChanges({ kind, nodes, known }) : []
   const wanted = given.faults ?? vary.faults ?? withMore(open, [...own, ...restarts, ...added])
   for (const name of wanted) parseFault(name, naming)
   refuseRestarts(wanted, setting)
