@@ -10,15 +10,27 @@ export type Death = Extract<SystemEvent, { type: 'node-dead' }>
  */
 export function crashesIn(events: readonly SystemEvent[], { mayExitIfRemoved = true } = {}): Death[] {
   const states = new Map<NodeId, MemberState>()
-  let crashes: { readonly death: Death; readonly wasLeaving: boolean }[] = []
+  const crashes = new Set<Death>()
+  /** The exits of nodes whose removal was requested, and is neither proven nor refused yet. */
+  const doubtful = new Set<Death>()
   for (const event of events) {
     if (event.type === 'member' && mayExitIfRemoved) {
       states.set(event.node, event.state)
-      if (event.state === 'removed')
-        crashes = crashes.filter(({ death, wasLeaving }) => death.node !== event.node || !wasLeaving)
+      for (const death of doubtful) {
+        if (death.node !== event.node || event.state === 'leaving') continue
+        doubtful.delete(death)
+        if (event.state === 'removed') crashes.delete(death)
+      }
     }
-    if (event.type === 'node-dead' && !event.wanted && states.get(event.node) !== 'removed')
-      crashes.push({ death: event, wasLeaving: states.get(event.node) === 'leaving' })
+    if (event.type !== 'node-dead' || event.wanted) continue
+    const state = isProgramError(event.how) ? undefined : states.get(event.node)
+    if (state !== 'removed') crashes.add(event)
+    if (state === 'leaving') doubtful.add(event)
   }
-  return crashes.map(({ death }) => death)
+  return [...crashes]
+}
+
+/** Whether a process died by a signal that reports an error in its program. No program ends this way on purpose. */
+export function isProgramError(how: string): boolean {
+  return /^SIG(SEGV|ABRT|BUS|ILL|FPE)\b/.test(how)
 }

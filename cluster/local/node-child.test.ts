@@ -67,7 +67,8 @@ test('a node that was dead before a power cut reports its loss, and restarts onl
   expect(steps.slice(2)).toEqual(['dead, lost 3', 'node-started'])
 })
 
-test('a wiped node that exits is started again until it has been ready, and crashes only after that', () => {
+/** A third-party node whose processes exit on command, and whose timers never run by themselves. */
+function scriptedNode() {
   const [deaths, starts]: [string[], ProcessEvents[]] = [[], []]
   const timers: (() => void)[] = []
   const child = new NodeChild({
@@ -87,6 +88,30 @@ test('a wiped node that exits is started again until it has been ready, and cras
     },
     emit: (event) => event.type === 'node-dead' && deaths.push(`${event.wanted ? 'expected' : 'crash'}: ${event.how}`),
   })
+  return { child, deaths, starts, timers }
+}
+
+test.each([
+  ['exit 1', 'expected: exit 1 after SIGTERM'],
+  ['SIGTERM', 'expected: SIGTERM'],
+  ['SIGSEGV', 'crash: SIGSEGV after SIGTERM'],
+])('%s during a shutdown is %s', (how, death) => {
+  const { child, deaths, starts } = scriptedNode()
+  child.start()
+  child.stop({})
+  starts[0]?.exit(how)
+  expect(deaths).toEqual([death])
+})
+
+test('a wiped node that aborts while it joins has crashed', () => {
+  const { child, deaths, starts } = scriptedNode()
+  child.retire(() => child.start())
+  starts[0]?.exit('SIGABRT')
+  expect(deaths).toEqual(['crash: SIGABRT'])
+})
+
+test('a wiped node that exits is started again until it has been ready, and crashes only after that', () => {
+  const { child, deaths, starts, timers } = scriptedNode()
   child.retire(() => child.start())
   starts[0]?.exit('exit 1')
   expect(starts).toHaveLength(1)

@@ -1,5 +1,6 @@
 /** Controls the process of one node: starts, pauses, stops and kills it, and restarts it with the data on its disk. */
 
+import { isProgramError } from '../crashes.ts'
 import { setDeadline } from '../deadline.ts'
 import type { PowerLoss, VulnerableFiles } from '../disk/damage.ts'
 import { type SyncWatcher, TracedDisk } from '../disk/tracer/traced-disk.ts'
@@ -304,6 +305,7 @@ export class NodeChild {
     const stopping = this.#stopping
     this.#process = this.#stopping = undefined
     const crashPoint = how === 'SIGKILL' || this.#traced ? this.disk.crashPoint : undefined
+    const hasBadDisk = hasDiskFailed || this.#damage !== undefined
     const atCrashPoint = crashPoint?.name === undefined ? how : `crash point ${crashPoint.name}`
     if (this.#isKilled && this.#traced && crashPoint?.name) {
       emit({ type: 'node-dead', wanted: true, how: atCrashPoint })
@@ -319,9 +321,9 @@ export class NodeChild {
       emit({ type: 'node-dead', wanted: true, how: atCrashPoint })
     } else if (stopping) {
       const exit = how === stopping.signal ? how : `${how} after ${stopping.signal}`
-      emit({ type: 'node-dead', wanted: true, how: exit, stop: 'exited' })
-    } else if (hasDiskFailed || this.#damage) emit({ type: 'node-dead', wanted: true, how: `disk: ${how}` })
-    else if (this.#isJoining) this.#rejoinLater(how)
+      emit({ type: 'node-dead', wanted: hasBadDisk || !isProgramError(how), how: exit, stop: 'exited' })
+    } else if (hasBadDisk) emit({ type: 'node-dead', wanted: true, how: `disk: ${how}` })
+    else if (this.#isJoining && !isProgramError(how)) this.#rejoinLater(how)
     else emit({ type: 'node-dead', wanted: false, how })
     if (!this.#isKilled && !stopping) this.#onceDead(() => this.#repair())
   }
