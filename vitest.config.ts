@@ -1,6 +1,7 @@
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { isComplete } from './scripts/case-count.ts'
 import { summaryReporter } from './scripts/summary-reporter.ts'
 
@@ -11,6 +12,14 @@ const clusters = [
   'controller/{campaign,library,run}/*.real.test.ts',
   'controller/commands/replay.real.test.ts',
 ]
+
+/** Without a cache of durations, vitest starts the smallest file last. That is the calibration, which takes longest. */
+class CalibrationFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => Number(!moduleId.endsWith('/calibration.real.test.ts'))
+    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b))
+  }
+}
 
 const common = {
   // As in `tsconfig.json`. The package's own exports are compiled files, which may be old.
@@ -41,6 +50,7 @@ const common = {
 export default defineConfig({
   test: {
     reporters: ['default', summaryReporter],
+    sequence: { sequencer: CalibrationFirst },
     projects: [
       {
         test: {

@@ -26,12 +26,11 @@ rmSync('.cache', { recursive: true, force: true })
 const checked = await sh`npm run check`
 const example = await sh`npm run example`
 const started = await sh`npm start -- --quiet`
-// The correct nodes under all faults, and three known bugs, three runs of each; two runs at a time.
+// The correct nodes under all faults, and three known bugs, three runs of each. A run needs about a third of a core.
 const zoo = await Promise.all(
-  [
-    ['none', 'vote-no-log-check'],
-    ['leader-local-read', 'rpc-failure-counts-as-vote'],
-  ].map((bugs) => sh`node controller/launch.js zoo --simulated 0 --runs 3 --at-least 2 ${bugs}`),
+  ['none', 'vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote'].map(
+    (bug) => sh`node controller/launch.js zoo --simulated 0 --runs 3 --at-least 2 ${bug}`,
+  ),
 )
 const summary = await sh`npm run --silent summary`
 // Exit code 2 says that the run proves little, as a fault had no effect; 1 is a finding, and 3 a failure of the tester.
