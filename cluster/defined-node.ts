@@ -22,12 +22,15 @@ export interface DefinedNode {
   /** `all` includes this node, `others` does not. */
   readonly all: readonly DefinedNode[]
   readonly others: readonly DefinedNode[]
-  /** How often it was removed from the cluster and wiped. 0 for the nodes that bootstrap the cluster. */
-  readonly generation: number
-  /** Whether it must join a running cluster, and not bootstrap one. True from its first wipe on, also for restarts. */
-  readonly joins: boolean
-  /** The nodes that were members in the newest list. Before a joining node starts, they include it. */
-  readonly members: readonly DefinedNode[]
   /** The options of the system, as set by `--set NAME=VALUE`. */
   readonly options: Readonly<Record<string, string | number | boolean>>
+
+  // The tester always sets the following fields. A node that is written by hand, as in a unit test, may leave them out.
+
+  /** How often it was removed from the cluster and wiped. Default: 0, as for the nodes that bootstrap the cluster. */
+  readonly generation?: number
+  /** Whether it must join a running cluster. True from its first wipe on, also for restarts. Default: false. */
+  readonly joins?: boolean
+  /** The nodes that were members in the newest list. Before a joining node starts, they include it. Default: `all`. */
+  readonly members?: readonly DefinedNode[]
 }

@@ -66,7 +66,7 @@ export class NodeMonitor {
    * A removed node does not count, even if it still acts as leader.
    */
   hasOneLeader(): boolean {
-    const isMember = (node: DefinedNode): boolean => node.members.includes(node)
+    const isMember = (node: DefinedNode): boolean => node.members?.includes(node) ?? true
     if (this.#serving.filter(isMember).some((node) => this.#nodes.get(node)?.leads === undefined)) return false
     const all = [...this.#nodes].filter(([node]) => isMember(node)).map(([, followed]) => followed)
     const counts = all

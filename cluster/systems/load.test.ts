@@ -21,8 +21,7 @@ test.each([
   writeFileSync(join(directory, 'store.json'), JSON.stringify(definition))
   const loaded = loadDefinition(join(directory, 'store.json'))
   const ports = { host: '', address: '', port: {}, listen: {}, shownPort: {}, shown: {} }
-  const roster = { generation: 0, joins: false, members: [] }
-  const node = { id: 'n1', index: 0, dir: directory, ...ports, ...roster, all: [], others: [], options: {} }
+  const node = { id: 'n1', index: 0, dir: directory, ...ports, all: [], others: [], options: {} }
   expect('start' in loaded && loaded.start(node)).toEqual(words.map((word) => word.replace('DIR', directory)))
 })
 

@@ -146,7 +146,8 @@ function isArbiter({ all, index, options }: DefinedNode): boolean {
 
 /** Each generation of a node has its own id. */
 function memberOf(node: DefinedNode): Document {
-  return { _id: node.index + node.generation * node.all.length, host: node.address, arbiterOnly: isArbiter(node) }
+  const { address, all, generation = 0, index } = node
+  return { _id: index + generation * all.length, host: address, arbiterOnly: isArbiter(node) }
 }
 
 /** A primary cannot remove itself. It steps down, so that its successor can. */

@@ -44,15 +44,16 @@ export const raftKvBlindSystem: SystemKind = {
   real: (setup) => externalSystem(setup.sessions ? withRetries(definition, setup.sessions) : definition).real(setup),
 }
 
-function memberIdOf({ generation, id }: Pick<DefinedNode, 'generation' | 'id'>): string {
+function memberIdOf({ generation = 0, id }: DefinedNode): string {
   return `${id}.${generation}`
 }
 
-function placeOf({ all, dir, generation, host, id, joins, options, port }: DefinedNode): NodePlace {
+function placeOf(node: DefinedNode): NodePlace {
+  const { all, dir, host, id, joins, options, port } = node
   return {
     setup: {
-      ...{ id, nodes: all.map((node) => node.id), addresses: {}, options: options.bug === '' ? {} : options },
-      ...(joins && { joinsAs: memberIdOf({ generation, id }) }),
+      ...{ id, nodes: all.map((each) => each.id), addresses: {}, options: options.bug === '' ? {} : options },
+      ...(joins && { joinsAs: memberIdOf(node) }),
     },
     directory: dir,
     clientListen: { host, port: port.client ?? 0 },

@@ -16,7 +16,7 @@ async function tried(members: Members<unknown>, limitMs: number) {
   const directory = mkdtempSync(join(tmpdir(), 'faultline-members-'))
   const definition = defineSystem<HttpClient>({
     ports: { http: 'both' },
-    files: ({ generation, joins, members }) => ({ config: `${joins} ${generation} ${members.map(({ id }) => id)}` }),
+    files: ({ generation, joins, members }) => ({ config: `${joins} ${generation} ${members?.map(({ id }) => id)}` }),
     start: ({ address }) => [process.execPath, store, address],
     connect: ({ address }) => http(address),
     retries: true,

@@ -283,7 +283,7 @@ function urlEncoded(value: Json): Json {
 /** Adds each list as a property of all nodes: with `sites: '{id}=http://{shown.http}'`, `{all.sites}` is the whole list. */
 function withLists(node: DefinedNode, lists: Readonly<Record<string, string>>): object {
   const add = (each: DefinedNode): object => ({ ...each, ...mapValues(lists, (text) => fill(text, each)) })
-  const members = 'members' in lists ? {} : { members: node.members.map(add) }
+  const members = 'members' in lists ? {} : { members: (node.members ?? node.all).map(add) }
   return { ...add(node), ...members, all: node.all.map(add), others: node.others.map(add) }
 }
 
