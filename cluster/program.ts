@@ -15,6 +15,8 @@ export interface NodeSetup {
   readonly joinsAs?: string
   /** The client address of each node, for redirects: `http://127.0.0.1:40001`. */
   readonly addresses: Readonly<Record<NodeId, string>>
+  /** `HOST:PORT` of each node for its peers, if the user has chosen it. A new member cannot have one that is in use. */
+  readonly peerAddresses?: Readonly<Record<NodeId, string>>
   /** The system's own options, checked by the program. */
   readonly options: Readonly<Record<string, unknown>>
 }

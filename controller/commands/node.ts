@@ -107,6 +107,7 @@ function startNode(options: NodeCommandOptions): void {
       id,
       nodes,
       addresses: Object.fromEntries(addresses),
+      peerAddresses: Object.fromEntries([{ id, ...peer }, ...peers].map((at) => [at.id, `${at.host}:${at.port}`])),
       options: { ...system.options, ...(bug === undefined ? {} : { bug }) },
     },
     directory: data,

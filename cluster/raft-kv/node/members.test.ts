@@ -18,7 +18,7 @@ function cluster() {
     const options = { snapshotEvery: 2, keepEntries: 0, preVote: false, checkQuorum: false }
     const node = new SimNode(
       raftKv,
-      { id, nodes, addresses: { n3: 'http://n3' }, options, ...joins },
+      { id, nodes, addresses: { n3: 'http://n3' }, peerAddresses: { n1: 'host:1', n2: 'host:2' }, options, ...joins },
       {
         scheduler,
         random: seededRandom(1),
@@ -75,6 +75,14 @@ test('a wiped node joins as a new member, catches up from a snapshot, and can le
   expect(audit.result()).toEqual({})
 })
 
+test('a new member may have the address of a founder only after its removal', () => {
+  const { call } = cluster()
+  const add = () => call('n1', 'POST /members', { id: 'n4', peer: 'host:2' })
+  expect(add()).toMatchObject({ status: 409, error: 'node_in_use' })
+  call('n1', 'DELETE /members/n2')
+  expect(add()).toMatchObject({ status: 200 })
+})
+
 test('a transfer to a dead node fails, and the leader then accepts writes again', () => {
   const { call, running } = cluster()
   running.get('n2')?.kill()
@@ -97,6 +105,7 @@ test.each([
   ['POST /members', { id: 'n1' }, 409, 'n1 is already a member'],
   ['POST /members', { id: 'n1.1', node: 'n1' }, 409, 'another member has the node or the address'],
   ['POST /members', { id: 'n5', peer: 'host:4' }, 409, 'another member has the node or the address'],
+  ['POST /members', { id: 'n5', peer: 'host:1' }, 409, 'another member has the node or the address'],
   ['POST /members', { id: 'n5' }, 400, 'the address of n5 is not known'],
   ['POST /members', { id: 'n5', peer: 'http://host:5' }, 400, 'expected {"peer": "HOST:PORT"}'],
   ['POST /members', { id: 'n5', peer: 'host:0' }, 400, 'expected {"peer": "HOST:PORT"}'],

@@ -40,6 +40,15 @@ export class Peers {
     return this.#raft.configuration.members.find((member) => member.node === node)?.id
   }
 
+  /** Whether another member listens at the address of this new one. The configuration lacks the addresses of founders. */
+  isAddressInUse({ id, peer }: Pick<Member, 'id' | 'peer'>): boolean {
+    const addressOf = (member: Member) => member.peer ?? this.#setup.peerAddresses?.[member.node]
+    return (
+      peer !== undefined &&
+      this.#raft.configuration.members.some((other) => other.id !== id && addressOf(other) === peer)
+    )
+  }
+
   send(message: Message): void {
     const { from: sender, to: recipient } = message
     const { node: to, peer } = this.#placeOf(recipient)

@@ -97,9 +97,11 @@ export class Requests {
   }
 
   #serveMembers(request: MemberRequest, answer: Answer): void {
-    const { options, raft } = this.#parts
+    const { options, peers, raft } = this.#parts
     if (request.type === 'list') return this.#read(() => membersAnswer(raft.committedConfiguration), answer)
     const id = request.type === 'add' ? request.member.id : request.id
+    if (request.type === 'add' && raft.role === 'leader' && peers.isAddressInUse(request.member))
+      return answer(refusalAnswer('node_in_use', id, raft.configuration))
     const result = request.type === 'transfer' ? raft.transfer(id) : raft.change(request)
     if (result === 'not_leader') return answer(this.#notLeader())
     if (typeof result === 'string') return answer(refusalAnswer(result, id, raft.configuration))
