@@ -34,3 +34,10 @@ export function crashesIn(events: readonly SystemEvent[], { mayExitIfRemoved = t
 export function isProgramError(how: string): boolean {
   return /^SIG(SEGV|ABRT|BUS|ILL|FPE)\b/.test(how)
 }
+
+/** The exits of removed nodes with an error. They are no crashes, but may be panics. */
+export function failedExitsIn(events: readonly SystemEvent[]): Death[] {
+  const crashes = crashesIn(events)
+  const deaths = crashesIn(events, { mayExitIfRemoved: false })
+  return deaths.filter((death) => !crashes.includes(death) && !death.how.startsWith('exit 0'))
+}

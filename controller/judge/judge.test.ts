@@ -55,6 +55,17 @@ test('a run without problems is valid, and its cause describes what was proved',
   expect(checker.partitions).toBe(6)
 })
 
+test.each([
+  ['exit 0', []],
+  ['exit 2', [expect.stringContaining('removed nodes exited with an error: n3 at 2.000 s (exit 2)')]],
+])('a removed node that ends with %s is no crash, and an error gets a note', (how, notes) => {
+  const events: SessionResult['events'] = [
+    { timeUs: 1_000_000, type: 'member', node: 'n3', state: 'removed', why: '' },
+    { timeUs: 2_000_000, type: 'node-dead', node: 'n3', wanted: false, how },
+  ]
+  expect(judge(plan, workloads.register, left({ events }))).toMatchObject({ outcome: 'valid', notes })
+})
+
 test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditions>?]>([
   ['a stale read', 'illegal', 'k0', { history: stale() }],
   ['no node served', 'stuck', '15 s after the last fault: no node answered', { recovery: notServed }],

@@ -2,6 +2,7 @@
 
 import type { CheckOptions } from 'porcupine-ts'
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
+import { failedExitsIn } from '../../cluster/crashes.ts'
 import type { AuditResult, NodeId, SystemEvent } from '../../cluster/system.ts'
 import { baselineNotes } from '../../nemesis/baseline.ts'
 import { effectsText, sparedNotes } from '../../nemesis/node-faults.ts'
@@ -105,6 +106,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ...silentNotes(result),
       ...sparedNotes(events),
       ...stopNotes(events),
+      ...removedExitNotes(result),
       ...Object.entries(plan.leftOut ?? {}).map(([fault, why]) => `the fault ${fault} was left out: ${why}`),
       ...(lagMs === undefined ? [] : [lagNote(lagMs)]),
     ],
@@ -157,6 +159,14 @@ function silentNotes({ events, history }: SessionResult): string[] {
     .map(
       ([node, error]) => `no op at ${node} succeeded; the last error was: ${error}. Is the address of ${node} right?`,
     )
+}
+
+/** Our own nodes must keep running after their removal, so their exits are among the crashes. */
+function removedExitNotes({ crashes, events }: SessionResult): string[] {
+  const exits = failedExitsIn(events).filter(({ how, node }) => !crashes.includes(`${node}: ${how}`))
+  if (exits.length === 0) return []
+  const list = exits.map(({ how, node, timeUs }) => `${node} at ${seconds(timeUs)} (${how})`).join(', ')
+  return [`removed nodes exited with an error: ${list}. That counts as no crash, but their logs may show a panic`]
 }
 
 function shortenedNotes({ shortened }: SessionResult, { durationMs }: Plan): string[] {

@@ -32,3 +32,17 @@ test('the cause of a crash names only the upgrades before it', () => {
   )
   expect(whyAt(1_000_000)).toBeUndefined()
 })
+
+test('the exit of a removed node is not explained as a crash', () => {
+  const removal: SystemEvent = { timeUs: 2_200_000, type: 'member', node: 'n2', state: 'removed', why: '' }
+  expect(whyOf({ events: [...events, removal, crashAt(2_300_000)], faults: [], operations: [] })).toEqual({})
+})
+
+test('the cause of a crash or of a broken invariant names the last change of members', () => {
+  const removal: SystemEvent = { timeUs: 100_000, type: 'member', node: 'n3', state: 'removed', why: '' }
+  const situation = { events: [removal], faults: [], operations: [] }
+  const invariant = { name: 'election-safety', node: 'n1', term: 1, timeUs: 1_300_000, sentence: '' }
+  const expected = { why: 'n3 had been removed 1.2 s earlier.' }
+  expect(whyOf({ ...situation, events: [removal, crashAt(1_300_000)] })).toEqual(expected)
+  expect(whyOf({ ...situation, invariant })).toEqual(expected)
+})

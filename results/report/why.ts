@@ -3,6 +3,7 @@
  * the anomaly: whether they were cut off, who led, and what happened just before or after. It never guesses.
  */
 
+import { crashesIn } from '../../cluster/crashes.ts'
 import type { BrokenInvariant, SystemEvent } from '../../cluster/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { ShownOperation } from '../store/operations.ts'
@@ -54,7 +55,7 @@ const missedChanges = ['lost update', 'non-repeatable read', 'read skew', 'long 
 export function whyOf(situation: Situation): Explanation {
   const { events, faults, operations, reads = ['read'], kind = '', isolation, invariant } = situation
   const all = answersOf(operations, reads)
-  if (all.length === 0) return whyCrashed(events)
+  if (all.length === 0) return whyBroken(situation)
   const lastUs = Math.max(...all.map(({ timeUs }) => timeUs))
   // The isolation level decides whether transactions miss changes of others that run at the same time.
   const isAboutLevel = isolation !== undefined && missedChanges.includes(kind)
@@ -85,11 +86,14 @@ export function whyOf(situation: Situation): Explanation {
   }
 }
 
-/** Names the versions that the nodes ran at the first crash. */
-function whyCrashed(events: readonly SystemEvent[]): Explanation {
-  const crash = events.filter((event) => event.type === 'node-dead').find(({ wanted }) => !wanted)
-  const [sentence] = crash === undefined ? [] : versionsAt(events, crash.timeUs, `${crash.node} died`)
-  return sentence === undefined ? {} : { why: `${sentence}.` }
+/** Names the last change of members before the first crash or the broken invariant, and the versions at that crash. */
+function whyBroken({ events, invariant }: Situation): Explanation {
+  const [crash] = crashesIn(events)
+  const sentences = [
+    ...changeOfMembers(crash ?? invariant, events),
+    ...(crash === undefined ? [] : versionsAt(events, crash.timeUs, `${crash.node} died`)),
+  ]
+  return sentences.length === 0 ? {} : { why: `${sentences.join('. ')}.` }
 }
 
 /** Parts of the sentences of `whyOf`, and how they are told of several runs. */
@@ -266,7 +270,10 @@ function afterWrite(event: SystemEvent, node: string, events: readonly SystemEve
 }
 
 /** The removal of the answering node, or else its own last change or that of any node shortly before the answer. */
-function changeOfMembers(answer: Answer | undefined, events: readonly SystemEvent[]): string[] {
+function changeOfMembers(
+  answer: Pick<Answer, 'node' | 'timeUs'> | undefined,
+  events: readonly SystemEvent[],
+): string[] {
   if (answer === undefined) return []
   const changes = lastChanges(events, answer.timeUs)
   const recent = changes.filter(({ timeUs }) => answer.timeUs - timeUs <= changeNearUs)

@@ -78,6 +78,21 @@ test('faults of nodes and links are counted and listed, and active ones are mark
   expect(leader).toBeUndefined()
 })
 
+test('neither a shutdown nor the exit of a removed node is called a crash', () => {
+  const exit = { type: 'node-dead', node: 'n1', wanted: false }
+  const member = (state: string) => ({ type: 'member', node: 'n1', state })
+  const events = [
+    ...[member('leaving'), exit, member('removed'), member('wiped'), member('joining'), member('learner')],
+    ...[member('member'), { ...exit, wanted: true, stop: 'exited' }, { type: 'node-upgraded', node: 'n1' }, exit],
+  ]
+  append('events.jsonl', ...events)
+  const { broken, recent } = new LiveRun(dir).look(0)
+  expect(recent.map(({ what }) => what).join(', ')).toBe(
+    'n1 exited, n1 removed, n1 added, n1 shut down, n1 upgraded, n1 crashed',
+  )
+  expect(broken).toEqual(['n1 crashed'])
+})
+
 test('malformed lines are skipped as far as possible', () => {
   append('history.jsonl', 'nonsense\n', '[]\n', 'null\n', '{"type":"ok","timeUs":"soon"}\n', '{"type":["ok"]}\n')
   append(

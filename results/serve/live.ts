@@ -69,6 +69,7 @@ export class LiveRun {
   #broken = new Map<string, Change>()
   #faults = new Map<string, number>()
   #recent: RecentChange[] = []
+  #memberStates = new Map<string, unknown>()
 
   constructor(dir: string) {
     this.#dir = dir
@@ -110,13 +111,20 @@ export class LiveRun {
   }
 
   #event(line: Line): void {
-    const { node, link, wanted } = line
+    const { node, link } = line
     if (line.type === 'trace') return this.#trace(line)
     const subject = typeof node === 'string' ? node : linkName(link)
     switch (line.type) {
       case 'node-dead':
         if (this.#leader?.node === subject) this.#leader = undefined
-        return this.#begin(line, { subject, what: wanted === true ? 'killed' : 'crashed' }, 'dead')
+        return this.#begin(line, { subject, what: deathName(line, this.#memberStates.get(subject)) }, 'dead')
+      case 'member':
+        this.#memberStates.set(subject, line.state)
+        if (line.state === 'removed') return this.#begin(line, { subject, what: 'removed' }, 'removed')
+        if (line.state === 'learner' || line.state === 'member') this.#end(line, { subject, what: 'added' }, 'removed')
+        return
+      case 'node-upgraded':
+        return this.#note(line.timeUs, { subject, what: 'upgraded' })
       case 'node-ready':
         return this.#end(line, { subject, what: 'restarted' }, 'dead')
       case 'node-paused':
@@ -182,6 +190,12 @@ interface RecentChange {
 
 const togetherS = 0.1
 const namedAtMost = 3
+
+/** A node may exit when it is removed, and the proof of its removal may come later. */
+function deathName({ stop, wanted }: Line, memberState: unknown): string {
+  if (wanted === true) return stop === 'exited' ? 'shut down' : 'killed'
+  return memberState === 'leaving' || memberState === 'removed' ? 'exited' : 'crashed'
+}
 
 /** `n1 paused`, `12 links cut`. */
 function describeChange(subjects: readonly string[], what: string): string {
