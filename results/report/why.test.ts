@@ -163,6 +163,16 @@ test.each<[string, Partial<Situation>, string]>([
     { events: member('n3', 'leaving', 9.5) },
     'The removal of n3 had been requested 500 ms earlier.',
   ],
+  [
+    'a node is cut off from the only other member',
+    { events: [...member('n2', 'removed', 2), ...cut('n3', 9)] },
+    'n1 answered this read: it had been cut off from all other members for 1 s.',
+  ],
+  [
+    'an isolated leader removes the others, which are still a majority',
+    { events: [...cut('n3', 9), ...member('n1', 'removed', 9.5), ...member('n2', 'removed', 9.5)] },
+    'n1 had been removed 500 ms earlier.',
+  ],
   ['a removal was refused', { events: [...member('n3', 'leaving', 9), ...member('n3', 'member', 9.1)] }, ''],
   ['no operation was answered', { operations: [{ process: 1, f: 'read', text: '', callUs: 1 }], faults: [] }, ''],
 ])('%s', (_title, { events = [], ...situation }, sentence) => {

@@ -192,28 +192,33 @@ function hasCandidates(events: readonly SystemEvent[]): boolean {
   )
 }
 
-/** The nodes to or from which the links of this one were cut, if that left no majority on its side. */
+/**
+ * The nodes to or from which the links of this one were cut, if that left no majority on its side. The members are those
+ * at the first cut, because a removal that an isolated leader has confirmed since then does not isolate the others.
+ */
 function cutOff(
   node: string,
   timeUs: number,
   events: readonly SystemEvent[],
 ): { readonly from: string; readonly sinceUs: number } | undefined {
-  const outside = lastChanges(events, timeUs).flatMap((change) =>
-    change.isOutside && change.node !== node ? change.node : [],
-  )
-  const nodes = new Set([...startedNodes(events)].filter((each) => !outside.includes(each)))
+  const started = startedNodes(events)
   const cuts = new Map<string, number>()
   for (const event of events) {
     if (event.timeUs > timeUs || (event.type !== 'link-cut' && event.type !== 'link-healed')) continue
     const { from, to } = event.link
     const peer = from === node ? to : to === node ? from : undefined
-    if (peer === undefined || !nodes.has(peer)) continue
+    if (peer === undefined || !started.has(peer)) continue
     if (event.type === 'link-healed') cuts.delete(peer)
     else if (!cuts.has(peer)) cuts.set(peer, event.timeUs)
   }
-  if (cuts.size === 0 || nodes.size - cuts.size > nodes.size / 2) return undefined
+  const outside = lastChanges(events, Math.min(timeUs, ...cuts.values())).flatMap((change) =>
+    change.isOutside && change.node !== node ? change.node : [],
+  )
+  for (const each of outside) cuts.delete(each)
+  const members = started.size - outside.length
+  if (cuts.size === 0 || members - cuts.size > members / 2) return undefined
   const all = outside.length === 0 ? 'all other nodes' : 'all other members'
-  const from = cuts.size === nodes.size - 1 ? all : [...cuts.keys()].sort().join(', ')
+  const from = cuts.size === members - 1 ? all : [...cuts.keys()].sort().join(', ')
   return { from, sinceUs: Math.max(...cuts.values()) }
 }
 
