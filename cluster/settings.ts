@@ -1,5 +1,4 @@
 /** The options of systems, workloads and runs. */
-
 import { fillEnvironment } from './placeholders.ts'
 import { storedOptions } from './secrets.ts'
 import { withUpgradeSpecs } from './upgrade.ts'

@@ -322,7 +322,7 @@ export interface System {
   subscribe(listener: (event: SystemEvent) => void): () => void
   /** The newest leader, as known from the nodes' events. If several groups have one, `draw` chooses the group. */
   leader?(draw?: number): NodeId | undefined
-  /** The last event `member` of a node says it. Default: `member`. */
+  /** The state in the last `member` event of a node. Default: `member`. */
   memberState?(node: NodeId): MemberState
   /** The nodes that have led, and are known not to lead any more. */
   steppedDown?(): readonly NodeId[]

@@ -1,5 +1,4 @@
 /** Tries one fault on a system that has no clients and no other faults, for `check-system`. */
-
 import type { Clock } from '../cluster/env.ts'
 import type { Fault } from '../cluster/fault.ts'
 import type { System } from '../cluster/system.ts'

@@ -1,5 +1,4 @@
 /** Finds the installed programs of third-party systems. */
-
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { delimiter, resolve } from 'node:path'
 import { DefinitionError } from '../definition-error.ts'

@@ -1,5 +1,4 @@
 /** The schemas of definitions in TypeScript or JavaScript. `definition.ts` has their types, and explains each field. */
-
 import * as v from 'valibot'
 import { stopSignals } from '../processes/process-tree.ts'
 import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from '../schema.ts'

@@ -1,5 +1,4 @@
 /** Runs nodes with the programs of this project. Each process reports its events on its standard output. */
-
 import { dirname, join } from 'node:path'
 import type { Agent } from 'undici'
 import { http } from '../clients/http.ts'

@@ -1,5 +1,4 @@
 /** Decides the outcome of a run from its history, its faults and its recovery. */
-
 import type { CheckOptions } from 'porcupine-ts'
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { failedExitsIn } from '../../cluster/crashes.ts'

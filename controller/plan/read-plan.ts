@@ -1,5 +1,4 @@
 /** Reads a plan that was stored or written by hand, and reports exactly what is wrong with it. */
-
 import { readFileSync } from 'node:fs'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
