@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { crashesIn } from './crashes.ts'
+import { crashesIn, joinNotes } from './crashes.ts'
 import type { MemberState } from './members.ts'
 import type { SystemEvent } from './system.ts'
 
@@ -22,4 +22,12 @@ test.each<[Step[], number]>([
 ])('%j has %i crashes, and one if removed nodes must keep running', (steps, crashes) => {
   expect(crashesIn(steps.map(eventOf))).toHaveLength(crashes)
   expect(crashesIn(steps.map(eventOf), { mayExitIfRemoved: false })).toHaveLength(1)
+})
+
+test('repeated exits of a joining node are one note', () => {
+  const exit = { timeUs: 1, type: 'node-dead', node: 'n1', wanted: true, how: 'exit 2 before it had joined' } as const
+  const joining = { ...exit, wasJoining: true }
+  expect(joinNotes([{ ...exit, node: 'n2' }, joining, joining])).toEqual([
+    'n1: exit 2 before it had joined. This counts as no crash; its log has the reason',
+  ])
 })

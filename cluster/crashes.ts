@@ -30,6 +30,13 @@ export function crashesIn(events: readonly SystemEvent[], { mayExitIfRemoved = t
   return [...crashes]
 }
 
+/** Notes for the outcome of a run. The tester cannot tell whether a joining node gave up on purpose, or failed. */
+export function joinNotes(events: readonly SystemEvent[]): string[] {
+  const exits = events.flatMap((event) => (event.type === 'node-dead' && event.wasJoining ? event : []))
+  const notes = exits.map(({ how, node }) => `${node}: ${how}. This counts as no crash; its log has the reason`)
+  return [...new Set(notes)]
+}
+
 /** Whether a process died by a signal that reports an error in its program. No program ends this way on purpose. */
 export function isProgramError(how: string): boolean {
   return /^SIG(SEGV|ABRT|BUS|ILL|FPE)\b/.test(how)

@@ -58,6 +58,8 @@ export type SystemEvent = { readonly timeUs: number } & (
       readonly hadUnsyncedData?: true
       /** The node was asked to shut down. It exited, or was killed when its time was over. */
       readonly stop?: 'exited' | 'killed'
+      /** The node exited by itself before it was ready as a new member, and is started again. */
+      readonly wasJoining?: boolean
     }
   /** The node starts with the second version of the system, for the first time. */
   | ({ readonly type: 'node-upgraded'; readonly node: NodeId } & Versions)

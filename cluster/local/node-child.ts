@@ -20,6 +20,7 @@ export type NodeEvent =
       readonly wanted: boolean
       readonly how: string
       readonly stop?: 'exited' | 'killed'
+      readonly wasJoining?: boolean
     } & Partial<PowerLoss>)
   | { readonly type: 'node-paused' }
   | { readonly type: 'node-resumed' }
@@ -336,7 +337,7 @@ export class NodeChild {
       this.#waitsToRejoin = false
       if (this.#isRestartWanted) this.#spawnInTurn()
     })
-    emit({ type: 'node-dead', wanted: true, how: `${how} before it had joined` })
+    emit({ type: 'node-dead', wanted: true, how: `${how} before it had joined`, wasJoining: true })
   }
 
   #setPaused(isPaused: boolean): void {

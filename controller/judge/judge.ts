@@ -1,7 +1,7 @@
 /** Decides the outcome of a run from its history, its faults and its recovery. */
 import type { CheckOptions } from 'porcupine-ts'
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
-import { failedExitsIn } from '../../cluster/crashes.ts'
+import { failedExitsIn, joinNotes } from '../../cluster/crashes.ts'
 import type { AuditResult, NodeId, SystemEvent } from '../../cluster/system.ts'
 import { baselineNotes } from '../../nemesis/baseline.ts'
 import { effectsText, sparedNotes } from '../../nemesis/node-faults.ts'
@@ -106,6 +106,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ...sparedNotes(events),
       ...stopNotes(events),
       ...removedExitNotes(result),
+      ...joinNotes(events),
       ...Object.entries(plan.leftOut ?? {}).map(([fault, why]) => `the fault ${fault} was left out: ${why}`),
       ...(lagMs === undefined ? [] : [lagNote(lagMs)]),
     ],
