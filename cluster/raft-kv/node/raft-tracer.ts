@@ -66,6 +66,7 @@ export class RaftTracer {
       }
     }
     if (hardState) {
+      events.push(...this.#overwrittenVotes(sendAfterSync, hardState))
       this.#saved = hardState
       events.push({ type: 'vote', ...hardState })
     }
@@ -95,6 +96,22 @@ export class RaftTracer {
     const commit = committed.length < maxApplied ? {} : { commit: this.#raft?.status().commit }
     if (applied) events.push({ type: 'apply', index: applied.index, ...commit })
     if (events.length > 0) this.#env.trace(events)
+  }
+
+  /**
+   * The votes of terms that ended before this write. They never reach the disk, and need not: the later term on it
+   * forbids another vote in them. But they can elect a leader, so the audit must count them.
+   */
+  #overwrittenVotes(messages: readonly Message[], { term: latest }: HardState): RaftEvent[] {
+    const votes: (RaftEvent & HardState)[] = []
+    for (const message of messages) {
+      if (message.type !== 'vote-reply' || !message.granted || isAboutNextTerm(message)) continue
+      const { term, to: vote } = message
+      const last = votes.at(-1) ?? this.#saved
+      const isNew = term > last.term || (term === last.term && vote !== last.vote)
+      if (isNew && term < latest) votes.push({ type: 'vote', term, vote })
+    }
+    return votes
   }
 
   /** Records what messages reveal, if it is not on disk. Correct nodes never do that. */
