@@ -47,7 +47,7 @@ export const stopSignals = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGUSR1',
 
 export type StopSignal = (typeof stopSignals)[number]
 
-export function signalTo(pid: number, name: NodeJS.Signals): void {
+export function signalTo(pid: number, name: `SIG${string}`): void {
   try {
     process.kill(pid, name)
   } catch {
