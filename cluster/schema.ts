@@ -15,7 +15,7 @@ export function problemOf(schema: v.GenericSchema, value: unknown, name: string)
   const { issue, path } = found
   const isAboutKey = issue.path?.at(-1)?.origin === 'key'
   if (isAboutKey && issue.input !== undefined) return `${pathText(path)} is unknown; expected ${issue.message}`
-  // The issue of a missing field is that of its object. The schema of the field knows what is expected.
+  // valibot reports a missing field on its parent object, so the expected type comes from the field's own schema.
   const parent = [...objectsIn(schema, value)].find((each) => each.value === issue.path?.at(-1)?.input)
   const field = isAboutKey ? parent?.entries[String(path.at(-1))] : undefined
   const { message } = (field && firstIssue(field, undefined)?.issue) ?? issue

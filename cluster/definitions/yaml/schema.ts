@@ -14,7 +14,7 @@ export type MembersFields = v.InferOutput<typeof members>
 export type SystemFields = v.InferOutput<typeof systemFile>
 export type ClusterFields = v.InferOutput<typeof clusterFile>
 export type MaelstromFields = v.InferOutput<typeof maelstromFile>
-/** The fields of a system that has clients, whoever starts its nodes. */
+/** The client fields, which systems that the tester starts share with clusters that already run. */
 export type ClientFields = SystemFields | ClusterFields
 
 function text(description: string) {
