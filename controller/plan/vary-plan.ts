@@ -88,7 +88,7 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   const addsChanges =
     (given.faults ?? vary.faults) === undefined &&
     (reproduction?.faults?.some((name) => Object.hasOwn(changes, nameIn(name))) ||
-      (given.hasChanges === true && pick('changes', isSimulation ? [true, false] : [true, false, false])))
+      (given.hasChanges === true && pick('changes', isSimulation ? [true, false] : [true, false, false, false])))
   const changesMembers = kind.hasMembers && (addsChanges || chosen?.some((name) => isMembership(name, { known })))
   const isSizeOpen = !isSimulation && vary.nodes === undefined && named.nodes === undefined
   const sized = changesMembers ? withRoomForChanges(ranges, isSizeOpen && kind.nodes.max >= 5) : ranges
@@ -113,7 +113,8 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   const setting = { ...naming, kind, system: plan.system, isSimulated: given.isSimulated }
   const open = openFaults(kind, named, workloadFor(kind, plan.workload.name, given.inline))
   // A system that is never killed may keep its data only in memory.
-  const restarts = given.hasChanges && open.map(nameIn).includes('kill') ? supportedRestarts(setting) : []
+  const restarts =
+    addsChanges && given.hasChanges && open.map(nameIn).includes('kill') ? supportedRestarts(setting) : []
   const own = (kind.faults ?? []).map(({ name }) => name)
   const added = addsChanges ? drawnChanges({ kind, nodes, known }) : []
   const wanted = given.faults ?? vary.faults ?? withMore(open, [...own, ...restarts, ...added])
