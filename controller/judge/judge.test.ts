@@ -56,6 +56,19 @@ test('a run without problems is valid, and its cause describes what was proved',
 })
 
 test.each([
+  [1, 'stale read', false],
+  [2, 'lost acknowledged write', true],
+])('a run frozen after %i reads of an old value has a %s, and says if the loss is unproven', (reads, kind, isNoted) => {
+  const again = Array.from({ length: reads - 1 }, () => stale().slice(-2))
+  const history = stamped([...stale(), ...again.flat()])
+  const operation = { id: 0, process: 0, input: { f: 'read' } as const, output: undefined, call: 0, return: 1 }
+  const alarm = { key: 'k0', operation, time: 1, isExact: true, init: { value: null, version: 0 }, operations: [] }
+  const { anomaly, notes } = judge(plan, workloads.register, left({ history, frozen: { alarm, timeUs: 2 } }))
+  expect(anomaly?.class).toBe(kind)
+  expect(notes.some((note) => note.includes('may only have been stale'))).toBe(isNoted)
+})
+
+test.each([
   ['exit 0', []],
   ['exit 2', [expect.stringContaining('removed nodes exited with an error: n3 at 2.000 s (exit 2)')]],
 ])('a removed node that ends with %s is no crash, and an error gets a note', (how, notes) => {

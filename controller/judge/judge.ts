@@ -32,6 +32,10 @@ const fewestFaultSeconds = 10
 /** A healthy system may need longer than a timeout below this one. */
 const shortTimeoutMs = 1000
 
+/** Without final reads, two stale reads just before the end of a history look the same as a lost write. */
+const unprovenLossNote =
+  'the run ended before the final reads, so the write may still exist and the reads may only have been stale'
+
 /** Scenarios use a kind of fault by chance, perhaps once. Its lack of effect counts only after this many tries. */
 const tellingTries = 3
 
@@ -347,7 +351,8 @@ function withAlarm(judged: Outcome, { frozen }: SessionResult, kept: string): Ou
   const note =
     `--fail-fast: the history became illegal${where} at ${seconds(alarm.time)}, and all nodes were frozen at ` +
     `${seconds(timeUs)}${kept}`
-  const notes = [note, ...judged.notes]
+  const isLost = judged.anomaly?.class === 'lost acknowledged write'
+  const notes = [note, ...(isLost ? [unprovenLossNote] : []), ...judged.notes]
   if (judged.verdict !== 'valid') return { ...judged, notes }
   const cause = `the monitor reported a violation${where} at ${seconds(alarm.time)}, but the history is linearizable`
   return { ...judged, outcome: 'harness', cause, notes: [`also ${judged.outcome}: ${judged.cause}`, ...notes] }

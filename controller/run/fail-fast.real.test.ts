@@ -23,7 +23,10 @@ test('a run of nodes with a bug ends at the first violation, with all nodes froz
   expect(processesOf(cwd)).toEqual([])
   const { dir, outcome, events, history } = latest()
   expect([exitCode, outcome?.outcome]).toEqual([1, 'illegal'])
-  expect(outcome?.anomaly).toMatchObject({ class: 'stale read', confirmed: true })
+  // The old leader may serve a second stale read before it is frozen, and no final read shows the write again.
+  const isLossNoted = outcome?.notes.some((note) => note.includes('may only have been stale'))
+  const kind = isLossNoted ? 'lost acknowledged write' : 'stale read'
+  expect(outcome?.anomaly).toMatchObject({ class: kind, confirmed: true })
   expect(stdout).not.toContain('still running')
   const [, violatedS = '', frozenS = ''] =
     /illegal on key k\d+ at (\d+\.\d{3}) s, and all nodes were frozen at (\d+\.\d{3}) s; what they had on disk is in nodes\/, their logs are in logs\/$/.exec(
