@@ -4,7 +4,14 @@ import type { RunResult } from './controller/library/run.ts'
 
 export { type ClusterDefinition, defineCluster } from './cluster/already-running/definition.ts'
 export { type ClientProgram, program } from './cluster/clients/client-program.ts'
-export { type HttpClient, HttpError, type HttpOptions, http } from './cluster/clients/http.ts'
+export {
+  type HttpClient,
+  HttpError,
+  type HttpOptions,
+  http,
+  type StreamingHttpClient,
+  streamingHttp,
+} from './cluster/clients/http.ts'
 export {
   type ClientOf,
   type CommandLine,

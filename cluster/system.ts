@@ -126,6 +126,8 @@ export interface NodeMessage {
 export interface Connection {
   /** Calls `done` exactly once, also if the connection is closed. Operating errors are replies, never exceptions. */
   call(request: Request, timeoutMs: number, done: (reply: Reply) => void): void
+  /** Closes the stream of this operation, if one is open. */
+  closeStream?(f: string): void
   close(): void
 }
 

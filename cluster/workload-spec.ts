@@ -32,6 +32,18 @@ export interface OperationSpec {
   readonly readOnly?: boolean
   /** The option that turns the operation off if it is 0. Default: a system must have this operation. */
   readonly weight?: string
+  /**
+   * Its function may return an async iterable of results, called batches. Each request then takes one batch. It needs
+   * `readOnly` and `returns`. Default: the function returns one result.
+   */
+  readonly stream?: StreamSpec
+}
+
+export interface StreamSpec {
+  /** The result of a request during which no batch arrived, such as `[]`. */
+  readonly empty: Json
+  /** Returns the value of the request that continues the stream after this batch. Any other request replaces it. */
+  next(value: Json | undefined, batch: Json): Json | undefined
 }
 
 /** A schema, or a function that converts a value and throws if it is wrong. `undefined` arrives as `null`. */
@@ -58,7 +70,11 @@ export type ResultOf<Spec> = Spec extends { readonly returns: infer Given }
     : undefined
 
 /** What the function of a definition must return for an operation. */
-export type ReturnedBy<Spec> = Spec extends { readonly returns: infer Given extends StandardSchemaV1 }
+export type ReturnedBy<Spec> = Spec extends { readonly stream: object }
+  ? RawResultOf<Spec> | AsyncIterable<RawResultOf<Spec>>
+  : RawResultOf<Spec>
+
+type RawResultOf<Spec> = Spec extends { readonly returns: infer Given extends StandardSchemaV1 }
   ? null extends StandardSchemaV1.InferInput<Given>
     ? StandardSchemaV1.InferInput<Given> | undefined
     : StandardSchemaV1.InferInput<Given>

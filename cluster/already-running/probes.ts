@@ -90,6 +90,7 @@ export class Probes {
           done(reply)
         })
       },
+      closeStream: (f) => connection.closeStream?.(f),
       close: () => connection.close(),
     }
   }

@@ -4,11 +4,12 @@ import { inspect } from 'node:util'
 import { DefinitionError } from '../definition-error.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import type { Clock } from '../env.ts'
-import type { Output, Reply, Request } from '../operation.ts'
+import type { Json, Output, Reply, Request } from '../operation.ts'
 import { readable } from '../processes/foreign-text.ts'
 import type { Connection } from '../system.ts'
 import { describeThrown } from '../user-code.ts'
-import { asStored, conform, isJson, type WorkloadSpec } from '../workload-spec.ts'
+import { asStored, conform, isJson, type StreamSpec, type WorkloadSpec } from '../workload-spec.ts'
+import { ClientStream, isStream } from './client-stream.ts'
 import { callOperation, outputOf } from './signatures.ts'
 
 export interface ClientConnectionOptions {
@@ -25,12 +26,47 @@ interface Progress {
   isSent: boolean
   /** The reply was recorded. */
   isOver: boolean
+  /** Set while the call waits for a batch of an open stream. It ends the wait. */
+  stopWaiting?: (() => void) | undefined
 }
 
-/** Opens a client for the first call, and a new one after each call without a clear answer. */
+/** A request waits at most this long for a batch of an open stream. */
+const batchWaitMs = 200
+
+/** A connection to one node. Each operation with a stream has its own client, so that the stream blocks no other request. */
 export class ClientConnection implements Connection {
   readonly #options: ClientConnectionOptions
+  /** By the name of the operation with a stream. All other operations share the channel `undefined`. */
+  readonly #channels = new Map<string | undefined, Channel>()
+  #isClosed = false
+
+  constructor(options: ClientConnectionOptions) {
+    this.#options = options
+  }
+
+  call(request: Request, timeoutMs: number, done: (reply: Reply) => void): void {
+    const name = this.#options.workload.operations[request.f]?.stream && request.f
+    const channel = this.#channels.get(name) ?? new Channel(this.#options)
+    this.#channels.set(name, channel)
+    if (this.#isClosed) channel.close()
+    channel.call(request, timeoutMs, done)
+  }
+
+  closeStream(f: string): void {
+    this.#channels.get(f)?.closeStream()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const channel of this.#channels.values()) channel.close()
+  }
+}
+
+/** Opens a client for the first call, and a new one after each call without a clear answer and after each stream. */
+class Channel {
+  readonly #options: ClientConnectionOptions
   #client: Promise<unknown> | undefined
+  #stream: ClientStream | undefined
   #isClosed = false
 
   constructor(options: ClientConnectionOptions) {
@@ -52,7 +88,9 @@ export class ClientConnection implements Connection {
       const isReadOnly = this.#options.workload.operations[request.f]?.readOnly === true
       end(progress.isSent && !isReadOnly ? { type: 'info', error } : { type: 'fail', error })
     }
-    const cancelTimeout = this.#options.clock.after(timeoutMs * 1000, () => unclear('time-out'))
+    const cancelTimeout = this.#options.clock.after(timeoutMs * 1000, () =>
+      progress.stopWaiting ? progress.stopWaiting() : unclear('time-out'),
+    )
     this.#perform(request, progress).then(
       (output) => end({ type: 'ok', output }),
       (error: unknown) => {
@@ -61,10 +99,14 @@ export class ClientConnection implements Connection {
         if (error instanceof ReferenceError) this.#options.onMistake(`${request.f} threw ${describeThrown(error)}`)
         const isDefinite = isSurelyFailed(error, this.#options.definition.retries)
         // If nothing was sent, the client has no connection, so the next call needs a new client.
-        if (progress.isSent && isDefinite) end({ type: 'fail', error: textOf(error) })
+        if (progress.isSent && isDefinite && this.#stream === undefined) end({ type: 'fail', error: textOf(error) })
         else unclear(textOf(error))
       },
     )
+  }
+
+  closeStream(): void {
+    if (this.#stream !== undefined) this.#drop()
   }
 
   close(): void {
@@ -74,23 +116,60 @@ export class ClientConnection implements Connection {
 
   async #perform(request: Request, progress: Progress): Promise<Output> {
     if (this.#isClosed) throw new Error('the connection was closed')
-    const { definition, node } = this.#options
+    const { definition, node, workload } = this.#options
+    const spec = workload.operations[request.f]?.stream
+    if (spec && this.#stream?.isContinuedBy(request)) return this.#takeBatch(this.#stream, spec, request, progress)
+    this.closeStream()
     this.#client ??= Promise.resolve(definition.connect(node))
     const client = await this.#client
     // A call that timed out while it was connecting is recorded as `fail`, so its request must never be sent.
     if (progress.isOver || this.#isClosed) throw new Error('the connection was closed')
     progress.isSent = true
-    return this.#outputOf(request, (await callOperation(definition, client, request)) ?? null)
+    const returned = await callOperation(definition, client, request)
+    if (!isStream(returned)) return this.#outputOf(request, returned)
+    const stream = new ClientStream(returned, request)
+    if (spec === undefined || progress.isOver || this.#isClosed) {
+      stream.close()
+      if (spec) throw new Error('the connection was closed')
+      throw new DefinitionError(`${request.f} returned a stream; the workload ${workload.name} expects one result`)
+    }
+    this.#stream = stream
+    return this.#takeBatch(stream, spec, request, progress)
+  }
+
+  /** The result is the empty batch if none arrives in time, or if the stream ends. */
+  async #takeBatch(stream: ClientStream, spec: StreamSpec, request: Request, progress: Progress): Promise<Output> {
+    const next = await new Promise<IteratorResult<unknown> | undefined>((resolve, reject) => {
+      const arrival = stream.peek()
+      progress.stopWaiting = () => resolve(undefined)
+      const cancel = this.#options.clock.after(batchWaitMs * 1000, progress.stopWaiting)
+      arrival.finally(cancel).then(resolve, reject)
+    })
+    if (next?.done) this.closeStream()
+    if (next === undefined || next.done) return outputOf(request, spec.empty)
+    const batch = this.#resultOf(request, next.value) ?? null
+    try {
+      stream.advance(spec, batch)
+    } catch (error) {
+      const { name } = this.#options.workload
+      throw new DefinitionError(`stream.next of ${request.f} in the workload ${name} threw ${describeThrown(error)}`)
+    }
+    return outputOf(request, batch)
+  }
+
+  #outputOf(request: Request, returned: unknown): Output {
+    const result = this.#resultOf(request, returned)
+    return result === undefined ? {} : outputOf(request, result)
   }
 
   /** In another form than the workload expects, a right result would look like an error of the system. */
-  #outputOf(request: Request, returned: unknown): Output {
+  #resultOf(request: Request, returned: unknown = null): Json | undefined {
     const { name, operations } = this.#options.workload
     const { returns } = operations[request.f] ?? {}
-    if (returns === undefined) return {}
+    if (returns === undefined) return undefined
     try {
       const result = conform(returns, returned, request) ?? null
-      if (isJson(result)) return outputOf(request, asStored(result))
+      if (isJson(result)) return asStored(result)
       throw new Error('a history stores only JSON. Write a bigint or a date as a string, and a set as a list')
     } catch (error) {
       const shown = isJson(returned) ? JSON.stringify(returned) : inspect(returned, { breakLength: Infinity, depth: 1 })
@@ -100,7 +179,9 @@ export class ClientConnection implements Connection {
   }
 
   #drop(): void {
+    this.#stream?.close()
     closeClient(this.#options.definition, this.#client)
+    this.#stream = undefined
     this.#client = undefined
   }
 }

@@ -4,6 +4,7 @@ import { checkServerIdentity } from 'node:tls'
 import type { Client } from 'undici'
 import { undici } from '../lazy-packages.ts'
 import { parsed } from '../placeholders.ts'
+import { lineSplitter } from '../processes/foreign-text.ts'
 import { masked } from '../secrets.ts'
 
 export interface HttpOptions {
@@ -24,6 +25,15 @@ export interface HttpClient {
    */
   call(method: string, path: string, body?: unknown): Promise<HttpBody>
   close(): void
+}
+
+export interface StreamingHttpClient extends HttpClient {
+  /**
+   * Sends a request whose response is a stream of lines, and returns once its status has arrived. Each line that is not
+   * empty is parsed like a body. Throws an `HttpError` unless the status is from 200 to 299. The client can send no other
+   * request until the stream has ended.
+   */
+  lines(method: string, path: string, body?: unknown): Promise<AsyncIterable<HttpBody>>
 }
 
 /** JSON of any shape. Definitions know the shape of their system's answers, so the type does not stand in their way. */
@@ -56,27 +66,52 @@ export class HttpError extends Error {
 
 /** `address`: one of `listen` or `shown` of a node, `127.0.0.1:21001`. With `https://` before it, the client uses TLS. */
 export function http(address: string, options: HttpOptions = {}): HttpClient {
+  return streamingHttp(address, options)
+}
+
+/** The same as `http`, for definitions that also read streams. */
+export function streamingHttp(address: string, options: HttpOptions = {}): StreamingHttpClient {
   const client = clientOf(address, options)
   const given = Object.entries(options.headers ?? {})
   const headers = Object.fromEntries(given.map(([name, value]) => [name.toLowerCase(), value]))
+  const send = (method: string, path: string, body: unknown) =>
+    client.request({
+      method,
+      path,
+      headers: { ...(body === undefined ? {} : { 'content-type': 'application/json' }), ...headers },
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    })
+  const errorOf = (status: number, text: string): HttpError =>
+    new HttpError(status, text, options.surelyFailed?.includes(status) ?? false)
   return {
     async call(method, path, body) {
-      const answer = await client.request({
-        method,
-        path,
-        headers: { ...(body === undefined ? {} : { 'content-type': 'application/json' }), ...headers },
-        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-      })
+      const answer = await send(method, path, body)
       const text = await answer.body.text()
       const { statusCode } = answer
       if (statusCode === 204 || (statusCode === 404 && method === 'GET')) return undefined
-      if (statusCode < 200 || statusCode > 299) {
-        throw new HttpError(statusCode, text, options.surelyFailed?.includes(statusCode) ?? false)
-      }
+      if (statusCode < 200 || statusCode > 299) throw errorOf(statusCode, text)
       return parsed(text)
+    },
+    async lines(method, path, body) {
+      const answer = await send(method, path, body)
+      if (answer.statusCode < 200 || answer.statusCode > 299) throw errorOf(answer.statusCode, await answer.body.text())
+      answer.body.on('error', () => undefined) // The client may be closed before the first line is read.
+      return parsedLines(answer.body)
     },
     close: () => void client.destroy(),
   }
+}
+
+/** Parses each line that is not empty. If the output breaks off with an error, its incomplete last line is left out. */
+export async function* parsedLines(output: AsyncIterable<Uint8Array>): AsyncIterable<unknown> {
+  const lines: string[] = []
+  const split = lineSplitter((line) => line.trim() !== '' && lines.push(line))
+  for await (const chunk of output) {
+    split(chunk)
+    yield* lines.splice(0).map(parsed)
+  }
+  split(Buffer.from('\n'))
+  yield* lines.map(parsed)
 }
 
 /** Sends a health check. Throws an error unless the response has a status from 200 to 299. */

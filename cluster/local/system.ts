@@ -262,6 +262,7 @@ class ProcessSystem implements System {
         if (child.takesRequests) connection.call(request, timeoutMs, done)
         else setImmediate(() => done(replyToUnreachable('refused')))
       },
+      closeStream: (f) => connection.closeStream?.(f),
       close: () => connection.close(),
     }
   }

@@ -9,7 +9,7 @@ const longestLine = 16 * 1024 * 1024
  * Returns a function that takes the chunks of an output, and calls `onLine` for each complete line. Of a line that is
  * longer than `maxLength`, it passes on only the beginning.
  */
-export function lineSplitter(onLine: (line: string) => void, maxLength = longestLine): (chunk: Buffer) => void {
+export function lineSplitter(onLine: (line: string) => void, maxLength = longestLine): (chunk: Uint8Array) => void {
   const decoder = new StringDecoder()
   let line = ''
   return (chunk) => {

@@ -129,6 +129,7 @@ class Interpreter implements Interpretation {
     const { request } = op
     const connection = client.connections.get(node) ?? system.connect(node)
     client.connections.set(node, connection)
+    for (const other of client.connections.values()) if (other !== connection) other.closeStream?.(request.f)
     client.state = 'open'
     this.#update(history.invoke(client.number, { ...request, node }))
     let isOpen = true

@@ -3,6 +3,7 @@ import * as v from 'valibot'
 import { DefinitionError } from '../../cluster/definition-error.ts'
 import { option } from '../../cluster/definitions/schema.ts'
 import { isObject, object, record, strictProblemOf } from '../../cluster/schema.ts'
+import { isJson } from '../../cluster/workload-spec.ts'
 import { guarded } from './guard.ts'
 import { defineWorkload, type Workload, type WorkloadDefinition } from './workload.ts'
 
@@ -15,6 +16,7 @@ const operation = object({
   returns: shape,
   readOnly: v.optional(v.boolean()),
   weight: v.optional(v.string()),
+  stream: v.optional(object({ empty: v.custom(isJson, 'a result, such as []'), next: v.function() })),
 })
 const sequentialModel = object({ init: v.function(), step: v.function() })
 const namedModel = object({
@@ -73,6 +75,8 @@ function missingFrom({ check, finalRead, generator, model, operations, options }
   const names = Object.keys(operations)
   if (finalRead !== undefined && !names.includes(finalRead))
     return `finalRead is "${finalRead}"; expected one of ${names.join(', ')}`
+  const [stream] = Object.entries(operations).find(([, op]) => op.stream && !(op.readOnly && op.returns)) ?? []
+  if (stream) return `operations.${stream} has a stream, so it needs \`returns\` and \`readOnly: true\``
   const unweighted = names.find((f) => !Object.hasOwn(options, operations[f]?.weight ?? 'rate'))
   return unweighted && `operations.${unweighted}.weight names no option`
 }

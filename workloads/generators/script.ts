@@ -30,7 +30,10 @@ export interface ClientContext<Specs extends OperationSpecs = OperationSpecs, Op
   unique(): number
 }
 
-/** `at`: the node that the client believes to lead, or any node. Default: the former, but a mix for read-only ops. */
+/**
+ * `at`: the node that the client believes to lead, or any node. Default: the former, but a mix for read-only ops, and
+ * the same node as before for an op with a stream.
+ */
 type MoreArguments<Value> = undefined extends Value
   ? [value?: Value, to?: { readonly at: 'leader' | 'any' }]
   : [value: Value, to?: { readonly at: 'leader' | 'any' }]
@@ -98,10 +101,17 @@ class ScriptedClient {
 
   constructor({ client, operations, options, script }: ClientOptions, random: Random) {
     const drawing = { ...defaults, ...options }
+    /** The last destination of each operation with a stream. */
+    const streams = new Map<string, Destination>()
+    const usualDestination = (f: string): Destination => {
+      if (operations[f]?.stream) return streams.get(f) ?? { at: 'any', draw: random.uint32() }
+      return operations[f]?.readOnly ? drawReadDestination(random, drawing) : { at: 'leader' }
+    }
     const senderOf = (f: string) => (key: string, value?: Json, to?: { readonly at: string }) => {
-      const usual: Destination = operations[f]?.readOnly ? drawReadDestination(random, drawing) : { at: 'leader' }
+      const usual = usualDestination(f)
       const destination: Destination =
         to === undefined ? usual : to.at === 'any' ? { at: 'any', draw: random.uint32() } : { at: 'leader' }
+      if (operations[f]?.stream) streams.set(f, destination)
       return this.#step<Op>(`send.${f}`, { request: { f, key, ...(value !== undefined && { value }) }, destination })
     }
     const context: ClientContext = {

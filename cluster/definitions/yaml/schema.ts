@@ -10,6 +10,7 @@ import { faultsField } from './faults.ts'
 
 export type ReadyFields = v.InferOutput<typeof ready>
 export type Sender = v.InferOutput<typeof sender>
+export type OperationFields = v.InferOutput<typeof operation>
 export type MembersFields = v.InferOutput<typeof members>
 export type SystemFields = v.InferOutput<typeof systemFile>
 export type ClusterFields = v.InferOutput<typeof clusterFile>
@@ -45,6 +46,17 @@ const senderFields = {
 const senderForms: (keyof typeof senderFields)[][] = [['request'], ['request', 'body'], ['command']]
 
 export const sender = combined(senderFields, senderForms)
+
+const operation = combined(
+  {
+    ...senderFields,
+    stream: described(
+      'Whether each line of the response is one batch of a stream. Lines without value are skipped. Default: false.',
+      v.optional(v.boolean()),
+    ),
+  },
+  senderForms,
+)
 
 const memberList = combined(
   {
@@ -105,7 +117,7 @@ const isolation = v.union(
 const operations = v.union(
   [
     v.pipe(names, v.minLength(1, 'at least one operation')),
-    v.pipe(record(sender), v.minEntries(1, 'at least one operation')),
+    v.pipe(record(operation), v.minEntries(1, 'at least one operation')),
   ],
   'a request or command for each operation or, with client, a list of names',
 )

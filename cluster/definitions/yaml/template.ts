@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path'
 import { type ClientProgram, program } from '../../clients/client-program.ts'
-import { type HttpClient, http, requireSuccess } from '../../clients/http.ts'
+import { parsedLines, requireSuccess, type StreamingHttpClient, streamingHttp } from '../../clients/http.ts'
 import { operationsFor } from '../../clients/signatures.ts'
 import { DefinitionError } from '../../definition-error.ts'
 import { execa } from '../../lazy-packages.ts'
@@ -36,6 +36,7 @@ import {
   type MaelstromFields,
   type MembersFields,
   maelstromFile,
+  type OperationFields,
   type ReadyFields,
   type Sender,
   type SystemFields,
@@ -102,7 +103,7 @@ export function clientFields(
     connect: (node) => ({
       node,
       closing: new AbortController(),
-      http: http(access.origin(node), { ...access.options(node), surelyFailed }),
+      http: streamingHttp(access.origin(node), { ...access.options(node), surelyFailed }),
       program: program([...client.map((word) => fill(word, node)), node.address], directory),
     }),
     close({ closing, http, program }) {
@@ -165,9 +166,15 @@ interface Client {
   readonly node: DefinedNode
   /** Kills the command of an operation that has timed out. */
   readonly closing: AbortController
-  readonly http: HttpClient
+  readonly http: StreamingHttpClient
   /** Has no process unless the definition names a `client`. */
   readonly program: ClientProgram
+}
+
+interface Exit {
+  readonly exitCode?: number | undefined
+  readonly failed: boolean
+  readonly stderr: string
 }
 
 type Arguments = Readonly<Record<string, Json>>
@@ -187,7 +194,7 @@ function readyOf(fields: ReadyFields, ports: SystemDefinition['ports'], access: 
 }
 
 function operationsOf(
-  senders: Readonly<Record<string, Sender>>,
+  senders: Readonly<Record<string, OperationFields>>,
   surelyFailed: readonly number[],
 ): AnyOperations<Client> {
   const sends = mapValues(senders, (sender) => senderOf(sender, surelyFailed))
@@ -246,7 +253,7 @@ function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields)
  * encoded in a URL, and the placeholders of `nodes` are not.
  */
 function senderOf(
-  fields: Sender,
+  fields: OperationFields,
   surelyFailed: readonly number[],
 ): (client: Client, args: Arguments, nodes?: object) => Promise<unknown> {
   const { body, request = '', value: path = '' } = fields
@@ -256,10 +263,23 @@ function senderOf(
       const [file = '', ...rest] = command.map((word) => fill(word, { ...node, ...nodes, ...args }))
       // With `cleanup`, execa would install signal handlers in a program that calls `run`.
       const ending = { cancelSignal: closing.signal, killSignal: 'SIGKILL', cleanup: false } as const
-      const { exitCode, failed, stderr, stdout } = await execa(file, rest, { ...ending, reject: false })
-      if (!failed) return extract(stdout.trim() === '' ? null : parsed(stdout), path) // No output: an absent key.
-      const why = `${file} ended with exit ${exitCode}: ${masked(stderr).slice(0, 200)}`
-      throw exitCode !== undefined && surelyFailed.includes(exitCode) ? new SurelyFailed(why) : new Error(why)
+      const requireExit0 = ({ exitCode, failed, stderr }: Exit): void => {
+        if (!failed) return
+        const why = `${file} ended with exit ${exitCode}: ${masked(stderr).slice(0, 200)}`
+        throw exitCode !== undefined && surelyFailed.includes(exitCode) ? new SurelyFailed(why) : new Error(why)
+      }
+      if (fields.stream) {
+        const running = execa(file, rest, { ...ending, reject: false, buffer: { stdout: false } })
+        const output = running.iterable({ binary: true })
+        const chunks = async function* (): AsyncIterable<Uint8Array> {
+          yield* output
+          requireExit0(await running)
+        }
+        return batchesIn(parsedLines(chunks()), path)
+      }
+      const exit = await execa(file, rest, { ...ending, reject: false })
+      requireExit0(exit)
+      return extract(exit.stdout.trim() === '' ? null : parsed(exit.stdout), path) // No output: an absent key.
     }
   }
   const [method = '', url = ''] = words(request)
@@ -271,7 +291,17 @@ function senderOf(
   return async ({ http, node }, args, nodes) => {
     const encoded = mapValues(args, urlEncoded)
     const filled = body === undefined ? undefined : fillJson(body, { ...node, ...nodes, ...args })
-    return extract(await http.call(method, fill(url, { ...node, ...nodes, ...encoded }), filled), path)
+    const target = fill(url, { ...node, ...nodes, ...encoded })
+    if (fields.stream) return batchesIn(await http.lines(method, target, filled), path)
+    return extract(await http.call(method, target, filled), path)
+  }
+}
+
+/** Skips the lines that have nothing at the path, such as heartbeats. */
+async function* batchesIn(lines: AsyncIterable<unknown>, path: string): AsyncIterable<unknown> {
+  for await (const line of lines) {
+    const batch = extract(line, path)
+    if (batch !== undefined) yield batch
   }
 }
 
