@@ -13,6 +13,7 @@ export interface RecordedOp {
   readonly value?: Json
   readonly process: number
   readonly client?: number
+  readonly node?: string
 }
 
 /**
@@ -22,6 +23,8 @@ export interface Codec<I, O> {
   input(op: RecordedOp): I
   /** Converts the output of an operation with an answer. An empty answer is `null`. */
   output(input: I, output: Json): O
+  /** The output of operations that failed, for a model that needs them. By default they are left out. */
+  readonly failed?: O
 }
 
 /** Thrown for an operation or an output that a model does not have. The message says what was expected. */
@@ -46,6 +49,16 @@ export const isolationLevels = [
 ] as const
 export type IsolationLevel = (typeof isolationLevels)[number]
 
+/** What a system promises, where logs differ. */
+export interface LogRules {
+  /** A write that begins after another one was acknowledged gets a higher position. Default: false. */
+  readonly realTimeOrder?: boolean | undefined
+  /** A write may be stored several times, as after retries without deduplication. Default: false. */
+  readonly allowDuplicates?: boolean | undefined
+  /** How long the final polls must have waited for an entry before it counts as unseen. Default: 5,000. */
+  readonly unseenAfterMs?: number | undefined
+}
+
 /** A model that can be chosen by name to check a recorded history. */
 export interface ObjectModel<S, I, O> extends Model<S, I, O> {
   /** Describes the object and its functions in one line. */
@@ -60,6 +73,8 @@ export interface ObjectModel<S, I, O> extends Model<S, I, O> {
    * operations that did not take effect, whose changes may be read under `read-uncommitted`.
    */
   withIsolation?(level: IsolationLevel, failed?: PartitionContext<I, O>['failed']): ObjectModel<S, I, O>
+  /** Returns the model with other rules. Only a log has them; its verdict is not about an order of operations. */
+  withRules?(rules: LogRules): ObjectModel<S, I, O>
   /** Finds a few operations that contradict each other even if all others are left out. `explain` describes them. */
   contradiction?(operations: readonly Operation<I, O>[]): readonly Operation<I, O>[] | undefined
   /** Explains in one sentence why a small core is illegal, if possible. `at` formats a time, such as "at 2.5 s". */

@@ -10,7 +10,7 @@ import { isFields, type Json } from '../json.ts'
 import type { Model } from '../model.ts'
 import { ModelError } from '../model-error.ts'
 import { isModelName, isObjectName, modelNamed, objects, withInitial } from '../models/index.ts'
-import type { IsolationLevel } from '../object-model.ts'
+import type { IsolationLevel, LogRules } from '../object-model.ts'
 import { type Codec, type CoreExplanation, UnreadableOp } from '../object-model.ts'
 import type { Operation } from '../operation.ts'
 import type { KvValue } from '../register/kv-operations.ts'
@@ -74,10 +74,11 @@ export function kvCheckInput(
 export function checkInputOf(
   { events, model, initial }: History,
   isolation?: IsolationLevel,
+  logRules?: LogRules,
 ): CheckInput<unknown, unknown, unknown, Operation<unknown, unknown>> {
   return isModelName(model)
     ? kvCheckInput(model, initial, events)
-    : objectCheckInput(model, undefined, events, isolation)
+    : objectCheckInput(model, undefined, events, isolation, logRules)
 }
 
 /** A history of another object, such as a queue. Throws an `UnknownModel`, and a `HistoryError` as `kvCheckInput` does. */
@@ -86,6 +87,7 @@ export function objectCheckInput(
   initial: KvValue | undefined,
   given: readonly HistoryEvent[],
   isolation?: IsolationLevel,
+  logRules: LogRules = {},
 ): CheckInput<unknown, unknown, unknown, Operation<unknown, unknown>> {
   if (!isObjectName(name)) throw new UnknownModel(name)
   const strict = (initial === undefined ? undefined : objects[name].withInitial?.(initial)) ?? objects[name]
@@ -94,11 +96,12 @@ export function objectCheckInput(
   const paired = isUntimed ? (name === 'transactions' ? withInvocations : asInstants)(given) : given
   const events = expandDrains(paired.map((each) => eventFor(strict.functions, each)))
   const failed = () => failedIn(events, strict.codec)
-  const model = (isolation && strict.withIsolation?.(isolation, failed)) ?? strict
+  const model = (isolation && strict.withIsolation?.(isolation, failed)) ?? strict.withRules?.(logRules) ?? strict
   refuseOtherFunctions(name, model.functions, events)
   const ofProcesses = operationsOf(events, {
     input: (op) => model.codec.input(op),
     output: (input, output) => model.codec.output(input, readValue(output)),
+    failed: model.codec.failed,
   })
   // In a run, which names nodes, each process has a new connection. For transactions, that is a new session.
   const isRun = model.withIsolation !== undefined && events.some(({ node }) => node !== undefined)

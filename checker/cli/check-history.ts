@@ -18,7 +18,7 @@ import { isRefusal, withRefusals } from '../formats/events/normalize.ts'
 import { HistoryError } from '../formats/events/pairs.ts'
 import { ModelError, wrapModelErrors } from '../model-error.ts'
 import { isModelName } from '../models/index.ts'
-import type { IsolationLevel } from '../object-model.ts'
+import type { IsolationLevel, LogRules } from '../object-model.ts'
 import type { Operation } from '../operation.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 import type { Verdict } from '../result.ts'
@@ -33,6 +33,8 @@ export interface CheckHistoryOptions {
   readonly initial?: KvValue | undefined
   /** The isolation level that transactions were promised. Default: strict serializability. */
   readonly isolation?: IsolationLevel | undefined
+  /** What a log promises. */
+  readonly logRules?: LogRules | undefined
   /** Checks only the operations of this key. */
   readonly key?: string | undefined
   /**
@@ -94,7 +96,8 @@ export function checkHistory(history: History, options: CheckHistoryOptions = {}
   const events = failedCasObserves ? withRefusals(ofOneKey) : ofOneKey
   if (customModel !== undefined)
     return wrapCustomModelErrors(() => decided(history.notes, customCheckInput(customModel, events), options))
-  if (!isModelName(name)) return decided(history.notes, objectCheckInput(name, initial, events, isolation), options)
+  if (!isModelName(name))
+    return decided(history.notes, objectCheckInput(name, initial, events, isolation, options.logRules), options)
   const isAssumed = initial === undefined && history.header === undefined
   const checked = decided(history.notes, kvCheckInput(name, initial ?? history.initial, events, isAssumed), options)
   if (checked.verdict !== 'valid' || failedCasObserves || isBrief || !events.some(isRefusal)) return checked

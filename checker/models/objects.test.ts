@@ -44,7 +44,8 @@ describe('examples', () => {
   )
 
   test('each model has a valid and an illegal example', () => {
-    for (const name of Object.keys(objects)) {
+    // These examples are compared with a search for an order. Logs have theirs in `logs/model.test.ts`.
+    for (const name of Object.keys(objects).filter((each) => each !== 'log')) {
       expect(new Set(examples.flatMap(([of, verdict]) => (of === name ? [verdict] : []))).size).toBe(2)
     }
   })

@@ -3,6 +3,7 @@
  * register with compare-and-set, with or without versions, is `cas-register` in `models`.)
  */
 import { etcd } from '../etcd/model.ts'
+import { log } from '../logs/model.ts'
 import type { ObjectModel } from '../object-model.ts'
 import { transactions } from '../transactions/model.ts'
 import { bank, bankTotal } from './bank.ts'
@@ -28,6 +29,7 @@ const all = {
   etcd,
   bank,
   'bank-total': bankTotal,
+  log,
 } satisfies Record<string, ObjectModel<unknown, unknown, unknown>>
 
 export type ObjectName = keyof typeof all

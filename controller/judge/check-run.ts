@@ -61,7 +61,14 @@ function runAt(path: string): RunCheckOptions['run'] {
 function checkFor({ model, ...own }: Guarantee, history: History, options: RunCheckOptions): CheckedHistory {
   if (model === undefined) return checkOwn(own, history, options)
   const events = model.adapt ? history.events.map(model.adapt) : history.events
-  const checked = checkHistory({ ...history, events }, { ...options, isolation: options.isolation ?? model.isolation })
+  const checked = checkHistory(
+    { ...history, events },
+    {
+      ...options,
+      isolation: options.isolation ?? model.isolation,
+      logRules: { ...model.logRules, ...options.logRules },
+    },
+  )
   if (checked.verdict !== 'valid' || own.check === undefined || isInterrupted(options)) return checked
   const further = checkOwn(own, history, { ...options, isolation: undefined })
   return further.verdict === 'valid' ? checked : further

@@ -22,12 +22,14 @@ const shownBefore = 6
 
 /** Checks operations against a model of `porcupine-ts`. */
 export function checkModel(model: NamedModel, operations: readonly Op[]): Finding {
-  return inEachBatch(operations, (batch) => {
-    const { adapt = (event) => event, isolation, kind = 'no order', name } = model
+  // The rules of a log count the damage in all keys, and a poll can cover several.
+  const isWhole = model.name === 'log'
+  const find = (batch: readonly Op[]): Finding => {
+    const { adapt = (event) => event, isolation, logRules, kind = 'no order', name } = model
     const events = eventsOfOps(batch).map(adapt)
-    const input = checkInputOf({ events, model: name, initial: null, notes: [] }, isolation)
+    const input = checkInputOf({ events, model: name, initial: null, notes: [] }, isolation, logRules)
     const { partitions, verdict } = check(input.model, input.operations, { timeLimitMs })
-    if (verdict === 'unknown') return 'undecided'
+    if (verdict === 'unknown') return isWhole ? `undecided: ${partitions[0]?.reason}` : 'undecided'
     const illegal = partitions.find((each) => each.verdict === 'illegal')
     if (illegal === undefined) return undefined
     const { arrows, confirmed, shown, text, ...found } = diagnose(input, illegal)
@@ -39,7 +41,8 @@ export function checkModel(model: NamedModel, operations: readonly Op[]): Findin
       arrows,
       confirmed,
     }
-  })
+  }
+  return isWhole ? find(operations) : inEachBatch(operations, find)
 }
 
 /** A sequential model with what it needs from its workload. */

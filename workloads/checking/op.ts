@@ -1,5 +1,5 @@
 /** An operation with its result, as the checks of workloads see it, and what these checks return. */
-import type { Arrow, IsolationLevel } from 'porcupine-ts'
+import type { Arrow, IsolationLevel, LogRules } from 'porcupine-ts'
 import { type HistoryEvent, type Matched, matched } from 'porcupine-ts/formats'
 import { outputOf } from '../../cluster/clients/signatures.ts'
 import { resultOf } from '../../cluster/operation.ts'
@@ -83,6 +83,8 @@ export interface NamedModel {
   /** The name of a violation for which the checker has no name. */
   readonly kind?: string
   readonly isolation?: IsolationLevel
+  /** What the model `log` demands. */
+  readonly logRules?: LogRules
   /** Changes events, where the model knows other results than a system. */
   readonly adapt?: (event: HistoryEvent) => HistoryEvent
 }

@@ -256,16 +256,20 @@ export function operationsOf<I, O>(events: readonly HistoryEvent[], codec: Codec
   const operations: Operation<I, O>[] = []
   for (const { invocation, completion } of matched(inRealTime(events))) {
     // The operation did not take effect.
-    if (completion?.type === 'fail') continue
+    if (completion?.type === 'fail' && codec.failed === undefined) continue
     const { index, process, timeUs } = invocation
     const input = reading(index, () => codec.input(invocation))
-    const base = { id: index, process, input, call: timeUs }
-    if (completion?.type !== 'ok') {
-      operations.push({ ...base, output: undefined, return: Number.POSITIVE_INFINITY })
-      continue
-    }
-    const output = reading(completion.index, () => codec.output(input, completion.output ?? null))
-    operations.push({ ...base, output, return: completion.timeUs })
+    const end = completion?.type === 'info' ? undefined : completion
+    const output =
+      end?.type === 'ok' ? reading(end.index, () => codec.output(input, end.output ?? null)) : end && codec.failed
+    operations.push({
+      id: index,
+      process,
+      input,
+      call: timeUs,
+      output,
+      return: end?.timeUs ?? Number.POSITIVE_INFINITY,
+    })
   }
   return operations
 }

@@ -1,0 +1,83 @@
+import { expect, test } from 'vitest'
+import { historyOf, judged, poll, remove, type Step, send } from './histories.fixture.ts'
+
+const [a, b, c] = [
+  [1, 'a'],
+  [2, 'b'],
+  [5, 'c'],
+]
+const sends = [send('a', 1), send('b', 2), send('c', 5)]
+const all = poll(0, [a, b, c])
+const waiting = (from: number, node?: string) => Array.from({ length: 6 }, () => poll(from, [], node))
+
+// biome-ignore format: a table
+test.each<[string, Step[]]>([
+  ['gaps, and empty and short polls', [...sends, poll(0, []), poll(0, [a]), poll(2, [b]), poll(3, [c]), ...waiting(6)]],
+  ['a send that timed out and appears late', [send('a', 1), send('b', 'info'), poll(0, [a]), poll(2, []), poll(2, [b])]],
+  ['a send that timed out and never appears', [send('a', 1), send('b', 'info'), send('c', 5), poll(0, [a, c])]],
+  ['an announced compaction', [...sends, poll(0, { removedBefore: 5 }), poll(5, [c])]],
+  ['an announced compaction with entries', [...sends, poll(0, { removedBefore: 2, entries: [b, c] })]],
+  ['deletes, which share their value', [remove(1), remove(null), remove('info'), remove(4), poll(0, [[1, null], [3, null], [4, null]])]],
+  ['a value that was sent twice', [send('a', 1), send('a', 'info'), poll(0, [a, [2, 'a']])]],
+  ['a poll whose start is not known', [...sends, poll(null, [b, c]), all]],
+  ['a poll of several keys', [send('a', 1), { ...send('b', 2), key: 'j' }, poll({ k: 0, j: 0 }, { j: [b] }), poll({ k: 0 }, { k: [a] })]],
+  ['a tail that arrives late', [...sends, poll(0, [a, b]), ...waiting(3), poll(3, [c])]],
+  ['positions against real time', [send('b', 2), send('a', 1), poll(0, [a, b])]],
+])('a log is valid with %s', (_, steps) => {
+  expect(judged(historyOf(steps)).verdict).toBe('valid')
+})
+
+// biome-ignore format: a table
+const illegal: [string, Step[], number[]][] = [
+  ['phantom entry', [...sends, poll(0, [a, b, [3, 'x'], c]), all], [3]],
+  ['phantom entry', [poll(0, [a]), send('a', 1)], [0, 1]],
+  ['phantom entry', [remove(null), remove('info'), poll(0, [[1, null], [2, null]])], [2]],
+  ['aborted read', [send('a', 'fail'), poll(0, [a])], [0, 1]],
+  ['lost write', [...sends, poll(0, [a, c])], [1, 3]],
+  ['lost write', [send('a', 1), send('b', 1), poll(0, [[1, 'b']])], [0, 2]],
+  ['lost write', [send('a', 'info'), poll(0, [a]), send('b', 2), poll(0, [b])], [1, 3]],
+  ['lost write', [send('a', 1), remove(2), send('c', 5), poll(0, { removedBefore: 2 }), poll(2, [c])], [1, 4]],
+  ['divergence', [send('a', 1), send('b', 'info'), poll(0, [a]), poll(0, [[1, 'b']], 'n2')], [0, 3]],
+  ['duplicate entry', [send('a', 1), poll(0, [a, [2, 'a']])], [0, 1]],
+  ['duplicate entry', [send('a', 1), poll(0, [a, a])], [1]],
+  ['reordered entries', [...sends, poll(0, [a, c, b])], [3]],
+  ['reordered entries', [...sends, all, poll(5, [b, c])], [4]],
+  ['skipped entry', [...sends, poll(0, [a, c]), all], [1, 3]],
+  ['skipped entry', [...sends, poll({ k: 2 }, { k: [c] }), all], [1, 3]],
+  ['unseen tail', [...sends, poll(0, [a]), ...waiting(2)], [1, 9]],
+  ['unseen tail', [...sends, all, poll(0, [a, b], 'n2'), ...waiting(3, 'n2')], [2, 10]],
+]
+
+test.each(illegal)('%s is named, with the operations that prove it (%#)', (kind, steps, proof) => {
+  expect(judged(historyOf(steps))).toMatchObject({ verdict: 'illegal', kind, proof: proof.map((step) => 2 * step) })
+})
+
+test('each anomaly has a sentence and counts', async () => {
+  const sentences = illegal.map(([, steps]) => `${judged(historyOf(steps)).text}\n`)
+  await expect(sentences.join('')).toMatchFileSnapshot('../fixtures/log-sentences.txt')
+})
+
+test('the options add the order of real time, allow duplicates and set the deadline', () => {
+  const late = historyOf([send('b', 2), send('a', 1), poll(0, [a, b])])
+  expect(judged(late, { realTimeOrder: true })).toMatchObject({ kind: 'order against real time', proof: [0, 2] })
+  expect(judged(historyOf([send('a', 2), poll(0, [a, [2, 'a']])]), { allowDuplicates: true }).verdict).toBe('valid')
+  const short = historyOf([...sends, poll(0, [a, b]), poll(3, []), poll(3, [])])
+  expect(judged(short)).toMatchObject({ verdict: 'unknown', text: expect.stringContaining('1 entry was acknowledged') })
+  expect(judged(short, { unseenAfterMs: 1000 }).kind).toBe('unseen tail')
+})
+
+test('a history that polled nothing is not valid', () => {
+  for (const steps of [sends, [poll(0, [])], [...sends, poll(0, { removedBefore: 6 })]]) {
+    expect(judged(historyOf(steps))).toMatchObject({ verdict: 'unknown', text: expect.stringContaining('no poll') })
+  }
+})
+
+// biome-ignore format: a table
+test.each<Step>([
+  send('a', null), send('a', '1'), send('a', 1.5), send('a', 2 ** 53), send(null, 1), send({}, 1), remove(true),
+  poll('0', []), poll(0.5, []), { f: 'poll', result: [] }, poll({ k: 'x' }, {}), poll({ k: 0 }, []), poll(0, null), poll(0, {}),
+  poll(0, [1]), poll(0, [[1]]), poll(0, [['1', 'a']]), poll(0, [[1, 'a', 2]]), poll(0, [[1, {}]]),
+  poll(0, { removedBefore: '1' }), poll(0, { removedBefore: 1, events: [] }), poll(0, { removedBefore: 1, entries: 1 }),
+])('a malformed operation is refused: %j', (step) => {
+  expect(() => judged(historyOf([step]))).toThrow(/^event [01]: (send|delete|poll) needs /)
+})

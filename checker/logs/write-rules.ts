@@ -1,0 +1,89 @@
+/** The rules that compare the entries of a log with each other and with its writes. */
+import { groupBy } from '../group-by.ts'
+import type { LogRules } from '../object-model.ts'
+import { type Entry, type Log, witnessOf, writtenBy } from './entries.ts'
+import type { LogOperation, LogValue } from './operations.ts'
+import { type Damage, damageTo, type Violation } from './violation.ts'
+
+/** A position has one value. */
+export function divergence({ entries }: Log): readonly Damage[] {
+  const contested = entries.filter(({ rival }) => rival !== undefined)
+  return damageTo(contested, (entry) => ({ kind: 'divergence', entry, other: entry.rival ?? entry }))
+}
+
+/** A write that begins after another one was acknowledged gets a higher position. */
+export function realTimeOrder({ entries }: Log): readonly Damage[] {
+  const found: Violation[] = []
+  /** Of the entries with higher positions, the one that was acknowledged first. */
+  let other: Entry | undefined
+  let candidate: Entry | undefined
+  let position = Number.POSITIVE_INFINITY
+  for (const entry of entries.toReversed()) {
+    const { write } = entry
+    if (write === undefined) continue
+    if (entry.position < position) [other, position] = [candidate, entry.position]
+    if (other?.write && other.write.return < write.call) found.push({ kind: 'order against real time', entry, other })
+    if (candidate?.write === undefined || write.return < candidate.write.return) candidate = entry
+  }
+  return damageTo(found.reverse(), (first) => first)
+}
+
+export interface Origins {
+  readonly damage: readonly Damage[]
+  /** The entries that no write can have made. A poll that lacks one of them is right. */
+  readonly unwritten: ReadonlySet<Entry>
+}
+
+/** Each entry comes from its own write, which had begun when the entry was polled, and which did not fail. */
+export function origins(log: Log, rules: LogRules): Origins {
+  // An acknowledgement that began in time explains its entry, so only the values of other entries need a closer look.
+  const doubtful = new Set<LogValue>()
+  for (const { write, poll, value } of log.entries) {
+    if (write === undefined || (poll !== undefined && poll.return < write.call)) doubtful.add(value)
+  }
+  const writes = groupBy(
+    log.writes.filter((write) => doubtful.has(writtenBy(write))),
+    writtenBy,
+  )
+  const entries = groupBy(
+    log.entries.filter(({ value }) => doubtful.has(value)),
+    ({ value }) => value,
+  )
+  const found = [...entries].flatMap(([value, ofValue]) => unexplained(ofValue, writes.get(value) ?? [], rules))
+  found.sort((a, b) => a.entry.position - b.entry.position)
+  return {
+    damage: [...groupBy(found, ({ kind }) => kind).values()].flatMap((ofKind) => damageTo(ofKind, (first) => first)),
+    unwritten: new Set(found.flatMap(({ kind, entry }) => (kind === 'duplicate entry' || entry.write ? [] : entry))),
+  }
+}
+
+type OfEntry = Extract<Violation, { readonly entry: Entry }>
+
+/**
+ * Matches the entries of one value with its writes. There are several only for deletes, or if clients repeat values.
+ * Entries without an acknowledgement take the indeterminate writes in the order of time, which matches as many as possible.
+ */
+function unexplained(entries: readonly Entry[], given: readonly LogOperation[], rules: LogRules): readonly OfEntry[] {
+  const writes = given.toSorted((a, b) => a.call - b.call)
+  const indeterminate = writes.filter(({ output }) => output === undefined)
+  // A delete that is retried may remove the key at its first attempt, and then report that it removed nothing.
+  const first = writes.find(({ output }) => output !== 'failed' && (output !== null || rules.allowDuplicates))
+  const failed = writes.find(({ output }) => output === 'failed')
+  let other = entries.find(({ write }) => write !== undefined)
+  let used = 0
+  return entries
+    .toSorted((a, b) => witnessOf(a).return - witnessOf(b).return)
+    .flatMap((entry): OfEntry | readonly [] => {
+      const hadBegun = (write?: LogOperation) => write !== undefined && write.call <= witnessOf(entry).return
+      if (hadBegun(entry.write) || (rules.allowDuplicates && hadBegun(first))) return []
+      if (hadBegun(indeterminate[used])) {
+        used++
+        other ??= entry
+        return []
+      }
+      if (entry.write !== undefined) return { kind: 'phantom entry', entry, write: entry.write }
+      if (entry.value !== null && other && hadBegun(first)) return { kind: 'duplicate entry', entry, other }
+      if (failed !== undefined && hadBegun(failed)) return { kind: 'aborted read', entry, write: failed }
+      return { kind: 'phantom entry', entry, write: entry.value === null ? undefined : writes[0] }
+    })
+}
