@@ -74,6 +74,18 @@ const applications = [
   correct(`${store} ${paced} --faults partition:isolate-leader --workload bank --set bug=stale-reads`),
 ]
 
+/** Programs for Maelstrom. Their nodes talk only to a service, so a partition must change nothing. */
+const maelstrom = [
+  ['unique-ids', 'same-ids'],
+  ['g-counter', 'own-sum'],
+].flatMap(([workload, bug]) => {
+  const program = `--system calibration/systems/maelstrom.yaml --workload ${workload} --with rate=20`
+  return [
+    ...twins(`${program} --time 2 --faults none --nodes 2 --recovery 3000`, `bug=${bug}`, short),
+    ...twins(`${program} ${paced} --faults partition,pause`, `bug=${bug}`),
+  ]
+})
+
 /** Clusters in which not every node serves every request. */
 const layouts = [
   'layout=refusing --workload transactions',
@@ -170,6 +182,7 @@ export const cases: readonly Case[] = [
   ...faults,
   ...workloads,
   ...applications,
+  ...maelstrom,
   ...layouts,
   ...durability,
   ...crashPoints,

@@ -342,6 +342,8 @@ export interface System {
   status?(node: NodeId, timeoutMs: number, done: (status: NodeStatus | undefined) => void): void
   /** The messages between the nodes, if the tester has carried them. */
   messages?(): readonly NodeMessage[]
+  /** The messages so far. `undefined` unless the tester carries every message of the nodes. */
+  messageCounts?(): MessageCounts | undefined
   /** Audits what the nodes have recorded about themselves. `startUs` becomes time 0. */
   audited?(startUs?: number): AuditResult
   /** The client address of each node: `{ n1: 'http://127.0.0.1:40001' }`; empty in simulation. */
@@ -385,4 +387,11 @@ export function replyToUnreachable(cause: Unreachable): Exclude<Reply, { type: '
     default:
       return cause satisfies never
   }
+}
+
+/** Messages between servers, including those that a fault has dropped. Those from and to clients do not count. */
+export interface MessageCounts {
+  readonly betweenNodes: number
+  /** Requests to Maelstrom's services, and their replies. */
+  readonly withServices: number
 }

@@ -37,7 +37,7 @@ export function lookUp<Entry>(
   throw new UsageError({
     given: `${kind} '${name}'`,
     expected: `one of ${names.join(', ')}`,
-    type: `${option} ${nearest(name, names) ?? 'NAME'}`,
+    type: `${option}${option.endsWith('=') ? '' : ' '}${nearest(name, names) ?? 'NAME'}`,
   })
 }
 

@@ -49,6 +49,16 @@ export interface StreamSpec {
 /** A schema, or a function that converts a value and throws if it is wrong. `undefined` arrives as `null`. */
 export type Shape<Type = unknown> = StandardSchemaV1<unknown, Type> | ((given: unknown, request: Request) => Type)
 
+/** Thrown by `returns` for a result that fits another workload. In the trial before a run, it is a usage error. */
+export class OtherWorkload extends Error {
+  readonly workload: string
+
+  constructor(message: string, { workload }: { readonly workload: string }) {
+    super(message)
+    this.workload = workload
+  }
+}
+
 type TypeOf<Given, Absent> = Given extends StandardSchemaV1
   ? StandardSchemaV1.InferOutput<Given>
   : Given extends (...given: never[]) => infer Type

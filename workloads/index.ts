@@ -1,9 +1,9 @@
 /** The built-in workloads by name. */
 import { lookUp } from '../cluster/usage.ts'
 import { bank } from './built-in/bank.ts'
-import { broadcast, gSet, pnCounter } from './built-in/convergent.ts'
+import { broadcast, gCounter, gSet, pnCounter } from './built-in/convergent.ts'
 import { echo } from './built-in/echo.ts'
-import { append, counter, register } from './built-in/kv.ts'
+import { append, counter, linKv, register } from './built-in/kv.ts'
 import { lock } from './built-in/lock.ts'
 import { queue } from './built-in/queue.ts'
 import { transactions } from './built-in/transactions.ts'
@@ -17,6 +17,9 @@ export const kvWorkloads = { register, append } satisfies Record<string, Workloa
 /** These test what is built on a store. A campaign runs them only on request, or if no other workload suits. */
 const applications = { bank, lock, 'unique-ids': uniqueIds } satisfies Record<string, Workload>
 
+/** Maelstrom's variants of other workloads. A campaign runs them only on request. */
+const variants = { 'lin-kv': linKv, 'g-counter': gCounter } satisfies Record<string, Workload>
+
 /** The first one that suits a system is its default, so a new workload goes to the end. */
 export const workloads = {
   ...kvWorkloads,
@@ -28,6 +31,7 @@ export const workloads = {
   transactions,
   echo,
   ...applications,
+  ...variants,
 } satisfies Record<string, Workload>
 
 /** Returns the workload of this name. Throws a `UsageError` if there is no such workload. */
@@ -42,7 +46,7 @@ export function workloadsFor(operations: readonly string[]): string[] {
 
 /** Returns the workloads of a campaign that names none. */
 export function usualWorkloadsFor(operations: readonly string[]): string[] {
-  const all = workloadsFor(operations)
+  const all = workloadsFor(operations).filter((name) => !Object.hasOwn(variants, name))
   const basic = all.filter((name) => !Object.hasOwn(applications, name))
   return basic.length > 0 ? basic : all
 }

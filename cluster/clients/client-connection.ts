@@ -18,7 +18,7 @@ export interface ClientConnectionOptions {
   readonly node: DefinedNode
   readonly clock: Clock
   /** The definition itself is wrong, for example because a read returned an object. */
-  onMistake(what: string): void
+  onMistake(what: string, cause?: unknown): void
 }
 
 interface Progress {
@@ -94,7 +94,7 @@ class Channel {
     this.#perform(request, progress).then(
       (output) => end({ type: 'ok', output }),
       (error: unknown) => {
-        if (error instanceof DefinitionError) this.#options.onMistake(error.message)
+        if (error instanceof DefinitionError) this.#options.onMistake(error.message, error.cause)
         // No response of a node can cause this error. Most others, such as a `TypeError`, can follow from a fault.
         if (error instanceof ReferenceError) this.#options.onMistake(`${request.f} threw ${describeThrown(error)}`)
         const isDefinite = isSurelyFailed(error, this.#options.definition.retries)
@@ -174,7 +174,9 @@ class Channel {
     } catch (error) {
       const shown = isJson(returned) ? JSON.stringify(returned) : inspect(returned, { breakLength: Infinity, depth: 1 })
       const why = error instanceof Error ? error.message : String(error)
-      throw new DefinitionError(readable(`${request.f} returned ${shown} in the workload ${name}: ${why}`))
+      throw new DefinitionError(readable(`${request.f} returned ${shown} in the workload ${name}: ${why}`), {
+        cause: error,
+      })
     }
   }
 

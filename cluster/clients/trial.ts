@@ -11,7 +11,8 @@ import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts
 import { clientPort, loopback, servingNodes } from '../definitions/nodes.ts'
 import { type Reply, type Request, resultOf } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
-import { scratchRequests, type WorkloadSpec } from '../workload-spec.ts'
+import { UsageError } from '../usage.ts'
+import { OtherWorkload, scratchRequests, type WorkloadSpec } from '../workload-spec.ts'
 import { ClientConnection, closeClient } from './client-connection.ts'
 import { proxiedHosts } from './http.ts'
 import { operationNames } from './signatures.ts'
@@ -63,9 +64,9 @@ async function attemptAt(
   key: string,
   onMissing: () => void,
 ): Promise<string | undefined> {
-  let mistake: string | undefined
-  const onMistake = (what: string): void => {
-    mistake = what
+  let mistake: Error | undefined
+  const onMistake = (what: string, cause?: unknown): void => {
+    mistake = errorOfMistake(workload, what, cause)
   }
   const connection = new ClientConnection({ definition, workload, node, clock: realClock(), onMistake })
   const send = (request: Request): Promise<Reply> => new Promise((resolve) => connection.call(request, callMs, resolve))
@@ -79,7 +80,7 @@ async function attemptAt(
         await sleep(50)
         reply = await send(request)
       }
-      if (mistake !== undefined) throw new DefinitionError(mistake)
+      if (mistake !== undefined) throw mistake
       if (reply.type !== 'ok') return `${request.f}: ${reply.error}`
       if (isMissing()) {
         onMissing()
@@ -100,6 +101,16 @@ async function attemptAt(
   } finally {
     connection.close()
   }
+}
+
+/** If a result has the form that another workload expects, the definition is probably right, and the choice is wrong. */
+function errorOfMistake({ name }: WorkloadSpec, what: string, cause: unknown): Error {
+  if (!(cause instanceof OtherWorkload)) return new DefinitionError(what)
+  return new UsageError({
+    given: `the workload '${name}', which the system cannot run: ${what}`,
+    expected: 'a workload that fits the results of its operations',
+    type: `--workload ${cause.workload}`,
+  })
 }
 
 /** Later, an error of `leads`, `group` or `applied` would not be noticed, as a node under faults may not answer. */

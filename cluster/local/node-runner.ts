@@ -9,7 +9,15 @@ import type { EventWithoutTime } from '../events.ts'
 import type { Member, MemberRequests } from '../members.ts'
 import type { LinkProxies, NodePorts } from '../network/links.ts'
 import type { StopSignal } from '../processes/process-tree.ts'
-import type { Connection, LeadershipControl, NodeAccess, NodeId, NodeMessage, NodeStatus } from '../system.ts'
+import type {
+  Connection,
+  LeadershipControl,
+  MessageCounts,
+  NodeAccess,
+  NodeId,
+  NodeMessage,
+  NodeStatus,
+} from '../system.ts'
 import type { Versions } from '../upgrade.ts'
 import type { MachineFaults } from './host.ts'
 
@@ -72,7 +80,10 @@ export interface NodeRunner {
   /** Exists if the members of the cluster can change. */
   readonly members?: RunnerMembers | undefined
   /** Exists if the runner itself carries the messages between nodes. It then breaks links in place of the proxies. */
-  readonly network?: Pick<LinkProxies, 'cut' | 'heal' | 'setWeather'> & { readonly messages?: readonly NodeMessage[] }
+  readonly network?: Pick<LinkProxies, 'cut' | 'heal' | 'setWeather'> & {
+    readonly messages?: readonly NodeMessage[]
+    readonly messageCounts?: MessageCounts
+  }
   /** Called once, before the first node is started. */
   open?(): Promise<void>
   /** Starts a node. `incarnation` counts its starts from 1. Throws an error if its log cannot be opened. */

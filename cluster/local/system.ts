@@ -20,6 +20,7 @@ import {
   type Controls,
   clientLinks,
   type Link,
+  type MessageCounts,
   membersOf,
   type NodeAccess,
   type NodeId,
@@ -55,6 +56,8 @@ export interface ProcessSystemOptions extends StopOptions {
   readonly startTimeoutMs?: number
   /** A sentence for the case that a node does not start. */
   readonly startAdvice?: string
+  /** May replace the error of a failed start, for example by a `UsageError`. */
+  readonly explainStart?: (error: Error) => Error
   /** Exists if the nodes' processes simulate the faults of their machines; decides which data a power cut loses. */
   readonly machineRandom?: Random
   /** Shifts the wall clock of a node from the true time, and returns by how much it has jumped. */
@@ -162,7 +165,7 @@ class ProcessSystem implements System {
 
   start(done: (error?: Error) => void): void {
     if (this.#stopped) return void setImmediate(done, wasStopped)
-    const { clock, startTimeoutMs = 15_000 } = this.#options
+    const { clock, explainStart = (error) => error, startTimeoutMs = 15_000 } = this.#options
     const cancel = setDeadline(clock, startTimeoutMs * 1000, () => this.#failStart(this.#whyNotReady()))
     const failed = new Promise<never>((_, reject) => {
       this.#failStart = reject
@@ -171,7 +174,7 @@ class ProcessSystem implements System {
       .finally(cancel)
       .then(
         () => done(),
-        (error: unknown) => done(error instanceof Error ? error : new Error(String(error))),
+        (error: unknown) => done(explainStart(error instanceof Error ? error : new Error(String(error)))),
       )
   }
 
@@ -309,6 +312,11 @@ class ProcessSystem implements System {
 
   messages(): readonly NodeMessage[] {
     return this.#runner?.network?.messages ?? []
+  }
+
+  messageCounts(): MessageCounts | undefined {
+    const counts = this.#runner?.network?.messageCounts
+    return counts && { ...counts }
   }
 
   logs(): Readonly<Record<NodeId, string>> {

@@ -2,7 +2,9 @@
  * The requests of Maelstrom's workloads, as operations of a system definition.
  * The workloads: https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md
  */
-import { type Operations, type StoredValue, SurelyFailed } from '../definitions/definition.ts'
+import { type Operations, type StoredValue, SurelyFailed, type SystemDefinition } from '../definitions/definition.ts'
+import type { Json } from '../operation.ts'
+import { withNumbers } from './exact-json.ts'
 import type { MaelstromClient } from './router.ts'
 import type { Body } from './services.ts'
 
@@ -23,8 +25,9 @@ class ErrorReply extends Error {
 }
 
 /** The operations of each workload, by its name in faultline. A program usually serves only one of them. */
-export const operationsOf: Readonly<Record<string, () => Partial<Operations<MaelstromClient>>>> = {
+export const operationsOf: Readonly<Record<string, () => SystemDefinition<MaelstromClient>['operations']>> = {
   register: linKvOperations,
+  'lin-kv': linKvOperations,
   broadcast: () => ({
     read: async (client) => elements((await call(client, 'read')).messages),
     add: (client, _key, message) => call(client, 'broadcast', { message }),
@@ -33,20 +36,34 @@ export const operationsOf: Readonly<Record<string, () => Partial<Operations<Mael
     read: async (client) => elements((await call(client, 'read')).value),
     add: (client, _key, element) => call(client, 'add', { element }),
   }),
-  'pn-counter': () => ({
-    read: async (client) => (await call(client, 'read')).value as StoredValue,
-    add: (client, _key, delta) => call(client, 'add', { delta }),
-  }),
+  'pn-counter': counterOperations,
+  'g-counter': counterOperations,
   echo: () => ({ echo }),
+  'unique-ids': () => ({ generate }),
 }
 
 function elements(list: unknown): StoredValue {
-  if (Array.isArray(list)) return list
+  if (Array.isArray(list) || typeof list === 'number') return list // The workload refuses the number of a counter.
   throw new Error(`the reply has ${JSON.stringify(list)} instead of a list`)
 }
 
 async function echo(client: MaelstromClient, text: string): Promise<StoredValue> {
   return (await call(client, 'echo', { echo: text })).echo as StoredValue // `ClientConnection` checks the type.
+}
+
+/** A history has only JSON, so it stores the large numbers of an id as strings of their digits. */
+async function generate(client: MaelstromClient): Promise<Json> {
+  const { id } = await exactCall(client, 'generate')
+  const stored = (number: number | bigint) =>
+    Math.abs(Number(number)) > Number.MAX_SAFE_INTEGER ? String(number) : number
+  return withNumbers(id, stored) as Json // `ClientConnection` checks the type.
+}
+
+function counterOperations(): Partial<Operations<MaelstromClient>> {
+  return {
+    read: async (client) => (await call(client, 'read')).value as StoredValue,
+    add: (client, _key, delta) => call(client, 'add', { delta }),
+  }
 }
 
 function linKvOperations(): Operations<MaelstromClient> {
@@ -77,11 +94,12 @@ function linKvOperations(): Operations<MaelstromClient> {
   }
 }
 
-async function call(
-  client: MaelstromClient,
-  type: string,
-  fields: Readonly<Record<string, unknown>> = {},
-): Promise<Body> {
+/** Clients send only small numbers. A large one in a reply is wrong also when it is rounded, and the checker says so. */
+async function call(client: MaelstromClient, type: string, fields: Body = {}): Promise<Body> {
+  return withNumbers(await exactCall(client, type, fields), Number) as Body
+}
+
+async function exactCall(client: MaelstromClient, type: string, fields: Body = {}): Promise<Body> {
   const reply = await client.request({ type, ...fields })
   if (reply.type === 'error') throw new ErrorReply(reply)
   if (reply.type !== `${type}_ok`) throw new Error(`the reply to ${type} has the type ${reply.type}`)

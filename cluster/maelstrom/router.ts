@@ -8,13 +8,14 @@ import type { EventWithoutTime } from '../events.ts'
 import { drawAction, type WeatherCounts } from '../faults/weather.ts'
 import { readable } from '../processes/foreign-text.ts'
 import type { Random } from '../random.ts'
-import type { Link, LinkWeather, NodeId, NodeMessage } from '../system.ts'
+import type { Link, LinkWeather, MessageCounts, NodeId, NodeMessage } from '../system.ts'
 import type { LineRouter } from '../third-party/external-process.ts'
+import { parseExact, stringifyExact } from './exact-json.ts'
 import { type Body, createServices, type Service } from './services.ts'
 
 /** A client with its own id, which sends all its requests to one node. */
 export interface MaelstromClient {
-  /** Resolves with the reply, which may be an error. Never resolves if request or reply is lost. */
+  /** Resolves with the reply, which may be an error, and may contain bigints. Never resolves if request or reply is lost. */
   request(body: Body): Promise<Body>
   close(): void
 }
@@ -27,6 +28,8 @@ export interface RouterOptions {
   readonly clock: Clock
   /** Decides which messages the weather hits, and how old the answers of the services are. */
   readonly random: Random
+  /** The time that each message takes, except those from and to clients. */
+  readonly latencyMs: number
 }
 
 /** If there are more messages, the older half of them is forgotten. */
@@ -35,6 +38,7 @@ const messagesAtMost = 200_000
 export class Router implements LineRouter {
   /** The newest messages between nodes, in the order in which they were sent. */
   readonly messages: Mutable<NodeMessage>[] = []
+  readonly messageCounts: Mutable<MessageCounts> = { betweenNodes: 0, withServices: 0 }
   readonly #options: RouterOptions
   readonly #services: ReadonlyMap<string, Service>
   /** Writes a line to the standard input of a node that runs. */
@@ -86,14 +90,19 @@ export class Router implements LineRouter {
     const service = this.#services.get(dest)
     if (service !== undefined) {
       // No fault reaches the services, as in Maelstrom.
-      const reply = { src: dest, dest: from, body: { ...service(body, from), in_reply_to: body.msg_id } }
-      this.#inputs.get(from)?.(JSON.stringify(reply))
+      this.messageCounts.withServices += 2
+      this.#afterLatency(() => {
+        const reply = { src: dest, dest: from, body: { ...service(body, from), in_reply_to: body.msg_id } }
+        this.#afterLatency(() => this.#inputs.get(from)?.(stringifyExact(reply)))
+      })
     } else if (this.#options.nodes.includes(dest)) {
       const record = this.#record(from, dest, body)
-      const isSent = this.#pass({ from, to: dest }, () => {
+      const deliver = (): void => {
         record.receivedUs = this.#options.clock.monotonicUs()
         this.#inputs.get(dest)?.(line)
-      })
+      }
+      this.messageCounts.betweenNodes++
+      const isSent = this.#pass({ from, to: dest }, () => this.#afterLatency(deliver))
       if (!isSent) record.lost = 'dropped'
     } else if (/^c\d+$/.test(dest)) {
       // A client that was closed after a time-out no longer receives replies.
@@ -130,10 +139,16 @@ export class Router implements LineRouter {
   }
 
   #record(from: NodeId, to: NodeId, { type = 'message', msg_id: _, in_reply_to: __, ...content }: Body) {
-    const text = readable(`${type} ${JSON.stringify(content)}`, 200)
+    const text = readable(`${type} ${stringifyExact(content)}`, 200)
     const message: Mutable<NodeMessage> = { sentUs: this.#options.clock.monotonicUs(), from, to, type, text }
     if (this.messages.push(message) > messagesAtMost) this.messages.splice(0, messagesAtMost / 2)
     return message
+  }
+
+  #afterLatency(deliver: () => void): void {
+    const { clock, latencyMs } = this.#options
+    if (latencyMs === 0) deliver()
+    else clock.after(latencyMs * 1000, deliver)
   }
 
   /** Delivers a message and returns true, unless its link loses it. */
@@ -179,8 +194,8 @@ type Mutable<Type> = { -readonly [Key in keyof Type]: Type[Key] }
 
 function parse(line: string): { readonly dest: string; readonly body: Body } | undefined {
   try {
-    const message = JSON.parse(line)
-    return typeof message.dest === 'string' && typeof message.body === 'object' && message.body ? message : undefined
+    const { dest, body } = parseExact(line) as { readonly dest?: unknown; readonly body?: Body }
+    return typeof dest === 'string' && typeof body === 'object' && body ? { dest, body } : undefined
   } catch {
     return undefined
   }

@@ -9,7 +9,7 @@ import { ExternalRunner } from '../third-party/external-runner.ts'
 import type { WorkloadSpec } from '../workload-spec.ts'
 import { operationsOf } from './operations.ts'
 import { Router } from './router.ts'
-import type { Body } from './services.ts'
+import type { ServedRequests } from './served-requests.ts'
 
 export interface MaelstromOptions {
   readonly definition: MaelstromDefinition
@@ -17,13 +17,17 @@ export interface MaelstromOptions {
   /** Its name decides the messages of the clients. */
   readonly workload: WorkloadSpec
   readonly seed: string
+  readonly latencyMs: number
+  /** The neighbours of each node, for the workload `broadcast`. */
+  readonly topology: Readonly<Record<NodeId, readonly NodeId[]>>
+  readonly requests: ServedRequests
 }
 
 export function maelstromRunner(
   given: MaelstromOptions,
   { clock, emit, harness, nodes, ...site }: RunnerSite,
 ): NodeRunner {
-  const { definition, options, seed, workload } = given
+  const { definition, latencyMs, options, requests, seed, topology, workload } = given
   const operations = operationsOf[workload.name]
   if (operations === undefined) throw new Error(`Maelstrom has no workload like ${workload.name}`)
   const log = (node: NodeId, text: string): void => {
@@ -33,13 +37,15 @@ export function maelstromRunner(
       harness(`the log of ${node} could not be written: ${String(error)}`)
     }
   }
-  const router = new Router({ nodes, clock, emit, log, random: seededRandom(seed).fork('weather') })
+  const router = new Router({ nodes, clock, emit, log, latencyMs, random: seededRandom(seed).fork('weather') })
+  const connect = ({ id }: DefinedNode) => requests.watch(router.client(id), id, harness)
 
   /** Returns when the node has confirmed the requests that come before all others. */
-  async function greet({ id }: DefinedNode): Promise<boolean> {
+  async function greet(node: DefinedNode): Promise<boolean> {
     await nextTurn() // The node can receive lines when it has started.
-    const client = router.client(id)
-    for (const request of greetings(id, nodes, workload.name)) {
+    const client = connect(node)
+    const init = { type: 'init', node_id: node.id, node_ids: nodes }
+    for (const request of workload.name === 'broadcast' ? [init, { type: 'topology', topology }] : [init]) {
       const { type, text } = await client.request(request)
       if (type !== `${request.type}_ok`) throw new Error(`the node answered ${request.type} with ${type}: ${text}`)
     }
@@ -53,7 +59,7 @@ export function maelstromRunner(
         ports: {},
         start: definition.start,
         ready: greet,
-        connect: ({ id }) => router.client(id),
+        connect,
         operations: operations(),
         retries: true,
       },
@@ -67,11 +73,4 @@ export function maelstromRunner(
     },
     { clock, emit, harness, nodes, ...site },
   )
-}
-
-function greetings(id: NodeId, nodes: readonly NodeId[], workload: string): Body[] {
-  const init = { type: 'init', node_id: id, node_ids: nodes }
-  if (workload !== 'broadcast') return [init]
-  const topology = Object.fromEntries(nodes.map((node) => [node, nodes.filter((other) => other !== node)]))
-  return [init, { type: 'topology', topology }]
 }

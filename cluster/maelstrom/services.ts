@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Random } from '../random.ts'
+import { stringifyExact } from './exact-json.ts'
 
 export interface Body {
   /** Messages between nodes may have none. */
@@ -92,7 +93,7 @@ function execute(
   store: { has(key: string): boolean; get(key: string): unknown; set(key: string, value: unknown): void },
 ): Body {
   const { type, value, from, to, create_if_not_exists: creates } = request
-  const key = JSON.stringify(request.key)
+  const key = stringifyExact(request.key)
   const isAbsent = !store.has(key)
   switch (type) {
     case 'read':
@@ -104,7 +105,7 @@ function execute(
       if (isAbsent && creates !== true) return absent
       const current = store.get(key)
       if (!isAbsent && !isDeepStrictEqual(current, from)) {
-        return { type: 'error', code: 22, text: `expected ${JSON.stringify(from)}, but had ${JSON.stringify(current)}` }
+        return { type: 'error', code: 22, text: `expected ${stringifyExact(from)}, but had ${stringifyExact(current)}` }
       }
       store.set(key, to)
       return { type: 'cas_ok' }

@@ -7,11 +7,21 @@ import type { MaelstromDefinition } from '../definitions/definition.ts'
 import { processSystem } from '../local/system.ts'
 import { unsupportedFaults } from '../local/unsupported-faults.ts'
 import { usualSizes } from '../settings.ts'
-import type { SystemKind } from '../system-kind.ts'
+import type { RealSetup, SystemKind } from '../system-kind.ts'
 import { operationsOf } from './operations.ts'
+import { ServedRequests } from './served-requests.ts'
+import { neighbours } from './topology.ts'
 
 /** Programs may first be compiled, or start a virtual machine. */
 const startTimeoutMs = 60_000
+
+/** The largest challenge of Gossip Glomers has this many. */
+const maxNodes = 25
+
+const networkOptions = {
+  latencyMs: { summary: 'the time that each message between nodes or services takes', default: 0, max: 60_000 },
+  topology: { summary: 'the neighbours that broadcast suggests: total, grid, line, tree2 to tree4', default: 'total' },
+}
 
 const forgets =
   'a killed node would forget its data, as most programs for Maelstrom keep nothing on disk; if these do, add --set amnesia=false'
@@ -19,18 +29,23 @@ const forgets =
 export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
   const { amnesia = true, nodes = 3, options = {}, workload = 'register' } = definition
   const { summary = "programs that speak Maelstrom's protocol" } = definition
+  /** An option of the definition with the same name means something else. */
+  const network = (name: keyof typeof networkOptions, given: RealSetup['options']) =>
+    (name in options ? undefined : given[name]) ?? networkOptions[name].default
+  const workloads = Object.keys(operationsOf)
   return {
     summary,
-    nodes: { default: nodes, min: 1, max: 9 },
+    nodes: { default: nodes, min: 1, max: maxNodes },
     options: {
+      ...networkOptions,
       ...options,
       amnesia: { summary: 'nodes keep nothing on disk, so they are never killed', default: amnesia },
     },
     definitionWarnings: () => definitionWarnings(definition),
     supportsBugs: false,
     reportsLeaders: false,
-    operations: ['read', 'write', 'cas', 'add', 'echo'],
-    workloads: Object.keys(operationsOf),
+    operations: ['read', 'write', 'cas', 'add', 'echo', 'generate'],
+    workloads,
     // Maelstrom sends only 5 requests per second in all, and many of its programs write each message to their log.
     defaults: { workload, workloadOptions: { rate: 2 } },
     vary: { ...(definition.nodes === undefined && { nodes: usualSizes }), ...definition.vary },
@@ -41,15 +56,22 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
       }),
     prepare(count, given) {
       checkCommands({ ...definition, ports: {} }, given, count)
+      neighbours(String(network('topology', given)), [])
       return undefined
     },
     async real({ options: given, ...setup }) {
       const { maelstromRunner } = await import('./runner.ts')
+      const { nodes: names } = setup
+      const requests = new ServedRequests({ workload: setup.workload.name, workloads, nodes: names })
+      const latencyMs = Number(network('latencyMs', given))
+      const topology = neighbours(String(network('topology', given)), names)
       return processSystem({
         ...setup,
         links: setup.nodes.length > 1 ? 'peers' : 'clients',
         startTimeoutMs,
-        createRunner: (site) => maelstromRunner({ definition, options: given, ...setup }, site),
+        explainStart: (error) => requests.explain(error),
+        createRunner: (site) =>
+          maelstromRunner({ definition, options: given, latencyMs, topology, requests, ...setup }, site),
       })
     },
   }

@@ -19,6 +19,7 @@ import {
   type SystemEvent,
   servingNodesOf,
 } from '../../cluster/system.ts'
+import { UsageError } from '../../cluster/usage.ts'
 import { scratchRequests } from '../../cluster/workload-spec.ts'
 import { type Baseline, baselineNotes, isSilent, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
 import { nodeNames } from '../../nemesis/plan.ts'
@@ -90,6 +91,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
   try {
     const startMs = performance.now()
     const error = await new Promise<Error | undefined>((resolve) => system.start(resolve))
+    if (error instanceof UsageError) throw error
     if (error) {
       say(false, `the system did not start: ${error.message}`)
       return outcomes.harness.exitCode

@@ -79,6 +79,10 @@ const examples: Record<keyof typeof workloads, readonly [Row[], Row[]]> = {
     [['write', 1], read(1)],
     [['write', 1], read(null)],
   ],
+  'lin-kv': [
+    [['write', 1], read(1)],
+    [['write', 1], read(2)],
+  ],
   append: [
     [['append', '1.1 '], read('1.1 ')],
     [['append', '1.1 '], read(null)],
@@ -87,7 +91,11 @@ const examples: Record<keyof typeof workloads, readonly [Row[], Row[]]> = {
     [['add', 1], read([0, 1])],
     [['add', 1], read([0])],
   ],
-  broadcast: [[['add', 1], read([1])], [read([2])]],
+  broadcast: [[['add', 1], read([1]), ['read', 'early', []]], [read([2])]],
+  'g-counter': [
+    [['add', 2], read(2)],
+    [['add', 2], read(0)],
+  ],
   counter: [
     [read(null), ['add', 1], read(1)],
     [['add', 1], read(null)],

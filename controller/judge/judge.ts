@@ -90,6 +90,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(worst?.outcome === 'stuck' && whyStuck(events)),
     ...explanation,
     ...(result.recovery ? { recovery: result.recovery } : {}),
+    ...(result.traffic && { messages: result.traffic }),
     nodes: result.nodes,
     faults: faultCounts(evidence),
     notes: [
@@ -106,6 +107,9 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
         : []),
       ...(result.baseline ? baselineNotes(result.baseline) : []),
       ...unconfirmedNotes(evidence),
+      ...needlessFaults(plan, result).map(
+        (kind) => `the nodes sent each other no message, so the fault ${kind} could not affect them`,
+      ),
       ...silentNotes(result),
       ...sparedNotes(events),
       ...stopNotes(events),
@@ -289,7 +293,8 @@ function vacuousFindings({ counts, verdict }: Omit<Verdict, 'problem'>, plan: Pl
   }
   if (evidence.length === 0 && faultsOf(plan).length > 0) return [finding('vacuous', 'no scenario began in time')]
   const tookEffect = evidence.some(({ effect }) => effect !== undefined)
-  const kinds = [...new Set(evidence.map(({ planned }) => planned.fault))]
+  const needless = needlessFaults(plan, result)
+  const kinds = [...new Set(evidence.map(({ planned }) => planned.fault))].filter((kind) => !needless.includes(kind))
   return kinds.flatMap((kind) => {
     const ofKind = evidence.filter(({ planned }) => planned.fault === kind)
     if (ofKind.some(({ effect }) => effect !== undefined)) return []
@@ -301,6 +306,17 @@ function vacuousFindings({ counts, verdict }: Omit<Verdict, 'problem'>, plan: Pl
       'there is no evidence that it took effect'
     return [finding('vacuous', `the fault ${kind} had no effect: ${why}`)]
   })
+}
+
+/**
+ * The faults of links that began in a run whose nodes sent each other no message. The tester carries all messages of such
+ * a system, so the run shows that the nodes work without links. In other systems, the messages may have bypassed it.
+ */
+function needlessFaults({ system }: Plan, { evidence, traffic }: SessionResult): string[] {
+  if (system.nodes === 1 || traffic?.betweenNodes !== 0) return []
+  return ['partition', 'weather'].filter((kind) =>
+    evidence.some(({ beganUs, planned }) => planned.fault === kind && beganUs !== undefined),
+  )
 }
 
 /** Without a trial before the run, a mistake in one operation of a definition shows only here. */

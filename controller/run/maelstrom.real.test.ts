@@ -1,9 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { UsageError } from '../../cluster/usage.ts'
 import { launch } from '../fixtures/launch.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
 import { runReal } from './run.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-runs-'))
@@ -16,7 +17,7 @@ type Case = readonly [workload: string, program: string, fault: string, anomaly:
 const title = 'workload %s, program %s, faults: %s, anomaly: %s'
 
 test.concurrent.each<Case>([
-  ['register', 'proxy.js lin-kv', 'none', undefined],
+  ['lin-kv', 'proxy.js lin-kv', 'none', undefined],
   ['broadcast', 'eventual.js', 'partition', undefined],
   ['g-set', 'eventual.js bug', 'none', 'a lost element'],
   ['pn-counter', 'eventual.js counter bug', 'none', 'showed'],
@@ -53,6 +54,45 @@ async function runs(...[workload, program, fault, anomaly]: Case): Promise<void>
     anomaly === undefined ? ['valid', undefined] : ['illegal', expect.stringContaining(anomaly)],
   )
 }
+
+function runProgram(program: string, options: Partial<PlanOptions>) {
+  const systemOptions = { command: `node ${programs}/${program}`, ...options.systemOptions }
+  const usual = { seed: '1', system: 'maelstrom', nodes: 2, faults: [], durationMs: 1_000 }
+  return runReal(drawPlan({ ...usual, ...options, systemOptions }), { root, signal: new AbortController().signal })
+}
+
+test.concurrent.each([
+  ['unique-ids', 'proxy.js lin-kv', "n1 answered its request 'generate' with error 10, not supported"],
+  ['broadcast', 'proxy.js lin-kv', "answered its request 'topology' with error 10, not supported"],
+  ['unique-ids', 'eventual.js', /never answered its request 'generate': n1 ended with exit 1.*is not a function/s],
+  ['g-set', 'eventual.js counter', 'read returned 0 in the workload g-set'],
+  ['register', 'eventual.js counter', 'read returned 0 for a key that was never written'],
+])('the workload %s for the program %s is a usage error', async (workload, program, message) => {
+  const run = runProgram(program, { workload })
+  await expect(run).rejects.toThrow(UsageError)
+  await expect(run).rejects.toThrow(message)
+})
+
+test.concurrent('all reports count the messages per op', { tags: ['slow'] }, async () => {
+  const { dir, summary, text } = await runProgram('proxy.js lin-kv', { workloadOptions: { rate: 20 } })
+  const { betweenNodes, withServices = 0, ops = 0, perOp = 0 } = summary.messages ?? {}
+  expect([betweenNodes, perOp]).toEqual([0, withServices / ops])
+  // An op that timed out may have reached the service later.
+  expect(withServices).toBeGreaterThan(0)
+  expect(withServices).toBeLessThanOrEqual(2 * summary.ops.ok + 2 * summary.ops.fail + 2 * summary.ops.info)
+  for (const report of [text, readFileSync(join(dir, 'report.html'), 'utf8')])
+    expect(report).toContain(`${perOp.toFixed(2)} per op: 0 between nodes and`)
+})
+
+test.concurrent('a partition of nodes that send each other nothing is no reason for vacuous', {
+  tags: ['slow'],
+}, async () => {
+  const options = { faults: ['partition'], durationMs: 5_000, workloadOptions: { rate: 50 } }
+  const { outcome } = await runProgram('proxy.js lin-kv', options)
+  expect(outcome.verdict).toBe('valid')
+  expect([outcome.cause, ...outcome.notes].join()).not.toContain('had no effect')
+  expect(outcome.notes).toContain('the nodes sent each other no message, so the fault partition could not affect them')
+})
 
 test('check-system tries a program for Maelstrom, and prints the command that runs it', async () => {
   const command = `command=node ${programs}/eventual.js`

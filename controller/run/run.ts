@@ -10,6 +10,7 @@ import { storedOptions } from '../../cluster/secrets.ts'
 import { changedOptions } from '../../cluster/settings.ts'
 import type { System } from '../../cluster/system.ts'
 import type { SystemKind } from '../../cluster/system-kind.ts'
+import { UsageError } from '../../cluster/usage.ts'
 import { faultsOf, nodeNames, type Plan, sessionsOf } from '../../nemesis/plan.ts'
 import { count } from '../../results/report/figures.ts'
 import { endOfRun } from '../../results/report/page.ts'
@@ -183,6 +184,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
       ...storeErrors(() => eventsWriter.close()),
       ...storeErrors(() => stored.writeEvidence(seen.evidence)),
     ])
+    if (seen.startError instanceof UsageError) throw seen.startError
     const isLeftUp = options.keepRunning && startUs !== undefined && seen.frozen === undefined && hasAddresses(system)
     if (!isLeftUp) display?.enter('stop')
     const uncleaned = isLeftUp ? cleanDirectory(stored.logs) : await stop()

@@ -11,11 +11,12 @@ import type { Cancel } from '../../cluster/env.ts'
 import { LeaderTracker } from '../../cluster/events.ts'
 import { apiOperations } from '../../cluster/program-api.ts'
 import { seededRandom } from '../../cluster/random.ts'
-import { membersOf, type NodeId, type NodeStatus, type SystemEvent } from '../../cluster/system.ts'
+import { type MessageCounts, membersOf, type NodeId, type NodeStatus, type SystemEvent } from '../../cluster/system.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
 import type { FaultEvidence, PlannedFault, Recovery } from '../../nemesis/plan.ts'
 import { isAcknowledgedWrite, Schedule, triggerEventOf } from '../../nemesis/schedule.ts'
+import type { Traffic } from '../../results/store/outcome.ts'
 import { History } from '../../workloads/clients/history.ts'
 import { withGuardedClients } from '../../workloads/definition/guard.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
@@ -39,6 +40,9 @@ export interface SessionResult {
   readonly crashes: readonly string[]
   /** Failures of the tester or its environment. */
   readonly harness: readonly string[]
+  /** Why the system did not start. Absent if it did. */
+  readonly startError?: Error
+  readonly traffic?: Traffic
   readonly isInterrupted: boolean
   /** Why and when the main phase was ended before its time. Absent if it was not. */
   readonly shortened?: { readonly reason: string; readonly timeUs: number } | undefined
@@ -80,7 +84,9 @@ export class Session {
   #shortened: SessionResult['shortened']
   #baseline: Baseline | undefined
   #recovery: Recovery | undefined
-  #hasFailedToStart = false
+  #startError: Error | undefined
+  #messagesBefore: MessageCounts | undefined
+  #traffic: Traffic | undefined
   #harness: string[] = []
   #isInterrupted = false
   #events: SystemEvent[] = []
@@ -124,7 +130,7 @@ export class Session {
     this.#options.system.start((error) => {
       if (this.#phase !== 'start') return
       if (error) {
-        this.#hasFailedToStart = true
+        this.#startError = error
         this.#harness = [`the system did not start: ${error.message}`]
         return this.#finish([])
       }
@@ -185,6 +191,7 @@ export class Session {
     const { plan, system, clock } = this.#options
     const startUs = clock.monotonicUs()
     this.#startUs = startUs
+    this.#messagesBefore = system.messageCounts?.()
     this.#forwardEarly()
     this.#watch()
     const history = new History({
@@ -382,7 +389,7 @@ export class Session {
     const onlyLeader = this.leaders.previous === undefined ? this.leaders.newest : undefined
     const mayExitIfRemoved = this.#options.thirdParty !== undefined
     // The error of a failed start already describes its crashes.
-    const crashes = this.#hasFailedToStart ? [] : crashesIn(this.#events, { mayExitIfRemoved })
+    const crashes = this.#startError ? [] : crashesIn(this.#events, { mayExitIfRemoved })
     this.#options.done({
       history: this.history?.events ?? [],
       events: this.#events,
@@ -393,6 +400,8 @@ export class Session {
       unread: this.#finalReads?.unread ?? [],
       crashes: crashes.map(({ node, how }) => `${node}: ${how}`),
       harness: this.#harness,
+      ...(this.#startError && { startError: this.#startError }),
+      ...(this.#traffic && { traffic: this.#traffic }),
       isInterrupted: this.#isInterrupted,
       ...(this.#shortened && { shortened: this.#shortened }),
       ...(onlyLeader === undefined ? {} : { onlyLeader }),
@@ -427,7 +436,18 @@ export class Session {
     this.#early = []
   }
 
+  /** Counts the messages of the main phase, at its end. */
+  #countTraffic(): Traffic | undefined {
+    const [before, now] = [this.#messagesBefore, this.#options.system.messageCounts?.()]
+    if (before === undefined || now === undefined) return undefined
+    const betweenNodes = now.betweenNodes - before.betweenNodes
+    const withServices = now.withServices - before.withServices
+    const ops = this.history?.events.filter(({ type }) => type === 'invoke').length ?? 0
+    return ops === 0 ? undefined : { betweenNodes, withServices, ops, perOp: (betweenNodes + withServices) / ops }
+  }
+
   #enter(phase: Phase): void {
+    if (this.#phase === 'main') this.#traffic = this.#countTraffic()
     this.#phase = phase
     this.#options.onPhase(phase)
   }

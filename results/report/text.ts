@@ -5,7 +5,7 @@ import type { AuditResult } from '../../cluster/system.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'
-import { type Anomaly, type Outcome, outcomes } from '../store/outcome.ts'
+import { type Anomaly, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { countsOf, longestUnavailability, lostAppends, recoveries } from '../store/statistics.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
@@ -151,6 +151,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
       `${count(counts.ok)} answered, ${count(counts.fail)} failed, ${count(counts.info)} without an answer, on ${plural(counts.keys, 'key')}`,
     ],
   ]
+  if (outcome?.messages !== undefined) facts.push(['messages', trafficText(outcome.messages)])
   const upgrade = upgradeOf(run.events)
   if (upgrade !== undefined) facts.push(['upgrade', upgradeText(upgrade)])
   const { lost, acknowledged } = lostAppends(operations)
@@ -175,6 +176,11 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
     ...(recovery === '' ? [] : [['recovery', recovery] satisfies [string, string]]),
     ['checker', `${outcome.verdict}: ${searched}`],
   ]
+}
+
+function trafficText({ betweenNodes, withServices, ops, perOp }: Traffic): string {
+  const services = withServices === 0 ? '' : ` and ${count(withServices)} with services`
+  return `${perOp.toFixed(2)} per op: ${count(betweenNodes)} between nodes${services}, for ${plural(ops, 'op')} before the recovery`
 }
 
 function faultLine({ evidence }: LoadedRun, faults: { planned: number; begun: number; tookEffect: number }): string {

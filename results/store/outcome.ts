@@ -2,7 +2,7 @@
 
 import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
-import type { AuditResult, NodeStatus } from '../../cluster/system.ts'
+import type { AuditResult, MessageCounts, NodeStatus } from '../../cluster/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'
@@ -64,6 +64,13 @@ export interface Anomaly {
   readonly weaker?: WeakerConsistency
 }
 
+/** The messages between servers while the clients ran, before the recovery. */
+export interface Traffic extends MessageCounts {
+  /** The ops that began in this time. */
+  readonly ops: number
+  readonly perOp: number
+}
+
 export interface Outcome extends AuditResult {
   readonly outcome: OutcomeName
   /** The reason in one sentence. */
@@ -81,6 +88,8 @@ export interface Outcome extends AuditResult {
   readonly counts: Counts
   readonly checker: { readonly configurations: number; readonly ms: number; readonly partitions: number }
   readonly recovery?: Recovery
+  /** Only runs of programs for Maelstrom have it. */
+  readonly messages?: Traffic
   /**
    * Written by earlier versions: a simulated run was repeated up to a moment, and then with other random numbers. `hits`
    * of `tries` runs failed again. Ordered by time.

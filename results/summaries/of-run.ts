@@ -7,7 +7,7 @@ import type { Recovery } from '../../nemesis/plan.ts'
 import { reportHtml } from '../report/page.ts'
 import { reportText } from '../report/text.ts'
 import { type Upgrade, upgradeOf } from '../report/versions.ts'
-import { lookOf, type OutcomeName, outcomes } from '../store/outcome.ts'
+import { lookOf, type OutcomeName, outcomes, type Traffic } from '../store/outcome.ts'
 import { files, installText, type LoadedRun } from '../store/run.ts'
 import {
   type Counts,
@@ -120,6 +120,8 @@ export interface RunSummary {
   /** Acknowledged appends that the final reads do not show; absent without any. */
   readonly lostAppends?: LostAppends
   readonly latencies: readonly Latency[]
+  /** Messages between servers. Only runs of programs for Maelstrom have it. */
+  readonly messages?: Traffic
   /** The longest time without a successful op. */
   readonly longestGapMs?: number
   /** `kinds`: the number of planned faults of each kind. */
@@ -149,7 +151,7 @@ export function summaryOf(
   const lost = lostAppends(operations)
   const upgrade = upgradeOf(run.events ?? [])
   const gap = longestUnavailability(operations)
-  const { anomaly, invariant, recovery } = outcome ?? {}
+  const { anomaly, invariant, messages, recovery } = outcome ?? {}
   const { bug } = plan.system
   const { git, systemVersion: version } = environment
   return {
@@ -185,6 +187,7 @@ export function summaryOf(
     ops: outcome?.counts ?? countsOf(operations),
     ...(lost.lost === 0 ? {} : { lostAppends: lost }),
     latencies: latencies(operations),
+    ...(messages === undefined ? {} : { messages }),
     ...(gap === undefined ? {} : { longestGapMs: (gap.toUs - gap.fromUs) / 1000 }),
     faults: {
       kinds: kindsOf(run),

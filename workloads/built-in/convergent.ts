@@ -23,6 +23,8 @@ import { count, elements } from './results.ts'
 
 /** The trial before a run adds it. It changes no sum, and sets ignore it. */
 const trialItem = 0
+/** The value of a read during the main phase. It may lack any element, so the verdict ignores it. */
+const early = 'early'
 
 export function convergentSet(operations: readonly Op[]): Violation | undefined {
   const adds = addsOf(operations)
@@ -83,9 +85,9 @@ function addsOf(operations: readonly Op[]): Op[] {
   return operations.filter(({ f, type }) => f === 'add' && type !== 'fail')
 }
 
-/** The last answered read of each node. */
+/** The last answered read of each node after the faults. */
 function lastReads(operations: readonly Op[]): Op[] {
-  const reads = operations.filter((op) => op.f === 'read' && isOk(op))
+  const reads = operations.filter((op) => op.f === 'read' && op.value !== early && isOk(op))
   return [...new Map(reads.map((read) => [read.node, read])).values()]
 }
 
@@ -110,22 +112,36 @@ export const broadcast = convergent({
   ...set,
   name: 'broadcast',
   summary: 'broadcast unique messages, which must reach every node',
+  options: {
+    readShare: { summary: 'share of reads among the ops; Maelstrom has 0.5', default: 0, max: 0.9, whole: false },
+  },
 })
 export const gSet = convergent({
   ...set,
   name: 'g-set',
   summary: 'add unique elements to a set, which every node must show',
 })
-export const pnCounter = convergent({
-  name: 'pn-counter',
-  summary: 'add amounts to a counter, of which every node must show the sum',
+
+const counter = {
   key: 'counter',
   returns: count,
-  // With a mean of 0, lost amounts would cancel out, and indeterminate adds would explain what is left.
-  draw: (_op, random) => random.between(-3, 7),
   modelName: 'convergent-counter',
   guarantee: 'after the faults, every node shows the same sum, which contains each acknowledged amount',
   check: convergentCounter,
+}
+
+export const pnCounter = convergent({
+  ...counter,
+  name: 'pn-counter',
+  summary: 'add amounts to a counter, of which every node must show the sum',
+  // With a mean of 0, lost amounts would cancel out, and indeterminate adds would explain what is left.
+  draw: (_op, random) => random.between(-3, 7),
+})
+export const gCounter = convergent({
+  ...counter,
+  name: 'g-counter',
+  summary: 'like pn-counter, but no amount is negative',
+  draw: (_op, random) => random.between(0, 4),
 })
 
 /** How often each client reads after the faults. */
@@ -134,6 +150,7 @@ const readsPerSecond = 5
 interface Convergent
   extends Required<Pick<OperationSpec, 'returns'>>,
     Pick<Workload, 'name' | 'summary' | 'modelName'> {
+  readonly options?: Workload['options']
   readonly key: string
   readonly guarantee: string
   /** Draws what an op adds. */
@@ -147,10 +164,12 @@ function convergent({ draw, key, returns, ...fields }: Convergent): Workload {
     ...fields,
     operations,
     generator: (options, random) =>
-      steadyOps(options, random, (stream, op) => ({
-        request: { f: 'add', key, value: draw(op, stream) },
-        destination: { at: 'any', draw: stream.uint32() },
-      })),
+      steadyOps(options, random, (stream, op) => {
+        const add = { f: 'add', key, value: draw(op, stream) }
+        const destination = { at: 'any', draw: stream.uint32() } as const
+        const isRead = stream.chance(Number(options.readShare ?? 0))
+        return { request: isRead ? { f: 'read', key, value: early } : add, destination }
+      }),
     final(_options, random, history, nodes) {
       const isConverged = (ops: readonly Op[]): boolean =>
         lastReads(ops).length === nodes && fields.check(ops) === undefined

@@ -53,6 +53,8 @@ export const register = defineWorkload({
   scratch,
 })
 
+export const linKv: typeof register = { ...register, name: 'lin-kv', summary: "Maelstrom's name for register" }
+
 function swapped(given: unknown): boolean {
   if (typeof given === 'boolean') return given
   throw new Error('expected true or false')

@@ -1,5 +1,5 @@
 /** The results that reads may have. The messages name the workloads that would fit another form. */
-import type { Json } from '../definition/api.ts'
+import { type Json, OtherWorkload } from '../definition/api.ts'
 
 const workloadsByForm = { list: ['g-set', 'broadcast'], number: ['counter', 'pn-counter'] }
 
@@ -28,6 +28,8 @@ function refuse(given: unknown, expected: string): never {
       : typeof given === 'number'
         ? workloadsByForm.number
         : []
-  const advice = others.length === 0 ? '' : `. Is it \`workload: ${others.join('` or `workload: ')}\`?`
-  throw new Error(`expected ${expected}${advice}`)
+  const [workload] = others
+  if (workload === undefined) throw new Error(`expected ${expected}`)
+  const advice = `Is it \`workload: ${others.join('` or `workload: ')}\`?`
+  throw new OtherWorkload(`expected ${expected}. ${advice}`, { workload })
 }

@@ -89,7 +89,9 @@ test.each<[string, unknown, string]>([
   ['register', [1], 'read returned [1] in the workload register: expected a string, a number or null'],
 ])('with the workload %s, an answer in the form of another one is refused', async (workload, answer, message) => {
   const operations: Operations<unknown> = { read: () => answer as number, write: () => 1, add: () => 1 }
-  await expect(trial(operations, { defaults: { workload } })).rejects.toThrow(message)
+  const tried = trial(operations, { defaults: { workload } })
+  await expect(tried).rejects.toThrow(message)
+  await expect(tried).rejects.toMatchObject({ name: 'UsageError' })
 })
 
 test('a node that says neither yes nor no about its leadership is refused', async () => {

@@ -5,6 +5,7 @@ export { resultOf } from '../../cluster/operation.ts'
 export type { Random } from '../../cluster/random.ts'
 export { lookUp } from '../../cluster/usage.ts'
 export type { OperationSpec, Scratch, StreamSpec, TrialStep, WorkloadOptions } from '../../cluster/workload-spec.ts'
+export { OtherWorkload } from '../../cluster/workload-spec.ts'
 export { checkModel } from '../checking/model.ts'
 export {
   type Finding,

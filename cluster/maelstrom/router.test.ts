@@ -1,0 +1,80 @@
+import { expect, test } from 'vitest'
+import { seededRandom } from '../random.ts'
+import { Scheduler } from '../sim/scheduler.ts'
+import { operationsOf } from './operations.ts'
+import { Router } from './router.ts'
+import { neighbours } from './topology.ts'
+
+/** Two nodes that only keep the lines that they receive. */
+function network(latencyMs = 0) {
+  const clock = new Scheduler()
+  const lines = { n1: [] as string[], n2: [] as string[] }
+  const ignored = { log: () => undefined, emit: () => undefined }
+  const router = new Router({ ...ignored, nodes: ['n1', 'n2'], clock, random: seededRandom('1'), latencyMs })
+  for (const [node, received] of Object.entries(lines)) router.attach(node, (line) => received.push(line))
+  const print = (dest: string, body: string) => router.receive('n1', `{"src":"n1","dest":"${dest}","body":${body}}`)
+  return { clock, lines, print, router }
+}
+
+// A double cannot tell these two apart.
+const [even, odd] = ['9223372036854775808', '9223372036854775809']
+
+test('a 64-bit integer reaches another node with all its digits, and the report shows them', () => {
+  const { lines, print, router } = network()
+  print('n2', `{"type":"ids","ids":[${odd}]}`)
+  expect([lines.n2[0], router.messages[0]?.text]).toEqual([expect.stringContaining(odd), `ids {"ids":[${odd}]}`])
+})
+
+test.each(['lin-kv', 'seq-kv'])('%s tells 64-bit keys and values apart, and returns them exactly', (service) => {
+  const { lines, print } = network()
+  print(service, `{"type":"write","key":${odd},"value":{"a":[${odd}]}}`)
+  print(service, `{"type":"read","key":${even}}`)
+  print(service, `{"type":"cas","key":${odd},"from":{"a":[${even}]},"to":0}`)
+  print(service, `{"type":"read","key":${odd},"msg_id":${odd}}`)
+  expect(lines.n1.map((line) => JSON.parse(line).body.code)).toEqual([undefined, 20, 22, undefined])
+  expect(lines.n1[3]).toContain(`"value":{"a":[${odd}]},"in_reply_to":${odd}`)
+})
+
+test.each<[string, unknown]>([
+  ['7', 7],
+  [odd, odd],
+  [`[1,{"a":-${odd}}]`, [1, { a: `-${odd}` }]],
+  ['1e300', '1e+300'],
+])('the id %s is recorded as %j', async (id, recorded) => {
+  const { print, router } = network()
+  const generate = Reflect.get(operationsOf['unique-ids']!(), 'generate')
+  const generated = generate(router.client('n1'))
+  print('c0', `{"type":"generate_ok","in_reply_to":1,"id":${id}}`)
+  expect(await generated).toEqual(recorded)
+})
+
+test('messages between servers are counted and delayed, and those of clients are not', () => {
+  const { clock, lines, print, router } = network(100)
+  void router.client('n2').request({ type: 'read' })
+  print('c0', '{}')
+  print('n2', '{}')
+  print('lin-tso', '{"type":"ts"}')
+  router.cut([{ from: 'n1', to: 'n2' }])
+  print('n2', '{}')
+  const receivedAt = (ms: number) => {
+    clock.runUntil(ms * 1000)
+    return [lines.n1.length, lines.n2.length]
+  }
+  expect([99, 101, 199, 201].map(receivedAt)).toEqual([
+    [0, 1],
+    [0, 2],
+    [0, 2],
+    [1, 2],
+  ])
+  expect(router.messageCounts).toEqual({ betweenNodes: 2, withServices: 2 })
+})
+
+test.each([
+  ['total', 'bcde acde abde abce abcd'],
+  ['grid', 'bd ace b ae bd'],
+  ['line', 'b ac bd ce d'],
+  ['tree2', 'bc ade a b b'],
+  ['tree4', 'bcde a a a a'],
+])('the topology %s gives five nodes the neighbours %s', (name, expected) => {
+  expect(Object.values(neighbours(name, [...'abcde'])).map((each) => each.join(''))).toEqual(expected.split(' '))
+})
