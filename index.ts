@@ -46,4 +46,5 @@ export async function run(options?: RunOptions): Promise<RunResult> {
   // Each definition imports this file, and most processes that load one never need the runner.
   return (await import('./controller/library/run.ts')).run(options)
 }
+export type { RegisterPart } from './workloads/built-in/txn-rw-register.ts'
 export * from './workloads/definition/api.ts'

@@ -86,6 +86,28 @@ const maelstrom = [
   ]
 })
 
+/** Maelstrom's transactions and the check of availability. A node that forwards requests is correct, but not available. */
+const txnNodes = '--system calibration/systems/txn-store.ts --with rate=20'
+const lists = `${txnNodes} --workload txn-list-append --set layout=primary`
+const registers = `${txnNodes} --workload txn-rw-register`
+const committed = `${registers} --with isolation=read-committed`
+const briefly = '--time 2 --faults none'
+const available = '--availability total --op-timeout 3000 --time 8 --fault-length 4 --faults partition:isolate-one'
+const maelstromTransactions = [
+  ...twins(`${lists} ${briefly}`, 'bug=no-replication', short),
+  ...twins(`${committed} ${briefly}`, 'bug=keeps-aborted', short),
+  ...twins(
+    `${registers} ${briefly} --with isolation=read-uncommitted --with keys=2 --with reads=0.1`,
+    'bug=mixes-writes',
+  ),
+  correct(`${lists} ${paced} --faults partition,pause`),
+  correct(`${registers} ${paced} --faults partition,pause --set layout=primary`),
+  ...twins(`${committed} ${available}`, 'layout=primary', short),
+  correct(`${committed} ${paced} --faults partition,pause,weather --availability total`),
+  correct(`${store} ${paced} --faults kill,pause,restart,partition --nodes 1 --availability total`),
+  broken(`${store} ${paced} --faults partition:isolate-leader --availability total`),
+]
+
 /** Clusters in which not every node serves every request. */
 const layouts = [
   'layout=refusing --workload transactions',
@@ -183,6 +205,7 @@ export const cases: readonly Case[] = [
   ...workloads,
   ...applications,
   ...maelstrom,
+  ...maelstromTransactions,
   ...layouts,
   ...durability,
   ...crashPoints,

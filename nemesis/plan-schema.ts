@@ -68,6 +68,7 @@ const step = v.lazy((given) => {
   return object({ step: oneOf(Object.keys(steps)), ...fields })
 })
 
+const share = 'a share from 0 to 1'
 const probability = 'a probability from 0 to 1'
 
 const plan = object({
@@ -85,6 +86,7 @@ const plan = object({
   durationMs: v.pipe(above0, withinWeek),
   opTimeoutMs: v.pipe(above0, withinWeek),
   sessionTtl: v.optional(v.pipe(wholeAbove0, within32Bits)),
+  availability: v.optional(v.pipe(v.number(share), v.minValue(0, share), v.maxValue(1, share))),
   recoveryMs: v.pipe(above0, withinWeek),
   faults: v.array(fault),
   scenarios: v.optional(

@@ -68,6 +68,8 @@ export interface Plan {
   readonly opTimeoutMs: number
   /** The clients retry in sessions, which expire after this many log entries. Default: they send each op once. */
   readonly sessionTtl?: number
+  /** The share of requests that must succeed, from 0 to 1. Default: failed requests are no finding. */
+  readonly availability?: number
   /** A system that has not recovered this long after the last heal counts as stuck. */
   readonly recoveryMs: number
   /** The faults that begin at fixed times or events. */

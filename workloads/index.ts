@@ -7,6 +7,8 @@ import { append, counter, linKv, register } from './built-in/kv.ts'
 import { lock } from './built-in/lock.ts'
 import { queue } from './built-in/queue.ts'
 import { transactions } from './built-in/transactions.ts'
+import { txnListAppend } from './built-in/txn-list-append.ts'
+import { txnRwRegister } from './built-in/txn-rw-register.ts'
 import { uniqueIds } from './built-in/unique-ids.ts'
 import { suits } from './definition/options.ts'
 import type { Workload } from './definition/workload.ts'
@@ -18,7 +20,10 @@ export const kvWorkloads = { register, append } satisfies Record<string, Workloa
 const applications = { bank, lock, 'unique-ids': uniqueIds } satisfies Record<string, Workload>
 
 /** Maelstrom's variants of other workloads. A campaign runs them only on request. */
-const variants = { 'lin-kv': linKv, 'g-counter': gCounter } satisfies Record<string, Workload>
+const variants = { 'lin-kv': linKv, 'g-counter': gCounter, 'txn-list-append': txnListAppend } satisfies Record<
+  string,
+  Workload
+>
 
 /** The first one that suits a system is its default, so a new workload goes to the end. */
 export const workloads = {
@@ -32,6 +37,7 @@ export const workloads = {
   echo,
   ...applications,
   ...variants,
+  'txn-rw-register': txnRwRegister,
 } satisfies Record<string, Workload>
 
 /** Returns the workload of this name. Throws a `UsageError` if there is no such workload. */

@@ -3,7 +3,7 @@
  * The workloads: https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md
  */
 import { type Operations, type StoredValue, SurelyFailed, type SystemDefinition } from '../definitions/definition.ts'
-import type { Json } from '../operation.ts'
+import type { Json, TxnPart } from '../operation.ts'
 import { withNumbers } from './exact-json.ts'
 import type { MaelstromClient } from './router.ts'
 import type { Body } from './services.ts'
@@ -40,6 +40,11 @@ export const operationsOf: Readonly<Record<string, () => SystemDefinition<Maelst
   'g-counter': counterOperations,
   echo: () => ({ echo }),
   'unique-ids': () => ({ generate }),
+  'txn-list-append': () => ({ txn: transactor() }),
+  'txn-rw-register': () => {
+    const txn = transactor()
+    return { transaction: (client, _store, parts) => txn(client, parts) }
+  },
 }
 
 function elements(list: unknown): StoredValue {
@@ -80,7 +85,7 @@ function linKvOperations(): Operations<MaelstromClient> {
     },
     write: (client, key, value) => call(client, 'write', { key: numberOf(key), value }),
     async cas(client, key, from, to) {
-      if (from === null) throw new SurelyFailed('lin-kv has no compare-and-set that creates a key')
+      if (from === null) throw new SurelyFailed('unsupported: lin-kv has no compare-and-set that creates a key')
       try {
         await call(client, 'cas', { key: numberOf(key), from, to })
         return true
@@ -91,6 +96,18 @@ function linKvOperations(): Operations<MaelstromClient> {
         throw error
       }
     },
+  }
+}
+
+/** Sends transactions with numbers as keys, and gives the parts of the reply their names back. The workload checks them. */
+function transactor(): (client: MaelstromClient, parts: readonly TxnPart[]) => Promise<readonly TxnPart[]> {
+  const numberOf = keyNumbers()
+  return async (client, parts) => {
+    const names = new Map(parts.map(([, key]) => [numberOf(key), key]))
+    const { txn } = await call(client, 'txn', { txn: parts.map(([f, key, value]) => [f, numberOf(key), value]) })
+    const named = (part: unknown): unknown =>
+      Array.isArray(part) && names.has(part[1]) ? part.with(1, names.get(part[1])) : part
+    return (Array.isArray(txn) ? txn.map(named) : txn) as readonly TxnPart[]
   }
 }
 

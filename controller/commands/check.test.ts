@@ -67,6 +67,8 @@ const twoItems: Row[] = [
 const reordered: Row[] = [...twoItems, ['dequeue', undefined, 1], ...empty]
 const appended: Row = ['txn', [['append', 'x', 1]], [['append', 'x', 1]]]
 const readOf = (list: number[]): Row => ['txn', [['r', 'x', null]], [['r', 'x', list]]]
+const written: Row = ['transaction', [['w', 'x', 1]], [['w', 'x', 1]]]
+const registerOf = (value: number | null): Row => ['transaction', [['r', 'x', null]], [['r', 'x', value]]]
 const read = (result: unknown): Row => ['read', undefined, result]
 const transfer: Row = ['transfer', { from: 'a', to: 'e', amount: 1 }]
 const balances = (result: unknown): Row => ['balances', undefined, result]
@@ -108,6 +110,14 @@ const examples: Record<keyof typeof workloads, readonly [Row[], Row[]]> = {
   transactions: [
     [appended, readOf([1])],
     [appended, readOf([])],
+  ],
+  'txn-list-append': [
+    [appended, readOf([1])],
+    [appended, readOf([])],
+  ],
+  'txn-rw-register': [
+    [written, registerOf(1)],
+    [written, registerOf(null)],
   ],
   bank: [
     [balances(null), transfer, balances({ a: -1, e: 1 })],

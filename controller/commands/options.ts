@@ -22,6 +22,7 @@ export interface SetupOptions {
   readonly with: Readonly<Record<string, unknown>>
   readonly opTimeout?: number
   readonly sessions?: number
+  readonly availability?: number | 'total'
   readonly recovery?: number
   readonly scenarios?: boolean
   readonly changes?: boolean
@@ -65,6 +66,11 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
       '--sessions <ttl>',
       'for raft-kv: clients retry, in sessions that expire after this many log entries; 0 for no retries (default: 0, or that of the bug; drawn if many seeds draw their settings)',
       whole(0, 2 ** 32),
+    )
+    .option(
+      '--availability <share>',
+      'the share of requests that must succeed, at all nodes: total, or a number from 0 to 1 (default: not checked)',
+      availability,
     )
     .option(
       '--recovery <ms>',
@@ -150,6 +156,11 @@ function atMost(to: number): string {
 
 export const finite = numberIf((value, text) => text.trim() !== '' && Number.isFinite(value), 'number')
 
+function availability(text: string): number | 'total' {
+  const isShare = (value: number): boolean => text.trim() !== '' && value >= 0 && value <= 1
+  return text === 'total' ? text : numberIf(isShare, 'number from 0 to 1, or total')(text)
+}
+
 function numberIf(isValid: (value: number, text: string) => boolean, expected: string): (text: string) => number {
   return (text) => {
     if (isValid(Number(text), text)) return Number(text)
@@ -208,6 +219,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.calm === undefined ? {} : { calmMs: Math.ceil(options.calm * 1000) }),
     ...(options.opTimeout === undefined ? {} : { opTimeoutMs: options.opTimeout }),
     ...(options.sessions === undefined ? {} : { sessionTtl: options.sessions }),
+    ...(options.availability === undefined ? {} : { availability: options.availability }),
     ...(options.recovery === undefined ? {} : { recoveryMs: options.recovery }),
     ...(options.scenarios && { hasScenarios: true }),
     ...(options.changes !== undefined && { hasChanges: options.changes }),
@@ -218,7 +230,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
 /** All settings that a plan contains. They cannot be combined with `--plan`. */
 export const settings = [
   ...['seed', 'system', 'bug', 'nodes', 'workload', 'faults', 'clients', 'time', 'faultLength', 'calm'],
-  ...['set', 'with', 'opTimeout', 'sessions', 'recovery', 'scenarios', 'vary', 'changes'],
+  ...['set', 'with', 'opTimeout', 'sessions', 'availability', 'recovery', 'scenarios', 'vary', 'changes'],
 ]
 
 const longestHours = 1e9

@@ -32,13 +32,13 @@ export function checkRun(path: string, history: History, options: CheckHistoryOp
   const faults = run && faultsOf(run.plan).map(({ fault }) => fault)
   const guarantee = guaranteeOf(workload, { ...workloadOptions(workload), ...run?.plan.workload.options }, { faults })
   const checked = checkFor(guarantee, history, { ...options, run })
-  const { cause, outcome = 'valid' } = run?.outcome ?? {}
+  const { cause, outcome = 'valid', verdict } = run?.outcome ?? {}
   const notes = [
     ...checked.notes,
     ...(run === undefined && keyValueModelOf(workload) === undefined
       ? [`no ${files.plan} is beside it, so the default options of ${name} apply`]
       : []),
-    ...(checked.verdict === 'valid' && !['valid', 'illegal'].includes(outcome)
+    ...(checked.verdict === 'valid' && outcome !== 'valid' && verdict !== 'illegal'
       ? [`the run ended as ${outcome}: ${cause}`]
       : []),
   ]

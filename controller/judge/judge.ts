@@ -16,6 +16,7 @@ import { faultCounts, lostAppends } from '../../results/store/statistics.ts'
 import { type Guarantee, guaranteeOf } from '../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import type { SessionResult } from '../session/session.ts'
+import { availabilityOf } from './availability.ts'
 import { decide } from './decide.ts'
 import type { Verdict } from './key-value.ts'
 
@@ -58,6 +59,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const { problem, reason, ...verdict } = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
   const { evidence } = result
   const mistakes = evidence.flatMap(({ mistake }) => mistake ?? [])
+  const available = availabilityOf(plan, result, recorded)
   const findings: Finding[] = [
     ...mistakes.map((cause) => finding('harness', cause)),
     ...anomalyFindings(verdict, recorded),
@@ -68,8 +70,10 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...absenceFindings(result),
     ...recoveryFindings(result),
     ...(audited.invariant ? [finding('invariant', audited.invariant.sentence)] : []),
+    ...(available.anomaly ? [finding('illegal', available.anomaly.sentence)] : []),
     ...(problem === undefined ? unknownFindings(verdict, guarantee, reason) : []),
     ...(problem === undefined ? vacuousFindings(verdict, plan, result) : []),
+    ...(available.untested ? [finding('vacuous', available.untested)] : []),
     ...(workload.trial === undefined ? untriedFindings(recorded) : []),
   ]
   const [worst] = findings
@@ -84,6 +88,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       : whyOf({ events, faults: evidence, operations, reads, kind, isolation, invariant: audited.invariant })
   const judged: Outcome = {
     ...verdict,
+    ...(available.anomaly && worst?.cause === available.anomaly.sentence && { anomaly: available.anomaly }),
     ...withoutFlapping(audited),
     outcome: worst?.outcome ?? 'valid',
     cause: worst?.cause ?? `${validCause(plan, verdict, evidence)}: ${guarantee.text}`,
@@ -100,6 +105,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
         .filter(({ cause }) => !explanation.why?.includes(cause))
         // A run with a proven failure is not vacuous, so these notes do not say so.
         .map(({ outcome, cause }) => (outcome === 'vacuous' ? cause : `also ${outcome}: ${cause}`)),
+      ...(available.notes ?? []),
       ...(result.onlyLeader !== undefined &&
       plan.system.nodes > 1 &&
       evidence.some(({ effect }) => effect !== undefined)

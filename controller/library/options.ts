@@ -68,6 +68,10 @@ const schemas = {
   opTimeoutMs: [v.pipe(v.number(), v.gtValue(0), v.maxValue(longestMs)), `milliseconds up to ${longestMs}`],
   recoveryMs: [v.pipe(v.number(), v.gtValue(0), v.maxValue(longestMs)), `milliseconds up to ${longestMs}`],
   sessionTtl: [v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(2 ** 32)), 'a number of log entries, or 0'],
+  availability: [
+    v.union([v.literal('total'), v.pipe(v.number(), v.minValue(0), v.maxValue(1))]),
+    "'total', or a number from 0 to 1",
+  ],
   systemOptions: values,
   workloadOptions: values,
   hasScenarios: flag,

@@ -45,6 +45,8 @@ export interface PlanOptions {
   readonly recoveryMs?: number
   /** The clients retry in sessions, which expire after this many log entries; 0 for none. Default: 0, or that of the bug. */
   readonly sessionTtl?: number
+  /** The share of requests that must succeed, from 0 to 1; `total` is 1. Default: failed requests are no finding. */
+  readonly availability?: number | 'total'
   readonly systemOptions?: Readonly<Record<string, unknown>>
   readonly workloadOptions?: Readonly<Record<string, unknown>>
   /** Whether the faults are scenarios, which react to the system. Default: false, and they have fixed times. */
@@ -159,6 +161,7 @@ export function drawPlan(options: PlanOptions): Plan {
     options.durationMs ?? (reproduction?.timeLimitS ? reproduction.timeLimitS * 1000 : defaults.durationMs)
   const breaking = supportedFaults.filter((name) => !added.includes(name))
   const faultNames = chosenFaults ? supportedFaults : [...someFaults(breaking, options.seed, durationMs), ...added]
+  const availability = options.availability === 'total' ? 1 : options.availability
   const only = options.faults ? undefined : bug?.scenarios
   const drawn = {
     ...faultNaming,
@@ -195,6 +198,7 @@ export function drawPlan(options: PlanOptions): Plan {
     durationMs,
     opTimeoutMs: options.opTimeoutMs ?? reproduction?.opTimeoutMs ?? defaults.opTimeoutMs,
     ...(sessionTtl > 0 && { sessionTtl }),
+    ...(availability !== undefined && { availability }),
     recoveryMs: options.recoveryMs ?? reproduction?.recoveryMs ?? defaults.recoveryMs,
     ...((options.hasScenarios || only) && faultNames.length > 0
       ? { faults: [], scenarios: drawScenarios({ ...drawn, faults: supportedFaults, only, slowShare: 0.3 }) }

@@ -92,7 +92,10 @@ function variedPlan(given: PlanOptions, kind: SystemKind): Plan {
   const changesMembers = kind.hasMembers && (addsChanges || chosen?.some((name) => isMembership(name, { known })))
   const isSizeOpen = !isSimulation && vary.nodes === undefined && named.nodes === undefined
   const sized = changesMembers ? withRoomForChanges(ranges, isSizeOpen && kind.nodes.max >= 5) : ranges
-  const drawn = drawSettings(pick, withGiven(withNamedNodes(sized, chosen), given))
+  // A healthy system may not meet a drawn timeout, which the check of availability would blame on it.
+  const timed =
+    given.availability === undefined ? sized : { ...sized, opTimeoutsMs: [named.opTimeoutMs ?? defaults.opTimeoutMs] }
+  const drawn = drawSettings(pick, withGiven(withNamedNodes(timed, chosen), given))
   // With sessions, the drawn timeout is that of an op's first attempt.
   const hasRetries = (given.sessionTtl ?? bug?.sessionTtl ?? 0) > 0
   const isDrawn = (given.opTimeoutMs ?? named.opTimeoutMs) === undefined

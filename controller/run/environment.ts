@@ -108,6 +108,7 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   add('--calm', options.calmMs === undefined ? undefined : options.calmMs / 1000)
   add('--op-timeout', options.opTimeoutMs)
   add('--sessions', options.sessionTtl)
+  add('--availability', options.availability)
   add('--recovery', options.recoveryMs)
   for (const [name, value] of Object.entries(storedOptions(options.systemOptions ?? {})))
     add('--set', `${name}=${value}`)

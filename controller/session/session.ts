@@ -20,6 +20,7 @@ import type { Traffic } from '../../results/store/outcome.ts'
 import { History } from '../../workloads/clients/history.ts'
 import { withGuardedClients } from '../../workloads/definition/guard.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
+import { atEveryNode } from '../../workloads/generators/every-node.ts'
 import { Clients } from './clients.ts'
 import { FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
 
@@ -222,7 +223,8 @@ export class Session {
       onMistake: (what) => this.fail(what),
     })
     const generator = this.#workload.generator(plan.workload.options, seededRandom(plan.seed).fork('workload'))
-    clients.run({ generator }, () => this.#phase === 'main' && this.#recover())
+    const spread = plan.availability === undefined ? generator : atEveryNode(generator)
+    clients.run({ generator: spread }, () => this.#phase === 'main' && this.#recover())
     this.#cancelTimer = this.#schedule.after(plan.durationMs * 1000, () => this.#endMain())
   }
 

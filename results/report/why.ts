@@ -124,8 +124,8 @@ function answersOf(operations: readonly ShownOperation[], reads: readonly string
   return answered.map(({ f, node = '', text, returnUs = 0 }) => {
     const name = f === 'cas' ? 'compare-and-set' : f
     const isOnly = answered.filter((other) => other.f === f).length === 1
-    const isTransaction = f === 'txn'
-    const isRead = isTransaction ? !text.includes('append') : reads.includes(f)
+    const isTransaction = /^T\d+: /.test(text)
+    const isRead = isTransaction ? !/append|write/.test(text) : reads.includes(f)
     const which = isTransaction ? text.split(':')[0] : isOnly ? `this ${name}` : `the ${name} at ${moment(returnUs)}`
     return { node, timeUs: returnUs, isRead, text: `${node} ${isRead ? 'answered' : 'acknowledged'} ${which}` }
   })

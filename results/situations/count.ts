@@ -2,6 +2,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { NodeId, SystemEvent } from '../../cluster/system.ts'
 import { isAcknowledgedWrite } from '../../nemesis/schedule.ts'
+import { isTransaction } from '../store/operations.ts'
 import { type Leadership, leaderships } from '../store/statistics.ts'
 
 /** The situations in the order of their table, with their titles. */
@@ -111,8 +112,9 @@ function acknowledgedWrites(history: readonly HistoryEvent[]): Span[] {
   return writes
 }
 
-function changesNothing({ f, value }: HistoryEvent): boolean {
-  if (f === 'txn') return Array.isArray(value) && value.every((part) => Array.isArray(part) && part[0] === 'r')
+function changesNothing(event: HistoryEvent): boolean {
+  const { f, value } = event
+  if (isTransaction(event)) return Array.isArray(value) && value.every((part) => Array.isArray(part) && part[0] === 'r')
   return f === 'echo' || f === 'dequeue' // The queue may have been empty.
 }
 

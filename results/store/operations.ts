@@ -61,7 +61,7 @@ export function describeOp({ invocation, completion: end }: Matched): string {
   if (end === undefined) return `${request}: no answer`
   switch (end.type) {
     case 'ok':
-      return invocation.f === 'txn'
+      return isTransaction(invocation)
         ? describeTransaction(invocation, end.output)
         : `${request}: ${describeAnswer(end.output)}`
     case 'fail':
@@ -75,12 +75,19 @@ export function describeOp({ invocation, completion: end }: Matched): string {
   }
 }
 
+/** Whether the value of a request is a list of reads, writes and appends, such as `[['r', 'x', null], ['w', 'y', 1]]`. */
+export function isTransaction({ f, value }: Pick<HistoryEvent, 'f' | 'value'>): boolean {
+  const isPart = (part: Json): boolean =>
+    isList(part) && part.length === 3 && ['r', 'w', 'append'].some((name) => name === part[0])
+  return f === 'txn' || (isList(value) && value.length > 0 && value.every(isPart))
+}
+
 /** The name, by which sentences refer to it, and the parts. `answer` has the lists that were read. */
 function describeTransaction({ index, value }: HistoryEvent, answer?: Json): string {
   const parts = isObject(answer) ? answer.value : value
   const texts = (isList(parts) ? parts : []).map((part) => {
     const [f, key, item] = isList(part) ? part : []
-    if (f !== 'r') return `append ${key} ${item}`
+    if (f !== 'r') return `${f === 'w' ? 'write' : 'append'} ${key} ${item}`
     return item === null ? `read ${key}` : `read ${key} → ${describeValue(item, 24)}`
   })
   return `T${index}: ${texts.join(', ')}`
@@ -88,7 +95,7 @@ function describeTransaction({ index, value }: HistoryEvent, answer?: Json): str
 
 function describeRequest(invocation: HistoryEvent): string {
   const { f, value } = invocation
-  if (f === 'txn') return describeTransaction(invocation)
+  if (isTransaction(invocation)) return describeTransaction(invocation)
   if (value === undefined) return f
   if (f === 'cas' && isList(value) && value.length === 2)
     return `cas ${describeValue(value[0])} → ${describeValue(value[1])}`

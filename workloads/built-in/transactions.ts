@@ -3,14 +3,12 @@
  * and Elle (Kingsbury and Alvaro, VLDB 2020). The reads show the order of the appends, so an isolation level can be
  * decided without a search.
  */
-import { type IsolationLevel, isolationLevels } from 'porcupine-ts'
 import {
   type DrawnOp,
   defineWorkload,
   drawKey,
   drawReadDestination,
   keyOptions,
-  lookUp,
   type Op,
   type OpId,
   type Random,
@@ -22,28 +20,21 @@ import {
   type Violation,
   type WorkloadOptions,
 } from '../definition/api.ts'
-
-/** All keys belong to one store. */
-const store = 'store'
-const maxLength = 16
-const levels = Object.fromEntries(isolationLevels.map((level) => [level, level]))
+import { inRequestOrder, isolationCheck, maxLength, store, transactionOptions } from './isolation.ts'
 
 export const transactions = defineWorkload({
   name: 'transactions',
   summary: 'transactions that append to lists and read them, checked for an isolation level',
-  operations: { txn: { takes: partsIn, returns: inRequestOrder } },
+  operations: { txn: { takes: partsIn, returns: listsRead } },
   options: {
     keys: { ...keyOptions.keys, default: 6 },
     // Lists grow, so each key is given up after some hundred items.
     opsPerKey: { ...keyOptions.opsPerKey, default: 60 },
-    length: { summary: 'most parts of a transaction', default: 4, min: 1, max: maxLength },
-    reads: { summary: 'share of parts that read', default: 0.5, max: 1, whole: false },
+    length: transactionOptions.length,
+    reads: transactionOptions.reads,
     previousReads: keyOptions.previousReads,
     anyReads: keyOptions.anyReads,
-    isolation: {
-      summary: `the expected level, if not the one that the system promises: ${isolationLevels.join(', ')}`,
-      default: 'strict-serializable',
-    },
+    isolation: transactionOptions.isolation,
   },
   generator: (options, random) => steadyOps(options, random, (stream, op) => draw(stream, op, options)),
   final(_options, random, history) {
@@ -51,17 +42,7 @@ export const transactions = defineWorkload({
     return untilOk([readOf(keys)], random)
   },
   readsEveryNode: true,
-  guarantee(options) {
-    const name = levelOf(options).replaceAll('-', ' ')
-    return `the transactions were ${name.endsWith('serializable') ? name : `isolated by ${name}`}`
-  },
-  model: (options) => ({
-    name: 'transactions',
-    isolation: levelOf(options),
-    kind: `not ${levelOf(options).replaceAll('-', ' ')}`,
-    // All transactions belong to one store, whose name would only lengthen the names of its keys.
-    adapt: ({ key: _, ...event }) => event,
-  }),
+  ...isolationCheck,
   check: lostCommit,
   probe: readOf(['probe']),
   trial: (key) => [{ request: readOf([key]) }, { request: appendOf(key, 1) }],
@@ -81,23 +62,11 @@ function partsIn(value: unknown): readonly TxnPart[] {
   return Array.isArray(value) ? value : []
 }
 
-/** Returns the parts of a response in the order of the request. Only their order on each key must be the same. */
-function inRequestOrder(response: unknown, { value }: Request): readonly TxnPart[] {
-  const request = partsIn(value)
-  const given = Array.isArray(response) && response.every(Array.isArray) ? response : []
+function listsRead(response: unknown, { value }: Request): readonly TxnPart[] {
   const isList = (list: unknown): list is readonly number[] | null =>
     list === null || (Array.isArray(list) && list.every((item) => typeof item === 'number'))
-  const byKey = Map.groupBy(given, ([, key]) => key)
-  const parts = request.flatMap((part): readonly TxnPart[] => {
-    const [f, , result]: readonly unknown[] = byKey.get(part[1])?.shift() ?? []
-    if (f !== part[0]) return []
-    if (f === 'r') return isList(result) ? [['r', part[1], result]] : []
-    return String(result ?? part[2]) === String(part[2]) ? [part] : []
-  })
-  if (parts.length === request.length && given.length === request.length) return parts
-  throw new Error(
-    `expected its parts ${JSON.stringify(request)}, each read with the list of numbers that it found, such as ["r", "x", [1, 2]]`,
-  )
+  const example = 'the list of numbers that it found, such as ["r", "x", [1, 2]]'
+  return inRequestOrder(partsIn(value), response, { isValue: isList, example })
 }
 
 /**
@@ -136,10 +105,6 @@ function lostCommit(operations: readonly Op[]): Violation | undefined {
     return { kind: 'lost commit', text, operations: [lost, newest, reader] }
   }
   return undefined
-}
-
-function levelOf({ isolation: name }: WorkloadOptions): IsolationLevel {
-  return lookUp('isolation', levels, String(name), '--with isolation') as IsolationLevel
 }
 
 function draw(random: Random, { client, count }: OpId, options: WorkloadOptions): DrawnOp {

@@ -72,7 +72,11 @@ function addMixed(found: Dependencies, history: KeyHistory, initial: Item | null
   found.isAmbiguous = true
 }
 
-/** Dirty reads of a register say nothing about the order of its writes. */
+/**
+ * Dirty reads of a register say nothing about the order of its writes, so they never prove a write cycle. Even a write
+ * after a read may come before the value that was read: a store that keeps the write with the highest timestamp has no
+ * write cycles, yet an old transaction can read a newer one there.
+ */
 function addDirtyRegister(found: Dependencies, history: KeyHistory, initial: Item | null): void {
   const possible = possibleItems(history, initial)
   for (const read of history.reads) {

@@ -1,0 +1,192 @@
+/**
+ * The check of `--availability`: a share of the requests of the main phase must succeed. A request does not count if the
+ * tester had made its node unreachable, so a system is blamed only for what a running node failed to do.
+ */
+import type { Matched } from 'porcupine-ts/formats'
+import type { Link, NodeId, SystemEvent } from '../../cluster/system.ts'
+import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
+import { count, moment, plural, share, shortened } from '../../results/report/figures.ts'
+import { outcomeOf, shownOperation } from '../../results/store/operations.ts'
+import type { Anomaly } from '../../results/store/outcome.ts'
+import type { SessionResult } from '../session/session.ts'
+
+export interface Availability {
+  /** Present if too few requests succeeded. */
+  readonly anomaly?: Anomaly
+  /** Why the run does not show whether the system is available. */
+  readonly untested?: string
+  readonly notes?: readonly string[]
+}
+
+type Recorded = Pick<SessionResult, 'events' | 'evidence' | 'isInterrupted' | 'shortened'>
+
+interface Period {
+  readonly fromUs: number
+  readonly toUs: number
+}
+
+interface Outage extends Period {
+  readonly node: NodeId
+}
+
+/** An outage is widened by this time. The tester learns of a death late, and a node that is back has a backlog. */
+const marginUs = 500_000
+/** A definition begins an error with this if the interface of its system cannot express the request. */
+const unsupported = 'unsupported:'
+const maxNamed = 3
+const maxShown = 10
+
+export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly Matched[]): Availability {
+  const { availability: required } = plan
+  if (required === undefined || result.isInterrupted) return {}
+  const endUs = result.shortened?.timeUs ?? plan.durationMs * 1000
+  const sent = recorded.filter(
+    ({ invocation, completion }) => invocation.timeUs < endUs && !completion?.error?.startsWith(unsupported),
+  )
+  const counted = withoutExcused(sent, outagesOf(result))
+  if (counted.length === 0) return { untested: 'availability was not tested: no request went to a running node' }
+  const failed = counted.filter((op) => outcomeOf(op) !== 'ok')
+  const succeeded = counted.length - failed.length
+  const wanted = required === 1 ? 'all' : `at least ${Number((required * 100).toPrecision(12))} %`
+  const figures = `${count(failed.length)} of ${plural(counted.length, 'request')} failed (${share(failed.length, counted.length)})`
+  const excused = sent.length - counted.length
+  const notes =
+    excused === 0
+      ? []
+      : [`availability leaves out ${plural(excused, 'request')} to nodes that the tester had taken away`]
+  if (succeeded / counted.length >= required) {
+    const untested = whyUntested(sent, result.events, endUs)
+    return {
+      notes: [`availability: ${figures}, and ${wanted} had to succeed`, ...notes],
+      ...(untested && { untested }),
+    }
+  }
+  const first = failed.slice(0, maxNamed).map((op) => describeFailure(op, result.evidence))
+  const anomaly: Anomaly = {
+    key: failed[0]?.invocation.key ?? '',
+    class: 'unavailable',
+    sentence: `the system was unavailable: ${figures}, but ${wanted} had to succeed. The first to fail: ${first.join('; ')}.`,
+    core: failed.slice(0, maxShown).map(shownOperation),
+    guarantee: `${wanted} of the requests to running nodes succeed`,
+    confirmed: false,
+  }
+  return { anomaly, notes }
+}
+
+/**
+ * Leaves out the requests that overlap an outage of their node, whether they succeeded or not. Also leaves out the first
+ * request of each client after an outage, which may use a connection that broke meanwhile.
+ */
+function withoutExcused(sent: readonly Matched[], outages: readonly Outage[]): Matched[] {
+  const byNode = Map.groupBy(outages, ({ node }) => node)
+  const previousUs = new Map<string, number>()
+  return sent.filter((op) => {
+    const { client, node = '', timeUs } = op.invocation
+    const sinceUs = previousUs.get(`${client} ${node}`) ?? timeUs
+    previousUs.set(`${client} ${node}`, timeUs)
+    return !byNode
+      .get(node)
+      ?.some(
+        ({ fromUs, toUs }) =>
+          overlap(periodOf(op), { fromUs: fromUs - marginUs, toUs: toUs + marginUs }) ||
+          (sinceUs <= toUs && toUs <= timeUs),
+      )
+  })
+}
+
+/** The periods in which a node was killed, paused or no full member, or in which its links to the clients were broken. */
+function outagesOf({ events, evidence }: Recorded): Outage[] {
+  const outages: Outage[] = []
+  const open = new Map<string, Omit<Outage, 'toUs'>>()
+  const track = (reason: string, node: NodeId, isDown: boolean, timeUs: number): void => {
+    const began = open.get(`${reason} ${node}`)
+    if (isDown && began === undefined) open.set(`${reason} ${node}`, { node, fromUs: timeUs })
+    if (isDown || began === undefined) return
+    outages.push({ ...began, toUs: timeUs })
+    open.delete(`${reason} ${node}`)
+  }
+  for (const event of events) {
+    const { type, timeUs } = event
+    if (type === 'node-paused') track('paused', event.node, true, goneSinceUs(event, evidence))
+    if (type === 'node-resumed') track('paused', event.node, false, timeUs)
+    if (type === 'member') track('removed', event.node, event.state !== 'member', timeUs)
+    if (type === 'node-ready') track('dead', event.node, false, timeUs)
+    if (type !== 'node-dead' || !event.wanted) continue
+    track('paused', event.node, false, timeUs)
+    track('dead', event.node, true, goneSinceUs(event, evidence))
+  }
+  const cutFromClients = evidence.flatMap((fault) => {
+    const period = activeIn(fault)
+    return period === undefined
+      ? []
+      : (fault.resolved?.links ?? []).flatMap(servingEnd).map((node) => ({ node, ...period }))
+  })
+  return [...outages, ...[...open.values()].map((each) => ({ ...each, toUs: Infinity })), ...cutFromClients]
+}
+
+/**
+ * The earliest time at which a node may have gone away that is reported as killed or paused at `timeUs`. A shutdown or a
+ * command is reported only when it has finished, so the planned begin of its fault counts.
+ */
+function goneSinceUs({ node, timeUs }: { node: NodeId; timeUs: number }, evidence: readonly FaultEvidence[]): number {
+  const begins = evidence.flatMap(({ planned: { begin }, resolved, isOwn, beganUs, endedUs = Infinity }) => {
+    if (beganUs === undefined || !resolved?.nodes.includes(node)) return []
+    const isCause = isOwn ? beganUs <= timeUs && timeUs <= endedUs : Math.abs(beganUs - timeUs) <= marginUs
+    return isCause ? Math.min(beganUs, 'atMs' in begin ? begin.atMs * 1000 : Infinity) : []
+  })
+  return Math.min(timeUs, ...begins)
+}
+
+/** The node of a link between a node and the clients. */
+function servingEnd({ from, to }: Link): NodeId[] {
+  return from === 'clients' ? [to] : to === 'clients' ? [from] : []
+}
+
+/** A run must have asked each node that lost links to its peers, at a time when they were cut. */
+function whyUntested(sent: readonly Matched[], events: readonly SystemEvent[], endUs: number): string | undefined {
+  const cuts = new Map<NodeId, Period[]>()
+  const open = new Map<string, number>()
+  for (const event of events) {
+    if (event.type !== 'link-cut' && event.type !== 'link-healed') continue
+    const { from, to } = event.link
+    const fromUs = open.get(`${from} ${to}`)
+    if (event.type === 'link-cut') open.set(`${from} ${to}`, event.timeUs)
+    else if (fromUs !== undefined && fromUs < endUs && servingEnd(event.link).length === 0)
+      for (const node of [from, to]) cuts.set(node, [...(cuts.get(node) ?? []), { fromUs, toUs: event.timeUs }])
+  }
+  const isAsked = ([node, periods]: [NodeId, Period[]]): boolean =>
+    sent.some((op) => op.invocation.node === node && periods.some((period) => overlap(periodOf(op), period)))
+  const missed = [...cuts].filter((each) => !isAsked(each)).map(([node]) => node)
+  if (missed.length === 0) return undefined
+  return `availability was not tested at ${missed.sort().join(', ')}: no request arrived during a partition. Use more --clients, or a higher --with rate`
+}
+
+/** `write at n2 at 3.120 s (time-out), during f1 partition (n2 from all other nodes)`. */
+function describeFailure(op: Matched, evidence: readonly FaultEvidence[]): string {
+  const { f, node, timeUs } = op.invocation
+  const named = ({ planned, resolved }: FaultEvidence): string =>
+    `${planned.id} ${planned.fault}${resolved === undefined ? '' : ` (${resolved.text})`}`
+  const active = evidence.filter((fault) => {
+    const period = activeIn(fault)
+    return period !== undefined && overlap(period, periodOf(op))
+  })
+  const [ended] = evidence
+    .filter(({ endedUs = Infinity }) => endedUs < timeUs)
+    .toSorted((a, b) => (b.endedUs ?? 0) - (a.endedUs ?? 0))
+  const otherwise = ended === undefined ? 'before any fault' : `after ${named(ended)}`
+  const when = active.length > 0 ? `during ${active.map(named).join(' and ')}` : otherwise
+  return `${f} at ${node} at ${moment(timeUs)} (${shortened(op.completion?.error ?? 'no response', 60)}), ${when}`
+}
+
+function activeIn({ beganUs, endedUs = Infinity }: FaultEvidence): Period | undefined {
+  return beganUs === undefined ? undefined : { fromUs: beganUs, toUs: endedUs }
+}
+
+/** From the request until the response, or until the client gave up. */
+function periodOf({ invocation, completion }: Matched): Period {
+  return { fromUs: invocation.timeUs, toUs: completion?.timeUs ?? Infinity }
+}
+
+function overlap(a: Period, b: Period): boolean {
+  return a.fromUs <= b.toUs && b.fromUs <= a.toUs
+}
