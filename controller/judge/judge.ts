@@ -18,6 +18,7 @@ import type { Workload } from '../../workloads/definition/workload.ts'
 import type { SessionResult } from '../session/session.ts'
 import { availabilityOf } from './availability.ts'
 import { decide } from './decide.ts'
+import { measure } from './durations.ts'
 import type { Verdict } from './key-value.ts'
 
 /** A run with fewer `ok` ops than this number, or this share of all ops, is `vacuous`. */
@@ -57,6 +58,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const recorded = operationsOf(result.history)
   const { history, isInterrupted } = result
   const { problem, reason, ...verdict } = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
+  const { durations, mistake: unmeasured } = measure(workload, recorded)
   const { evidence } = result
   const mistakes = evidence.flatMap(({ mistake }) => mistake ?? [])
   const available = availabilityOf(plan, result, recorded)
@@ -64,7 +66,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...mistakes.map((cause) => finding('harness', cause)),
     ...anomalyFindings(verdict, recorded),
     ...result.crashes.map((crash) => finding('node-crash', `a node died that the tester had not killed (${crash})`)),
-    ...[[...new Set(result.harness)].filter((cause) => !mistakes.includes(cause)), problem ?? []]
+    ...[[...new Set(result.harness)].filter((cause) => !mistakes.includes(cause)), problem ?? [], unmeasured ?? []]
       .flat()
       .map((cause) => finding('harness', cause)),
     ...absenceFindings(result),
@@ -96,6 +98,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...explanation,
     ...(result.recovery ? { recovery: result.recovery } : {}),
     ...(result.traffic && { messages: result.traffic }),
+    ...(durations.length > 0 && { durations }),
     nodes: result.nodes,
     faults: faultCounts(evidence),
     notes: [

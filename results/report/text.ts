@@ -5,7 +5,7 @@ import type { AuditResult } from '../../cluster/system.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'
-import { type Anomaly, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
+import { type Anomaly, type Durations, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { countsOf, longestUnavailability, lostAppends, recoveries } from '../store/statistics.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
@@ -152,6 +152,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
     ],
   ]
   if (outcome?.messages !== undefined) facts.push(['messages', trafficText(outcome.messages)])
+  for (const each of outcome?.durations ?? []) facts.push(['measured', durationsText(each)])
   const upgrade = upgradeOf(run.events)
   if (upgrade !== undefined) facts.push(['upgrade', upgradeText(upgrade)])
   const { lost, acknowledged } = lostAppends(operations)
@@ -181,6 +182,11 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
 function trafficText({ betweenNodes, withServices, ops, perOp }: Traffic): string {
   const services = withServices === 0 ? '' : ` and ${count(withServices)} with services`
   return `${perOp.toFixed(2)} per op: ${count(betweenNodes)} between nodes${services}, for ${plural(ops, 'op')} before the recovery`
+}
+
+function durationsText({ name, count: all, medianMs, p99Ms, maxMs }: Durations): string {
+  const [median, p99, max] = [medianMs, p99Ms, maxMs].map((ms) => duration(ms * 1000))
+  return `${name}: median ${median}, 99th percentile ${p99}, maximum ${max}, of ${plural(all, 'value')}`
 }
 
 function faultLine({ evidence }: LoadedRun, faults: { planned: number; begun: number; tookEffect: number }): string {

@@ -71,6 +71,15 @@ export interface Traffic extends MessageCounts {
   readonly perOp: number
 }
 
+/** Durations that the workload has measured, such as the time until every node shows an element. */
+export interface Durations {
+  readonly name: string
+  readonly count: number
+  readonly medianMs: number
+  readonly p99Ms: number
+  readonly maxMs: number
+}
+
 export interface Outcome extends AuditResult {
   readonly outcome: OutcomeName
   /** The reason in one sentence. */
@@ -90,6 +99,7 @@ export interface Outcome extends AuditResult {
   readonly recovery?: Recovery
   /** Only runs of programs for Maelstrom have it. */
   readonly messages?: Traffic
+  readonly durations?: readonly Durations[]
   /**
    * Written by earlier versions: a simulated run was repeated up to a moment, and then with other random numbers. `hits`
    * of `tries` runs failed again. Ordered by time.

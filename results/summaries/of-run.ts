@@ -7,7 +7,7 @@ import type { Recovery } from '../../nemesis/plan.ts'
 import { reportHtml } from '../report/page.ts'
 import { reportText } from '../report/text.ts'
 import { type Upgrade, upgradeOf } from '../report/versions.ts'
-import { lookOf, type OutcomeName, outcomes, type Traffic } from '../store/outcome.ts'
+import { type Durations, lookOf, type OutcomeName, outcomes, type Traffic } from '../store/outcome.ts'
 import { files, installText, type LoadedRun } from '../store/run.ts'
 import {
   type Counts,
@@ -122,6 +122,8 @@ export interface RunSummary {
   readonly latencies: readonly Latency[]
   /** Messages between servers. Only runs of programs for Maelstrom have it. */
   readonly messages?: Traffic
+  /** Absent unless the workload measures some. */
+  readonly durations?: readonly Durations[]
   /** The longest time without a successful op. */
   readonly longestGapMs?: number
   /** `kinds`: the number of planned faults of each kind. */
@@ -151,7 +153,7 @@ export function summaryOf(
   const lost = lostAppends(operations)
   const upgrade = upgradeOf(run.events ?? [])
   const gap = longestUnavailability(operations)
-  const { anomaly, invariant, messages, recovery } = outcome ?? {}
+  const { anomaly, durations, invariant, messages, recovery } = outcome ?? {}
   const { bug } = plan.system
   const { git, systemVersion: version } = environment
   return {
@@ -188,6 +190,7 @@ export function summaryOf(
     ...(lost.lost === 0 ? {} : { lostAppends: lost }),
     latencies: latencies(operations),
     ...(messages === undefined ? {} : { messages }),
+    ...(durations === undefined ? {} : { durations }),
     ...(gap === undefined ? {} : { longestGapMs: (gap.toUs - gap.fromUs) / 1000 }),
     faults: {
       kinds: kindsOf(run),

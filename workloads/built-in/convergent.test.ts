@@ -21,6 +21,14 @@ function op(at: number, f: string, node: string, value: Json, type: HistoryEvent
 const add = (at: number, value: number, type?: HistoryEvent['type']) => op(at, 'add', 'n1', value, type)
 const read = (at: number, node: string, value: Json) => op(at, 'read', node, value)
 
+test('the stable latency of a broadcast lasts until the start of the last read that lacks it', () => {
+  const early = (at: number, node: string, elements: Json): Op => ({ ...read(at, node, elements), value: 'early' })
+  const adds = [add(1, 7), add(2, 8), add(2, 9, 'info')]
+  const reads = [early(3, 'n2', [8]), early(4, 'n1', [7, 8]), early(5, 'n3', [8]), read(9, 'n3', [7, 8])]
+  expect(workloads.broadcast.durations?.([...adds, ...reads])).toEqual({ 'stable latency': [3.5e6, 0] })
+  expect(workloads.broadcast.durations?.([...adds, read(9, 'n3', [7, 8])])).toEqual({ 'stable latency': [] })
+})
+
 test.each<[string, Op[], string | undefined]>([
   ['all nodes show all elements', [add(1, 7), add(2, 8), read(9, 'n1', [7, 8]), read(9, 'n2', [8, 7])], undefined],
   ['only an earlier read lacks an element', [add(1, 7), read(8, 'n2', []), read(9, 'n2', [7])], undefined],

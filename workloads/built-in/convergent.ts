@@ -58,6 +58,22 @@ function lostElement(add: Op, read: Op, share: string): Violation {
   return { kind: 'lost element', text, operations: [add, read] }
 }
 
+/**
+ * For each acknowledged element, the time from its acknowledgement to the start of the last read that lacked it, at any
+ * node. Maelstrom calls this the stable latency. Only reads during the main phase make it meaningful.
+ */
+function stableLatencies(operations: readonly Op[]): number[] {
+  const reads = operations.filter((op) => op.f === 'read' && isOk(op))
+  if (!reads.some(({ value }) => value === early)) return []
+  const adds = addsOf(operations).filter(isOk)
+  const lackedUs = new Map<Op, number>()
+  for (const read of reads) {
+    const found = new Set(elementsOf(read))
+    for (const add of adds) if (!found.has(add.value)) lackedUs.set(add, read.startUs)
+  }
+  return adds.map((add) => Math.max(0, (lackedUs.get(add) ?? 0) - add.endUs))
+}
+
 export function convergentCounter(operations: readonly Op[]): Violation | undefined {
   const adds = addsOf(operations)
   const open = adds.filter((add) => !isOk(add))
@@ -115,6 +131,7 @@ export const broadcast = convergent({
   options: {
     readShare: { summary: 'share of reads among the ops; Maelstrom has 0.5', default: 0, max: 0.9, whole: false },
   },
+  durations: (operations) => ({ 'stable latency': stableLatencies(operations) }),
 })
 export const gSet = convergent({
   ...set,
@@ -149,7 +166,7 @@ const readsPerSecond = 5
 
 interface Convergent
   extends Required<Pick<OperationSpec, 'returns'>>,
-    Pick<Workload, 'name' | 'summary' | 'modelName'> {
+    Pick<Workload, 'name' | 'summary' | 'modelName' | 'durations'> {
   readonly options?: Workload['options']
   readonly key: string
   readonly guarantee: string

@@ -47,6 +47,7 @@ const schema = object({
     ),
   ),
   check: optionalFunction,
+  durations: optionalFunction,
   modelName: v.optional(v.string()),
   probe: v.optional(object({ f: v.string(), key: v.string(), value: v.optional(v.unknown()) })),
   trial: optionalFunction,

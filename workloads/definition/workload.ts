@@ -51,6 +51,8 @@ export interface WorkloadDefinition<
     | Bivariant<OptionsOf<Options>, NamedModel>
   /** Finds a violation in the operations of a finished run, which are in the order of their invocations. */
   check?(operations: readonly Op<Specs>[], options: OptionsOf<Options>, run: RunFacts): Finding
+  /** Lists of durations in microseconds, by name. Reports show the median, 99th percentile and maximum of each. */
+  durations?(operations: readonly Op<Specs>[]): Readonly<Record<string, readonly number[]>>
   /** The model that the history's file names for other tools. Default: that of `model`, or the workload's name. */
   readonly modelName?: string
   /**
