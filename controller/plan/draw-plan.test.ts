@@ -19,6 +19,13 @@ test('a fault that the user chose is refused with the reason if the system does 
   expect(usage.type).toBe('--faults pause')
 })
 
+test("a system's options for its default workload do not reach a workload that lacks one of them", () => {
+  const optionsOf = (system: string, workload: string) => drawPlan({ seed: '1', system, workload }).workload.options
+  expect(optionsOf('nats', 'register')).toMatchObject({ rate: 0, keys: 1, cas: 60 })
+  expect(optionsOf('nats', 'log')).toMatchObject({ rate: 20, keys: 4 })
+  expect(optionsOf('mongodb', 'bank')).toMatchObject({ rate: 10 })
+})
+
 test('a machine without a table of processes is refused', () => {
   expect(usageOf(() => requireLinux('/no-such-file')).expected).toBe('Linux; `simulate` and `check` work here')
 })

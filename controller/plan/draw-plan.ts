@@ -135,7 +135,13 @@ export function drawPlan(options: PlanOptions): Plan {
     options.workloadOptions?.isolation === undefined
       ? promisedIsolation(system, { name: systemName, nodes, options: givenOptions }, workload)
       : {}
-  const workloadGiven = { ...reproduction?.workloadOptions, ...options.workloadOptions, ...promised }
+  const preset = reproduction?.workloadOptions ?? {}
+  // Defaults with an option that only the system's default workload has were chosen for that workload.
+  const isForOther =
+    !bug &&
+    workloadName !== (reproduction?.workload ?? usual[0]) &&
+    Object.keys(preset).some((name) => !Object.hasOwn(workload.options, name))
+  const workloadGiven = { ...(isForOther ? {} : preset), ...options.workloadOptions, ...promised }
   const faultNaming = { known: faultsFor(system, options.inline), names: nodeNames({ ...system, nodes }) }
   const changing = { kind: system, nodes, known: faultNaming.known }
   const unsupported = withUnsupportedChanges(
