@@ -13,7 +13,7 @@ export interface WorkloadSpec {
    * Requests that are sent before the run, to find mistakes in a definition. They are not recorded, so they must not
    * change what the checker expects. `key` is not used otherwise, and `operations` are those that the system has.
    */
-  trial?(key: string, operations: readonly string[]): readonly TrialStep[]
+  trial?(key: string, operations: readonly string[]): TrialSteps
   /**
    * Requests that are not recorded either. They show whether a client retries, and which nodes serve requests. `number`
    * makes the value of a change unique. It is 0 before the run, when a system with a single object may be changed.
@@ -90,11 +90,14 @@ type RawResultOf<Spec> = Spec extends { readonly returns: infer Given extends St
     : StandardSchemaV1.InferInput<Given>
   : unknown
 
+/** A step that is a function gets the results of the steps before it, such as the position of an entry. */
+export type TrialSteps = readonly (TrialStep | ((results: readonly Json[]) => TrialStep))[]
+
 export interface TrialStep {
   readonly request: Request
   /** The results that it may have; a list must contain one of them. A wrong system may return an old value. */
   readonly expected?: readonly Json[]
-  /** The message for another result, if other nodes should be tried first. */
+  /** The message for another result or a missing one, if other nodes should be tried first. */
   readonly otherwise?: string
 }
 

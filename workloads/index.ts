@@ -5,6 +5,7 @@ import { broadcast, gCounter, gSet, pnCounter } from './built-in/convergent.ts'
 import { echo } from './built-in/echo.ts'
 import { append, counter, linKv, register } from './built-in/kv.ts'
 import { lock } from './built-in/lock.ts'
+import { log } from './built-in/log.ts'
 import { queue } from './built-in/queue.ts'
 import { transactions } from './built-in/transactions.ts'
 import { txnListAppend } from './built-in/txn-list-append.ts'
@@ -17,7 +18,7 @@ import type { Workload } from './definition/workload.ts'
 export const kvWorkloads = { register, append } satisfies Record<string, Workload>
 
 /** These test what is built on a store. A campaign runs them only on request, or if no other workload suits. */
-const applications = { bank, lock, 'unique-ids': uniqueIds } satisfies Record<string, Workload>
+const applications = { bank, lock, 'unique-ids': uniqueIds, log } satisfies Record<string, Workload>
 
 /** Maelstrom's variants of other workloads. A campaign runs them only on request. */
 const variants = { 'lin-kv': linKv, 'g-counter': gCounter, 'txn-list-append': txnListAppend } satisfies Record<

@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { DefinitionError } from '../definition-error.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import { clientPort, loopback, servingNodes } from '../definitions/nodes.ts'
-import { type Reply, type Request, resultOf } from '../operation.ts'
+import { type Json, type Reply, type Request, resultOf } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
 import { UsageError } from '../usage.ts'
 import { OtherWorkload, scratchRequests, type WorkloadSpec } from '../workload-spec.ts'
@@ -32,8 +32,8 @@ const visibleMs = 3_000
 
 /** Prepares the system for a run. All nodes must be ready. */
 export async function prepareSystem(subject: Subject, nodes: readonly DefinedNode[]): Promise<void> {
-  const { definition } = subject
-  await definition.prepare?.(nodes)
+  const { definition, workload } = subject
+  await definition.prepare?.(nodes, workload)
   await refuseRetries(subject, await tryOperations(subject, servingNodes(definition, nodes)))
 }
 
@@ -71,7 +71,9 @@ async function attemptAt(
   const connection = new ClientConnection({ definition, workload, node, clock: realClock(), onMistake })
   const send = (request: Request): Promise<Reply> => new Promise((resolve) => connection.call(request, callMs, resolve))
   try {
-    for (const { request, expected, otherwise } of workload.trial?.(key, operationNames(definition)) ?? []) {
+    const results: Json[] = []
+    for (const step of workload.trial?.(key, operationNames(definition)) ?? []) {
+      const { request, expected, otherwise } = typeof step === 'function' ? step(results) : step
       let reply = await send(request)
       const endMs = performance.now() + visibleMs
       const isMissing = (): boolean => expected !== undefined && !expected.includes(null) && isAbsent(reply)
@@ -85,11 +87,13 @@ async function attemptAt(
       if (isMissing()) {
         onMissing()
         return (
+          otherwise ??
           `${JSON.stringify(expected?.[0])} was written, but ${visibleMs / 1000} s later a read still finds nothing. ` +
-          'Does `read` look at the right place of the answer?'
+            'Does `read` look at the right place of the answer?'
         )
       }
       const result = resultOf(reply.output)
+      results.push(result ?? null)
       // A set may contain other elements.
       const found = [result, ...(Array.isArray(result) ? result : [])]
       if (expected?.some((each) => found.some((one) => isDeepStrictEqual(one, each))) ?? true) continue

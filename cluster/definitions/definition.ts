@@ -145,8 +145,8 @@ export interface SystemDefinition<Client = unknown> {
   readonly hosts?: boolean
   /** For a node of several processes: one check for each name. */
   readonly ready?: ReadyCheck | Readonly<Record<string, ReadyCheck>>
-  /** Called once when all nodes are ready for the first time, for example to create a table. */
-  prepare?(nodes: readonly DefinedNode[]): unknown
+  /** Called once when all nodes are ready for the first time, for example to create a table for the run's workload. */
+  prepare?(nodes: readonly DefinedNode[], workload?: Pick<WorkloadSpec, 'name' | 'operations'>): unknown
   /** Whether clients send requests to this node. Default: to all. Faults also hit the others, such as an arbiter. */
   servesClients?(node: DefinedNode): boolean
   /** Connects a client to a node. Its own retries and offline queues must be switched off. */

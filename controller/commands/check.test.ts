@@ -131,6 +131,16 @@ const examples: Record<keyof typeof workloads, readonly [Row[], Row[]]> = {
     [generate(1), generate(2)],
     [generate(1), generate(1)],
   ],
+  log: [
+    [
+      ['send', 7, 1],
+      ['poll', 0, [[1, 7]]],
+    ],
+    [
+      ['send', 7, 1],
+      ['poll', 0, [[1, 8]]],
+    ],
+  ],
   echo: [[['echo', 'a', 'a']], [['echo', 'a', 'b']]],
 }
 

@@ -4,7 +4,14 @@ export type { Json, Request, TxnPart } from '../../cluster/operation.ts'
 export { resultOf } from '../../cluster/operation.ts'
 export type { Random } from '../../cluster/random.ts'
 export { lookUp } from '../../cluster/usage.ts'
-export type { OperationSpec, Scratch, StreamSpec, TrialStep, WorkloadOptions } from '../../cluster/workload-spec.ts'
+export type {
+  OperationSpec,
+  Scratch,
+  StreamSpec,
+  TrialStep,
+  TrialSteps,
+  WorkloadOptions,
+} from '../../cluster/workload-spec.ts'
 export { OtherWorkload } from '../../cluster/workload-spec.ts'
 export { checkModel } from '../checking/model.ts'
 export {
@@ -23,6 +30,7 @@ export {
   type DrawnOp,
   drawOps,
   type Generator,
+  type Next,
   type OpId,
   rate,
   steadyOps,
