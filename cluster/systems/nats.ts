@@ -1,21 +1,34 @@
+import type { DirectStreamAPI } from '@nats-io/jetstream'
 import { http } from '../clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { externalSystem } from '../third-party/external-system.ts'
 
 const bucketName = 'faultline'
+const streamName = 'log'
+/** A poll needs one request for each message, so it returns at most this many. */
+const maxPolled = 10
 
-/** NATS with a key-value bucket of JetStream on all nodes. Reads go to the leader of the bucket. */
+/**
+ * NATS JetStream with a key-value bucket on all nodes or, for the workload `log`, a stream. Reads go to the leader of the
+ * bucket. Each key of a log is a subject of the stream, and a position is a sequence number of the stream.
+ */
 export const natsSystem = externalSystem(
   defineSystem({
-    summary: 'key-value buckets of NATS JetStream; versions before 2.9.21 lose updates without any fault',
+    summary: 'key-value buckets and streams of NATS JetStream; versions before 2.9.21 lose updates without any fault',
     minNodes: 2, // A cluster of one node never becomes ready.
+    options: {
+      sync_interval: {
+        summary: 'when data is synced, from NATS 2.10 on: always, or a time such as 10s',
+        default: 'default',
+      },
+    },
     ports: { client: 'clients', monitor: 'clients', peer: 'peers' },
-    files: ({ id, listen, others, shown }) => ({
+    files: ({ id, listen, options, others, shown }) => ({
       'node.conf': `
         server_name: ${id}
         listen: "${listen.client}"
         http: "${listen.monitor}"
-        jetstream { store_dir: "data", max_mem: 64M, max_file: 1G }
+        jetstream { store_dir: "data", max_mem: 64M, max_file: 1G${syncSetting(options.sync_interval)} }
         cluster {
           name: faultline
           listen: "${listen.peer}"
@@ -25,17 +38,26 @@ export const natsSystem = externalSystem(
     }),
     start: () => ['nats-server', '-c', 'node.conf'],
     ready: { http: 'monitor', path: '/healthz' },
-    async prepare(nodes) {
+    async prepare(nodes, workload?) {
       const [first] = nodes
       if (first === undefined) return
-      const { connection, buckets } = await open(first.listen.client)
-      await buckets.create(bucketName, { replicas: Math.min(nodes.length, 5), allow_direct: false })
+      const { connection, buckets, manager } = await open(first.listen.client)
+      const replicas = Math.min(nodes.length, 5)
+      // The bucket and the stream would each have a leader, so a run gets only one of them.
+      if (workload?.operations.poll === undefined) await buckets.create(bucketName, { replicas, allow_direct: false })
+      else
+        await manager.streams.add({
+          name: streamName,
+          subjects: [subjectOf('>')],
+          num_replicas: replicas,
+          allow_direct: true,
+        })
       await connection.close()
     },
     async connect({ listen }) {
-      const { connection, buckets } = await open(listen.client)
+      const { connection, buckets, manager, streams } = await open(listen.client)
       const bucket = await buckets.open(bucketName, { allow_direct: false })
-      return { connection, bucket, monitor: http(listen.monitor ?? '') }
+      return { connection, bucket, streams, direct: manager.direct, monitor: http(listen.monitor ?? '') }
     },
     close({ connection, monitor }) {
       monitor.close()
@@ -63,8 +85,11 @@ export const natsSystem = externalSystem(
         }
       },
       delete: ({ bucket }, key) => bucket.delete(key),
+      send: async ({ streams }, key: string, value: number) =>
+        (await streams.publish(subjectOf(key), JSON.stringify(value))).seq,
+      poll: ({ direct }, key: string, from: number) => messagesFrom(direct, subjectOf(key), from),
     },
-    /** Whether the node leads the bucket, and not the whole of JetStream. A bucket has at most five replicas. */
+    /** Whether the node leads the bucket or stream, and not the whole of JetStream. Each has at most five replicas. */
     async leads({ monitor }, { id }) {
       const { account_details: accounts } = await monitor.call('GET', '/jsz?accounts=1&streams=1')
       return accounts?.[0]?.stream_detail?.[0]?.cluster.leader === id
@@ -80,6 +105,31 @@ export const natsSystem = externalSystem(
   }),
 )
 
+/** NATS 2.9 refuses a configuration that names the setting. */
+function syncSetting(interval: unknown = 'default'): string {
+  return interval === 'default' ? '' : `, sync_interval: "${interval}"`
+}
+
+function subjectOf(key: string): string {
+  return `${streamName}.${key}`
+}
+
+/**
+ * Reads with direct gets, which any replica serves from its own copy of the stream. A consumer would add its own state and
+ * redeliveries. Each get returns the next message of the subject, so a lagging replica can only end the list early.
+ */
+async function messagesFrom(direct: DirectStreamAPI, subject: string, from: number): Promise<[number, number][]> {
+  const messages: [number, number][] = []
+  let seq = Math.max(from, 1)
+  while (messages.length < maxPolled) {
+    const message = await direct.getMessage(streamName, { seq, next_by_subj: subject })
+    if (message === null) break
+    messages.push([message.seq, message.json()])
+    seq = message.seq + 1
+  }
+  return messages
+}
+
 /**
  * A client that ignores updates about the cluster stays connected to its node. The time limit of 15 s never matters,
  * because those of the tester are shorter.
@@ -91,5 +141,6 @@ async function open(server = '') {
     import('@nats-io/kv'),
   ])
   const connection = await connect({ servers: server, reconnect: false, ignoreClusterUpdates: true })
-  return { connection, buckets: new Kvm(jetstream(connection, { timeout: 15_000 })) }
+  const streams = jetstream(connection, { timeout: 15_000 })
+  return { connection, streams, buckets: new Kvm(streams), manager: await streams.jetstreamManager(false) }
 }

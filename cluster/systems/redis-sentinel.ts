@@ -1,3 +1,4 @@
+import { DefinitionError } from '../definition-error.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { externalSystem } from '../third-party/external-system.ts'
 import type { Lease } from './requests.ts'
@@ -74,6 +75,8 @@ export const redisSentinelSystem = externalSystem(
           if (!String(role).startsWith('master')) throw new SurelyFailed('READONLY: the node is a replica')
           return value
         },
+        /** Replicas serve it too. One that lags returns fewer entries, which a poll may. */
+        readStream: (key: string, start: string) => client.xRange(key, start, '+', { COUNT: 100 }),
         /** What the node's own Sentinel knows of the master. */
         async master(): Promise<Record<string, string>> {
           sentinel ??= open(port.sentinel)
@@ -97,6 +100,12 @@ export const redisSentinelSystem = externalSystem(
       release: async ({ send }, lock: string, { owner }: Pick<Lease, 'owner'>) =>
         Number(await send('EVAL', release, '1', lock, owner)) === 1,
       generate: async ({ send }, key: string) => Number(await send('INCR', key)),
+      send: async ({ send }, key: string, value: number) =>
+        positionOf(String(await send('XADD', key, '*', 'value', String(value)))),
+      async poll({ readStream }, key: string, from: number) {
+        const entries = await readStream(key, `${Math.floor(from / idsPerMs)}-${from % idsPerMs}`)
+        return (entries ?? []).map(({ id, message }): [number, number] => [positionOf(id), Number(message.value)])
+      },
     },
     // A master that its own Sentinel does not name has been replaced, or its promotion has not ended. It answers clients
     // all the same, so it counts as a leader, but of term 0, so that faults hit the real one.
@@ -157,6 +166,18 @@ const acquire = `
 const release = `
   if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
   return redis.call('DEL', KEYS[1])`
+
+const idsPerMs = 1000
+
+/** The id of an entry consists of a time in milliseconds and a sequence number. `1700000000000-2` is 1700000000000002. */
+function positionOf(id: string): number {
+  const [ms = 0, sequence = 0] = id.split('-').map(Number)
+  if (sequence < idsPerMs) return ms * idsPerMs + sequence
+  // After a clock has jumped back, Redis keeps the time of the last id, and only counts up.
+  throw new DefinitionError(
+    `the id ${id} does not fit into a position. Send fewer entries to each key: --with opsPerKey=50`,
+  )
+}
 
 /** Redis stores only texts. Workloads write numbers, and texts with spaces. */
 function decode(stored: unknown): string | number | null {
