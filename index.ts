@@ -9,8 +9,7 @@ export {
   HttpError,
   type HttpOptions,
   http,
-  type StreamingHttpClient,
-  streamingHttp,
+  httpLines,
 } from './cluster/clients/http.ts'
 export {
   type ClientOf,

@@ -97,6 +97,8 @@ export interface TrialStep {
   readonly request: Request
   /** The results that it may have; a list must contain one of them. A wrong system may return an old value. */
   readonly expected?: readonly Json[]
+  /** Replaces `expected` where the result is not known. The request is repeated for a while until this returns true. */
+  accepts?(result: Json | undefined): boolean
   /** The message for another result or a missing one, if other nodes should be tried first. */
   readonly otherwise?: string
 }

@@ -11,6 +11,7 @@ import { transactions } from './built-in/transactions.ts'
 import { txnListAppend } from './built-in/txn-list-append.ts'
 import { txnRwRegister } from './built-in/txn-rw-register.ts'
 import { uniqueIds } from './built-in/unique-ids.ts'
+import { watch } from './built-in/watch.ts'
 import { suits } from './definition/options.ts'
 import type { Workload } from './definition/workload.ts'
 
@@ -39,6 +40,7 @@ export const workloads = {
   ...applications,
   ...variants,
   'txn-rw-register': txnRwRegister,
+  watch,
 } satisfies Record<string, Workload>
 
 /** Returns the workload of this name. Throws a `UsageError` if there is no such workload. */
@@ -56,6 +58,11 @@ export function usualWorkloadsFor(operations: readonly string[]): string[] {
   const all = workloadsFor(operations).filter((name) => !Object.hasOwn(variants, name))
   const basic = all.filter((name) => !Object.hasOwn(applications, name))
   return basic.length > 0 ? basic : all
+}
+
+/** Returns the workloads that an open-ended campaign draws in addition to those of its planner. */
+export function additionalWorkloadsFor(operations: readonly string[]): string[] {
+  return suits(watch, operations) ? [watch.name] : []
 }
 
 /** A workload does without some operations, so a misspelled name would otherwise go unnoticed. */

@@ -30,7 +30,7 @@ interface Progress {
   stopWaiting?: (() => void) | undefined
 }
 
-/** A request waits at most this long for a batch of an open stream. */
+/** A request that continues a stream waits at most this long for a batch. The one that opens it waits until its timeout. */
 const batchWaitMs = 200
 
 /** A connection to one node. Each operation with a stream has its own client, so that the stream blocks no other request. */
@@ -116,9 +116,12 @@ class Channel {
 
   async #perform(request: Request, progress: Progress): Promise<Output> {
     if (this.#isClosed) throw new Error('the connection was closed')
-    const { definition, node, workload } = this.#options
+    const { clock, definition, node, workload } = this.#options
     const spec = workload.operations[request.f]?.stream
-    if (spec && this.#stream?.isContinuedBy(request)) return this.#takeBatch(this.#stream, spec, request, progress)
+    if (spec && this.#stream?.isContinuedBy(request)) {
+      const cancel = clock.after(batchWaitMs * 1000, () => progress.stopWaiting?.())
+      return this.#takeBatch(this.#stream, spec, request, progress).finally(cancel)
+    }
     this.closeStream()
     this.#client ??= Promise.resolve(definition.connect(node))
     const client = await this.#client
@@ -140,10 +143,8 @@ class Channel {
   /** The result is the empty batch if none arrives in time, or if the stream ends. */
   async #takeBatch(stream: ClientStream, spec: StreamSpec, request: Request, progress: Progress): Promise<Output> {
     const next = await new Promise<IteratorResult<unknown> | undefined>((resolve, reject) => {
-      const arrival = stream.peek()
       progress.stopWaiting = () => resolve(undefined)
-      const cancel = this.#options.clock.after(batchWaitMs * 1000, progress.stopWaiting)
-      arrival.finally(cancel).then(resolve, reject)
+      stream.peek().then(resolve, reject)
     })
     if (next?.done) this.closeStream()
     if (next === undefined || next.done) return outputOf(request, spec.empty)

@@ -2,6 +2,7 @@
 import { isIP } from 'node:net'
 import { checkServerIdentity } from 'node:tls'
 import type { Client } from 'undici'
+import { DefinitionError } from '../definition-error.ts'
 import { undici } from '../lazy-packages.ts'
 import { parsed } from '../placeholders.ts'
 import { lineSplitter } from '../processes/foreign-text.ts'
@@ -25,15 +26,6 @@ export interface HttpClient {
    */
   call(method: string, path: string, body?: unknown): Promise<HttpBody>
   close(): void
-}
-
-export interface StreamingHttpClient extends HttpClient {
-  /**
-   * Sends a request whose response is a stream of lines, and returns once its status has arrived. Each line that is not
-   * empty is parsed like a body. Throws an `HttpError` unless the status is from 200 to 299. The client can send no other
-   * request until the stream has ended.
-   */
-  lines(method: string, path: string, body?: unknown): Promise<AsyncIterable<HttpBody>>
 }
 
 /** JSON of any shape. Definitions know the shape of their system's answers, so the type does not stand in their way. */
@@ -66,11 +58,6 @@ export class HttpError extends Error {
 
 /** `address`: one of `listen` or `shown` of a node, `127.0.0.1:21001`. With `https://` before it, the client uses TLS. */
 export function http(address: string, options: HttpOptions = {}): HttpClient {
-  return streamingHttp(address, options)
-}
-
-/** The same as `http`, for definitions that also read streams. */
-export function streamingHttp(address: string, options: HttpOptions = {}): StreamingHttpClient {
   const client = clientOf(address, options)
   const given = Object.entries(options.headers ?? {})
   const headers = Object.fromEntries(given.map(([name, value]) => [name.toLowerCase(), value]))
@@ -83,7 +70,7 @@ export function streamingHttp(address: string, options: HttpOptions = {}): Strea
     })
   const errorOf = (status: number, text: string): HttpError =>
     new HttpError(status, text, options.surelyFailed?.includes(status) ?? false)
-  return {
+  const self: HttpClient = {
     async call(method, path, body) {
       const answer = await send(method, path, body)
       const text = await answer.body.text()
@@ -92,14 +79,37 @@ export function streamingHttp(address: string, options: HttpOptions = {}): Strea
       if (statusCode < 200 || statusCode > 299) throw errorOf(statusCode, text)
       return parsed(text)
     },
-    async lines(method, path, body) {
-      const answer = await send(method, path, body)
-      if (answer.statusCode < 200 || answer.statusCode > 299) throw errorOf(answer.statusCode, await answer.body.text())
-      answer.body.on('error', () => undefined) // The client may be closed before the first line is read.
-      return parsedLines(answer.body)
-    },
     close: () => void client.destroy(),
   }
+  streamers.set(self, async (method, path, body) => {
+    const answer = await send(method, path, body)
+    if (answer.statusCode < 200 || answer.statusCode > 299) throw errorOf(answer.statusCode, await answer.body.text())
+    answer.body.on('error', () => undefined) // The client may be closed before the first line is read.
+    return answer.body
+  })
+  return self
+}
+
+/** Not a method of `HttpClient`, because users also implement that interface. */
+const streamers = new WeakMap<
+  HttpClient,
+  (...request: Parameters<HttpClient['call']>) => Promise<AsyncIterable<Uint8Array>>
+>()
+
+/**
+ * Sends a request whose response is a stream of lines, and returns once its status has arrived. Each line that is not
+ * empty is parsed like a body. Throws an `HttpError` unless the status is from 200 to 299. The client must come from
+ * `http`, and can send no other request until the stream has ended.
+ */
+export async function httpLines(
+  client: HttpClient,
+  method: string,
+  path: string,
+  body?: unknown,
+): Promise<AsyncIterable<HttpBody>> {
+  const stream = streamers.get(client)
+  if (stream === undefined) throw new DefinitionError('httpLines needs a client that http(address) has returned')
+  return parsedLines(await stream(method, path, body))
 }
 
 /** Parses each line that is not empty. If the output breaks off with an error, its incomplete last line is left out. */

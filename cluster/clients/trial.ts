@@ -73,12 +73,13 @@ async function attemptAt(
   try {
     const results: Json[] = []
     for (const step of workload.trial?.(key, operationNames(definition)) ?? []) {
-      const { request, expected, otherwise } = typeof step === 'function' ? step(results) : step
+      const { request, expected, accepts, otherwise } = typeof step === 'function' ? step(results) : step
       let reply = await send(request)
       const endMs = performance.now() + visibleMs
       const isMissing = (): boolean => expected !== undefined && !expected.includes(null) && isAbsent(reply)
+      const isRefused = (): boolean => reply.type === 'ok' && accepts?.(resultOf(reply.output)) === false
       // A replica may show a write late, but it must show it at some time.
-      while (isMissing() && performance.now() < endMs) {
+      while ((isMissing() || isRefused()) && performance.now() < endMs) {
         await sleep(50)
         reply = await send(request)
       }
@@ -94,6 +95,10 @@ async function attemptAt(
       }
       const result = resultOf(reply.output)
       results.push(result ?? null)
+      if (isRefused()) {
+        onMissing()
+        return `${request.f} returned ${JSON.stringify(result)}. ${otherwise ?? 'The workload expects another result'}`
+      }
       // A set may contain other elements.
       const found = [result, ...(Array.isArray(result) ? result : [])]
       if (expected?.some((each) => found.some((one) => isDeepStrictEqual(one, each))) ?? true) continue
@@ -201,7 +206,7 @@ async function refuseRetries({ definition, workload }: Subject, node: DefinedNod
   try {
     // Many clients connect only with their first request. This one makes them connect now, so that their greeting is not
     // taken for the change.
-    const first = await call(read ?? change)
+    const first = await call(read && !workload.operations[read.f]?.stream ? read : change) // A stream has its own client.
     if (first.type !== 'ok') return
     proxy.losesAnswers = true
     const reply = await call(change)

@@ -1,4 +1,4 @@
-import { type HttpClient, HttpError, http } from '../clients/http.ts'
+import { type HttpBody, type HttpClient, HttpError, http, httpLines } from '../clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import { externalSystem } from '../third-party/external-system.ts'
 import { compact } from './faults/etcd-compact.ts'
@@ -52,7 +52,18 @@ export const etcd = defineSystem({
       })
       return succeeded
     },
-    delete: ({ http }, key) => http.call('POST', '/v3/kv/deleterange', { key: encode(key) }),
+    // The position of an event is its revision.
+    async delete({ http }, key) {
+      const { deleted = 0, header } = await http.call('POST', '/v3/kv/deleterange', { key: encode(key) })
+      return Number(deleted) > 0 ? Number(header?.revision) : null
+    },
+    put: async ({ http }, key: string, value: number) =>
+      Number((await http.call('POST', '/v3/kv/put', { key: encode(key), value: encode(value) })).header.revision),
+    async watch({ http }, key: string, from: number) {
+      // Revisions begin at 1, and 0 would mean the present one.
+      const request = { create_request: { key: encode(key), start_revision: Math.max(1, from) } }
+      return batchesIn(await httpLines(http, 'POST', '/v3/watch', request))
+    },
     async transfer({ http }, bank: string, transfer: Transfer) {
       const stored = await readAccounts(http, bank).catch((error: unknown) => {
         throw new SurelyFailed(String(error)) // No change was sent.
@@ -138,6 +149,17 @@ function classifyChange(error: unknown): never {
   const refusals = /unhealthy cluster|not enough started members|member not found|Peer URLs already exists/
   const [refusal] = (error instanceof HttpError && refusals.exec(error.body)) || []
   throw refusal === undefined ? error : new SurelyFailed(refusal)
+}
+
+/** etcd cancels a watch whose next revision was compacted, and names the oldest one that can still be watched. */
+async function* batchesIn(responses: AsyncIterable<HttpBody>): AsyncIterable<unknown> {
+  for await (const { error, result } of responses) {
+    if (result?.compact_revision) return yield { removedBefore: Number(result.compact_revision) }
+    if (result === undefined || result.canceled) throw new Error(error?.message ?? result?.cancel_reason ?? 'canceled')
+    const events: { type?: 'DELETE'; kv: Record<'mod_revision' | 'value', string> }[] = result.events ?? []
+    if (events.length === 0) continue
+    yield events.map(({ kv, type }) => [Number(kv.mod_revision), type === 'DELETE' ? null : decode(kv.value)])
+  }
 }
 
 /** Reads all keys that begin with `BANK/`, at one revision. */

@@ -7,6 +7,7 @@ import { wrapStoreError } from '../../results/store/disk.ts'
 import { isFields } from '../../results/store/fields.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { defaults, drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
+import { withDrawnWorkload } from '../plan/drawn-workload.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { withDrawnSessions } from '../plan/sessions.ts'
 import { drawSimPlan, longestTimeoutMs, planOf, type SimPlanOptions } from '../plan/vary-plan.ts'
@@ -136,7 +137,8 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
       const faults = faultSets[index % faultSets.length]
       const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
       const named = { ...(faults && { faults }), ...(workload && { workload }) }
-      const open = withDrawnSessions({ ...common, ...named, seed, isVaried: true, hasScenarios: true }, seed)
+      const varied = { ...common, ...named, seed, isVaried: true, hasScenarios: true }
+      const open = withDrawnSessions(withDrawnWorkload(varied), seed)
       const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
       const plan = planOf(asked)
       return { id, mode: 'real', group: asWord(plan.workload.name), plan, repeat: repeatCommand(asked) }

@@ -142,6 +142,20 @@ const examples: Record<keyof typeof workloads, readonly [Row[], Row[]]> = {
     ],
   ],
   echo: [[['echo', 'a', 'a']], [['echo', 'a', 'b']]],
+  watch: [
+    [
+      ['put', 7, 2],
+      ['delete', undefined, 3],
+      ['watch', 0, { removedBefore: 3 }],
+      ['watch', 3, [[3, null]]],
+    ],
+    [
+      ['put', 7, 2],
+      ['delete', undefined, 3],
+      ['put', 8, 4],
+      ['watch', 3, [[4, 8]]],
+    ],
+  ],
 }
 
 test.each(Object.entries(examples))('check agrees with a run of %s', async (workload, [valid, illegal]) => {

@@ -64,7 +64,10 @@ export class FinalReads {
       const reads = events.slice(before)
       const answered = answeredKeys(reads)
       const keys = new Set(wanted.filter((key) => !answered.has(key)))
-      const unread = keys.size === 0 && readsEveryNode ? unreadNodes(reads, refusingCount(baseline)) : [...keys]
+      const unread =
+        keys.size === 0 && readsEveryNode
+          ? unreadNodes(this.#withoutChanges(reads), refusingCount(baseline))
+          : [...keys]
       if (!thirdParty || unread.length === 0 || clock.monotonicUs() >= untilUs) {
         this.unread = unread
         return this.#compareReplicas(done)
@@ -106,6 +109,12 @@ export class FinalReads {
     this.#clients.run({ generator, opTimeoutMs: this.#timeoutMs(), limitMs: finalMs, needsMoreTime }, done)
   }
 
+  /** A node that has acknowledged a final change has not been read yet. */
+  #withoutChanges(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+    const reads = events.filter(({ f }) => this.#workload.operations[f]?.readOnly)
+    return reads.length > 0 ? reads : events
+  }
+
   /** Campaigns draw timeouts that a healthy system may not meet. Like the probes, the final reads wait longer. */
   #timeoutMs(): number | undefined {
     const { plan, thirdParty } = this.#options
@@ -114,16 +123,18 @@ export class FinalReads {
 
   /**
    * A healthy system may need minutes to read the keys of a long run. Returns a function that says whether the reads of
-   * such a run have reached further keys since its last call.
+   * such a run have reached further keys since its last call. Reading each key at every node is slow with fewer keys too.
    */
   #watchProgress(): () => boolean {
     const { events, opsByKey } = this.#clients.history
     const before = events.length
+    const { readsEveryNode = false } = this.#workload
     let reached = 0
     return () => {
       const last = reached
-      reached = answeredKeys(events.slice(before)).size
-      return opsByKey.size > keysPerBatch && reached > last
+      const answered = events.slice(before).filter(({ type }) => type === 'ok')
+      reached = new Set(answered.map(({ f, key, node }) => (readsEveryNode ? `${f} ${key} ${node}` : key))).size
+      return opsByKey.size > (readsEveryNode ? 1 : keysPerBatch) && reached > last
     }
   }
 }

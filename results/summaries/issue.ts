@@ -163,9 +163,11 @@ function faultsBefore({ evidence }: LoadedRun, timeUs: number): string[] {
 }
 
 /** `1.500 s to 2.576 s: partition, n2 cut off from n1 and n3`. */
-function faultText({ planned, resolved, beganUs = 0, endedUs }: FaultEvidence, timeUs: number): string {
+function faultText({ planned, resolved, beganUs = 0, endedUs, effect, isOwn }: FaultEvidence, timeUs: number): string {
   const end = endedUs === undefined || endedUs > timeUs ? 'the failure, and longer' : moment(endedUs)
-  return `${moment(beganUs)} to ${end}: ${escapeMarkdown(`${planned.fault}, ${resolved?.text ?? planned.target.pick}`)}`
+  // Only its evidence says what an own fault did.
+  const what = (isOwn && effect) || (resolved?.text ?? planned.target.pick)
+  return `${moment(beganUs)} to ${end}: ${escapeMarkdown(`${planned.fault}, ${what}`)}`
 }
 
 function logsAround(run: LoadedRun, timeUs: number): string[] {

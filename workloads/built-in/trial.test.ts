@@ -33,6 +33,13 @@ test('a system with a queue and a set is tried for the workload of the run', asy
   for (const workload of ['g-set', 'queue']) await trial(operations, { defaults: { workload } })
 })
 
+test('a delete that returns no position is refused for watch, as its events would look like phantoms', {
+  tags: ['slow'],
+}, async () => {
+  const operations = { put: () => 1, watch: () => [[1, 1]], delete: () => undefined }
+  await expect(trial(operations, { defaults: { workload: 'watch' } })).rejects.toThrow('delete returned null. A delete')
+})
+
 test('a group must be a string or a number', async () => {
   await expect(trial({}, { leads: () => true, group: () => ({}) as never })).rejects.toThrow('group returned {}')
 })

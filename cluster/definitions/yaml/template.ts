@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path'
 import { type ClientProgram, program } from '../../clients/client-program.ts'
-import { parsedLines, requireSuccess, type StreamingHttpClient, streamingHttp } from '../../clients/http.ts'
+import { type HttpClient, http, httpLines, parsedLines, requireSuccess } from '../../clients/http.ts'
 import { operationsFor } from '../../clients/signatures.ts'
 import { DefinitionError } from '../../definition-error.ts'
 import { execa } from '../../lazy-packages.ts'
@@ -103,7 +103,7 @@ export function clientFields(
     connect: (node) => ({
       node,
       closing: new AbortController(),
-      http: streamingHttp(access.origin(node), { ...access.options(node), surelyFailed }),
+      http: http(access.origin(node), { ...access.options(node), surelyFailed }),
       program: program([...client.map((word) => fill(word, node)), node.address], directory),
     }),
     close({ closing, http, program }) {
@@ -166,7 +166,7 @@ interface Client {
   readonly node: DefinedNode
   /** Kills the command of an operation that has timed out. */
   readonly closing: AbortController
-  readonly http: StreamingHttpClient
+  readonly http: HttpClient
   /** Has no process unless the definition names a `client`. */
   readonly program: ClientProgram
 }
@@ -292,7 +292,7 @@ function senderOf(
     const encoded = mapValues(args, urlEncoded)
     const filled = body === undefined ? undefined : fillJson(body, { ...node, ...nodes, ...args })
     const target = fill(url, { ...node, ...nodes, ...encoded })
-    if (fields.stream) return batchesIn(await http.lines(method, target, filled), path)
+    if (fields.stream) return batchesIn(await httpLines(http, method, target, filled), path)
     return extract(await http.call(method, target, filled), path)
   }
 }
