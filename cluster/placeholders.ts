@@ -79,8 +79,13 @@ function namesIn(value: unknown, depth = 3): string[] {
   )
 }
 
-/** Follows `a.0.b|filter` into a JSON value; `undefined` if there is no such member. */
+/**
+ * Follows `a.0.b|filter` into a JSON value; `undefined` if there is no such member. `a.[b,c.d]` makes a list of several
+ * members of `a`, or of each of its elements.
+ */
 export function extract(value: unknown, placeholder: string): unknown {
+  const [, owner = '', members] = /^(?:([^[]*)\.)?\[(.+)\]$/.exec(placeholder) ?? []
+  if (members !== undefined) return membersOf(extract(value, owner), members.split(','))
   const [path = '', ...names] = placeholder.split('|')
   let found = value
   for (const name of path === '' ? [] : path.split('.')) {
@@ -89,6 +94,12 @@ export function extract(value: unknown, placeholder: string): unknown {
     else found = found[name as keyof typeof found]
   }
   return found === undefined || found === null ? found : applyFilters(found, names)
+}
+
+function membersOf(owner: unknown, paths: readonly string[]): unknown {
+  if (owner === undefined || owner === null) return owner
+  const of = (each: unknown): unknown[] => paths.map((path) => extract(each, path.trim()) ?? null)
+  return Array.isArray(owner) ? owner.map(of) : of(owner)
 }
 
 const filters: Readonly<Record<string, (value: unknown) => unknown>> = {
