@@ -14,6 +14,7 @@ import { workloadNamed, workloadsFor } from '../index.ts'
 
 interface Setup {
   readonly nodes?: number
+  readonly workload?: string
   readonly [option: string]: unknown
 }
 
@@ -21,7 +22,7 @@ interface Setup {
 async function started(
   name: keyof typeof systems,
   skip: TestContext['skip'],
-  { nodes: count = 3, ...given }: Setup = {},
+  { nodes: count = 3, workload: chosen, ...given }: Setup = {},
 ): Promise<{ system: System; leader: NodeId }> {
   const kind: SystemKind = systems[name]
   const options = readOptions(kind.options, given)
@@ -33,7 +34,7 @@ async function started(
   }
   const directory = mkdtempSync(join(tmpdir(), `faultline-${name}-`))
   const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
-  const usual = workloadNamed(kind.defaults?.workload ?? workloadsFor(kind.operations)[0] ?? '')
+  const usual = workloadNamed(chosen ?? kind.defaults?.workload ?? workloadsFor(kind.operations)[0] ?? '')
   const tested = ['register', 'transactions', 'bank', 'lock', 'unique-ids']
   const others = Object.fromEntries(tested.flatMap((each) => Object.entries(workloadNamed(each).operations)))
   const workload = { ...usual, operations: { ...others, ...usual.operations } }
@@ -175,6 +176,21 @@ test.for(Object.keys(smokeTests) as (keyof typeof systems)[])(
     }
   },
 )
+
+// The trial of the workload compares the positions of sends with those of polls, and looks for retries.
+test.for(['nats', 'redis-sentinel'] as const)('each node of %s serves polls of a log', async (name, { skip }) => {
+  const { system, leader } = await started(name, skip, { workload: 'log' })
+  const ask = async (node: NodeId, request: Request): Promise<Reply> => {
+    const connection = system.connect(node)
+    return call(connection, request, 30_000).finally(() => connection.close())
+  }
+  for (let value = 1; value <= 2; value++) await ask(leader, { f: 'send', key: 'topic', value })
+  const entries = [1, 2].map((value) => [expect.any(Number), value])
+  for (const node of system.nodes)
+    await expect
+      .poll(() => ask(node, { f: 'poll', key: 'topic', value: 0 }))
+      .toMatchObject({ output: { value: entries } })
+})
 
 test('the nodes of NATS without a replica of the bucket do not lead it', async ({ skip }) => {
   await started('nats', skip, { nodes: 6 })
