@@ -59,6 +59,7 @@ const workloads = [
   'bank',
   'lock --with fencing=true',
   'unique-ids',
+  'log',
 ]
   .map((workload) => `${store} ${paced} --faults partition,pause,kill:all --workload ${workload}`)
   .flatMap((options) => twins(options, 'bug=no-log'))
@@ -106,6 +107,17 @@ const maelstromTransactions = [
   correct(`${committed} ${paced} --faults partition,pause,weather --availability total`),
   correct(`${store} ${paced} --faults kill,pause,restart,partition --nodes 1 --availability total`),
   broken(`${store} ${paced} --faults partition:isolate-leader --availability total`),
+]
+
+/** Logs and watches. A replica that lags is legal in both. */
+const logs = [
+  ...twins(`${store} --time 2 --faults none --nodes 1 --workload log`, 'bug=skips-entries', short),
+  ...twins(`${store} ${paced} --faults pause:leader --workload log`, 'bug=retries'),
+  correct(`${store} ${paced} --faults partition:isolate-leader --workload log --set bug=stale-reads`),
+  correct(`${store} ${paced} --faults partition,kill --workload log --set layout=refusing`),
+  correct(`${store} ${paced} --faults partition,kill --workload log --set layout=shards`),
+  correct('--system redis-sentinel --time 10 --faults none --workload log'),
+  broken('--system redis-sentinel --time 20 --faults partition:isolate-leader --workload log'),
 ]
 
 /** Clusters in which not every node serves every request. */
@@ -206,6 +218,7 @@ export const cases: readonly Case[] = [
   ...applications,
   ...maelstrom,
   ...maelstromTransactions,
+  ...logs,
   ...layouts,
   ...durability,
   ...crashPoints,

@@ -23,7 +23,7 @@ export interface NodeConfig {
 
 type Request =
   | KvRequest
-  | { readonly f: 'add' | 'enqueue'; readonly key: string; readonly value: number }
+  | { readonly f: 'add' | 'enqueue' | 'send' | 'put' | 'poll' | 'watch'; readonly key: string; readonly value: number }
   | { readonly f: 'dequeue' | 'balances' | 'generate'; readonly key: string }
   | { readonly f: 'transfer'; readonly key: string; readonly value: Transfer }
   | { readonly f: 'acquire' | 'release'; readonly key: string; readonly value: Lease }
@@ -39,6 +39,9 @@ type Message = Request | { readonly f: 'status' } | { readonly f: 'pull'; readon
 const { bug, format, index, layout, members, port }: NodeConfig = JSON.parse(process.argv[2] ?? '')
 const values = new Map<string, Value>()
 const lists = new Map<string, number[]>()
+/** The entries of each log, and the events of each watched key. All keys share the positions, so each has gaps. */
+const events = new Map<string, (readonly [position: number, value: number | null])[]>()
+let lastPosition = 0
 const banks = new Map<string, Readonly<Record<string, number>>>()
 const leases = new Map<string, { readonly owner: string; readonly untilMs: number }>()
 let lastNumber = 0n
@@ -77,7 +80,10 @@ async function handle(message: Message): Promise<unknown> {
 }
 
 function isRead(request: Request): boolean {
-  return ['read', 'balances'].includes(request.f) || (request.f === 'txn' && request.value.every(([f]) => f === 'r'))
+  return (
+    ['read', 'balances', 'poll', 'watch'].includes(request.f) ||
+    (request.f === 'txn' && request.value.every(([f]) => f === 'r'))
+  )
 }
 
 /** Reads one account earlier than the others. */
@@ -107,7 +113,7 @@ function apply({ request, timeMs }: Entry): unknown {
     case 'write':
       return void values.set(key, request.value)
     case 'delete':
-      return void values.delete(key)
+      return values.delete(key) ? addEvent(key, null) : null
     case 'append':
       return void values.set(key, `${value ?? ''}${request.value}`)
     case 'cas':
@@ -126,6 +132,14 @@ function apply({ request, timeMs }: Entry): unknown {
       })
     case 'echo':
       return request.value
+    case 'send':
+      return addEvent(key, request.value)
+    case 'put':
+      values.set(key, request.value)
+      return addEvent(key, request.value)
+    case 'poll':
+    case 'watch':
+      return eventsFrom(key, request.value)
     case 'transfer':
       for (const [name, change] of changesOf(request.value)) {
         banks.set(key, { ...banks.get(key), [name]: (banks.get(key)?.[name] ?? 0) + change })
@@ -144,6 +158,22 @@ function apply({ request, timeMs }: Entry): unknown {
     default:
       return request satisfies never
   }
+}
+
+/** Returns the position. */
+function addEvent(key: string, value: number | null): number {
+  const known = events.get(key) ?? []
+  known.push([++lastPosition, value])
+  events.set(key, known)
+  return lastPosition
+}
+
+/** The bugs spare the first and last event of a batch, so a later event always proves the skip. */
+function eventsFrom(key: string, from: number): unknown {
+  const batch = (events.get(key) ?? []).filter(([position]) => position >= from).slice(0, 20)
+  const isDropped = (value: number | null, at: number): boolean =>
+    (bug === 'skips-entries' && at === 2) || (bug === 'drops-deletes' && value === null)
+  return batch.filter(([, value], at) => at === 0 || at === batch.length - 1 || !isDropped(value, at))
 }
 
 /** As numbers, neighbouring ids would be rounded to the same one. */

@@ -6,7 +6,7 @@ import type { NodeConfig } from './store-node.ts'
 
 /** The store has no `write`, as some systems can only append. Registers change by compare-and-set. */
 const names = ['read', 'cas', 'delete', 'append', 'add', 'enqueue', 'dequeue', 'txn', 'echo']
-names.push('transfer', 'balances', 'acquire', 'release', 'generate')
+names.push('transfer', 'balances', 'acquire', 'release', 'generate', 'send', 'poll', 'put', 'watch')
 const operations = operationsFor(names, (client: ClientProgram, request) => client.call(request))
 
 export default defineSystem({
@@ -19,7 +19,7 @@ export default defineSystem({
     format: { summary: 'the format of the log: 1 or 2', default: 1, min: 1, max: 2 },
     bug: {
       summary:
-        'stale-reads, retries, no-log, no-fsync, ignores-errors, one-copy, wall-clock, torn-reads, any-releases, reused-tokens, lossy-shutdown or misreads-old-log; ignores-sigterm is harmless',
+        'stale-reads, retries, no-log, no-fsync, ignores-errors, one-copy, wall-clock, torn-reads, any-releases, reused-tokens, skips-entries, drops-deletes, lossy-shutdown or misreads-old-log; ignores-sigterm is harmless',
       default: 'none',
     },
   },
