@@ -57,6 +57,15 @@ export interface LogRules {
   readonly allowDuplicates?: boolean | undefined
   /** How long the final polls must have waited for an entry before it counts as unseen. Default: 5,000. */
   readonly unseenAfterMs?: number | undefined
+  /** The history ends before its final polls, so an entry can only be skipped, not lost or unseen. Default: false. */
+  readonly isUnfinished?: boolean | undefined
+  /** Checks only the log of this key. The writes of all keys still decide which polls are final. */
+  readonly key?: string | undefined
+}
+
+/** Whether a model checks rules, so that no text about an order of its operations applies. */
+export function checksRules(model: object): boolean {
+  return 'withRules' in model
 }
 
 /** A model that can be chosen by name to check a recorded history. */
@@ -95,6 +104,10 @@ export interface CoreExplanation<Op> {
   readonly arrows?: readonly Arrow[]
   /** A smaller history, which can be illegal only if the whole one is. It then confirms these operations as the core. */
   readonly proof?: Proof
+  /** The key of the anomaly, if the partition has several. */
+  readonly key?: string
+  /** One anomaly of each further kind in the partition. */
+  readonly others?: readonly CoreExplanation<Op>[]
 }
 
 /** One operation must come before another one, because of what the text says. */

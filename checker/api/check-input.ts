@@ -11,7 +11,7 @@ import type { Model } from '../model.ts'
 import { ModelError } from '../model-error.ts'
 import { isModelName, isObjectName, modelNamed, objects, withInitial } from '../models/index.ts'
 import type { IsolationLevel, LogRules } from '../object-model.ts'
-import { type Codec, type CoreExplanation, UnreadableOp } from '../object-model.ts'
+import { type Codec, type CoreExplanation, checksRules, UnreadableOp } from '../object-model.ts'
 import type { Operation } from '../operation.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 import type { PartitionResult } from '../result.ts'
@@ -29,7 +29,7 @@ export interface CheckInput<S, I, O, Op extends Operation<I, O>> {
     at: (time: number) => string,
   ): CoreExplanation<Op> | undefined
   /** What else is worth knowing about a valid history. */
-  remark?(): string | undefined
+  remark?(partitions?: readonly PartitionResult<Op>[]): string | undefined
   /** Finds an anomaly with a name among these operations of the partition, if the model has such names. */
   anomaly?(
     among: readonly Op[],
@@ -122,8 +122,11 @@ export function objectCheckInput(
         return found && { operations: contradiction, ...found }
       },
     }),
-    // Without invocations, the history cannot show whether it keeps a stronger level.
-    remark: () => (isolation === undefined || isUntimed ? undefined : explained([], operations, String)?.text),
+    remark(partitions) {
+      if (checksRules(model)) return explained([], partitions?.[0]?.operations ?? operations, String)?.text
+      // Without invocations, the history cannot show whether it keeps a stronger level.
+      return isolation === undefined || isUntimed ? undefined : explained([], operations, String)?.text
+    },
   }
 }
 

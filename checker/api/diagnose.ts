@@ -35,6 +35,10 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   readonly mentioned: readonly Op[]
   /** Which weaker kinds of consistency the key still has, if the model is one of a key-value store. */
   readonly weaker: WeakerConsistency | undefined
+  /** For a log: the key of the anomaly. */
+  readonly key?: string
+  /** For a log: one anomaly of each further kind. */
+  readonly others?: readonly CoreExplanation<Op>[]
 }
 
 const maxListed = 8
@@ -52,7 +56,7 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
   const named = namedAnomaly(input, illegal, at)
   const smallest = named?.found ?? reducedCore(input, illegal)
   const explained = named?.explained ?? input.explain?.(smallest.core, illegal, at)
-  const { operations, proof } = explained ?? {}
+  const { operations, proof, key, others } = explained ?? {}
   const found = proof && operations ? proven(operations, proof) : smallest
   const isIn = (some: readonly Op[] = []) => {
     const ids = new Set(some.map(({ id }) => id))
@@ -67,6 +71,8 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
     shown,
     mentioned: shown.filter(isIn(operations ?? found.core)),
     weaker: input.weaker?.(illegal.operations),
+    ...(key !== undefined && { key }),
+    ...(others && { others }),
   }
 }
 

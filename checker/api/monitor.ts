@@ -3,3 +3,4 @@ export { type HistoryAlarm, HistoryMonitor, kvReductions } from '../monitor/hist
 export type { Alarm, KeyReport, OperationEvent, OperationEvent as Happening } from '../monitor/key-monitor.ts'
 export { Monitor, type MonitorOptions, type MonitorReport } from '../monitor/monitor.ts'
 export type { Moment, Reduction, Residue } from '../monitor/reduction.ts'
+export { type LogAlarm, LogMonitor } from './log-monitor.ts'

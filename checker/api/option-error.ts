@@ -3,6 +3,7 @@
  */
 import type { HistoryEvent } from '../formats/events/history.ts'
 import { isModelName, isObjectName, models, objects } from '../models/index.ts'
+import type { LogRules } from '../object-model.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 
 export class OptionError extends Error {
@@ -58,4 +59,13 @@ export function refuseIsolation(model: string, isolation: string | undefined): v
   if (isolation === undefined || (isObjectName(model) && objects[model].withIsolation !== undefined)) return
   const other = model === 'bank' ? ', or --model bank-total, which allows stale reads' : ''
   throw new OptionError(`${model} has no isolation levels`, `--isolation only with transactions${other}`)
+}
+
+/** Throws an `OptionError` if rules of a log are given for another model. */
+export function refuseLogRules(model: string, rules: LogRules = {}): void {
+  if (model === 'log' || Object.values(rules).every((value) => value === undefined)) return
+  throw new OptionError(
+    `${model} is not a log`,
+    '--real-time-order, --allow-duplicates and --unseen-after only with log',
+  )
 }

@@ -55,10 +55,17 @@ export function readArguments(given: readonly string[]): Arguments | 'help' | 'v
       model: values.model,
       initial: values.initial === undefined ? undefined : toValue(values.initial),
       isolation: values.isolation === undefined ? undefined : toIsolation(values.isolation),
+      logRules: {
+        ...(values['real-time-order'] === undefined ? {} : { realTimeOrder: values['real-time-order'] }),
+        ...(values['allow-duplicates'] === undefined ? {} : { allowDuplicates: values['allow-duplicates'] }),
+        ...(values['unseen-after'] === undefined
+          ? {}
+          : { unseenAfterMs: toMs('--unseen-after', values['unseen-after']) }),
+      },
       key: values.key,
       failedCasObserves: values['failed-cas-observes'] ?? false,
       maxConfigurations: values.budget === undefined ? undefined : toBudget(values.budget),
-      timeLimitMs: values['time-limit'] === undefined ? undefined : toMs(values['time-limit']),
+      timeLimitMs: values['time-limit'] === undefined ? undefined : toMs('--time-limit', values['time-limit']),
       isBrief: values.brief ?? false,
     },
     isJson: values.json ?? false,
@@ -72,6 +79,9 @@ const checkOnly = [
   'model',
   'initial',
   'isolation',
+  'real-time-order',
+  'allow-duplicates',
+  'unseen-after',
   'key',
   'failed-cas-observes',
   'budget',
@@ -92,6 +102,9 @@ function parsed(given: readonly string[]) {
         model: { type: 'string' },
         initial: { type: 'string' },
         isolation: { type: 'string' },
+        'real-time-order': { type: 'boolean' },
+        'allow-duplicates': { type: 'boolean' },
+        'unseen-after': { type: 'string' },
         key: { type: 'string' },
         'key-field': { type: 'string' },
         'ignore-field': { type: 'string', multiple: true },
@@ -144,10 +157,10 @@ function toBudget(text: string): number {
   throw new UsageError(`--budget ${text}: expected a whole number of at least 0`)
 }
 
-function toMs(text: string): number {
+function toMs(option: string, text: string): number {
   const timeMs = Number(text) * 1000
   if (timeMs > 0 && Number.isFinite(timeMs)) return timeMs
-  throw new UsageError(`--time-limit ${text}: expected a number of seconds greater than 0`)
+  throw new UsageError(`${option} ${text}: expected a number of seconds greater than 0`)
 }
 
 function toIsolation(text: string): IsolationLevel {
@@ -190,6 +203,9 @@ What to check
   --isolation LEVEL   the isolation level that transactions were promised (default: strict-serializable):
                       ${isolationLevels.slice(0, 4).join(', ')},
                       ${isolationLevels.slice(4).join(', ')}
+  --real-time-order   a log gives a higher position to a write that begins after another was acknowledged
+  --allow-duplicates  a log may store a write several times, as after retries without deduplication
+  --unseen-after S    an entry of a log is unseen if the final polls waited S seconds for it (default: 5)
   --key KEY           check only the operations of this key
   --budget N          stop after N configurations with the verdict unknown (default: 5 million)
   --time-limit S      stop after S seconds with the verdict unknown (default: no limit)

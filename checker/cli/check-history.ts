@@ -9,7 +9,7 @@ import {
   objectCheckInput,
 } from '../api/check-input.ts'
 import { type DescribedOperation, type Diagnosis, describeCore, diagnose } from '../api/diagnose.ts'
-import { refuseInitial, refuseIsolation, refuseOtherKeys } from '../api/option-error.ts'
+import { refuseInitial, refuseIsolation, refuseLogRules, refuseOtherKeys } from '../api/option-error.ts'
 import { type CheckOptions, check } from '../check/check.ts'
 import { hasTimes } from '../explain/evidence.ts'
 import { adviseUnknown } from '../explain/unknown.ts'
@@ -71,6 +71,8 @@ export interface CheckedHistory {
 export interface Cause extends Pick<Diagnosis<unknown>, 'kind' | 'text' | 'confirmed' | 'weaker'> {
   readonly key: string | undefined
   readonly core: readonly DescribedOperation[]
+  /** Only for a log, whose core proves the anomaly without a search: one anomaly of each further kind. */
+  readonly others?: readonly Pick<Cause, 'key' | 'kind' | 'text' | 'core'>[]
 }
 
 export interface CheckedPartition {
@@ -92,12 +94,16 @@ export function checkHistory(history: History, options: CheckHistoryOptions = {}
   const modelName = customModel === undefined ? name : customModelName
   refuseInitial(modelName, initial)
   refuseIsolation(modelName, isolation)
+  refuseLogRules(modelName, options.logRules)
+  if (modelName === 'log') {
+    const input = objectCheckInput(name, undefined, history.events, undefined, { ...options.logRules, key })
+    return decided(history.notes, input, options)
+  }
   const ofOneKey = ofKey(history.events, key)
   const events = failedCasObserves ? withRefusals(ofOneKey) : ofOneKey
   if (customModel !== undefined)
     return wrapCustomModelErrors(() => decided(history.notes, customCheckInput(customModel, events), options))
-  if (!isModelName(name))
-    return decided(history.notes, objectCheckInput(name, initial, events, isolation, options.logRules), options)
+  if (!isModelName(name)) return decided(history.notes, objectCheckInput(name, initial, events, isolation), options)
   const isAssumed = initial === undefined && history.header === undefined
   const checked = decided(history.notes, kvCheckInput(name, initial ?? history.initial, events, isAssumed), options)
   if (checked.verdict !== 'valid' || failedCasObserves || isBrief || !events.some(isRefusal)) return checked
@@ -151,7 +157,7 @@ function decided<S, I, O, Op extends Operation<I, O>>(
     operations.length === 0
       ? 'the history has no operations that can be checked'
       : 'no operation was answered, so this proves nothing'
-  const remark = verdict === 'valid' && !isBrief ? input.remark?.() : undefined
+  const remark = verdict === 'valid' && !isBrief ? input.remark?.(partitions) : undefined
   const allNotes = [...notes, ...(isAnswered ? [] : [nothing]), ...(remark === undefined ? [] : [remark])]
   return {
     verdict,
@@ -167,23 +173,35 @@ function decided<S, I, O, Op extends Operation<I, O>>(
       engine,
       reason,
     })),
-    cause: found && causeOf(illegal?.key, found, describeCore(input, found.core)),
+    cause: found && causeOf(input, illegal?.key, found),
     advice: undecided.map((each) => adviseUnknown(each).text),
     notes: allNotes,
     page(title) {
       const unit = hasTimes(operations) ? { name: 's', size: 1_000_000 } : { name: '', size: 1 }
       const explanation = found === undefined ? {} : { cause: found.text, core: found.core, arrows: found.arrows ?? [] }
+      const further = found?.others?.map(({ text }) => `Also: ${text}`) ?? []
       return wrapModelErrors(model, operations, (asked) =>
-        visualize(asked, result, { title, notes: allNotes, unit, ...explanation }),
+        visualize(asked, result, { title, notes: [...allNotes, ...further], unit, ...explanation }),
       )
     },
   }
 }
 
-function causeOf(
-  key: string | undefined,
-  { kind, text, confirmed, weaker }: Diagnosis<unknown>,
-  core: readonly DescribedOperation[],
+function causeOf<S, I, O, Op extends Operation<I, O>>(
+  input: CheckInput<S, I, O, Op>,
+  partitionKey: string | undefined,
+  { key = partitionKey, kind, text, core, confirmed, weaker, others }: Diagnosis<Op>,
 ): Cause {
-  return { key, kind, text, core, confirmed, weaker }
+  const described = others?.map((each) => {
+    return { key: each.key, kind: each.kind, text: each.text, core: describeCore(input, each.operations ?? []) }
+  })
+  return {
+    key,
+    kind,
+    text,
+    core: describeCore(input, core),
+    confirmed,
+    weaker,
+    ...(described && { others: described }),
+  }
 }

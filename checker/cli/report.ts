@@ -2,7 +2,7 @@
 import { plural } from '../plural.ts'
 import type { Verdict } from '../result.ts'
 import { visible } from '../visible.ts'
-import type { CheckedHistory } from './check-history.ts'
+import type { Cause, CheckedHistory } from './check-history.ts'
 
 /** The version of the JSON output. It increases with every change that is not just an addition. */
 export const schemaVersion = 1
@@ -32,11 +32,12 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
   const { file, checked, page, pageError } = report
   const { verdict, model, format, operations, partitions, explored, cause, advice, notes } = checked
   const shown = hasColour ? `\u001b[${colours[verdict]}m${verdict}\u001b[39m` : verdict
-  const facts = `${plural(operations, 'operation')}, ${plural(partitions.length, 'partition')}, ${plural(explored, 'configuration')}, ${Math.round(checked.checkMs)} ms`
+  const searched =
+    model === 'log' ? '' : `${plural(partitions.length, 'partition')}, ${plural(explored, 'configuration')}, `
+  const facts = `${plural(operations, 'operation')}, ${searched}${Math.round(checked.checkMs)} ms`
   const more = [
     ...notes.map((note) => `  note: ${note}`),
-    ...(cause === undefined ? [] : [`  ${cause.text}`]),
-    ...(cause === undefined || cause.core.length === 0 ? [] : [`  ${confirmation(cause)}`]),
+    ...(cause === undefined ? [] : causeLines(cause)),
     ...(cause?.weaker === undefined ? [] : [`  ${cause.weaker.text}`]),
     ...advice.slice(0, maxAdvice).map((each) => `  ${each}`),
     ...(page === undefined ? [] : [`  page: ${page}`]),
@@ -45,9 +46,19 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
   return [`${visible(file)}: ${shown} as ${model} (${format}; ${facts})`, ...more.map(visible)]
 }
 
-function confirmation(cause: CheckedHistory['cause']): string {
-  const size = `a core of ${plural(cause?.core.length ?? 0, 'operation')}`
-  return cause?.confirmed === true
+/** The operations of a log prove their anomaly by themselves, so they are listed. */
+function causeLines(cause: Cause): readonly string[] {
+  if (cause.others === undefined)
+    return [`  ${cause.text}`, ...(cause.core.length === 0 ? [] : [`  ${confirmation(cause)}`])]
+  return [cause, ...cause.others].flatMap(({ text, core }) => [
+    `  ${text}`,
+    ...core.map((each) => `    event ${each.id}, c${each.process}: ${each.text}`),
+  ])
+}
+
+function confirmation(cause: Cause): string {
+  const size = `a core of ${plural(cause.core.length, 'operation')}`
+  return cause.confirmed
     ? `confirmed on ${size} by the unpruned search`
     : 'not confirmed by the unpruned search, because the cause depends on other operations, too'
 }

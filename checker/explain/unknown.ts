@@ -1,6 +1,7 @@
 /** Describes an undecided partition: how far the search came, why it is hard, and what to change in the workload. */
 
 import { groupBy } from '../group-by.ts'
+import { logEngine } from '../logs/model.ts'
 import { isPending, type Operation } from '../operation.ts'
 import { plural } from '../plural.ts'
 import type { PartitionResult } from '../result.ts'
@@ -35,6 +36,9 @@ export function adviseUnknown(partition: PartitionResult<AnyOperation>): Unknown
   const { key, operations, stuck, blocked, reason } = partition
   const returned = operations.filter((each) => !isPending(each))
   const passed = stuck && returned.filter((each) => each.return < stuck.return).length
+  if (partition.engine === logEngine) {
+    return { key, passed, returns: returned.length, open: [], changes: [], text: `Undecided: ${reason}.` }
+  }
   if (reason?.startsWith('dirty reads')) {
     // No search has run, so no budget helps.
     const [why, change = ''] = reason.split(/; (?=[^;]*$)/)

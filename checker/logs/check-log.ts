@@ -27,6 +27,8 @@ export interface CheckedLog {
   /** The entries that were acknowledged or polled. */
   readonly entries: number
   readonly polled: number
+  /** The entries that a final poll returned. */
+  readonly finals: number
   /** Acknowledged entries that no poll returned, because the system announced their removal. */
   readonly removed: number
   /** The other acknowledged entries that no poll returned. */
@@ -37,18 +39,21 @@ const defaultUnseenAfterMs = 5000
 
 /** The times of the operations are in microseconds. */
 export function checkLog(operations: readonly LogOperation[], rules: LogRules = {}): CheckedLog {
-  const logs = logsOf(operations)
+  const logs = logsOf(operations, rules.isUnfinished).filter(({ key }) => key === (rules.key ?? key))
   const found = logs.flatMap((log) => damageIn(log, rules).map((damage) => ({ ...damage, key: log.key })))
   const byKind = groupBy(found, ({ example }) => example.kind)
   const anomalies = logAnomalyKinds.flatMap((kind) => {
     const [first, ...others] = byKind.get(kind) ?? []
     return first ? { ...first, kind, count: others.reduce((sum, { count }) => sum + count, first.count) } : []
   })
-  const counts = { keys: logs.length, entries: 0, polled: 0, removed: 0, unpolled: 0 }
+  const counts = { keys: logs.length, entries: 0, polled: 0, finals: 0, removed: 0, unpolled: 0 }
   for (const { entries, reads } of logs) {
     const firstKept = reads.reduce((most, { removedBefore = most }) => Math.max(most, removedBefore), -Infinity)
     counts.entries += entries.length
-    for (const { poll, position } of entries) counts[poll ? 'polled' : position < firstKept ? 'removed' : 'unpolled']++
+    for (const { poll, position, isInFinalPoll } of entries) {
+      counts[poll ? 'polled' : position < firstKept ? 'removed' : 'unpolled']++
+      if (isInFinalPoll) counts.finals++
+    }
   }
   return { anomalies, ...counts }
 }

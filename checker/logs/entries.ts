@@ -6,7 +6,7 @@ import type { Batch, LogOperation, LogValue } from './operations.ts'
 export interface Entry {
   readonly position: number
   readonly value: LogValue
-  /** The write that was first acknowledged with this position and value. */
+  /** The earliest write that was acknowledged with this position and value. */
   write: LogOperation | undefined
   /** The poll that first returned it. */
   poll: LogOperation | undefined
@@ -32,8 +32,8 @@ export interface Log {
   readonly reads: readonly Read[]
 }
 
-export function logsOf(operations: readonly LogOperation[]): readonly Log[] {
-  const lastWrite = lastWriteTime(operations)
+export function logsOf(operations: readonly LogOperation[], isUnfinished = false): readonly Log[] {
+  const lastWrite = isUnfinished ? Number.POSITIVE_INFINITY : lastWriteTime(operations)
   const byKey = new Map<string, { writes: LogOperation[]; reads: Read[] }>()
   const of = (name: string) => {
     const known = byKey.get(name) ?? { writes: [], reads: [] }
@@ -96,7 +96,7 @@ function entriesOf(writes: readonly LogOperation[], reads: readonly Read[]): rea
   for (const write of writes) {
     if (typeof write.output !== 'number') continue
     const entry = entryAt(write.output, writtenBy(write))
-    if (entry.write === undefined || write.return < entry.write.return) entry.write = write
+    if (entry.write === undefined || write.call < entry.write.call) entry.write = write
   }
   for (const { pairs, poll, isFinal } of reads) {
     for (const pair of pairs) {

@@ -44,6 +44,7 @@ const illegal: [string, Step[], number[]][] = [
   ['reordered entries', [...sends, all, poll(5, [b, c])], [4]],
   ['skipped entry', [...sends, poll(0, [a, c]), all], [1, 3]],
   ['skipped entry', [...sends, poll({ k: 2 }, { k: [c] }), all], [1, 3]],
+  ['skipped entry', [send('a', 1), poll(0, [a]), poll(2, { removedBefore: 9 }), send('b', 2)], [2, 3]],
   ['unseen tail', [...sends, poll(0, [a]), ...waiting(2)], [1, 9]],
   ['unseen tail', [...sends, all, poll(0, [a, b], 'n2'), ...waiting(3, 'n2')], [2, 10]],
 ]

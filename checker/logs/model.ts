@@ -1,5 +1,6 @@
 /** Logs and watches as a named model. Its procedure checks the rules of `check-log.ts`, and orders no operations. */
 import type { LogRules, ObjectModel } from '../object-model.ts'
+import { plural } from '../plural.ts'
 import type { Decision } from '../procedure.ts'
 import { type CheckedLog, checkLog } from './check-log.ts'
 import { codec, functions, type LogInput, type LogOperation, type LogOutput } from './operations.ts'
@@ -8,6 +9,8 @@ import type { LogAnomalyKind } from './violation.ts'
 
 /** The reason of an unknown verdict if there is nothing to check. */
 export const nothingPolled = 'no poll returned an entry, so the history proves nothing'
+
+export const logEngine = 'log rules'
 
 export const log = logWith({})
 
@@ -29,16 +32,29 @@ function logWith(rules: LogRules): ObjectModel<null, LogInput, LogOutput> {
       throw new TypeError('a log is checked by rules about positions, and has no sequential steps')
     },
     describeOperation,
-    procedures: [{ name: 'log rules', decide: (_model, operations) => decisionOf(checked(operations), operations) }],
+    procedures: [{ name: logEngine, decide: (_model, operations) => decisionOf(checked(operations), operations) }],
     explain(_core, at, { operations }) {
-      const { anomalies, entries } = checked(operations)
-      const [first] = anomalies
-      if (first === undefined) return undefined
-      const damage = anomalies.map(({ kind, count }) => `${number(count)} ${damageNames[kind]}`).join(', ')
-      const text = `${sentenceOf(first.example, first.key, at)} Of ${entriesText(entries)}: ${damage}.`
-      return { kind: first.kind, text, operations: proofOf(first.example) }
+      const result = checked(operations)
+      const [first, ...others] = result.anomalies.map(({ kind, key, example }) => {
+        return { kind, key, text: sentenceOf(example, key, at), operations: proofOf(example) }
+      })
+      return first === undefined ? summaryOf(result) : { ...first, text: `${first.text} ${damageOf(result)}`, others }
     },
   }
+}
+
+function damageOf({ anomalies, entries }: CheckedLog): string {
+  const parts = anomalies.map(
+    ({ kind, count }) => `${number(count)} ${count === 1 ? 'is' : 'are'} ${damageNames[kind]}`,
+  )
+  return `Of ${entriesText(entries)}, ${new Intl.ListFormat('en-GB').format(parts)}.`
+}
+
+/** Says how much a valid history has shown. */
+function summaryOf({ entries, keys, polled, removed, finals }: CheckedLog): string {
+  const all = `the polls returned ${number(polled)} of ${entriesText(entries)} in ${plural(keys, 'key')}`
+  const rest = removed === 0 ? '' : `; the system announced the removal of the ${number(removed)} that no poll returned`
+  return `${all}, and the final polls ${number(finals)}${rest}`
 }
 
 function decisionOf({ anomalies, polled, unpolled }: CheckedLog, operations: readonly LogOperation[]): Decision {
@@ -56,14 +72,14 @@ function decisionOf({ anomalies, polled, unpolled }: CheckedLog, operations: rea
 }
 
 const damageNames: Readonly<Record<LogAnomalyKind, string>> = {
-  'phantom entry': 'never written',
-  'aborted read': 'from failed writes',
+  'phantom entry': 'unexplained by any write',
+  'aborted read': 'from a failed write',
   'lost write': 'lost',
   divergence: 'at the position of another entry',
   'duplicate entry': 'duplicated',
   'reordered entries': 'reordered',
   'skipped entry': 'skipped',
-  'order against real time': 'against real time',
+  'order against real time': 'ordered against real time',
   'unseen tail': 'unseen',
 }
 

@@ -1,5 +1,6 @@
 /** The rules that compare each read of a log with its entries. */
 import { groupBy } from '../group-by.ts'
+import { placeOf } from '../place-of.ts'
 import { type Entry, type Log, placeAt, type Read, witnessOf } from './entries.ts'
 import type { Pair } from './operations.ts'
 import { type Damage, damageTo, type Violation } from './violation.ts'
@@ -29,21 +30,37 @@ export function order({ reads }: Log): readonly Damage[] {
  */
 export function completeness(log: Log): readonly Damage[] {
   const { entries, reads } = log
-  const skipped = new Ranges(entries.length)
-  const passedInTheEnd = new Ranges(entries.length)
+  const { leftOut, passedInTheEnd } = coverageOf(log)
+  const missing = passedInTheEnd.filter(({ isInFinalPoll }) => !isInFinalPoll)
+  const kept = new Set(missing.length === 0 ? [] : entries.flatMap((each) => (each.isInFinalPoll ? [each.value] : [])))
+  const lost = new Set(missing.filter(({ value }) => value === null || !kept.has(value)))
+  const finals = reads.filter(({ isFinal }) => isFinal)
+  const removers = removedTooEarly(log)
+  const skipped = [...new Set([...leftOut, ...removers.keys()])].filter((entry) => !lost.has(entry))
+  return [
+    ...damageTo([...lost], (entry) => ({ kind: 'lost write', entry, read: readWithout(entry, finals, 'value') })),
+    ...damageTo(skipped, (entry) => {
+      return { kind: 'skipped entry', entry, read: removers.get(entry) ?? readWithout(entry, reads, 'position') }
+    }),
+  ]
+}
+
+/** The entries whose positions a read left out, and those between the start and the end of a final read. */
+function coverageOf(log: Log): { readonly leftOut: readonly Entry[]; readonly passedInTheEnd: readonly Entry[] } {
+  const { entries, reads } = log
+  const [leftOut, passedInTheEnd] = [new Ranges(entries.length), new Ranges(entries.length)]
   for (const read of reads) {
     const pairs = inOrder(read.pairs)
-    const start = startOf(read) ?? pairs[0]?.[0]
+    const start = startOf(read)
     if (start === undefined || pairs.length === 0) continue
     const first = placeAt(log, start)
     let next = first
     for (const pair of pairs) {
       const position = pair[0]
-      if (position < start) continue
-      // In a correct log, each pair is the next entry.
+      // In a correct log, each pair is the next entry, and needs no binary search.
       if ((entries[next]?.position ?? position) < position) {
         const place = placeAt(log, position)
-        skipped.add(next, place)
+        leftOut.add(next, place)
         next = place
       }
       if (entries[next]?.position !== position) continue
@@ -51,17 +68,23 @@ export function completeness(log: Log): readonly Damage[] {
     }
     if (read.isFinal) passedInTheEnd.add(first, next)
   }
-  const missing = passedInTheEnd.select(entries).filter(({ isInFinalPoll }) => !isInFinalPoll)
-  const kept = new Set(missing.length === 0 ? [] : entries.flatMap((each) => (each.isInFinalPoll ? [each.value] : [])))
-  const lost = new Set(missing.filter(({ value }) => value === null || !kept.has(value)))
-  const finals = reads.filter(({ isFinal }) => isFinal)
-  return [
-    ...damageTo([...lost], (entry) => ({ kind: 'lost write', entry, read: readWithout(entry, finals) })),
-    ...damageTo(
-      skipped.select(entries).filter((entry) => !lost.has(entry)),
-      (entry) => ({ kind: 'skipped entry', entry, read: readWithout(entry, reads, 'position') }),
-    ),
-  ]
+  return { leftOut: leftOut.select(entries), passedInTheEnd: passedInTheEnd.select(entries) }
+}
+
+/** An announced removal excuses no entry whose write began afterwards. Returns such entries with the announcement. */
+function removedTooEarly({ entries, reads }: Log): ReadonlyMap<Entry, Read> {
+  const found = new Map<Entry, Read>()
+  /** Each of these announcements comes later and removes more than the one before it. */
+  const records: Read[] = []
+  const announcements = reads.filter(({ removedBefore }) => removedBefore !== undefined)
+  for (const read of announcements.sort((a, b) => a.poll.return - b.poll.return)) {
+    if ((read.removedBefore ?? 0) > (records.at(-1)?.removedBefore ?? -Infinity)) records.push(read)
+  }
+  for (const entry of records.length === 0 ? [] : entries) {
+    const read = records[placeOf(records, ({ removedBefore = 0 }) => removedBefore <= entry.position)]
+    if (read !== undefined && entry.write !== undefined && read.poll.return < entry.write.call) found.set(entry, read)
+  }
+  return found
 }
 
 /** The final reads of each node reach the last known entry, or give up before the deadline. */
@@ -102,9 +125,10 @@ function timeSpent(reads: readonly Read[], longestPause: number): number {
   return spent
 }
 
-/** The first position that a read must return, if it is known. */
-function startOf({ from, removedBefore }: Read): number | undefined {
-  return from === null ? undefined : Math.max(from, removedBefore ?? from)
+/** The first position that a read must return. If it is not known what it asked for, that is its own first one. */
+function startOf({ from, pairs, removedBefore = -Infinity }: Read): number | undefined {
+  const start = from ?? inOrder(pairs)[0]?.[0]
+  return start === undefined ? undefined : Math.max(start, removedBefore)
 }
 
 function reaches({ pairs }: Read, position: number): boolean {
@@ -118,11 +142,11 @@ function inOrder(pairs: readonly Pair[]): readonly Pair[] {
 }
 
 /** A read that went past an entry without returning it. One that began after the entry was known is more convincing. */
-function readWithout(entry: Entry, reads: readonly Read[], lacking: 'position' | 'value' = 'value'): Read {
+function readWithout(entry: Entry, reads: readonly Read[], lacking: 'position' | 'value'): Read {
   const { position, value } = entry
   const without = reads.filter(
     (read) =>
-      (startOf(read) ?? inOrder(read.pairs)[0]?.[0] ?? Infinity) <= position &&
+      (startOf(read) ?? Infinity) <= position &&
       reaches(read, position) &&
       !read.pairs.some((pair) => pair[0] === position && (lacking === 'position' || pair[1] === value)),
   )

@@ -9,11 +9,7 @@ export type At = (time: number) => string
 /** The one or two operations that prove a violation, in the order of their calls. */
 export function proofOf(violation: Violation): readonly LogOperation[] {
   const operations = [
-    'entry' in violation
-      ? violation.kind === 'phantom entry'
-        ? violation.entry.poll
-        : sourceOf(violation.entry)
-      : undefined,
+    'entry' in violation ? ('write' in violation ? violation.entry.poll : sourceOf(violation.entry)) : undefined,
     'other' in violation ? sourceOf(violation.other) : undefined,
     'write' in violation ? violation.write : undefined,
     'read' in violation ? violation.read.poll : undefined,
@@ -22,13 +18,15 @@ export function proofOf(violation: Violation): readonly LogOperation[] {
 }
 
 export function sentenceOf(violation: Violation, key: string, at: At): string {
-  const ofKey = key === '' ? '' : ` of ${key}`
+  const ofKey = key === '' ? '' : ` of key ${key}`
   const shown = (entry: Entry, source = sourceOf(entry)) => {
     const what = `${valueText(entry.value)} at position ${entry.position}${ofKey}`
     const { node } = source.input
     const [client, when] = [`c${source.process}`, at(source.return)]
     if (source.input.kind === 'poll') return `${client} received ${what}${node ? ` from ${node}` : ''} ${when}`
-    return node ? `${node} acknowledged ${what} to ${client} ${when}` : `${what} was acknowledged to ${client} ${when}`
+    return node
+      ? `${node} acknowledged ${what} to ${client} ${when}`
+      : `${client} got the acknowledgement of ${what} ${when}`
   }
   if ('pair' in violation) {
     const { kind, read, pair, previous } = violation
@@ -64,7 +62,7 @@ export function sentenceOf(violation: Violation, key: string, at: At): string {
     }
     case 'order against real time': {
       const { input, process, call } = sourceOf(entry)
-      const later = `the ${input.f} of ${valueText(entry.value)} that c${process} began ${at(call)}`
+      const later = `the ${input.f} that c${process} began ${at(call)}`
       return `${shown(violation.other)}, but ${later} got the lower position ${entry.position}: an order against real time.`
     }
     case 'unseen tail': {
@@ -87,15 +85,18 @@ function readText({ poll, from }: Read, ofKey: string): string {
 }
 
 /** What a read returned in place of an entry. */
-function insteadOf({ position }: Entry, { pairs }: Read): string {
+function insteadOf({ position }: Entry, { pairs, removedBefore = position }: Read): string {
+  if (position < removedBefore) return `had already reported all entries before position ${removedBefore} as removed`
   const sorted = pairs.toSorted((a, b) => a[0] - b[0])
   const [before, next] = [sorted.findLast((pair) => pair[0] < position), sorted.find((pair) => pair[0] >= position)]
   if (next?.[0] === position) return `returned ${valueText(next[1])} at that position`
-  return before === undefined ? `began with position ${next?.[0]}` : `went from position ${before[0]} to ${next?.[0]}`
+  return before === undefined
+    ? `began with position ${next?.[0]}`
+    : `returned positions ${before[0]} and ${next?.[0]} without it`
 }
 
 function valueText(value: LogValue): string {
-  return value === null ? 'a delete' : JSON.stringify(value)
+  return value === null ? 'a delete' : `the value ${JSON.stringify(value)}`
 }
 
 export function describeOperation(input: LogInput, output: LogOutput | undefined): string {

@@ -6,7 +6,7 @@
 import type { Annotation } from '../annotation.ts'
 import { longestPrefix } from '../explain/longest-prefix.ts'
 import type { Model } from '../model.ts'
-import type { Arrow } from '../object-model.ts'
+import { type Arrow, checksRules } from '../object-model.ts'
 import { byCall, isPending, type Operation } from '../operation.ts'
 import { plural } from '../plural.ts'
 import type { CheckResult, PartitionResult } from '../result.ts'
@@ -63,7 +63,8 @@ export function visualize<S, I, O, Op extends Operation<I, O>>(
   const { title = 'a history', cause, notes = [] } = options
   const { verdict, partitions, explored } = result
   const count = partitions.reduce((sum, { size }) => sum + size, 0)
-  const facts = `${plural(count, 'operation')}, ${plural(partitions.length, 'partition')}, ${plural(explored, 'configuration')}`
+  const searched = checksRules(model) ? [] : [plural(partitions.length, 'partition'), plural(explored, 'configuration')]
+  const facts = [plural(count, 'operation'), ...searched].join(', ')
   const chosen = chosenOf(partitions)
   // The policy forbids scripts, even if a history contained one.
   return html`<!doctype html>
@@ -103,7 +104,11 @@ function drawn<S, I, O, Op extends Operation<I, O>>(
   } = options
   const { key, verdict, operations } = partition
   const at = (time: number) => timeText(time, unit)
-  const core = (verdict === 'illegal' ? (options.core ?? partition.core ?? []) : []).toSorted(byCall)
+  const core = (
+    verdict === 'illegal'
+      ? (options.core ?? partition.core ?? (checksRules(model) ? partition.unconfirmedCore : undefined) ?? [])
+      : []
+  ).toSorted(byCall)
   const corePart = core.length === 0 ? undefined : coreOf(model, core, arrows, at)
   if (corePart !== undefined && core.length === operations.length) return corePart
   const { linearization, stuck } = reachOf(model, partition)
@@ -123,9 +128,12 @@ function drawn<S, I, O, Op extends Operation<I, O>>(
   const size = shown.length === operations.length ? shown.length : `${shown.length} of ${operations.length}`
   const order = verdict === 'valid' ? 'A legal order' : 'The longest legal order that was found'
   const states = copyRow(statesAlong(model, linearization))
+  const note = checksRules(model)
+    ? partition.reason && `Undecided: ${partition.reason}.`
+    : `${order} is numbered. The last row shows the state that results from it.`
   return html`${corePart}
 <h2>${label}: ${size}</h2>
-<p class="note">${order} is numbered. The last row shows the state that results from it.</p>
+${note === undefined ? undefined : html`<p class="note">${note}</p>`}
 ${picture({ label, at, rows: [...rowsOfAnnotations(annotations), ...rows, ...states] })}`
 }
 
@@ -140,6 +148,10 @@ function coreOf<S, I, O>(
     const row = rowOf(model, each, at)
     return { ...row, kind: 'core', name: arrows.length === 0 ? row.name : `T${each.id}, ${row.name}` }
   })
+  if (checksRules(model)) {
+    const title = core.length === 1 ? 'The operation that proves it' : 'The operations that prove it'
+    return html`<h2>${title}</h2>${corePicture({ label: 'the proof', at, rows }, [])}`
+  }
   return html`<h2>${plural(core.length, 'operation')} that no order fits</h2>
 ${corePicture({ label: 'the core', at, rows }, arrows, arrows.length === 0 ? proofOf(model, core) : undefined)}`
 }
@@ -215,7 +227,8 @@ function reachOf<S, I, O, Op extends Operation<I, O>>(
   partition: PartitionResult<Op>,
 ): { readonly linearization: readonly Op[]; readonly stuck?: Op | undefined } {
   const { verdict, operations, stuck, size } = partition
-  if (verdict !== 'illegal' || stuck !== undefined || size > maxOperationsToSearch) return partition
+  if (checksRules(model) || verdict !== 'illegal' || stuck !== undefined || size > maxOperationsToSearch)
+    return partition
   return longestPrefix(model, operations, { maxConfigurations: 100_000 })
 }
 

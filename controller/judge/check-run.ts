@@ -13,8 +13,9 @@ import { WorkloadError } from '../../workloads/definition/guard.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
 import { workloadNamed, workloads } from '../../workloads/index.ts'
 import { workloadOf } from '../plan/parts.ts'
-import { decide } from './decide.ts'
+import { decide, unfinished } from './decide.ts'
 import { ownModel } from './history-header.ts'
+import { interruptedCause } from './judge.ts'
 
 /** Histories of other tools, and those for which the user names a model, go to the checker as they are. */
 export function checkRun(path: string, history: History, options: CheckHistoryOptions): CheckedHistory {
@@ -61,17 +62,19 @@ function runAt(path: string): RunCheckOptions['run'] {
 function checkFor({ model, ...own }: Guarantee, history: History, options: RunCheckOptions): CheckedHistory {
   if (model === undefined) return checkOwn(own, history, options)
   const events = model.adapt ? history.events.map(model.adapt) : history.events
-  const checked = checkHistory(
-    { ...history, events },
-    {
-      ...options,
-      isolation: options.isolation ?? model.isolation,
-      logRules: { ...model.logRules, ...options.logRules },
-    },
-  )
+  const logRules = { ...(lacksFinalReads(options) ? unfinished(model) : model).logRules, ...options.logRules }
+  const isolation = options.isolation ?? model.isolation
+  const checked = checkHistory({ ...history, events }, { ...options, isolation, logRules })
   if (checked.verdict !== 'valid' || own.check === undefined || isInterrupted(options)) return checked
   const further = checkOwn(own, history, { ...options, isolation: undefined })
   return further.verdict === 'valid' ? checked : further
+}
+
+/** A run that was interrupted or frozen can be illegal all the same. */
+function lacksFinalReads(options: RunCheckOptions): boolean {
+  return (
+    isInterrupted(options) || options.run?.outcome?.notes.some((note) => note.startsWith(interruptedCause)) === true
+  )
 }
 
 function isInterrupted({ run }: RunCheckOptions): boolean {

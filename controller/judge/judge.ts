@@ -41,6 +41,9 @@ const unprovenLossNote =
 /** Scenarios use a kind of fault by chance, perhaps once. Its lack of effect counts only after this many tries. */
 const tellingTries = 3
 
+/** The start of the cause, or of a note, of a run that has no final reads. */
+export const interruptedCause = 'the run was interrupted'
+
 export interface Conditions {
   /** The longest delay of the tester's event loop. Absent in a simulation. */
   readonly lagMs?: number
@@ -57,7 +60,8 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const guarantee = guaranteeOf(workload, plan.workload.options, { faults: faultsOf(plan).map(({ fault }) => fault) })
   const recorded = operationsOf(result.history)
   const { history, isInterrupted } = result
-  const { problem, reason, ...verdict } = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
+  const decided = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
+  const { problem, reason, isVacuous, notes = [], ...verdict } = decided
   const { durations, mistake: unmeasured } = measure(workload, recorded)
   const { evidence } = result
   const mistakes = evidence.flatMap(({ mistake }) => mistake ?? [])
@@ -73,10 +77,11 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...recoveryFindings(result),
     ...(audited.invariant ? [finding('invariant', audited.invariant.sentence)] : []),
     ...(available.anomaly ? [finding('illegal', available.anomaly.sentence)] : []),
-    ...(problem === undefined ? unknownFindings(verdict, guarantee, reason) : []),
+    ...(problem === undefined && !isVacuous ? unknownFindings(verdict, guarantee, reason) : []),
     ...(problem === undefined ? vacuousFindings(verdict, plan, result) : []),
     ...(available.untested ? [finding('vacuous', available.untested)] : []),
     ...(workload.trial === undefined ? untriedFindings(recorded) : []),
+    ...(isVacuous && reason ? [finding('vacuous', reason)] : []),
   ]
   const [worst] = findings
   const { core = [], mentioned, class: kind } = verdict.anomaly ?? {}
@@ -102,6 +107,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     nodes: result.nodes,
     faults: faultCounts(evidence),
     notes: [
+      ...notes,
       ...shortenedNotes(result, plan),
       ...findings
         .slice(1)
@@ -279,7 +285,7 @@ function vacuousFindings({ counts, verdict }: Omit<Verdict, 'problem'>, plan: Pl
   const { evidence } = result
   if (result.isInterrupted) {
     const missing = result.recovery ? 'before its last reads' : 'before the recovery'
-    return [finding('vacuous', `the run was interrupted ${missing}`)]
+    return [finding('vacuous', `${interruptedCause} ${missing}`)]
   }
   const refuted = evidence.find((each) => each.refuted !== undefined)
   if (refuted) return [finding('vacuous', `the fault ${refuted.planned.fault} was refuted: ${refuted.refuted}`)]

@@ -29,6 +29,10 @@ export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'check
   readonly problem?: string
   /** Why the check of a workload has not decided. */
   readonly reason?: string
+  /** The history has nothing to check, for that reason. */
+  readonly isVacuous?: boolean
+  /** Sentences about further anomalies. */
+  readonly notes?: readonly string[]
 }
 
 type RunInput = ReturnType<typeof kvCheckInput>

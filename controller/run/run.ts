@@ -21,12 +21,12 @@ import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { createRun, maskedOutcome, runName, StoreError } from '../../results/store/store.ts'
 import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'
 import { misspellingNotes } from '../../workloads/index.ts'
-import { watchedModel } from '../judge/decide.ts'
 import { historyHeader } from '../judge/history-header.ts'
 import { judge } from '../judge/judge.ts'
 import { isolationNotes } from '../plan/expected-isolation.ts'
 import { asUsage, type Parts, partsOf, requireLinux } from '../plan/parts.ts'
 import { Session, type SessionResult } from '../session/session.ts'
+import { watcherOf } from '../session/watcher.ts'
 import { requireConsent } from './consent.ts'
 import { type Display, type RunPhase, showRun } from './display.ts'
 import { describeEnvironment, repeatInline, repeatPlan, version } from './environment.ts'
@@ -78,7 +78,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   const plan = { ...given, system: { ...given.system, options: storedOptions(given.system.options) } }
   const parts = options.parts ?? partsOf(plan)
   const { system: kind, workload } = parts
-  const failFast = options.failFast === true ? { failFast: watchedModel(workload) } : {}
+  const failFast = options.failFast === true ? { failFast: watcherOf(workload, plan) } : {}
   const systemOptions = { ...plan.system.options, ...(plan.system.bug === undefined ? {} : { bug: plan.system.bug }) }
   const systemVersion = asUsage(plan.system.name, () =>
     kind.prepare?.(

@@ -4,8 +4,6 @@
  * sweep (optional) → over.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { KvModel } from 'porcupine-ts/models'
-import { type HistoryAlarm, HistoryMonitor } from 'porcupine-ts/monitor'
 import { crashesIn } from '../../cluster/crashes.ts'
 import type { Cancel } from '../../cluster/env.ts'
 import { LeaderTracker } from '../../cluster/events.ts'
@@ -23,6 +21,7 @@ import type { Workload } from '../../workloads/definition/workload.ts'
 import { atEveryNode } from '../../workloads/generators/every-node.ts'
 import { Clients } from './clients.ts'
 import { FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
+import type { Alarm, Watcher } from './watcher.ts'
 
 export type Phase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'over'
 
@@ -50,7 +49,7 @@ export interface SessionResult {
   /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
   readonly onlyLeader?: NodeId
   /** Why and when the system was frozen by `failFast`, on the history's clock. Absent if it was not. */
-  readonly frozen?: { readonly alarm: HistoryAlarm; readonly timeUs: number }
+  readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
 }
 
 export interface SessionOptions extends FinalReadsOptions {
@@ -58,8 +57,8 @@ export interface SessionOptions extends FinalReadsOptions {
   readonly onHistory: (event: HistoryEvent) => void
   readonly onSystem: (event: SystemEvent) => void
   readonly onPhase: (phase: Phase) => void
-  /** Check the history against this model during the run. As soon as it is illegal, freeze all nodes and end the run. */
-  readonly failFast?: KvModel
+  /** Checks the history during the run. As soon as it is illegal, freeze all nodes and end the run. */
+  readonly failFast?: Watcher
   readonly isSimulated?: boolean
   readonly done: (result: SessionResult) => void
 }
@@ -94,8 +93,8 @@ export class Session {
   /** Events before time 0. They are passed on when the main phase begins and their times are known. */
   #early: SystemEvent[] = []
   #cancelTimer: Cancel = () => undefined
-  #monitor: HistoryMonitor | undefined
-  #alarm: HistoryAlarm | undefined
+  #monitor: Watcher | undefined
+  #alarm: Alarm | undefined
   #frozenUs: number | undefined
   #cancelWatch: Cancel = () => undefined
   #unsubscribe: () => void
@@ -109,7 +108,7 @@ export class Session {
     })
     this.#options = { ...options, parts: { ...options.parts, workload: this.#workload } }
     this.#startUs = clock.monotonicUs()
-    this.#monitor = options.failFast === undefined ? undefined : new HistoryMonitor(options.failFast)
+    this.#monitor = options.failFast
     this.#unsubscribe = system.subscribe((event) => this.#onSystemEvent(event))
   }
 
@@ -243,7 +242,7 @@ export class Session {
     this.#cancelWatch = clock.after(watchMs * 1000, () => this.#watch())
   }
 
-  #onAlarm(alarm: HistoryAlarm | undefined): void {
+  #onAlarm(alarm: Alarm | undefined): void {
     if (alarm === undefined || this.#alarm !== undefined) return
     this.#alarm = alarm
     // Not synchronously, because this may have been called by a client.

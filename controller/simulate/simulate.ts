@@ -12,10 +12,10 @@ import type { System, SystemEvent } from '../../cluster/system.ts'
 import { lookUp } from '../../cluster/usage.ts'
 import { type Plan, sessionsOf } from '../../nemesis/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
-import { watchedModel } from '../judge/decide.ts'
 import { judge } from '../judge/judge.ts'
 import { partsOf, requireSimulated } from '../plan/parts.ts'
 import { Session, type SessionResult } from '../session/session.ts'
+import { watcherOf } from '../session/watcher.ts'
 
 /** A simulated run in memory. `storeSimulated` writes its directory. */
 export interface SimulatedRun extends SessionResult {
@@ -91,7 +91,7 @@ export function runSimulated(plan: Plan, options: SimulateOptions = {}): Simulat
     onPhase: (phase) => {
       if (phase === 'main') startUs = scheduler.monotonicUs()
     },
-    ...(failFast ? { failFast: watchedModel(workload) } : {}),
+    ...(failFast ? { failFast: watcherOf(workload, plan) } : {}),
     done: (ended) => {
       result = ended
     },

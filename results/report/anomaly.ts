@@ -13,6 +13,10 @@ import { nearUs } from './why.ts'
 /** Of more faults or leaders, the latest are drawn. */
 const contextsAtMost = 3
 
+/** Holds only for linearizability. Other guarantees may allow a read to miss an acknowledged write. */
+const inRealTime =
+  ', and the op took effect somewhere in it. Lines mark answers: what begins to the right must see their effect'
+
 export function anomalyPart(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
   const core = anomaly.core.toSorted((a, b) => a.callUs - b.callUs)
   if (core.length === 0) return html``
@@ -35,8 +39,7 @@ export function anomalyPart(run: LoadedRun, anomaly: Anomaly, endUs: number): Ht
     label: `ops that ${guarantee === undefined ? 'contradict each other' : 'must not occur'}`,
     at,
     rows: [...rows, ...contextOf(run, core, endUs)],
-    caption:
-      'A bar lasts from request to answer, and the op took effect somewhere in it. Lines mark answers: what begins to the right must see their effect. Time is not to scale.',
+    caption: `A bar lasts from request to answer${guarantee === undefined ? inRealTime : ''}. Time is not to scale.`,
   }
   const searched = confirmed ? ' An exhaustive search of all orders confirms it.' : ''
   return html`${corePicture(whole, arrows, proof)}

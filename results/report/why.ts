@@ -136,7 +136,9 @@ function suspects(answers: readonly Answer[], kind: string): readonly Answer[] {
   const writes = answers.filter(({ isRead }) => !isRead)
   const [write] = writes
   if (write === undefined) return answers
-  if (['lost acknowledged write', 'lost update', 'split-brain CAS'].includes(kind)) return writes
+  if (['lost acknowledged write', 'lost write', 'lost update', 'split-brain CAS'].includes(kind)) return writes
+  // These entries exist, or their write was not acknowledged.
+  if (['skipped entry', 'aborted read'].includes(kind)) return answers.filter(({ isRead }) => isRead)
   if (kind !== 'lost element') return answers
   // Other nodes may show the element.
   const lacking = answers.filter(({ isRead, node }) => isRead && node !== write.node)

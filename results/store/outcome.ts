@@ -15,11 +15,11 @@ export const outcomes = {
   stuck: { exitCode: 1, sign: '■', meaning: 'the system did not recover after all faults had ended' },
   invariant: { exitCode: 1, sign: '‡', meaning: "the nodes' own traces break an invariant of Raft" },
   'node-crash': { exitCode: 1, sign: '†', meaning: 'a node died that the tester had not killed' },
-  unknown: { exitCode: 2, sign: '?', meaning: 'the checker ran out of budget before it could decide' },
+  unknown: { exitCode: 2, sign: '?', meaning: 'the checker could not decide the history' },
   vacuous: {
     exitCode: 2,
     sign: '○',
-    meaning: 'a requested fault had no effect, or hardly any op succeeded: the run proves little',
+    meaning: 'a requested fault had no effect, or the clients saw too little: the run proves little',
   },
   harness: {
     exitCode: 3,

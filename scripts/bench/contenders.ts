@@ -30,6 +30,7 @@ export function packageIn(folder: string, { name, scratch }: { name: string; scr
     command: [resolve(folder, bin['porcupine-ts']), '--brief'],
     'own-models': [ownModels, exported('.')],
     random: [join(import.meta.dirname, 'random.ts'), exported('.'), exported('./models')],
+    'log-speed': [join(import.meta.dirname, 'log-speed.ts'), exported('.'), exported('./formats')],
   }
   return { name, commandOf: (job) => [process.execPath, ...programs[job.program], ...job.arguments] }
 }

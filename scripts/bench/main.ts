@@ -98,7 +98,9 @@ async function cellsOf(job: Job, contenders: readonly Contender[]): Promise<read
     const median = runs.toSorted((a, b) => a.seconds - b.seconds)[runs.length >> 1]
     if (median === undefined) return ''
     const figures = `${median.seconds.toFixed(median.seconds < 10 ? 2 : 0)} s, ${median.peakMegabytes.toFixed(0)} MB`
-    return failureIn(runs) ?? (job.program === 'random' ? `${median.stdout}, ${figures}` : figures)
+    const remark =
+      job.program === 'random' ? median.stdout : /\((.*)\)/.exec(job.program === 'log-speed' ? median.stdout : '')?.[1]
+    return failureIn(runs) ?? (remark === undefined ? figures : `${remark}, ${figures}`)
   })
 }
 
@@ -107,6 +109,7 @@ function failureOf({ stdout, stderr, seconds, exitCode }: Measurement, { program
   const verdicts = Array.from(stdout.matchAll(/^\S.*?: (valid|illegal|unknown)\b/gm), ([, verdict]) => verdict)
   const count = (verdict: string) => verdicts.filter((each) => each === verdict).length
   const { valid = 0, illegal = 0 } = expected
+  if (program === 'log-speed' && stdout.includes('too slow')) return `**${stdout}**`
   if (program === 'random' ? exitCode === 0 : count('valid') === valid && count('illegal') === illegal) return undefined
   if (count('valid') > valid || count('illegal') > illegal) return '**wrong verdict**'
   const after = `after ${seconds.toFixed(0)} s`

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { writeMixedReport, writePlainReport } from './etcd-reports.ts'
 import { generate, type Shape, writeEvents, writeOperations } from './histories.ts'
+import { writeKafkaLog, writeLog } from './log-histories.ts'
 import { randomHistory } from './random-history.ts'
 import { appendTransactions, registerTransactions } from './transactions.ts'
 
@@ -21,7 +22,7 @@ export interface Sources {
 
 export interface Job {
   /** The command `porcupine-ts`, or a program of this folder that uses the library. */
-  readonly program: 'command' | 'own-models' | 'random'
+  readonly program: 'command' | 'own-models' | 'random' | 'log-speed'
   readonly arguments: readonly string[]
   /** The arguments of `porcupine/main.go`, if it has a model for the history. */
   readonly porcupine?: readonly string[]
@@ -83,6 +84,24 @@ export const rows: readonly Row[] = [
   registersAt('read-committed', 'snapshot'),
   registersAt('read-uncommitted', 'snapshot'),
   written('txn-appends', '200,000 transactions on lists', (path) => writeFileSync(path, appendTransactions(200_000))),
+  logSpeed(
+    'entries-valid',
+    'a log of 1,000,000 entries, each polled twice',
+    (path) => writeLog(path, 1_000_000),
+    'valid',
+  ),
+  logSpeed(
+    'entries-lost',
+    'the same with 1 % of the entries lost',
+    (path) => writeLog(path, 1_000_000, 100),
+    'illegal',
+  ),
+  logSpeed(
+    'entries-kafka',
+    "1,000,000 entries in Jepsen's Kafka format",
+    (path) => writeKafkaLog(path, 1_000_000),
+    'valid',
+  ),
   ...porcupineLogs('etcd', "Porcupine's 102 etcd logs", { valid: 23, illegal: 79 }),
   ...porcupineLogs('kv', "Porcupine's 6 key-value logs", { valid: 3, illegal: 3 }),
   {
@@ -111,6 +130,17 @@ function written(name: string, title: string, write: (path: string) => void): Ro
     prepare(path) {
       write(path)
       return command(path)
+    },
+  }
+}
+
+function logSpeed(name: string, title: string, write: (path: string) => void, verdict: 'valid' | 'illegal'): Row {
+  return {
+    name,
+    title,
+    prepare(path) {
+      write(path)
+      return { program: 'log-speed', arguments: [path], expected: { [verdict]: 1 } }
     },
   }
 }

@@ -1,6 +1,15 @@
 /** Checks operations for linearizability with respect to a model: one of the checker, or a sequential one of a workload. */
 import { inspect, isDeepStrictEqual } from 'node:util'
-import { check, checkInputOf, diagnose, longestPrefix, type Model, type Operation } from 'porcupine-ts'
+import {
+  check,
+  checkInputOf,
+  describeCore,
+  diagnose,
+  longestPrefix,
+  type Model,
+  nothingPolled,
+  type Operation,
+} from 'porcupine-ts'
 import type { Json } from '../../cluster/operation.ts'
 import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../../cluster/workload-spec.ts'
 import { batchesOf } from './batches.ts'
@@ -22,14 +31,12 @@ const shownBefore = 6
 
 /** Checks operations against a model of `porcupine-ts`. */
 export function checkModel(model: NamedModel, operations: readonly Op[]): Finding {
-  // The rules of a log count the damage in all keys, and a poll can cover several.
-  const isWhole = model.name === 'log'
-  const find = (batch: readonly Op[]): Finding => {
-    const { adapt = (event) => event, isolation, logRules, kind = 'no order', name } = model
-    const events = eventsOfOps(batch).map(adapt)
-    const input = checkInputOf({ events, model: name, initial: null, notes: [] }, isolation, logRules)
+  if (model.name === 'log') return checkLog(model, operations)
+  return inEachBatch(operations, (batch) => {
+    const { kind = 'no order' } = model
+    const input = inputOf(model, batch)
     const { partitions, verdict } = check(input.model, input.operations, { timeLimitMs })
-    if (verdict === 'unknown') return isWhole ? `undecided: ${partitions[0]?.reason}` : 'undecided'
+    if (verdict === 'unknown') return 'undecided'
     const illegal = partitions.find((each) => each.verdict === 'illegal')
     if (illegal === undefined) return undefined
     const { arrows, confirmed, shown, text, ...found } = diagnose(input, illegal)
@@ -41,8 +48,23 @@ export function checkModel(model: NamedModel, operations: readonly Op[]): Findin
       arrows,
       confirmed,
     }
-  }
-  return isWhole ? find(operations) : inEachBatch(operations, find)
+  })
+}
+
+/** Logs are not checked in batches, because a poll can cover several keys, and the damage is counted in all of them. */
+function checkLog(model: NamedModel, operations: readonly Op[]): Finding {
+  const input = inputOf(model, operations)
+  const [whole] = check(input.model, input.operations).partitions
+  if (whole === undefined || whole.reason === nothingPolled) return `vacuous: ${nothingPolled}`
+  if (whole.verdict !== 'illegal') return whole.verdict === 'valid' ? undefined : `undecided: ${whole.reason}`
+  const { key, kind = '', others = [], shown, text } = diagnose(input, whole)
+  const described = describeCore(input, shown).map((each) => ({ index: each.id, text: each.text }))
+  return { kind, text, key, operations: described, notes: others.map((each) => `also illegal: ${each.text}`) }
+}
+
+function inputOf({ adapt = (event) => event, isolation, logRules, name }: NamedModel, operations: readonly Op[]) {
+  const events = eventsOfOps(operations).map(adapt)
+  return checkInputOf({ events, model: name, initial: null, notes: [] }, isolation, logRules)
 }
 
 /** A sequential model with what it needs from its workload. */

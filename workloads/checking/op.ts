@@ -40,16 +40,23 @@ export interface Violation {
   readonly kind: string
   /** Explains the violation in one sentence. */
   readonly text: string
-  /** The few operations that show the violation. */
-  readonly operations: readonly Pick<Op, 'index'>[]
+  /** The few operations that show the violation. `text` replaces the description of one in reports. */
+  readonly operations: readonly (Pick<Op, 'index'> & { readonly text?: string | undefined })[]
+  /** The key that it is about. Default: that of the first operation. */
+  readonly key?: string | undefined
+  /** Sentences about further violations, for the notes of the report. */
+  readonly notes?: readonly string[] | undefined
   /** Why each of these operations must come before another one, by their places. */
   readonly arrows?: readonly Arrow[] | undefined
   /** Whether a plain search without shortcuts also found these operations to violate the guarantee. */
   readonly confirmed?: boolean
 }
 
-/** `undefined`: the history is valid. `undecided`: it does not show whether it is; the reason may follow. */
-export type Finding = Violation | 'undecided' | `undecided: ${string}` | undefined
+/**
+ * `undefined`: the history is valid. `undecided`: it does not show whether it is; the reason may follow. `vacuous`: it has
+ * nothing to check.
+ */
+export type Finding = Violation | 'undecided' | `undecided: ${string}` | `vacuous: ${string}` | undefined
 
 /** What a check knows about the run, besides its operations. */
 export interface RunFacts {

@@ -16,6 +16,7 @@ import type { Op } from './answers.ts'
 import { assumptionsOf, assumptionsOfFields } from './assumptions.ts'
 import { readTable } from './csv.ts'
 import { Fields, isCount, isNothing } from './fields.ts'
+import { isKafka, kafkaEvents, kafkaRecords, rewindsIn } from './kafka.ts'
 import { isTransaction, meaningOf } from './meaning.ts'
 import { type Notation, type RawRecord, type Records, readRecords } from './records.ts'
 import { eventTypeIn, isSkipped, outcomeIn, rolesOf } from './roles.ts'
@@ -23,7 +24,13 @@ import { hasParts } from './transactions.ts'
 import { refuseUnknownFields } from './unknown-fields.ts'
 
 export function readRecorded(text: Text, notation: Notation | 'csv', options: ReadOptions = {}): History {
-  const { ops, isLog, isFirstExample, notes, fail } = opsIn(text, notation, options)
+  const { ops, isLog, isFirstExample, kafka, notes, fail } = opsIn(text, notation, options)
+  if (kafka !== undefined) {
+    if (!isLog)
+      fail('a history of Kafka should consist of events with a :type, as Jepsen records them', ops[0]?.at ?? 0)
+    const { events, times } = kafkaEvents(ops, { ...kafka, notes, fail })
+    return { model: 'log', initial: null, events: ofLog(events, times, notes), notes }
+  }
   const times = ops.map(({ time }) => time)
   const { events: drafts, ...facts } = meaningOf(ops, options, { isLog, notes, fail })
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, fail))
@@ -35,8 +42,10 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
 
 /** The records take a third of the memory of a long history. They are freed when this returns. */
 function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
-  const read =
+  const all =
     notation === 'csv' ? readTable(text, options) : readRecords(text, notation, (name) => isSkipped(name, options))
+  const read = isKafka(all) ? kafkaRecords(all) : all
+  const kafka = read === all ? undefined : { rewinds: notation === 'lines' ? undefined : rewindsIn(read.records) }
   const found = rolesOf(read, options)
   refuseUnknownFields(read, found.roles, found.unknown)
   const fields = new Fields(read, found)
@@ -45,7 +54,7 @@ function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
   const isFirstExample = read.records.some((record) => typeof fields.value(record, 'f') === 'boolean')
   const notes = [...read.notes, ...assumptionsOfFields({ read, roles: found.roles, fields, ops, isLog })]
-  return { ops, isLog, isFirstExample, notes, fail: read.fail }
+  return { ops, isLog, isFirstExample, kafka, notes, fail: read.fail }
 }
 
 /** A spreadsheet saves merged cells as empty ones, apart from the first. They are not a register without a name. */

@@ -1,0 +1,150 @@
+/**
+ * Reads the histories of Jepsen's Kafka workload (`jepsen.tests.kafka`), which Maelstrom's `kafka` also records, for the
+ * model `log`. Their polls do not say where they start, so this follows the position of each consumer.
+ */
+import { isFields, type Json } from '../../json.ts'
+import { plural } from '../../plural.ts'
+import { plainName } from '../events/functions.ts'
+import type { Draft } from '../events/order.ts'
+import type { Op } from './answers.ts'
+import type { RawRecord, Records } from './records.ts'
+
+/** Fields that the generator adds for itself or for the client. */
+const harmless = ['keys', 'pollms', 'unseen']
+const [seeks, rebalances] = ['seektobeginning', 'rebalancelog']
+
+const noTransactions =
+  'Kafka transactions are not supported; record the history with :txn? false, so that each operation is one send or one poll'
+const noGroups =
+  'consumer groups are not supported, because a rebalance moves consumers; record the history with :sub-via #{:assign}'
+
+/** For each assigned key, the offset that the next poll asks for; `null` if it is not known. */
+type Consumer = Map<string, number | null>
+
+/** Whether some operation has a value such as `[[:send 1 2]]` or `[[:poll]]`. */
+export function isKafka({ records }: Records): boolean {
+  return records.some(({ fields: { value } }) => {
+    const first: Json | undefined = Array.isArray(value) ? value[0] : undefined
+    return Array.isArray(first) && /^:?(?:send|poll)$/.test(String(first[0]))
+  })
+}
+
+/** Leaves out debugging operations, which may have any fields, and the names of the fields that need no role. */
+export function kafkaRecords(read: Records): Records {
+  const records = read.records.filter(({ fields: { f } }) => !/^:?debug/.test(String(f)))
+  const rebalanced = records.find(({ fields }) => Array.isArray(fields[rebalances]) && fields[rebalances].length > 0)
+  if (rebalanced !== undefined) read.fail(noGroups, rebalanced.at)
+  const names = new Map([...read.names].filter(([name]) => ![...harmless, seeks, rebalances].includes(name)))
+  return { ...read, records, names }
+}
+
+/** The places in the text of the assignments that rewind their consumer. */
+export function rewindsIn(records: readonly RawRecord[]): ReadonlySet<number> {
+  return new Set(records.flatMap(({ at, fields }) => (fields[seeks] === true ? at : [])))
+}
+
+export interface KafkaContext {
+  /** `undefined` if the notation does not record rewinds, so that any assignment may be one. */
+  readonly rewinds: ReadonlySet<number> | undefined
+  readonly notes: string[]
+  readonly fail: Records['fail']
+}
+
+/** Returns the events of the sends and polls, which have no times yet, each with the time of its op. */
+export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaContext) {
+  const consumers = new Map<number, Consumer>()
+  const invocations = new Map<number, Op>()
+  const events: Draft[] = []
+  const times: Op['time'][] = []
+  let others = 0
+  for (const op of ops) {
+    const { at, error, f, index, process, type } = op
+    const failHere = (message: string) => fail(message, at)
+    if (f === 'subscribe') failHere(noGroups)
+    if (/^txn$|transaction/.test(f)) failHere(noTransactions)
+    if (type === 'invoke') invocations.set(process, op)
+    const invocation = invocations.get(process) ?? failHere('this op completes an operation that was not invoked')
+    const consumer: Consumer = consumers.get(process) ?? new Map()
+    consumers.set(process, consumer)
+    if (f === 'send' || f === 'poll') {
+      const event: Draft = { index, timeUs: Number.NaN, process, type, f }
+      if (error !== undefined) event.error = error
+      if (f === 'send') readSend(event, op, invocation, failHere)
+      else readPoll(event, op, consumer, failHere)
+      events.push(event)
+      times.push(op.time)
+    } else if (f !== 'assign' && f !== 'crash') {
+      failHere(`a history of Kafka has send, poll, assign, crash and debug operations, but not ${JSON.stringify(f)}`)
+    } else if (type === 'invoke') others++
+    else if (f === 'assign') consumers.set(process, assigned(consumer, op, invocation, rewinds, failHere))
+    if (type !== 'invoke') invocations.delete(process)
+    // The client is replaced by a new one.
+    if (type === 'info' || (f === 'crash' && type === 'ok')) consumers.delete(process)
+  }
+  if (others > 0) notes.push(`${plural(others, 'operation')} (assign, crash) only set where polls start`)
+  return { events, times }
+}
+
+type Fail = (message: string) => never
+
+/** The arguments of the only part of an operation. */
+function partOf({ f, value }: Op, fail: Fail): readonly Json[] {
+  const parts: readonly Json[] = Array.isArray(value) ? value : []
+  if (parts.length > 1) fail(noTransactions)
+  const [part] = parts
+  if (Array.isArray(part) && plainName(String(part[0])) === f) return part.slice(1)
+  return fail(`the value of a ${f} should be ${f === 'send' ? '[[:send key value]]' : '[[:poll]]'}`)
+}
+
+function readSend(event: Draft, op: Op, invocation: Op, fail: Fail): void {
+  const [key, value = null] = partOf(invocation, fail)
+  event.key = nameOf(key, fail)
+  if (op.type === 'invoke') event.value = value
+  if (op.type !== 'ok') return
+  const [answeredKey, answer] = partOf(op, fail)
+  const [offset = null, answeredValue]: readonly Json[] = Array.isArray(answer) && answer.length === 2 ? answer : []
+  if (offset === null) fail('an acknowledged send should have its offset, as in [[:send key [offset value]]]')
+  if (answeredKey !== key || JSON.stringify(answeredValue) !== JSON.stringify(value)) {
+    fail('this send has another key or value than its invocation')
+  }
+  event.output = { value: offset }
+}
+
+function readPoll(event: Draft, op: Op, consumer: Consumer, fail: Fail): void {
+  if (op.type === 'invoke') {
+    partOf(op, fail)
+    event.value = Object.fromEntries(consumer)
+    return
+  }
+  const [result = null] = op.type === 'ok' || Array.isArray(op.value) ? partOf(op, fail) : []
+  if (result !== null && !isFields(result)) fail('a poll should return {key [[offset value] …]}')
+  // A poll that failed after its response, for example while it committed its offsets, has still seen these entries.
+  if (op.type === 'ok' || result !== null) Object.assign(event, { type: 'ok', output: { value: result ?? {} } })
+  for (const [key, pairs] of Object.entries(result ?? {})) {
+    if (!Array.isArray(pairs) || pairs.length === 0) continue
+    // The model refuses malformed pairs.
+    const next = 1 + pairs.reduce((last: number, pair: Json) => Math.max(last, offsetOf(pair)), -1)
+    // After a poll that went back, some clients continue there, and others where they were.
+    consumer.set(key, next < (consumer.get(key) ?? next) ? null : next)
+  }
+  // The consumer may or may not have advanced.
+  if (op.type !== 'ok') for (const key of consumer.keys()) consumer.set(key, null)
+}
+
+function offsetOf(pair: Json): number {
+  return Array.isArray(pair) && Number.isSafeInteger(pair[0]) ? pair[0] : -1
+}
+
+/** A key that stays assigned keeps its position. A new one starts at its committed offset, which is not recorded. */
+function assigned(before: Consumer, op: Op, invocation: Op, rewinds: KafkaContext['rewinds'], fail: Fail): Consumer {
+  const keys = invocation.value ?? []
+  if (!Array.isArray(keys)) return fail('the value of an assign should be a list of keys')
+  const isRewind = rewinds === undefined || rewinds.has(invocation.at) || rewinds.has(op.at)
+  if (op.type !== 'ok') return new Map(Array.from(before.keys(), (key) => [key, null]))
+  const startOf = (key: string) => (isRewind ? (rewinds === undefined ? null : 0) : (before.get(key) ?? null))
+  return new Map(keys.map((key: Json) => nameOf(key, fail)).map((key) => [key, startOf(key)]))
+}
+
+function nameOf(key: Json | undefined, fail: Fail): string {
+  return typeof key === 'string' || typeof key === 'number' ? String(key) : fail('a key should be a number or a string')
+}

@@ -1,0 +1,50 @@
+/** Chooses the monitor that checks the history during a run with `--fail-fast`. */
+import { HistoryError, type HistoryEvent } from 'porcupine-ts/formats'
+import { modelNamed } from 'porcupine-ts/models'
+import { type HistoryAlarm, HistoryMonitor, type LogAlarm, LogMonitor } from 'porcupine-ts/monitor'
+import { UsageError } from '../../cluster/usage.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import type { NamedModel } from '../../workloads/checking/op.ts'
+import { guaranteeOf, keyValueModelOf } from '../../workloads/definition/guarantee.ts'
+import { WorkloadError } from '../../workloads/definition/guard.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
+
+/** Times are in µs. */
+export interface Watcher {
+  observe(event: HistoryEvent): Alarm | undefined
+  advance(timeUs: number): Alarm | undefined
+}
+
+export type Alarm = HistoryAlarm | LogAlarm
+
+/** Throws a `UsageError` if the workload has no monitor. */
+export function watcherOf(workload: Workload, plan: Plan): Watcher {
+  const name = keyValueModelOf(workload)
+  if (name !== undefined) return new HistoryMonitor(modelNamed(name))
+  const faults = faultsOf(plan).map(({ fault }) => fault)
+  const { model } = guaranteeOf(workload, plan.workload.options, { faults })
+  if (model?.name === 'log') return logWatcher(model)
+  throw new UsageError({
+    given: `--fail-fast with the workload '${workload.name}'`,
+    expected: 'a workload for a key-value store or a log, which shows anomalies during the run',
+    type: 'the command without --fail-fast',
+  })
+}
+
+/** A malformed result stops the monitor. The check after the run reports it. */
+function logWatcher({ adapt = (event) => event, logRules }: NamedModel): Watcher {
+  let monitor: LogMonitor | undefined = new LogMonitor(logRules)
+  const attempt = (call: () => LogAlarm | undefined) => {
+    try {
+      return call()
+    } catch (error) {
+      if (!(error instanceof HistoryError || error instanceof WorkloadError)) throw error
+      monitor = undefined
+      return undefined
+    }
+  }
+  return {
+    observe: (event) => attempt(() => monitor?.observe(adapt(event))),
+    advance: () => attempt(() => monitor?.advance()),
+  }
+}
