@@ -8,6 +8,7 @@ import type { LogRules } from '../object-model.ts'
 import { type Log, logsOf } from './entries.ts'
 import type { LogOperation } from './operations.ts'
 import { completeness, order, tail } from './read-rules.ts'
+import { proofOf } from './sentences.ts'
 import { type Damage, type LogAnomalyKind, logAnomalyKinds, type Violation } from './violation.ts'
 import { divergence, origins, realTimeOrder } from './write-rules.ts'
 
@@ -41,6 +42,9 @@ const defaultUnseenAfterMs = 5000
 export function checkLog(operations: readonly LogOperation[], rules: LogRules = {}): CheckedLog {
   const logs = logsOf(operations, rules.isUnfinished).filter(({ key }) => key === (rules.key ?? key))
   const found = logs.flatMap((log) => damageIn(log, rules).map((damage) => ({ ...damage, key: log.key })))
+  // The example of a kind is the one that showed first.
+  const endOf = ({ example }: Damage) => Math.max(...proofOf(example).map((each) => each.return))
+  found.sort((a, b) => endOf(a) - endOf(b) || 0)
   const byKind = groupBy(found, ({ example }) => example.kind)
   const anomalies = logAnomalyKinds.flatMap((kind) => {
     const [first, ...others] = byKind.get(kind) ?? []
