@@ -79,10 +79,12 @@ const applications = [
 const maelstrom = [
   ['unique-ids', 'same-ids'],
   ['g-counter', 'own-sum'],
+  ['kafka', 'skips'],
 ].flatMap(([workload, bug]) => {
   const program = `--system calibration/systems/maelstrom.yaml --workload ${workload} --with rate=20`
   return [
-    ...twins(`${program} --time 2 --faults none --nodes 2 --recovery 3000`, `bug=${bug}`, short),
+    correct(`${program} --time 2 --faults none --nodes 2`, short),
+    broken(`${program} --time 2 --faults none --nodes 2 --recovery 3000 --set bug=${bug}`, short),
     ...twins(`${program} ${paced} --faults partition,pause`, `bug=${bug}`),
   ]
 })

@@ -3,6 +3,7 @@ import { lookUp } from '../cluster/usage.ts'
 import { bank } from './built-in/bank.ts'
 import { broadcast, gCounter, gSet, pnCounter } from './built-in/convergent.ts'
 import { echo } from './built-in/echo.ts'
+import { kafka } from './built-in/kafka.ts'
 import { append, counter, linKv, register } from './built-in/kv.ts'
 import { lock } from './built-in/lock.ts'
 import { log } from './built-in/log.ts'
@@ -22,7 +23,7 @@ export const kvWorkloads = { register, append } satisfies Record<string, Workloa
 const applications = { bank, lock, 'unique-ids': uniqueIds, log } satisfies Record<string, Workload>
 
 /** Maelstrom's variants of other workloads. A campaign runs them only on request. */
-const variants = { 'lin-kv': linKv, 'g-counter': gCounter, 'txn-list-append': txnListAppend } satisfies Record<
+const variants = { 'lin-kv': linKv, 'g-counter': gCounter, kafka, 'txn-list-append': txnListAppend } satisfies Record<
   string,
   Workload
 >

@@ -2,8 +2,16 @@
  * The requests of Maelstrom's workloads, as operations of a system definition.
  * The workloads: https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md
  */
-import { type Operations, type StoredValue, SurelyFailed, type SystemDefinition } from '../definitions/definition.ts'
+import { DefinitionError } from '../definition-error.ts'
+import {
+  type AnyOperations,
+  type Operations,
+  type StoredValue,
+  SurelyFailed,
+  type SystemDefinition,
+} from '../definitions/definition.ts'
 import type { Json, TxnPart } from '../operation.ts'
+import { isObject } from '../schema.ts'
 import { withNumbers } from './exact-json.ts'
 import type { MaelstromClient } from './router.ts'
 import type { Body } from './services.ts'
@@ -12,6 +20,8 @@ import type { Body } from './services.ts'
 const definiteCodes = [1, 10, 11, 12, 14, 20, 21, 22, 30]
 const keyDoesNotExist = 20
 const preconditionFailed = 22
+
+type Offsets = Readonly<Record<string, number>>
 
 class ErrorReply extends Error {
   readonly code: unknown
@@ -40,6 +50,7 @@ export const operationsOf: Readonly<Record<string, () => SystemDefinition<Maelst
   'g-counter': counterOperations,
   echo: () => ({ echo }),
   'unique-ids': () => ({ generate }),
+  kafka: kafkaOperations,
   'txn-list-append': () => ({ txn: transactor() }),
   'txn-rw-register': () => {
     const txn = transactor()
@@ -68,6 +79,31 @@ function counterOperations(): Partial<Operations<MaelstromClient>> {
   return {
     read: async (client) => (await call(client, 'read')).value as StoredValue,
     add: (client, _key, delta) => call(client, 'add', { delta }),
+  }
+}
+
+/** Maelstrom's keys of logs are numbers in strings, and programs parse them to choose a node. */
+function kafkaOperations(): AnyOperations<MaelstromClient> {
+  const numberOf = keyNumbers()
+  const numbered = (offsets: Offsets) =>
+    Object.fromEntries(Object.entries(offsets).map(([key, offset]) => [numberOf(key), offset]))
+  /** Returns the fields of a reply's object for the keys of the request. Go writes an empty object as `null`. */
+  const named = (reply: Body, field: string, keys: readonly string[]): Record<string, unknown> => {
+    const found = reply[field] === null ? {} : reply[field]
+    if (!isObject(found)) throw new DefinitionError(`${reply.type} has no object in its field '${field}'`)
+    return Object.fromEntries(keys.map((key) => [key, found[numberOf(key)]]).filter(([, each]) => each !== undefined))
+  }
+  const poll = async (client: MaelstromClient, offsets: Offsets) =>
+    named(await call(client, 'poll', { offsets: numbered(offsets) }), 'msgs', Object.keys(offsets))
+  return {
+    send: async (client, key, msg) => (await call(client, 'send', { key: String(numberOf(key)), msg })).offset,
+    poll: async (client, key, from: number | Offsets) =>
+      typeof from === 'number' ? (await poll(client, { [key]: from }))[key] : poll(client, from),
+    commit_offsets: (client, _key, offsets: Offsets) => call(client, 'commit_offsets', { offsets: numbered(offsets) }),
+    async list_committed_offsets(client, _key, keys: readonly string[]) {
+      const reply = await call(client, 'list_committed_offsets', { keys: keys.map((key) => String(numberOf(key))) })
+      return named(reply, 'offsets', keys)
+    },
   }
 }
 

@@ -44,7 +44,7 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
     definitionWarnings: () => definitionWarnings(definition),
     supportsBugs: false,
     reportsLeaders: false,
-    operations: ['read', 'write', 'cas', 'add', 'echo', 'generate', 'txn', 'transaction'],
+    operations: [...new Set(Object.values(operationsOf).flatMap((operations) => Object.keys(operations())))],
     workloads,
     // Maelstrom sends only 5 requests per second in all, and many of its programs write each message to their log.
     defaults: { workload, workloadOptions: { rate: 2 } },

@@ -141,6 +141,18 @@ const examples: Record<keyof typeof workloads, readonly [Row[], Row[]]> = {
       ['poll', 0, [[1, 8]]],
     ],
   ],
+  kafka: [
+    [
+      ['send', 7, 3],
+      ['poll', { k: 0, other: 0 }, { k: [[3, 7]] }],
+      ['commit_offsets', { k: 3 }],
+    ],
+    [
+      ['send', 7, 3],
+      ['send', 8, 4],
+      ['poll', { k: 0 }, { k: [[4, 8]] }],
+    ],
+  ],
   echo: [[['echo', 'a', 'a']], [['echo', 'a', 'b']]],
   watch: [
     [

@@ -98,7 +98,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(available.anomaly && worst?.cause === available.anomaly.sentence && { anomaly: available.anomaly }),
     ...withoutFlapping(audited),
     outcome: worst?.outcome ?? 'valid',
-    cause: worst?.cause ?? `${validCause(plan, verdict, evidence)}: ${guarantee.text}`,
+    cause: worst?.cause ?? `${validCause(plan, verdict, result)}: ${guarantee.text}`,
     ...(worst?.outcome === 'stuck' && whyStuck(events)),
     ...explanation,
     ...(result.recovery ? { recovery: result.recovery } : {}),
@@ -362,10 +362,14 @@ function servedUnderFaults(
   }
 }
 
-function validCause(plan: Plan, { counts }: Omit<Verdict, 'problem'>, evidence: readonly FaultEvidence[]): string {
+function validCause(plan: Plan, { counts }: Omit<Verdict, 'problem'>, result: SessionResult): string {
+  const { evidence } = result
+  const needless = needlessFaults(plan, result)
   const faults = evidence.some(({ effect }) => effect !== undefined)
     ? `under ${effectsText(evidence, (effects) => `${plural(effects, 'fault')} that took effect`)}`
-    : 'without any fault'
+    : needless.length > 0
+      ? `under ${needless.join(' and ')}, which could not affect them`
+      : 'without any fault'
   const { name, nodes } = plan.system
   const ops = counts.ok.toLocaleString('en-US')
   return `${ops} answered ops on ${plural(counts.keys, 'key')} of ${name} (${plural(nodes, 'node')}), ${faults}`
