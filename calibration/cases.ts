@@ -90,12 +90,12 @@ const maelstrom = [
 })
 
 /** Maelstrom's transactions and the check of availability. A node that forwards requests is correct, but not available. */
-const txnNodes = '--system calibration/systems/txn-store.ts --with rate=20'
+const txnNodes = '--system calibration/systems/txn-store.ts --with rate=40'
 const lists = `${txnNodes} --workload txn-list-append --set layout=primary`
 const registers = `${txnNodes} --workload txn-rw-register`
 const committed = `${registers} --with isolation=read-committed`
 const briefly = '--time 2 --faults none'
-const available = '--availability total --op-timeout 3000 --time 8 --fault-length 4 --faults partition:isolate-one'
+const available = '--availability total --op-timeout 3000 --time 5 --fault-length 2 --faults partition:isolate-one'
 const maelstromTransactions = [
   ...twins(`${lists} ${briefly}`, 'bug=no-replication', short),
   ...twins(`${committed} ${briefly}`, 'bug=keeps-aborted', short),
@@ -107,7 +107,7 @@ const maelstromTransactions = [
   correct(`${registers} ${paced} --faults partition,pause --set layout=primary`),
   ...twins(`${committed} ${available}`, 'layout=primary', short),
   correct(`${committed} ${paced} --faults partition,pause,weather --availability total`),
-  correct(`${store} ${paced} --faults kill,pause,restart,partition --nodes 1 --availability total`),
+  correct(`${store} ${paced} --faults kill,pause,restart --nodes 1 --availability total`),
   broken(`${store} ${paced} --faults partition:isolate-leader --availability total`),
 ]
 

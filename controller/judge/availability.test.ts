@@ -76,6 +76,10 @@ test.each<[string, Faults]>([
     { events: [{ ...dead, timeUs: 9e6 }, ready], evidence: [fault('kill', { beganUs: 9e6 })] },
   ],
   [
+    'killed, which is reported late',
+    { events: [{ ...dead, timeUs: 9e6 }, ready], evidence: [fault('kill', { endedUs: 8e6 })] },
+  ],
+  [
     'paused',
     {
       events: [
@@ -105,6 +109,12 @@ test.each<[string, Faults]>([
     expect(anomaly?.core.map(({ node, callUs }) => `${node} ${callUs / 1e6}`)).toEqual(['n1 2', 'n1 14', 'n2 7.5'])
   },
 )
+
+test('a node is not excused for the partition during which it is killed', () => {
+  const evidence = [fault('partition', { resolved: { nodes: ['n1'], links: [link], text: '' } })]
+  const events = [{ ...dead, timeUs: 9e6 }, ready]
+  expect(judged([request('n1', 7, 'time-out')], { events, evidence }).anomaly).toBeDefined()
+})
 
 test('a node that died by itself is not excused', () => {
   expect(judged([request('n1', 7, 'refused')], { events: [{ ...dead, wanted: false }] }).anomaly).toBeDefined()

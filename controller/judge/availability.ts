@@ -29,8 +29,10 @@ interface Outage extends Period {
   readonly node: NodeId
 }
 
-/** An outage is widened by this time. The tester learns of a death late, and a node that is back has a backlog. */
+/** An outage is widened by this time. Its begin is not known exactly, and a node that is back has a backlog. */
 const marginUs = 500_000
+/** On a busy machine, the death of a node may be reported this long after the end of a short fault. */
+const latestReportUs = 2_000_000
 /** A definition begins an error with this if the interface of its system cannot express the request. */
 const unsupported = 'unsupported:'
 const maxNamed = 3
@@ -63,7 +65,7 @@ export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly 
   }
   const first = failed.slice(0, maxNamed).map((op) => describeFailure(op, result.evidence))
   const anomaly: Anomaly = {
-    key: failed[0]?.invocation.key ?? '',
+    key: '',
     class: 'unavailable',
     sentence: `the system was unavailable: ${figures}, but ${wanted} had to succeed. The first to fail: ${first.join('; ')}.`,
     core: failed.slice(0, maxShown).map(shownOperation),
@@ -125,14 +127,16 @@ function outagesOf({ events, evidence }: Recorded): Outage[] {
 }
 
 /**
- * The earliest time at which a node may have gone away that is reported as killed or paused at `timeUs`. A shutdown or a
- * command is reported only when it has finished, so the planned begin of its fault counts.
+ * The earliest time at which a node may have gone away that is reported as killed or paused at `timeUs`. A signal, a
+ * shutdown or a command is reported only when it has finished, so the planned begin of each possible cause counts.
  */
 function goneSinceUs({ node, timeUs }: { node: NodeId; timeUs: number }, evidence: readonly FaultEvidence[]): number {
-  const begins = evidence.flatMap(({ planned: { begin }, resolved, isOwn, beganUs, endedUs = Infinity }) => {
-    if (beganUs === undefined || !resolved?.nodes.includes(node)) return []
-    const isCause = isOwn ? beganUs <= timeUs && timeUs <= endedUs : Math.abs(beganUs - timeUs) <= marginUs
-    return isCause ? Math.min(beganUs, 'atMs' in begin ? begin.atMs * 1000 : Infinity) : []
+  const lately = { fromUs: timeUs - latestReportUs, toUs: timeUs + marginUs }
+  const begins = evidence.flatMap((fault) => {
+    const { planned, resolved } = fault
+    const period = activeIn(fault)
+    if (!period || !overlap(period, lately) || !resolved?.nodes.includes(node) || resolved.links.length > 0) return []
+    return Math.min(period.fromUs, 'atMs' in planned.begin ? planned.begin.atMs * 1000 : Infinity)
   })
   return Math.min(timeUs, ...begins)
 }

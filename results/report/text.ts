@@ -71,7 +71,7 @@ function anomalyParagraphs(anomaly: Anomaly, cause: string): string[][] {
   const weak = anomaly.weaker === undefined ? [] : [`Consistency: ${anomaly.weaker.text}`]
   return [
     [
-      `${name} on key ${anomaly.key}${confirmed}`,
+      `${name}${anomaly.key === '' ? '' : ` on key ${anomaly.key}`}${confirmed}`,
       ...(cause.includes(anomaly.sentence) ? [] : [anomaly.sentence]),
       ...weak,
     ],
