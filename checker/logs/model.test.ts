@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { readHistory } from '../formats/guess.ts'
 import { historyOf, judged, poll, remove, type Step, send } from './histories.fixture.ts'
 
 const [a, b, c] = [
@@ -81,4 +82,19 @@ test.each<Step>([
   poll(0, { removedBefore: '1' }), poll(0, { removedBefore: 1, events: [] }), poll(0, { removedBefore: 1, entries: 1 }),
 ])('a malformed operation is refused: %j', (step) => {
   expect(() => judged(historyOf([step]))).toThrow(/^event [01]: (send|delete|poll) needs /)
+})
+
+test('events of other tools with send and poll are read as a log, with their keys and announcements', () => {
+  const steps = [
+    send(1, 1),
+    send(2, 2),
+    poll({ 'Key-1': 0 }, { 'Key-1': [] }),
+    poll(0, { removedBefore: 2, entries: [[2, 2]] }),
+  ]
+  const events = steps.flatMap(({ f, value, result }) => [
+    { process: 0, type: 'invoke', f, key: 'Key-1', value },
+    { process: 0, type: 'ok', f, key: 'Key-1', value: result },
+  ])
+  const history = readHistory(JSON.stringify(events))
+  expect([history.model, judged(history).verdict]).toEqual(['log', 'valid'])
 })

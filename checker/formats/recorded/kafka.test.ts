@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { readArguments } from '../../cli/arguments.ts'
 import { checkHistory } from '../../cli/check-history.ts'
 import { reportLines } from '../../cli/report.ts'
 import { readHistory } from '../guess.ts'
@@ -132,4 +133,19 @@ test('the report and the page show each kind of anomaly with its operations, and
     "h: unknown as log (jepsen; 3 operations, 1 ms)
       Undecided: no poll returned an entry, so the history proves nothing."
   `)
+})
+
+test('the options of the command line set the rules of a log, and are refused for other models', () => {
+  const checked = (text: string, ...words: string[]) => {
+    const parsed = readArguments(['h', ...words])
+    const { cause, verdict } = checkHistory(readHistory(text), typeof parsed === 'string' ? {} : parsed.checking)
+    return cause?.kind ?? verdict
+  }
+  const late = edn([send(2, 1), send(1, 0), ...ending(`${a} ${b}`)])
+  expect([checked(late), checked(late, '--real-time-order')]).toEqual(['valid', 'order against real time'])
+  const twice = edn([send(1, 0), ...ending(`${a} [1 1]`)])
+  expect([checked(twice), checked(twice, '--allow-duplicates')]).toEqual(['duplicate entry', 'valid'])
+  const waited = edn([...sends, ...ending(a), poll(9, '{}'), poll(9, '{}')])
+  expect([checked(waited), checked(waited, '--unseen-after', '1')]).toEqual(['unknown', 'unseen tail'])
+  expect(() => checked(edn([[0, 'write', '1']]), '--allow-duplicates')).toThrow('cas-register is not a log')
 })

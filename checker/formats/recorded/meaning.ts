@@ -39,13 +39,14 @@ export function meaningOf(
   )
   const functions = [...new Set(ops.map(({ f }) => f))]
   const seen = ops.find((op) => op.f === 'read' && op.type === 'ok' && seenIn(op) !== null)
-  const model = impliedModel(functions, seen && seenIn(seen))
+  const model = isOfLog(ops, functions) ? 'log' : impliedModel(functions, seen && seenIn(seen))
   const isStore = isModelName(model)
   if (model === 'transactions') refuseJoinedLists(ops, fail)
   const nameOf = keyNames(fail)
-  const repeats = isStore
-    ? new Set<string>()
-    : repeatingFunctions(ops, { ...context, addsReturnSums: options.addsReturnSums })
+  const repeats =
+    isStore || model === 'log'
+      ? new Set<string>()
+      : repeatingFunctions(ops, { ...context, addsReturnSums: options.addsReturnSums })
   const isCompletionsOnly = lacksInvocations(ops)
   if (isCompletionsOnly && isStore) fail(noInvocations, ops[0]?.at ?? 0)
   const arguments_ = new Map<number, Json>()
@@ -64,6 +65,8 @@ export function meaningOf(
     }
     event.type = answer.done === false ? 'info' : endOf(answer, failHere)
     if (event.type !== 'ok') return
+    // The names in the result of a poll are keys, which must stay as they are.
+    if (model === 'log') return void Object.assign(event, { output: { value } })
     // A read that matches any value says nothing.
     const isNil = (model === 'counter' || model === 'bank') && f === 'read' && seen === null
     if (isNil && options.nilReadsMatchAnything) event.type = 'fail'
@@ -90,6 +93,16 @@ export function meaningOf(
     return event
   })
   return { model, events, initial: isStore ? initialOf(events) : null }
+}
+
+/** A queue also has `send` and `poll`, but its polls ask for no position and return no list. */
+function isOfLog(ops: readonly Op[], functions: readonly string[]): boolean {
+  if (!functions.every((f) => f === 'send' || f === 'poll')) return false
+  const polls = ops.filter(({ f }) => f === 'poll')
+  const hasList = ({ value }: Op) => (isFields(value) ? Object.values(value) : [value]).some(isList)
+  return (
+    polls.some((op) => op.type === 'invoke' && op.value !== null) && polls.some((op) => op.type === 'ok' && hasList(op))
+  )
 }
 
 /** In a store of texts, programs in Go read "" for a missing key. Then all missing keys are read as "". */
