@@ -1,8 +1,10 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import type { Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { illegalRun } from '../store/examples.fixture.ts'
+import { shownOperation } from '../store/operations.ts'
 import { issueText } from './issue.ts'
 
 test('the text says what was expected and seen, how the nodes were started, and what happened before the failure', () => {
@@ -106,4 +108,36 @@ test('the copy of a definition has no passwords', () => {
   )
   rmSync(dirname(name), { recursive: true })
   expect(text).toContain('options: { password: "PASSWORD" }\nstart: store db://me:PASSWORD@db {env.TOKEN}\n')
+})
+
+test('the steps to a lost delete have the put before it, and the last compaction with its evidence', () => {
+  const run = illegalRun({ ops: 400 })
+  const operations = (
+    [
+      ['put', 7, 2],
+      ['delete', undefined, 3],
+      ['watch', 3, [[4, 8]]],
+    ] as const
+  ).map(([f, value, result], at): Matched => {
+    const call = { process: 0, f, key: 'k', ...(value && { value }) }
+    return {
+      invocation: { ...call, type: 'invoke', index: 2 * at, timeUs: at * 1e6 },
+      completion: { ...call, type: 'ok', index: 2 * at + 1, timeUs: at * 1e6 + 1000, output: { value: result } },
+    }
+  })
+  const planned = { ...run.plan.faults[0]!, fault: 'compact' }
+  const evidence = [1.2e6, 1.5e6, 2.5e6].map((beganUs, at) => {
+    return { planned, isOwn: true, beganUs, endedUs: beganUs + 1000, effect: `compacted at ${at + 2}` } as const
+  })
+  const anomaly = { ...run.outcome!.anomaly!, core: operations.slice(1).map(shownOperation) }
+  const text = issueText(
+    { signature: 'etcd/illegal/lost-write', outcome: 'illegal', sightings: [], example: { mode: 'real', cause: '' } },
+    { ...run, files: [], operations, evidence, outcome: { ...run.outcome!, anomaly } },
+  )
+  expect(text.match(/^\d\. .*/gm)).toEqual([
+    '1. 0.000 s: client p0 on key `k`: `put 7: 2`, answered at 0.001 s',
+    '2. 1.000 s: client p0 on key `k`: `delete: 3`, answered at 1.001 s',
+    '3. 1.500 s: the fault compact: compacted at 3',
+    '4. 2.000 s: client p0 on key `k`: `watch 3: [[4,8]]`, answered at 2.001 s',
+  ])
 })

@@ -15,7 +15,7 @@ import { readLogs } from '../report/logs.ts'
 import { endOfRun } from '../report/page.ts'
 import { coreLanes } from '../report/text.ts'
 import { brokeAt, failureOf } from '../store/messages.ts'
-import { actorOf, type ShownOperation } from '../store/operations.ts'
+import { actorOf, type ShownOperation, shownOperation } from '../store/operations.ts'
 import { type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { installText, type LoadedRun } from '../store/run.ts'
 import { escapeMarkdown, inlineCode, quoted } from './markdown.ts'
@@ -47,7 +47,7 @@ export function issueText(
     `# ${escapeMarkdown(`${system.name}: ${anomaly?.class ?? what.join(', ').replaceAll('-', ' ')}`)}`,
     `**Expected:** ${escapeMarkdown(expectedOf(outcome))}`,
     `**Seen:** ${escapeMarkdown([cause, why ?? ''].join(' ').trim())}`,
-    ...section('The requests in order', requestsOf(anomaly?.core ?? [])),
+    ...section('The requests in order', requestsOf(anomaly?.core ?? [], run)),
     ...section('Settings', settingsOf(run, options)),
     ...section('How the nodes were started', commandsOf(run)),
     ...section('What had happened before', faultsBefore(run, failure.timeUs)),
@@ -94,18 +94,46 @@ function expectedOf(outcome: Outcome | undefined): string {
   return anomaly?.guarantee ?? expectations[name] ?? (name === 'illegal' ? linearizable : outcomes.valid.meaning)
 }
 
-function requestsOf(core: readonly ShownOperation[]): string[] {
-  if (core.length === 0) return []
-  const lines = core
-    .toSorted((a, b) => a.callUs - b.callUs)
-    .map((operation, at) => {
-      const { node, key, text, callUs, returnUs } = operation
-      const to = node === undefined ? '' : ` to ${node}`
-      const end = returnUs === undefined ? 'never answered' : `answered at ${moment(returnUs)}`
-      const on = key === undefined ? '' : ` on key ${inlineCode(key)}`
-      return `${at + 1}. ${moment(callUs)}: client ${actorOf(operation)}${to}${on}: ${inlineCode(text)}, ${end}`
-    })
+/** Own faults are mostly requests too, such as a compaction. So the steps include the last of each kind among them. */
+function requestsOf(core: readonly ShownOperation[], { evidence, operations }: LoadedRun): string[] {
+  const sorted = core.toSorted((a, b) => a.callUs - b.callUs)
+  const [first, last] = [sorted[0], sorted.at(-1)]
+  if (first === undefined || last === undefined) return []
+  const requests = [...deletedBy(first, sorted, operations), ...sorted].map((operation) => {
+    const { node, key, text, callUs, returnUs } = operation
+    const to = node === undefined ? '' : ` to ${node}`
+    const end = returnUs === undefined ? 'never answered' : `answered at ${moment(returnUs)}`
+    const on = key === undefined ? '' : ` on key ${inlineCode(key)}`
+    return { timeUs: callUs, text: `client ${actorOf(operation)}${to}${on}: ${inlineCode(text)}, ${end}` }
+  })
+  const faults = evidence.flatMap(({ beganUs = 0, effect, endedUs = Number.POSITIVE_INFINITY, isOwn, planned }) =>
+    isOwn && effect !== undefined && endedUs > first.callUs && beganUs < (last.returnUs ?? last.callUs)
+      ? { timeUs: beganUs, text: escapeMarkdown(`the fault ${planned.fault}: ${effect}`), name: planned.fault }
+      : [],
+  )
+  const lastOfEach = new Map(faults.toSorted((a, b) => a.timeUs - b.timeUs).map((fault) => [fault.name, fault]))
+  const lines = [...requests, ...lastOfEach.values()]
+    .toSorted((a, b) => a.timeUs - b.timeUs)
+    .map(({ text, timeUs }, at) => `${at + 1}. ${moment(timeUs)}: ${text}`)
   return [lines.join('\n'), fenced(coreLanes(core))]
+}
+
+/** Steps that begin with a delete can be repeated only with an earlier write to its key. Returns the last one. */
+function deletedBy(
+  first: ShownOperation,
+  core: readonly ShownOperation[],
+  all: LoadedRun['operations'],
+): ShownOperation[] {
+  if (first.f !== 'delete') return []
+  const write = all.findLast(
+    ({ completion, invocation: { f, key, value } }) =>
+      key === first.key &&
+      value !== undefined &&
+      completion?.type === 'ok' &&
+      completion.timeUs <= first.callUs &&
+      core.every((other) => other.f !== f),
+  )
+  return write === undefined ? [] : [shownOperation(write)]
 }
 
 /** The command that writes the definition of the system, if it is a text. Its passwords are masked. */

@@ -191,3 +191,22 @@ test('a connection that throws is a bug, and ends the run', () => {
   })
   expect(() => clock.runUntil(1000)).toThrow('broken connection')
 })
+
+test('an op at another node closes the stream of that op, and no other', () => {
+  const sent = [
+    ['watch', 0],
+    ['watch', 0],
+    ['put', 1],
+    ['watch', 1],
+  ] as const
+  const ops = drawOps(seededRandom(1), (_random, { count }) => {
+    const [f, draw] = sent[count] ?? sent[0]
+    return { request: { f, key: 'k' }, destination: { at: 'any', draw } }
+  })
+  const { clock, system } = begin({ generator: limited(ops, ({ count }) => count >= sent.length) })
+  const closed: string[] = []
+  const connect = system.connect.bind(system)
+  system.connect = (node) => ({ ...connect(node), closeStream: (f) => closed.push(`${f} ${node}`) })
+  clock.runUntil(1_000_000)
+  expect(closed).toEqual(['put n1', 'watch n1'])
+})
