@@ -60,6 +60,7 @@ const workloads = [
   'lock --with fencing=true',
   'unique-ids',
   'log',
+  'watch',
 ]
   .map((workload) => `${store} ${paced} --faults partition,pause,kill:all --workload ${workload}`)
   .flatMap((options) => twins(options, 'bug=no-log'))
@@ -118,6 +119,10 @@ const logs = [
   correct(`${store} ${paced} --faults partition:isolate-leader --workload log --set bug=stale-reads`),
   correct(`${store} ${paced} --faults partition,kill --workload log --set layout=refusing`),
   correct(`${store} ${paced} --faults partition,kill --workload log --set layout=shards`),
+  ...twins(`${store} --time 3 --faults none --nodes 1 --workload watch`, 'bug=drops-deletes', short),
+  broken(`${store} ${paced} --faults partition --workload watch --set bug=skips-entries`),
+  correct(`${store} ${paced} --faults partition:isolate-leader --workload watch --set bug=stale-reads`),
+  correct(`${store} ${paced} --faults partition,kill --workload watch --set layout=refusing`),
   correct('--system redis-sentinel --time 10 --faults none --workload log'),
   broken('--system redis-sentinel --time 20 --faults partition:isolate-leader --workload log'),
 ]

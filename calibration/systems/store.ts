@@ -1,12 +1,13 @@
 /** A small store that is correct in several layouts, and has one bug for each kind of fault. */
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { operationsFor } from '../../cluster/clients/signatures.ts'
 import { type ClientProgram, type DefinedNode, defineSystem, http } from '../../index.ts'
 import type { NodeConfig } from './store-node.ts'
 
 /** The store has no `write`, as some systems can only append. Registers change by compare-and-set. */
 const names = ['read', 'cas', 'delete', 'append', 'add', 'enqueue', 'dequeue', 'txn', 'echo']
-names.push('transfer', 'balances', 'acquire', 'release', 'generate', 'send', 'poll', 'put', 'watch')
+names.push('transfer', 'balances', 'acquire', 'release', 'generate', 'send', 'poll', 'put')
 const operations = operationsFor(names, (client: ClientProgram, request) => client.call(request))
 
 export default defineSystem({
@@ -48,7 +49,7 @@ export default defineSystem({
       close: () => client.close(),
     }
   },
-  operations,
+  operations: { ...operations, watch },
   async leads(client, { index, options }) {
     await client.call({ f: 'status' })
     return index === 0 || options.layout === 'shards'
@@ -57,6 +58,16 @@ export default defineSystem({
   applied: (client) => client.call({ f: 'status' }),
   defaults: { workload: 'append' },
 })
+
+/** A stream of batches. It ends with an error once its client is closed. */
+async function* watch(client: ClientProgram, key: string, start: number): AsyncIterable<unknown> {
+  for (let from = start; ; ) {
+    const batch: [position: number, value: number | null][] = await client.call({ f: 'watch', key, value: from })
+    from = (batch.at(-1)?.[0] ?? from - 1) + 1
+    if (batch.length > 0) yield batch
+    else await sleep(50)
+  }
+}
 
 function keepsData({ all, index, options }: DefinedNode): boolean {
   return !options.arbiter || index < all.length - 1
