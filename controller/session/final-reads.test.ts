@@ -1,0 +1,47 @@
+import { expect, test } from 'vitest'
+import { Scheduler } from '../../cluster/sim/scheduler.ts'
+import { faults } from '../../nemesis/registry.ts'
+import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
+import { workloadNamed } from '../../workloads/index.ts'
+import { judge } from '../judge/judge.ts'
+import { drawPlan } from '../plan/draw-plan.ts'
+import { Session, type SessionResult } from './session.ts'
+
+const [durationMs, recoveryMs] = [5000, 2000]
+
+/** Runs `log` on a correct system whose polls take 50 ms, and return two entries. `refuses` names the polls that fail. */
+function run(refuses: (call: Call) => boolean) {
+  const logs = new Map<string, number[]>()
+  const answer = (call: Call): Answer => {
+    const { f, key, value } = call.request
+    const values = logs.get(key) ?? logs.set(key, []).get(key) ?? []
+    if (f === 'send') return { type: 'ok', output: { value: values.push(Number(value)) - 1 } }
+    if (refuses(call)) return { type: 'fail', error: 'refused' }
+    return { type: 'ok', output: { value: [...values.entries()].slice(Number(value)).slice(0, 2) }, afterUs: 50_000 }
+  }
+  const clock = new Scheduler()
+  const system = new ScriptedSystem({ nodes: ['n1', 'n2', 'n3'], scheduler: clock, answer })
+  const workload = workloadNamed('log')
+  const settings = { seed: '1', faults: [], clients: 3, durationMs, recoveryMs, workloadOptions: { opsPerKey: 5 } }
+  const plan = drawPlan({ ...settings, system: 'nats', workload: 'log' })
+  let result: SessionResult | undefined
+  new Session({
+    ...{ plan, system, clock, parts: { workload, faults }, thirdParty: { operations: ['send', 'poll'] } },
+    ...{ onHistory: () => undefined, onSystem: () => undefined, onPhase: () => undefined },
+    done: (ended) => (result = ended),
+  }).start()
+  while (result === undefined && clock.step());
+  return { ...judge(plan, workload, result!), lastMs: result!.history.at(-1)!.timeUs / 1000 }
+}
+
+test('final polls that make progress may take longer than the recovery time', () => {
+  const { lastMs, outcome } = run(() => false)
+  expect([outcome, lastMs > durationMs + 1.5 * recoveryMs]).toEqual(['valid', true])
+})
+
+test.each([
+  ['before any fault is excused', 0, 'valid'],
+  ['only later is stuck', 3_000_000, 'stuck'],
+])('a node that refuses polls %s', (_title, fromUs, expected) => {
+  expect(run(({ node, timeUs }) => node === 'n3' && timeUs >= fromUs).outcome).toBe(expected)
+})
