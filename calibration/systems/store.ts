@@ -59,14 +59,19 @@ export default defineSystem({
   defaults: { workload: 'append' },
 })
 
-/** A stream of batches. It ends with an error once its client is closed. */
-async function* watch(client: ClientProgram, key: string, start: number): AsyncIterable<unknown> {
-  for (let from = start; ; ) {
-    const batch: [position: number, value: number | null][] = await client.call({ f: 'watch', key, value: from })
-    from = (batch.at(-1)?.[0] ?? from - 1) + 1
-    if (batch.length > 0) yield batch
-    else await sleep(50)
-  }
+type Batch = readonly (readonly [position: number, value: number | null])[]
+
+/** Returns a stream of batches once the node has accepted the watch. It ends with an error when its client is closed. */
+async function watch(client: ClientProgram, key: string, start: number): Promise<AsyncIterable<Batch>> {
+  const poll = (from: number): Promise<Batch> => client.call({ f: 'watch', key, value: from })
+  const first = await poll(start)
+  return (async function* () {
+    for (let from = start, batch = first; ; batch = await poll(from)) {
+      from = (batch.at(-1)?.[0] ?? from - 1) + 1
+      if (batch.length > 0) yield batch
+      else await sleep(50)
+    }
+  })()
 }
 
 function keepsData({ all, index, options }: DefinedNode): boolean {
