@@ -58,7 +58,7 @@ export function probesOf(
       probe ? [probe] : Object.values(scratch(probeKey, attempt)).filter((each) => each !== undefined),
     // A prime number of keys. If they belong to several shards, the `applied` of these then differs.
     changes: probe ? [] : [1, 2, 3, 4, 5, 6, 7].flatMap((number) => scratch(`${probeKey}-${number}`, 1).change ?? []),
-    read: readsEveryNode ? probe : undefined,
+    read: readsEveryNode === true ? probe : readsEveryNode || undefined,
     timeoutMs: Math.max(1000, opTimeoutMs),
   }
 }

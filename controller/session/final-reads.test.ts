@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { Scheduler } from '../../cluster/sim/scheduler.ts'
+import { probesOf } from '../../nemesis/baseline.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { workloadNamed } from '../../workloads/index.ts'
@@ -44,4 +45,11 @@ test.each([
   ['only later is stuck', 3_000_000, 'stuck'],
 ])('a node that refuses polls %s', (_title, fromUs, expected) => {
   expect(run(({ node, timeUs }) => node === 'n3' && timeUs >= fromUs).outcome).toBe(expected)
+})
+
+test.each([
+  ['log', 'poll'],
+  ['watch', 'watch'],
+])('before a run of %s, each node gets a %s, to find those that refuse it', (name, f) => {
+  expect(probesOf({ opTimeoutMs: 1000 }, workloadNamed(name), []).read).toMatchObject({ f, value: 0 })
 })

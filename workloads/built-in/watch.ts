@@ -35,7 +35,8 @@ export const watch = defineWorkload({
   },
   client: watchOneKey,
   final: (_options, random, history, nodes) => finalOps(random, history, nodes),
-  readsEveryNode: true,
+  // Not `probe`, because an open watch does not show that a system has recovered.
+  readsEveryNode: { f: 'watch', key: 'probe', value: 0 },
   guarantee:
     'a watch delivers each put and delete of its key once and in order, from the position that it asks for or from ' +
     'the oldest one that the system says it has kept',

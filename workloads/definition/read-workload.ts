@@ -18,6 +18,7 @@ const operation = object({
   weight: v.optional(v.string()),
   stream: v.optional(object({ empty: v.custom(isJson, 'a result, such as []'), next: v.function() })),
 })
+const request = object({ f: v.string(), key: v.string(), value: v.optional(v.unknown()) })
 const sequentialModel = object({ init: v.function(), step: v.function() })
 const namedModel = object({
   name: v.string(),
@@ -39,7 +40,7 @@ const schema = object({
   generator: optionalFunction,
   finalRead: v.optional(v.string()),
   final: optionalFunction,
-  readsEveryNode: v.optional(v.boolean()),
+  readsEveryNode: v.optional(v.union([v.boolean(), request], 'true, false or a request')),
   guarantee: v.optional(v.union([v.string(), v.function()], 'a string or a function')),
   model: v.optional(
     v.lazy((model) =>
@@ -49,7 +50,7 @@ const schema = object({
   check: optionalFunction,
   durations: optionalFunction,
   modelName: v.optional(v.string()),
-  probe: v.optional(object({ f: v.string(), key: v.string(), value: v.optional(v.unknown()) })),
+  probe: v.optional(request),
   trial: optionalFunction,
   scratch: optionalFunction,
   faults: v.optional(v.array(v.string())),

@@ -40,8 +40,11 @@ export interface WorkloadDefinition<
   readonly finalRead?: keyof Specs & string
   /** Replaces `finalRead`. It must get a response for each key of the history. `nodes` is the number of nodes. */
   final?(options: OptionsOf<Options>, random: Random, history: readonly HistoryEvent[], nodes: number): Generator
-  /** The final ops must reach each node. Default: false. */
-  readonly readsEveryNode?: boolean
+  /**
+   * The final ops must reach each node. Nodes that refuse `probe` before any fault are excused; a request in place of
+   * `true` replaces `probe` for this. Default: false.
+   */
+  readonly readsEveryNode?: boolean | Request
   /** What a valid run has shown, as a clause: `no id was given out twice`. */
   readonly guarantee?: string | Bivariant<OptionsOf<Options>, string>
   /** The history of each key must be linearizable with respect to this model. */
