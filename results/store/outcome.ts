@@ -48,6 +48,8 @@ export interface Anomaly {
   readonly sentence: string
   /** The kind of anomaly, such as `stale read`, if it has a name. */
   readonly class?: string
+  /** How much of the history it affects: `12 of 210 acknowledged appends (5.71 %)`. Absent if that was not counted. */
+  readonly damage?: string
   /** The few ops that contradict each other, ordered by call time. */
   readonly core: readonly ShownOperation[]
   /** The places in `core` of the ops that the sentence is about. Absent if it is about all of them. */
@@ -82,6 +84,8 @@ export interface Durations {
 
 export interface Outcome extends AuditResult {
   readonly outcome: OutcomeName
+  /** A more exact title than that of its outcome. An anomaly has its own. Reports get the title from `headlineOf`. */
+  readonly title?: string
   /** The reason in one sentence. */
   readonly cause: string
   /** What is known about the nodes that gave the answers of the anomaly. Absent if nothing is known. */

@@ -1,0 +1,125 @@
+/**
+ * The top of every report, in one order: the title, the example, the cause. It is made from the stored outcome alone, so
+ * the terminal, the pages and all summaries agree.
+ */
+import type { Anomaly, Outcome, OutcomeName } from '../store/outcome.ts'
+import { count, duration, plural, shortened } from './figures.ts'
+import { damageIn, reworded, withoutName } from './older-wording.ts'
+
+export interface Headline {
+  /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
+  readonly title: string
+  /** What the clients saw, or what else decided the outcome, in whole sentences. May be empty. */
+  readonly example: string
+  /** Lines that a program printed, such as the end of a crashed node's log. They belong to the example. */
+  readonly output: readonly string[]
+  /** What had happened to the nodes. Empty if nothing is known. */
+  readonly cause: string
+}
+
+/** The fields of an outcome that a headline needs. */
+export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
+  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'recovery' | 'counts'>>
+
+export function headlineOf(judged: Judged | undefined): Headline {
+  if (judged === undefined)
+    return { title: 'Unfinished run', example: 'The run ended before its history was checked.', output: [], cause: '' }
+  const { anomaly, cause, outcome, why = '' } = judged
+  const isAboutAnomaly = anomaly !== undefined && outcome === 'illegal'
+  const [first = '', ...output] = (isAboutAnomaly ? exampleOf(anomaly) : reworded(cause)).split('\n')
+  return {
+    title: isAboutAnomaly ? anomalyTitle(anomaly, cause) : (judged.title ?? outcomeTitle(judged)),
+    example: asSentence(first),
+    output,
+    cause: reworded(why),
+  }
+}
+
+/** The lines of a headline below its title. */
+export function linesBelowTitle({ example, output, cause }: Headline): string[] {
+  return [example, ...output, cause].filter((line) => line !== '')
+}
+
+/** The whole headline as one paragraph. */
+export function explanationOf(judged: Judged): string {
+  const { title, example, output, cause } = headlineOf(judged)
+  return `${[`${title}. ${example}`.trimEnd(), ...output].join('\n')} ${cause}`.trimEnd()
+}
+
+/** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in 2 transactions`. */
+export function anomalyTitle(anomaly: Anomaly, cause = ''): string {
+  const { class: kind = 'anomaly', core, damage = damageIn(cause), key } = anomaly
+  if (damage !== undefined) return `${plurals.get(kind) ?? nameOf(kind)}: ${damage}`
+  const transactions = core.filter(({ text }) => /^T\d+: /.test(text)).length
+  // The key of a transaction is that of its whole store.
+  if (transactions > 0) return `${nameOf(kind)} in ${plural(transactions, 'transaction')}`
+  return key === '' || key === wholeStore ? nameOf(kind) : `${nameOf(kind)} on key ${shortened(key, 40)}`
+}
+
+/** The sentences of an anomaly without its name, which the title has. */
+export function exampleOf({ class: kind, sentence }: Anomaly): string {
+  return kind !== undefined && sentence.startsWith(`${kind}: `)
+    ? sentence.slice(kind.length + 2)
+    : withoutName(sentence, kind)
+}
+
+/** The name of a kind of anomaly at the start of a title. */
+export function nameOf(kind: string): string {
+  return names.get(kind) ?? `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`
+}
+
+/** Adds a full stop. Only English words get a capital letter, so names such as `n3` and `etcd` stay as they are. */
+export function asSentence(text: string): string {
+  const capital = text.replace(firstWords, (word) => `${word.charAt(0).toUpperCase()}${word.slice(1)}`)
+  return text === '' || /[.?!:…]$/.test(text) ? capital : `${capital}.`
+}
+
+const firstWords =
+  /^(an?|after|all|at|availability|before|clients?|each|every|faults?|from|in|it|its|no|nodes?|none|not|nothing|one|only|removed|some|the|there|these|this|transactions?|two|when|while|with|without) /
+
+/** The key of operations that concern all keys at once. */
+const wholeStore = 'store'
+
+/** Kinds whose own name would be a poor title. */
+const names = new Map([
+  ['no order', 'No valid order'],
+  ['lost acknowledged write', 'Lost write'],
+  ['replicas that differ', 'Diverged replicas'],
+  ['value of a failed write', 'Read of a failed write'],
+  ['phantom', 'Phantom value'],
+  ['unavailable', 'Unavailable'],
+])
+
+/** The names of kinds before a number of cases. */
+const plurals = new Map([
+  ['lost acknowledged write', 'Lost writes'],
+  ['lost write', 'Lost writes'],
+  ['lost element', 'Lost elements'],
+  ['lost item', 'Lost items'],
+  ['duplicate id', 'Duplicate ids'],
+  ['wrong total', 'Wrong totals'],
+  ['phantom entry', 'Phantom entries'],
+  ['aborted read', 'Aborted reads'],
+  ['duplicate entry', 'Duplicate entries'],
+  ['skipped entry', 'Skipped entries'],
+])
+
+/** The titles of outcomes about which nothing more is known. */
+export const outcomeTitles: Readonly<Record<OutcomeName, string>> = {
+  valid: 'No anomaly found',
+  illegal: 'Anomaly',
+  stuck: 'No recovery',
+  invariant: 'Broken Raft invariant',
+  'node-crash': 'Node crash',
+  unknown: 'History not decided',
+  vacuous: 'Inconclusive run',
+  harness: 'The test could not run',
+}
+
+function outcomeTitle({ outcome, counts, invariant, recovery }: Judged): string {
+  const name = outcomeTitles[outcome]
+  if (outcome === 'valid' && counts) return `${name} in ${count(counts.ok)} successful operations`
+  if (outcome === 'invariant' && invariant) return `${name}: ${invariant.name.replaceAll('-', ' ')}`
+  if (outcome === 'stuck' && recovery) return `${name} within ${duration(recovery.boundMs * 1000)}`
+  return name
+}
