@@ -56,9 +56,12 @@ test('docs/commands.md describes every command as its --help does (`npx vitest r
   await expect(await commandReference()).toMatchFileSnapshot(join(root, 'docs', 'commands.md'))
 })
 
-test.each(['store.yaml', 'client.py', 'client.go'])('docs/your-system.md shows example/%s as it is', (name) => {
+test.each([
+  ['your-system.md', 'store.yaml'],
+  ['definitions.md', 'client.py'],
+])('docs/%s shows example/%s as it is', (shownIn, name) => {
   const [, ...code] = page(`example/${name}`).split('\n') // The first line says how to use the file.
-  expect(page('your-system.md')).toContain(code.join('\n').trim())
+  expect(page(shownIn)).toContain(code.join('\n').trim())
 })
 
 test('each definition in docs/running-cluster.md is valid', () => {

@@ -102,7 +102,7 @@ ready: { http: http, path: /health }
 # Leave out what your system cannot do. Your own workload can use operations with other names.
 # \`value\` is the path to the result in the response.
 # With a command-line client, write \`command: my-client --server {listen.http} get {key}\` instead of the request. To use
-# a client library of any language, see "A client in any language" in docs/your-system.md.
+# a client library of any language, see "A client in any language" in docs/definitions.md.
 operations:
   read:
     request: GET /kv/{key}

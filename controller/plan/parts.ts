@@ -194,7 +194,7 @@ export function asUsage<Result>(name: string, run: () => Result): Result {
     const given = `the system ${name}: ${cause.message}`
     const usage =
       isDefinitionFile(name) || name === inlineSystem
-        ? { given, expected: 'a definition as docs/your-system.md describes it' }
+        ? { given, expected: 'a definition as docs/definitions.md describes it' }
         : { given, expected: 'a system that can be started on this machine', type: 'npx faultline list' }
     throw new UsageError(usage, { cause })
   }
