@@ -74,7 +74,7 @@ test('watchers start from past and future positions, and mostly stay on their no
     Math.max(0, ...main.flatMap((op) => (op.f !== 'watch' && op.index < index ? Number(op.result ?? 0) : [])))
   const distances = watches.map(({ index, value }) => Number(value) - newestAt(index))
   expect([distances.some((each) => each < -50), distances.some((each) => each > 1)]).toEqual([true, true])
-  const nodes = watches.filter(({ client }) => client === 0).map(({ node }) => node)
+  const nodes = watches.toSorted((a, b) => a.client - b.client).map(({ node }) => node)
   expect(new Set(nodes).size).toBe(3)
   expect(nodes.filter((node, at) => node === nodes[at - 1]).length).toBeGreaterThan(nodes.length / 2)
 })

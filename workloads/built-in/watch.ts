@@ -74,6 +74,8 @@ function* watchOneKey(client: Client): Step<void> {
   for (let batches = random.between(2, 10); batches > 0; batches--) {
     const op: Op<Pick<typeof operations, 'watch'>> = yield* send.watch(watched, from, moves ? { at: 'any' } : undefined)
     if (op.type === 'ok') from = positionAfter(from, op.result)
+    // A compaction most likely goes wrong at its edge, and other keys may share that edge.
+    if (op.type === 'ok' && 'removedBefore' in op.result) yield* send.watch(key(), op.result.removedBefore)
     moves = op.type !== 'ok' || random.chance(0.1)
     for (let left = changesPerBatch; left > 0; left--) yield* change(client, random.chance(0.5) ? watched : key())
   }

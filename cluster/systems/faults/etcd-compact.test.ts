@@ -9,7 +9,7 @@ import { compact } from './etcd-compact.ts'
 test.each([
   ['the last delete of a watch', 1, [495, 498], 'n1 compacted up to revision 498, which is a delete'],
   ['the newest revision if it finds no delete', 1, [], 'n1 compacted up to revision 500'],
-  ['the newest revision in one of four draws', 4, [498], 'n1 compacted up to revision 500'],
+  ['the newest revision in one of eight draws', 8, [498], 'n1 compacted up to revision 500'],
 ])('compact ends at %s', async (_where, draw, deletes, evidence) => {
   const responses: Record<string, object[]> = {
     '/v3/maintenance/status': [{ header: { revision: '500' } }],

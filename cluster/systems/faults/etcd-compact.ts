@@ -6,7 +6,7 @@ import { defineFault } from '../../faults/define-fault.ts'
 const [recentRevisions, searchMs] = [100, 500]
 
 /**
- * The compaction goes through the Raft log, so it hits all nodes, and needs a quorum. Three of four compactions end at a
+ * The compaction goes through the Raft log, so it hits all nodes, and needs a quorum. Seven of eight compactions end at a
  * delete if there is one, because a compaction treats deleted keys differently.
  */
 export const compact = defineFault<{ readonly http: HttpClient }>({
@@ -17,7 +17,7 @@ export const compact = defineFault<{ readonly http: HttpClient }>({
     const newest = await withClient(node, ({ http }) => newestRevision(http))
     const from = Math.max(Number(state.get('compacted') ?? 0) + 1, newest - recentRevisions)
     const deleted =
-      draw % 4 === 0
+      draw % 8 === 0
         ? undefined
         : await withClient(node, ({ http }) => revisionOfDelete(http, from), searchMs).catch((error: unknown) => {
             if (!isAttemptFailed(error)) throw error
