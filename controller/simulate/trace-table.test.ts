@@ -21,7 +21,7 @@ test('the table shows an election line by line, with times on the history’s cl
     "
        time (s)  node  peer      what
        0.450000  n1              timer
-       0.450000  n1              pre-candidate of term 0
+       0.450000  n1              pre-candidate
        0.450330  n2    ← n1      pre-vote for me? last 0/0 · term 1 · took 330 µs
        0.450537  n1    ← n2      pre-vote granted · term 1 · took 207 µs
        0.450537  n1              candidate of term 1

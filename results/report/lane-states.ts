@@ -1,6 +1,6 @@
 /** The periods in which nodes were dead, paused or leaders, and their events in words. */
 import type { SystemEvent } from '../../cluster/system.ts'
-import { describeEvent, nodeOf } from '../store/describe-event.ts'
+import { describeEvent, describeRole, nodeOf } from '../store/describe-event.ts'
 import type { Leadership } from '../store/statistics.ts'
 
 /** A period in which a node was dead, paused or the leader. It may have begun before the period that is drawn. */
@@ -9,7 +9,7 @@ export interface State {
   readonly state: 'dead' | 'paused' | 'leader'
   readonly fromUs: number
   readonly toUs: number
-  /** `dead: SIGKILL`. */
+  /** `down (SIGKILL)`. */
   readonly text: string
 }
 
@@ -18,7 +18,7 @@ export function statesOf(events: readonly SystemEvent[], leaders: readonly Leade
   const states: State[] = leaders.map(({ term, ...leader }) => ({
     ...leader,
     state: 'leader',
-    text: `leader of term ${term}`,
+    text: describeRole('leader', term),
   }))
   const open = new Map<string, Omit<State, 'toUs'>>()
   const close = (node: string, toUs: number): void => {

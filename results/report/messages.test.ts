@@ -92,7 +92,7 @@ test('a lane shows the states and events of its node, including states that had 
   const said = texts(markup)
   for (const text of [
     'leader of term 3, since 1.000 s',
-    'dead: SIGKILL, since 2.000 s',
+    'down (SIGKILL), since 2.000 s',
     'paused',
     'resumed',
     'log truncated from 12',

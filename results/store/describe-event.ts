@@ -2,7 +2,7 @@
 import type { ReportedEvent } from '../../cluster/env.ts'
 import type { SystemEvent } from '../../cluster/system.ts'
 
-/** `leader of term 4`, `dead: SIGKILL`, `cut to n3`. The text does not name the node; `nodeOf` returns it. */
+/** `leader of term 4`, `down (SIGKILL)`, `link to n3 cut`. The text does not name the node; `nodeOf` returns it. */
 export function describeEvent(event: SystemEvent): string {
   switch (event.type) {
     case 'node-started':
@@ -10,7 +10,7 @@ export function describeEvent(event: SystemEvent): string {
     case 'node-ready':
       return 'ready'
     case 'node-dead':
-      return `dead: ${event.how}${event.lostBytes === undefined ? '' : `, ${event.lostBytes} bytes lost`}`
+      return `down (${event.how})${counted([event.lostBytes, 'unsynced byte', 'lost'])}`
     case 'node-upgraded':
       return `upgraded to ${event.to}`
     case 'node-paused':
@@ -18,20 +18,22 @@ export function describeEvent(event: SystemEvent): string {
     case 'node-resumed':
       return 'resumed'
     case 'link-cut':
-      return `cut to ${event.link.to}`
+      return `link to ${event.link.to} cut`
     case 'link-healed':
-      if (event.isByCommand) return `healed to ${event.link.to}`
-      return `healed to ${event.link.to}: ${event.held} held, ${event.destroyed} destroyed`
+      return `link to ${event.link.to} healed`
     case 'link-weather':
-      if (event.resets !== undefined)
-        return `weather to ${event.link.to} ended: ${event.delayed} bytes delayed, ${event.resets} connections reset`
-      return `weather to ${event.link.to} ended: ${event.dropped} dropped, ${event.duplicated} duplicated, ${event.delayed} delayed`
+      return `link to ${event.link.to} back to normal${counted(
+        [event.dropped, 'message', 'dropped'],
+        [event.duplicated, 'message', 'duplicated'],
+        [event.delayed, event.resets === undefined ? 'message' : 'byte', 'delayed'],
+        [event.resets, 'connection', 'reset'],
+      )}`
     case 'disk-broken':
       return `disk broken: ${event.how}${event.where === undefined ? '' : ` at ${event.where}`}`
     case 'disk-healed':
-      return `disk healed: ${event.slowed} slowed, ${event.failed} failed`
+      return `disk healed${counted([event.slowed, 'call', 'slowed'], [event.failed, 'call', 'failed'])}`
     case 'clock-set':
-      return `clock off by ${event.offsetUs / 1000} ms, rate ${event.ratePpm} ppm`
+      return `clock skewed by ${event.offsetUs / 1000} ms${event.ratePpm === 0 ? '' : `, drifting by ${event.ratePpm} ppm`}`
     case 'clock-reset':
       return `clock corrected by ${event.jumpedUs / 1000} ms`
     case 'member':
@@ -41,7 +43,7 @@ export function describeEvent(event: SystemEvent): string {
     case 'trace':
       return describeTrace(event.event)
     case 'command-failed':
-      return `not broken: ${event.what}`
+      return `fault injection failed: ${event.what}`
     case 'harness':
       return `harness: ${event.what}`
     default:
@@ -55,10 +57,22 @@ export function nodeOf(event: SystemEvent): string | undefined {
   return 'link' in event ? event.link.from : undefined
 }
 
+/** Term 0 means that there was no election yet, or that a third-party system knows no term for the node. */
+export function describeRole(role: string, term: number): string {
+  return term === 0 ? role : `${role} of term ${term}`
+}
+
+/** `, 3 messages dropped, 1 connection reset`. Counts of zero are left out. */
+function counted(...counts: readonly [count: number | undefined, noun: string, verb: string][]): string {
+  return counts
+    .map(([count, noun, verb]) => (count ? `, ${count} ${noun}${count === 1 ? '' : 's'} ${verb}` : ''))
+    .join('')
+}
+
 function describeTrace(event: ReportedEvent): string {
   switch (event.type) {
     case 'role':
-      return `${event.role} of term ${event.term}`
+      return describeRole(event.role, event.term)
     case 'snapshot-taken':
       return `snapshot taken up to ${event.index}`
     case 'snapshot-sent':
