@@ -1,8 +1,7 @@
 /**
  * Compiles a package for the npm registry, because Node.js runs no TypeScript below `node_modules`. The JavaScript is
  * bundled into a few files, which load four times as fast as hundreds of source files, but it is not minified.
- * npm calls this script to compile faultline into `dist/` after `npm ci`, before `npm pack`, and when it installs
- * faultline from git. porcupine-ts is part of the bundle.
+ * `prepare.js` calls this script to compile faultline into `dist/`. porcupine-ts is part of the bundle.
  */
 import assert from 'node:assert/strict'
 import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
