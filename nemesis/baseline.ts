@@ -88,6 +88,18 @@ export function isSilent({ error }: Refusal): boolean {
   return error === 'time-out'
 }
 
+/** Errors of clients that got no response at all. Any other error may be a node's refusal, as from a secondary. */
+const noResponse =
+  /^(time-out|connection (refused|reset)|socket hang up)$|\bE(CONN(REFUSED|RESET)|(HOST|NET)UNREACH|NOTFOUND|AI_AGAIN|TIMEDOUT)\b/
+
+/** Describes a node at which no operation succeeded. Only a node that never responded may have a wrong address. */
+export function unservedNote(node: NodeId, errors: readonly string[]): string {
+  const response = errors.findLast((error) => !noResponse.test(error))
+  return response === undefined
+    ? `${node} never responded (${errors.at(-1)}). Check its address in the definition`
+    : `no operation succeeded at ${node} (${response})`
+}
+
 /** Says what the run could not check because of the baseline, and how the definition could allow it. */
 export function baselineNotes({ behind, hasOneLeader, refusals }: Baseline): string[] {
   const notes = refusals

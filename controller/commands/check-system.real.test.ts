@@ -32,6 +32,22 @@ operations:
   expect(stdout).toMatch(/n1 was killed, and ended with exit 3 when it was started again.*I cannot read my files/s)
 })
 
+test('a system of one node passes, although it has no connections to cut', { tags: ['slow'] }, async () => {
+  writeFileSync(
+    join(root, 'single.yaml'),
+    `nodes: 1
+ports: { http: both }
+start: "'${process.execPath}' '${store}' {listen.http}"
+operations:
+  read: { request: 'GET /{key}' }
+  write: { request: 'PUT /{key}', body: '{value}' }
+`,
+  )
+  const { stdout } = await launch(['check-system', './single.yaml'], { cwd: root })
+  expect(stdout).not.toContain('✘')
+  expect(stdout).toContain('npx faultline run --system ./single.yaml')
+})
+
 test('a node of a running cluster that completes no operation is named', async () => {
   vi.stubEnv('XDG_STATE_HOME', root)
   const other = createServer((_request, response) => response.writeHead(400).end('another protocol'))
@@ -49,8 +65,9 @@ operations:
 `,
     )
     const { stdout } = await launch(['check-system', './cluster.yaml', '--yes'], { cwd: root })
-    expect(stdout).toContain('no operation worked at b: status 400: another protocol. Is its address right?')
-    expect(stdout).not.toContain('worked at a')
+    expect(stdout).toContain('no operation succeeded at b (status 400: another protocol)')
+    expect(stdout).not.toContain('Check its address')
+    expect(stdout).not.toContain('succeeded at a')
   } finally {
     child.kill()
     other.close()

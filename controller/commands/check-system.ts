@@ -21,7 +21,14 @@ import {
 } from '../../cluster/system.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { scratchRequests } from '../../cluster/workload-spec.ts'
-import { type Baseline, baselineNotes, isSilent, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
+import {
+  type Baseline,
+  baselineNotes,
+  isSilent,
+  measureBaseline,
+  probesOf,
+  unservedNote,
+} from '../../nemesis/baseline.ts'
 import { nodeNames } from '../../nemesis/plan.ts'
 import { tryFault } from '../../nemesis/trial.ts'
 import { plural } from '../../results/report/figures.ts'
@@ -45,6 +52,9 @@ const restartMs = 30_000
 const healMs = 10_000
 /** Time in which a running cluster shows how it behaves without faults. */
 const calmMs = 1_000
+
+const noCutCommands = 'cannot partition the nodes: the definition has no `cut` and `heal` commands'
+const noKillCommands = 'cannot kill a node: the definition has no `kill` and `restart` commands'
 
 export function checkSystemCommand(): Command {
   const command = new Command('check-system')
@@ -114,7 +124,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       const areCut = await cutLinks(system, events, known)
       works = (await restart(system, events, nodes[0] ?? '')) && areCut
     } else if (await tryCommands(system, system.commands, { events, clock })) {
-      works = system.controls.links !== undefined && system.controls.crash !== undefined
+      works = (system.nodes.length === 1 || system.controls.links !== undefined) && system.controls.crash !== undefined
     } else {
       console.log('\nA run would prove nothing about these faults. Correct their commands, or leave them out.')
       return outcomes.harness.exitCode
@@ -173,18 +183,18 @@ function paceFor(events: readonly SystemEvent[]): Pick<PlanOptions, 'calmMs' | '
   return restartS <= 2 ? {} : { durationMs: Math.max(30, 6 * (3 + restartS)) * 1000, calmMs: restartS * 1000 }
 }
 
-/** Names each node of a running cluster that answers no request. Its address may be wrong. */
+/** Names each node of a running cluster at which no request succeeds. */
 async function askEach(system: System, requests: readonly Request[]): Promise<void> {
   for (const node of servingNodesOf(system)) {
     const connection = system.connect(node)
-    let error: string | undefined = 'no answer'
+    const errors: string[] = []
     for (const request of requests) {
       const reply = await new Promise<Reply>((resolve) => connection.call(request, cutMs, resolve))
-      error = reply.type === 'ok' ? undefined : reply.error
-      if (error === undefined) break
+      if (reply.type === 'ok') break
+      errors.push(reply.error)
     }
     connection.close()
-    if (error !== undefined) say(false, `no operation worked at ${node}: ${error}. Is its address right?`)
+    if (errors.length === requests.length) say(false, unservedNote(node, errors))
   }
 }
 
@@ -234,8 +244,8 @@ function trialsOf({ controls, links, nodes }: System): Trial[] {
   const { crash, links: cuts, pause } = controls
   const [node = ''] = nodes
   const atNode = { nodes: [node], links: [], forMs: 1_000 }
-  if (cuts === undefined || links.length === 0) say(false, 'there are no connections between nodes to cut')
-  if (crash === undefined) say(false, 'no node was killed, as the definition has no commands for that')
+  if (nodes.length > 1 && (cuts === undefined || links.length === 0)) say(false, noCutCommands)
+  if (crash === undefined) say(false, noKillCommands)
   const trials: (Trial | false | undefined)[] = [
     pause && {
       ...{ ...atNode, control: 'pause', commands: 'pause and resume' },
@@ -261,9 +271,8 @@ async function cutLinks(
   requests: readonly Request[],
 ): Promise<boolean> {
   const { links } = system.controls
-  if (links === undefined || system.nodes.length === 1) {
-    return say(false, 'there are no connections between nodes to cut')
-  }
+  if (system.nodes.length === 1) return true
+  if (links === undefined) return say(false, noCutCommands)
   const clients = servingNodesOf(system).flatMap((node) =>
     requests.map((request) => ({ connection: system.connect(node), request })),
   )
@@ -292,7 +301,7 @@ async function cutLinks(
 
 async function restart(system: System, events: readonly SystemEvent[], node: string): Promise<boolean> {
   const { crash } = system.controls
-  if (crash === undefined) return say(false, 'no node was killed, as the definition has no commands for that')
+  if (crash === undefined) return say(false, noKillCommands)
   const seen = events.length
   const startMs = performance.now()
   crash.kill(node)

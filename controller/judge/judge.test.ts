@@ -161,15 +161,15 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
   expect(judged.notes).toEqual([expect.stringContaining('1250 ms late')])
 })
 
-test('a node that never answered is named, as the definition may be wrong', () => {
+test('a node without a successful operation is named, and its address is doubted only if it never responded', () => {
   const history = [...events, ...refused(1)].map((event) => ({ ...event, node: event.error ? 'n3' : 'n1' }))
   const refusal = { ...history.at(-1)!, error: 'status 404' }
   const notes = (last: HistoryEvent) =>
     judge(plan, workloads.register, left({ history: [...history.slice(0, -1), last] }), calm).notes
-  expect(notes(refusal)).toEqual([
-    'no op at n3 succeeded; the last error was: status 404. Is the address of n3 right?',
-    lagNote,
-  ])
+  expect(notes(refusal)).toEqual(['no operation succeeded at n3 (status 404)', lagNote])
+  for (const error of ['time-out', 'connect ECONNREFUSED 127.0.0.1:1', 'getaddrinfo ENOTFOUND n3.test']) {
+    expect(notes({ ...refusal, error })[0]).toBe(`n3 never responded (${error}). Check its address in the definition`)
+  }
   expect(notes({ ...refusal, error: 'not_leader' })).toEqual([lagNote])
 })
 

@@ -3,7 +3,7 @@ import type { CheckOptions } from 'porcupine-ts'
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { failedExitsIn, joinNotes } from '../../cluster/crashes.ts'
 import type { AuditResult, NodeId, SystemEvent } from '../../cluster/system.ts'
-import { baselineNotes } from '../../nemesis/baseline.ts'
+import { baselineNotes, unservedNote } from '../../nemesis/baseline.ts'
 import { effectsText, sparedNotes } from '../../nemesis/node-faults.ts'
 import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { stopNotes } from '../../nemesis/restart-faults.ts'
@@ -169,19 +169,17 @@ function withoutFlapping({ readings = [], ...rest }: AuditResult): AuditResult {
 
 /** Names nodes that may be silent because of a mistake in the definition of the system. */
 function silentNotes({ events, history }: SessionResult): string[] {
-  const lastErrors = new Map<string, string | undefined>()
+  const errors = new Map<string, Set<string>>()
   const answered = new Set<string>()
   for (const { type, node, error } of history) {
     if (type === 'invoke' || node === undefined) continue
-    lastErrors.set(node, error)
+    if (error !== undefined) errors.set(node, (errors.get(node) ?? new Set<string>()).add(error))
     if (type === 'ok' || error === 'not_leader') answered.add(node)
   }
   const dead = new Set(events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])))
-  return [...lastErrors]
+  return [...errors]
     .filter(([node]) => !answered.has(node) && !dead.has(node))
-    .map(
-      ([node, error]) => `no op at ${node} succeeded; the last error was: ${error}. Is the address of ${node} right?`,
-    )
+    .map(([node, seen]) => unservedNote(node, [...seen]))
 }
 
 /** Our own nodes must keep running after their removal, so their exits are among the crashes. */
