@@ -23,7 +23,9 @@ function page(name: string): string {
 const fileNames = Object.fromEntries(Object.values(files).map((name) => [name, name]))
 
 test.each([
-  ['faults-and-workloads.md', { systems, workloads, faults, models, objects }],
+  ['systems.md', { systems }],
+  ['workloads.md', { workloads, models, objects }],
+  ['faults.md', { faults }],
   ['known-bugs.md', { bugs }],
   ['results.md', { outcomes, fileNames }],
 ])('docs/%s has a row for each entry of its registries', (name, registries) => {
@@ -34,8 +36,8 @@ test.each([
   expect(missing).toEqual([])
 })
 
-test('docs/faults-and-workloads.md names every target of each fault', () => {
-  const text = page('faults-and-workloads.md')
+test('docs/faults.md names every target of each fault', () => {
+  const text = page('faults.md')
   const missing = Object.entries(faults).flatMap(([name, fault]) => {
     const row = new RegExp(`^\\| \`${name}\` .*$`, 'm').exec(text)?.[0] ?? ''
     const picks = Object.keys(fault.picks)
