@@ -67,6 +67,12 @@ test('a correct store is valid, and each key is read in the end at every node fr
   )
 })
 
+test('the values of all puts are unique and positive, because a system may return them as strings of digits', () => {
+  const { final, main } = run(() => true)
+  const values = [...main, ...final].flatMap(({ f, value }) => (f === 'put' ? [Number(value)] : []))
+  expect([new Set(values).size, Math.min(...values) > 0]).toEqual([values.length, true])
+})
+
 test('watchers start from past and future positions, and mostly stay on their node', () => {
   const { main } = run(() => true)
   const watches = main.filter(({ f }) => f === 'watch')

@@ -10,7 +10,6 @@ import {
   type HistoryEvent,
   keyOptions,
   type Op,
-  type Random,
   type Step,
   weightOf,
 } from '../definition/api.ts'
@@ -34,7 +33,7 @@ export const watch = defineWorkload({
     opsPerKey: { ...keyOptions.opsPerKey, default: 100 },
   },
   client: watchOneKey,
-  final: (_options, random, history, nodes) => finalOps(random, history, nodes),
+  final: (_options, _random, history, nodes) => finalOps(history, nodes),
   // Not `probe`, because an open watch does not show that a system has recovered.
   readsEveryNode: { f: 'watch', key: 'probe', value: 0 },
   guarantee:
@@ -94,10 +93,11 @@ const maxAttempts = 10
  * Puts one more value into each key, so that a missing last event shows as a hole. Then watches each key at every node,
  * from its oldest retained position. It changes in place, as a long run has many keys.
  */
-function finalOps(random: Random, history: readonly HistoryEvent[], nodes: number): Generator {
+function finalOps(history: readonly HistoryEvent[], nodes: number): Generator {
   const events = [...history]
   const keys = [...new Set(events.map(({ key = '' }) => key))]
   const attempts = new Map<string, number>()
+  let lastValue = events.reduce((most, { f, value }) => (f === 'put' ? Math.max(most, Number(value)) : most), 0)
   let open = 0
   const self: Generator = {
     next(context) {
@@ -106,8 +106,7 @@ function finalOps(random: Random, history: readonly HistoryEvent[], nodes: numbe
       if (key === undefined) return { type: 'pending', untilUs: context.timeUs + 50_000, next: self }
       open++
       attempts.set(key, (attempts.get(key) ?? 0) + 1)
-      // The values of the main phase are positive.
-      const request = { f: 'put', key, value: -1 - random.uint32() }
+      const request = { f: 'put', key, value: ++lastValue }
       return { type: 'op', op: { request, destination: { at: 'leader' } }, next: self }
     },
     update(event) {
