@@ -34,6 +34,8 @@ export interface CheckedLog {
   readonly removed: number
   /** The other acknowledged entries that no poll returned. */
   readonly unpolled: number
+  /** The nodes that lacked the end of a key when the final polls stopped, too early for an unseen tail. */
+  readonly lagging: readonly { readonly node: string; readonly key: string }[]
 }
 
 const defaultUnseenAfterMs = 5000
@@ -41,7 +43,9 @@ const defaultUnseenAfterMs = 5000
 /** The times of the operations are in microseconds. */
 export function checkLog(operations: readonly LogOperation[], rules: LogRules = {}): CheckedLog {
   const logs = logsOf(operations, rules.isUnfinished).filter(({ key }) => key === (rules.key ?? key))
-  const found = logs.flatMap((log) => damageIn(log, rules).map((damage) => ({ ...damage, key: log.key })))
+  const results = logs.map((log) => ({ key: log.key, ...checkKey(log, rules) }))
+  const found = results.flatMap(({ key, damage }) => damage.map((each) => ({ ...each, key })))
+  const lagging = results.flatMap(({ key, lagging }) => lagging.map((node) => ({ node, key })))
   // The example of a kind is the one that showed first.
   const endOf = ({ example }: Damage) => Math.max(...proofOf(example).map((each) => each.return))
   found.sort((a, b) => endOf(a) - endOf(b) || 0)
@@ -59,18 +63,16 @@ export function checkLog(operations: readonly LogOperation[], rules: LogRules = 
       if (isInFinalPoll) counts.finals++
     }
   }
-  return { anomalies, ...counts }
+  return { anomalies, lagging, ...counts }
 }
 
-function damageIn(log: Log, rules: LogRules): readonly Damage[] {
+function checkKey(log: Log, rules: LogRules): { damage: readonly Damage[]; lagging: readonly string[] } {
   const { damage, unwritten } = origins(log, rules)
   const written = unwritten.size === 0 ? log : { ...log, entries: log.entries.filter((each) => !unwritten.has(each)) }
-  return [
-    ...damage,
-    ...divergence(log),
-    ...order(log),
-    ...completeness(written),
-    ...(rules.realTimeOrder ? realTimeOrder(log) : []),
-    ...tail(written, (rules.unseenAfterMs ?? defaultUnseenAfterMs) * 1000),
-  ]
+  const { damage: unseen, lagging } = tail(written, (rules.unseenAfterMs ?? defaultUnseenAfterMs) * 1000)
+  const late = rules.realTimeOrder ? realTimeOrder(log) : []
+  return {
+    damage: [...damage, ...divergence(log), ...order(log), ...completeness(written), ...late, ...unseen],
+    lagging,
+  }
 }

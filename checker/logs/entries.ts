@@ -30,6 +30,8 @@ export interface Log {
   readonly writes: readonly LogOperation[]
   /** In the order of their calls. */
   readonly reads: readonly Read[]
+  /** The final polls that failed or timed out. */
+  readonly failures: readonly LogOperation[]
 }
 
 export function logsOf(operations: readonly LogOperation[], isUnfinished = false): readonly Log[] {
@@ -48,9 +50,10 @@ export function logsOf(operations: readonly LogOperation[], isUnfinished = false
       of(key).reads.push({ key, from, removedBefore, pairs, poll: op, isFinal: op.call > lastWrite })
     }
   }
+  const failures = failuresByKey(operations.filter(({ call }) => call > lastWrite))
   return Array.from(byKey, ([key, { writes, reads }]) => {
     reads.sort((a, b) => a.poll.call - b.poll.call)
-    return { key, entries: entriesOf(writes, reads), writes, reads }
+    return { key, entries: entriesOf(writes, reads), writes, reads, failures: failures.get(key) ?? [] }
   })
 }
 
@@ -76,6 +79,19 @@ function lastWriteTime(operations: readonly LogOperation[]): number {
     if (op.input.kind === 'write') last = Math.max(last, typeof op.output === 'number' ? op.return : op.call)
   }
   return last
+}
+
+function failuresByKey(operations: readonly LogOperation[]): ReadonlyMap<string, readonly LogOperation[]> {
+  const byKey = new Map<string, LogOperation[]>()
+  for (const op of operations) {
+    if (op.input.kind !== 'poll' || Array.isArray(op.output)) continue
+    for (const [key] of op.input.from) {
+      const ofKey = byKey.get(key) ?? []
+      ofKey.push(op)
+      byKey.set(key, ofKey)
+    }
+  }
+  return byKey
 }
 
 function entriesOf(writes: readonly LogOperation[], reads: readonly Read[]): readonly Entry[] {

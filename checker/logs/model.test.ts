@@ -68,6 +68,26 @@ test('the options add the order of real time, allow duplicates and set the deadl
   expect(judged(short, { unseenAfterMs: 1000 }).kind).toBe('unseen tail')
 })
 
+test('a time in which polls fail is no wait for a tail, and a node that lacks the tail is never valid', () => {
+  const judgedWith = (...steps: Step[]) => judged(historyOf([...sends, all, poll(0, [a, b], 'n2'), ...steps]))
+  const short = waiting(3, 'n2').slice(3)
+  for (const outcome of ['fail', 'info']) {
+    expect(judgedWith(...short, poll(3, outcome, 'n2'), ...short)).toMatchObject({
+      verdict: 'unknown',
+      text: expect.stringContaining('n2 had not returned the last entry of key k'),
+    })
+    expect(judgedWith(...short, poll(3, outcome, 'n1'), ...short).kind).toBe('unseen tail')
+    expect(judgedWith(...waiting(3, 'n2').slice(2), poll(3, outcome, 'n2'), ...short).kind).toBe('unseen tail')
+  }
+  expect(judgedWith(...short, poll(3, [c], 'n2')).verdict).toBe('valid')
+})
+
+test('two slow empty polls with only failures between them are no wait', () => {
+  const history = historyOf([...sends, poll(0, [a, b]), poll(3, []), poll(3, 'fail'), poll(3, [])])
+  const events = history.events.map((event) => ({ ...event, timeUs: 20 * event.timeUs }))
+  expect(judged({ ...history, events }).verdict).toBe('unknown')
+})
+
 test('a history that polled nothing is not valid', () => {
   for (const steps of [sends, [poll(0, [])], [...sends, poll(0, { removedBefore: 6 })]]) {
     expect(judged(historyOf(steps))).toMatchObject({ verdict: 'unknown', text: expect.stringContaining('no poll') })

@@ -57,18 +57,27 @@ function summaryOf({ entries, keys, polled, removed, finals }: CheckedLog): stri
   return `${all}, and the final polls ${number(finals)}${rest}`
 }
 
-function decisionOf({ anomalies, polled, unpolled }: CheckedLog, operations: readonly LogOperation[]): Decision {
+function decisionOf(result: CheckedLog, operations: readonly LogOperation[]): Decision {
   const base = { order: [], isReplayed: true, explored: 0 }
-  const [first] = anomalies
+  const [first] = result.anomalies
   if (first !== undefined) {
     return { ...base, verdict: 'illegal', unconfirmedCore: proofOf(first.example).map((op) => operations.indexOf(op)) }
   }
-  if (polled === 0) return { ...base, verdict: 'unknown', reason: nothingPolled }
-  if (unpolled === 0) return { ...base, verdict: 'valid' }
-  const reason =
-    `no rule is broken, but ${entriesText(unpolled)} ${unpolled === 1 ? 'was' : 'were'} acknowledged and never polled. ` +
-    'The final polls must read each key from its beginning, and wait for its last entry'
-  return { ...base, verdict: 'unknown', reason }
+  const reason = missingEvidence(result)
+  return reason === undefined ? { ...base, verdict: 'valid' } : { ...base, verdict: 'unknown', reason }
+}
+
+/** Why a history that breaks no rule is still not valid. */
+function missingEvidence({ polled, unpolled, lagging: [lagging] }: CheckedLog): string | undefined {
+  if (polled === 0) return nothingPolled
+  const advice = 'The final polls must read each key from its beginning, and wait for its last entry'
+  if (unpolled > 0) {
+    const were = unpolled === 1 ? 'was' : 'were'
+    return `no rule is broken, but ${entriesText(unpolled)} ${were} acknowledged and never polled. ${advice}`
+  }
+  if (lagging === undefined) return undefined
+  const ofKey = lagging.key === '' ? '' : ` of key ${lagging.key}`
+  return `no rule is broken, but ${lagging.node} had not returned the last entry${ofKey} when the polls stopped. ${advice}`
 }
 
 const damageNames: Readonly<Record<LogAnomalyKind, string>> = {

@@ -119,9 +119,10 @@ function unseenAt(known: readonly Known[], polls: readonly Polled[], finals: rea
   const waits = finals.filter(
     (poll, place) => awaited(poll).includes(first) && poll.call > first.since && !finals.slice(place).some(goesPast),
   )
-  // Half a second counts if it lies in one of these polls or at most 2.5 s after one, and before the last end.
+  // Half a second counts if it lies in one of these polls or at most 2.5 s after one, and between the first and the last end.
   const halves = waits.flatMap(({ call, end }) =>
     Array.from({ length: 2 * (end - call) + 5 }, (_, step) => call + step / 2),
   )
-  return new Set(halves.filter((time) => waits.some(({ end }) => time < end))).size >= 10 ? rest.length : 0
+  const isInside = (time: number) => time >= (waits[0]?.end ?? 0) && waits.some(({ end }) => time < end)
+  return new Set(halves.filter(isInside)).size >= 10 ? rest.length : 0
 }

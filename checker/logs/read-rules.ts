@@ -2,7 +2,7 @@
 import { groupBy } from '../group-by.ts'
 import { placeOf } from '../place-of.ts'
 import { type Entry, type Log, placeAt, type Read, witnessOf } from './entries.ts'
-import type { Pair } from './operations.ts'
+import type { LogOperation, Pair } from './operations.ts'
 import { type Damage, damageTo, type Violation } from './violation.ts'
 
 /** The positions in a read increase, and none lies before the one that it asked for. */
@@ -87,40 +87,70 @@ function removedTooEarly({ entries, reads }: Log): ReadonlyMap<Entry, Read> {
   return found
 }
 
-/** The final reads of each node reach the last known entry, or give up before the deadline. */
-export function tail(log: Log, deadline: number): readonly Damage[] {
-  const finals = log.reads.filter(({ isFinal }) => isFinal)
-  const afterPolled = (log.entries.findLast(({ poll }) => poll !== undefined)?.position ?? -Infinity) + 1
-  // A client whose start is not known may have asked for anything up to the first entry that was never polled.
-  const waitsAt = (read: Read) => Math.max(read.from ?? afterPolled, read.removedBefore ?? -Infinity)
-  const lastPosition = log.entries.at(-1)?.position ?? -Infinity
-  const found = [...groupBy(finals, ({ poll }) => poll.input.node).values()].flatMap((reads): readonly Damage[] => {
-    const read = reads.findLast((each) => each.pairs.length === 0 && waitsAt(each) <= lastPosition)
-    const place = read === undefined ? -1 : placeAt(log, waitsAt(read))
-    const entry = log.entries[place]
-    if (read === undefined || entry === undefined) return []
-    const { position } = entry
-    const goesPast = (each: Read) => (each.removedBefore ?? position) > position || reaches(each, position)
-    const waits = reads
-      .slice(reads.findLastIndex(goesPast) + 1)
-      .filter(
-        (each) => each.pairs.length === 0 && waitsAt(each) <= position && each.poll.call > witnessOf(entry).return,
-      )
-    const [since] = waits
-    if (since === undefined || timeSpent(waits, deadline / 2) < deadline) return []
-    return [{ count: log.entries.length - place, example: { kind: 'unseen tail', entry, read, since } }]
-  })
-  return found.toSorted((a, b) => b.count - a.count).slice(0, 1)
+export interface Tail {
+  readonly damage: readonly Damage[]
+  /** The nodes whose final reads ended before the last known entry, but did not wait long enough to prove anything. */
+  readonly lagging: readonly string[]
 }
 
-/** A long pause between two reads counts only in part, because the system may have been down or healing. */
-function timeSpent(reads: readonly Read[], longestPause: number): number {
+/**
+ * The final reads of each node reach the last known entry. If the history names no nodes, it is enough that one client
+ * reaches it, as in Jepsen.
+ */
+export function tail(log: Log, deadline: number): Tail {
+  const readerOf = ({ input, process }: LogOperation) => input.node ?? process
+  const failures = groupBy(log.failures, readerOf)
+  const finals = log.reads.filter(({ isFinal }) => isFinal)
+  const after = (entry: Entry | undefined) => (entry?.position ?? -Infinity) + 1
+  const afterPolled = after(log.entries.findLast(({ poll }) => poll !== undefined))
+  const afterFinals = after(log.entries.findLast(({ isInFinalPoll }) => isInFinalPoll))
+  const found: Damage[] = []
+  const lagging: string[] = []
+  for (const [reader, reads] of groupBy(finals, ({ poll }) => readerOf(poll))) {
+    const isNode = typeof reader === 'string'
+    // A client whose start is not known may have asked for anything up to the first entry that was never polled.
+    const waitsAt = ({ from, removedBefore = -Infinity }: Read) =>
+      Math.max(from ?? afterPolled, removedBefore, isNode ? -Infinity : afterFinals)
+    const { place, waits } = lastWait(log, reads, waitsAt)
+    const entry = log.entries[place]
+    const [since, read] = [waits[0], waits.at(-1)]
+    if (entry && since && read && timeSpent(waits, failures.get(reader) ?? [], deadline / 2) >= deadline) {
+      found.push({ count: log.entries.length - place, example: { kind: 'unseen tail', entry, read, since } })
+    } else if (isNode && waits.length > 0) lagging.push(reader)
+  }
+  return { damage: found.toSorted((a, b) => b.count - a.count).slice(0, 1), lagging }
+}
+
+/** The place of the entry that these reads last waited for, and the empty reads since it was known and last returned. */
+function lastWait(log: Log, reads: readonly Read[], waitsAt: (read: Read) => number) {
+  const isWaiting = (read: Read, position = -Infinity) => read.pairs.length === 0 && waitsAt(read) <= position
+  const last = reads.findLast((read) => isWaiting(read, log.entries.at(-1)?.position))
+  const place = last === undefined ? -1 : placeAt(log, waitsAt(last))
+  const entry = log.entries[place]
+  if (entry === undefined) return { place, waits: [] }
+  const { position } = entry
+  const goesPast = (read: Read) => (read.removedBefore ?? position) > position || reaches(read, position)
+  const waits = reads
+    .slice(reads.findLastIndex(goesPast) + 1)
+    .filter((read) => isWaiting(read, position) && read.poll.call > witnessOf(entry).return)
+  return { place, waits }
+}
+
+/**
+ * Adds up the times from each response to the next. The node may have been down or healing in between, so a long pause
+ * counts only in part, and a time in which a poll failed does not count.
+ */
+function timeSpent(reads: readonly Read[], failures: readonly LogOperation[], longestPause: number): number {
+  const calls = failures.map(({ call }) => call).sort((a, b) => a - b)
+  const failedBefore = (poll: LogOperation) => placeOf(calls, (call) => call < poll.call)
   let spent = 0
-  let until = reads[0]?.poll.call ?? 0
+  let previous: LogOperation | undefined
   for (const { poll } of reads) {
-    if (poll.return <= until) continue
-    spent += poll.return - until - Math.max(0, poll.call - until - longestPause)
-    until = poll.return
+    if (previous && poll.return <= previous.return) continue
+    if (previous && failedBefore(previous) === failedBefore(poll)) {
+      spent += poll.return - previous.return - Math.max(0, poll.call - previous.return - longestPause)
+    }
+    previous = poll
   }
   return spent
 }

@@ -64,6 +64,8 @@ test.each<[string, string, Row[]]>([
   ['lost write', 'the final polls lack the first message', [...sends, ...ending(`${b} ${c}`)]],
   ['aborted read', 'a failed send appears', [[2, 'send', '[[:send 7 1]]', '[[:send 7 1]]', 'fail'], ...ending(a)]],
   ['unseen tail', 'the final polls wait in vain', [...sends, ...ending(a), ...Array.from({ length: 7 }, () => poll(9, '{}'))]],
+  ['valid', 'one consumer is stuck after another has read everything', [...sends, rewind(1), poll(1, `{7 [${a}]}`), ...ending(), ...Array.from({ length: 7 }, () => poll(1, '{}'))]],
+  ['unseen tail', 'one consumer waits in vain while another fails', [...sends, rewind(1), ...ending(a), ...Array.from({ length: 4 }, () => [poll(9, '{}'), poll(1, 'nil', 'fail')]).flat()]],
   ['unknown', 'there are no final polls', [...sends, assign(1), poll(1, `{7 [${a}]}`)]],
 ])('a history of Kafka is judged as %s if %s', (expected, _, rows) => {
   const history = readHistory(edn(rows))
