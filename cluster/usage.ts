@@ -15,7 +15,7 @@ export class UsageError extends Error {
   readonly usage: Usage
 
   constructor(usage: Usage, options?: ErrorOptions) {
-    super(`given ${usage.given}; expected ${usage.expected}${usage.type ? `. Type: ${usage.type}` : ''}`, options)
+    super(`given ${usage.given}; expected ${usage.expected}${usage.type ? `. Try: ${usage.type}` : ''}`, options)
     this.name = 'UsageError'
     this.usage = usage
   }

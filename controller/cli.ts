@@ -5,6 +5,7 @@ import { type Usage, UsageError } from '../cluster/usage.ts'
 import { reasonOf } from '../results/store/disk.ts'
 import { outcomes } from '../results/store/outcome.ts'
 import { DamagedRunError, StoreError } from '../results/store/store.ts'
+import { helpLayout, loadCommand } from './commands/help.ts'
 import { commands } from './commands/index.ts'
 import { usageOf } from './commands/parse-error.ts'
 import { allowUserModules } from './plan/user-modules.ts'
@@ -26,27 +27,40 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 })
 
 const program = new Command('npx faultline')
+  .usage('<command> [options]')
   .description(
-    'Breaks a replicated key-value store on purpose, and checks from what its clients saw whether it stayed linearizable.',
+    'Injects faults into a distributed system, and checks the history of its clients for linearizability and other guarantees.',
   )
-  .version(version)
+  .version(version, undefined, 'print the version')
+  .helpOption('-h, --help', 'show this help')
+  .helpCommand(false)
+  .configureHelp(helpLayout)
   .configureOutput({ outputError: () => undefined }) // `explain` prints errors in our own format.
   .exitOverride()
   .addHelpText(
     'after',
-    '\nExit codes: 0 valid · 1 illegal, stuck, invariant, node-crash · 2 unknown, vacuous · 3 harness · 254 usage error · 255 crash of faultline',
+    `
+Exit codes:
+  0    valid
+  1    illegal, stuck, invariant, node-crash
+  2    unknown, vacuous
+  3    harness (the test could not run)
+  254  usage error
+  255  crash of faultline
+
+Run \`npx faultline <command> --help\` for the options of a command.`,
   )
 // `help NAME` is the same as `NAME --help`, and gives the error of `NAME` alone if the name is unknown.
 const [, , first, second = ''] = process.argv
 if (first === 'help' && /^\w/.test(second)) {
   process.argv.splice(2, 2, second, ...(Object.hasOwn(commands, second) ? ['--help'] : []))
-}
+} else if (first === 'help') process.argv[2] = '--help'
 const typed = process.argv[2] ?? ''
 const all = typed === '--version' ? [] : Object.keys(commands)
 for (const name of Object.hasOwn(commands, typed) ? [typed] : all) {
-  const command = await commands[name]?.()
+  const command = await loadCommand(name)
   if (command === undefined) continue
-  const added = command().copyInheritedSettings(program)
+  const added = command.copyInheritedSettings(program)
   // `check` prints the help of porcupine-ts.
   program.addCommand(name === 'check' ? added.helpOption(false) : added)
 }
@@ -87,5 +101,5 @@ function explain(error: unknown): number {
 
 function printUsage({ given, expected, type }: Usage): void {
   console.error(`${pc.red('given:   ')} ${given}\n${pc.red('expected:')} ${expected}`)
-  if (type !== undefined) console.error(`${pc.red('type:    ')} ${type}`)
+  if (type !== undefined) console.error(`${pc.red('try:     ')} ${type}`)
 }

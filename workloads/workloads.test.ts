@@ -168,7 +168,7 @@ describe('options', () => {
     ['regster', {}, /given workload 'regster'; expected one of register, append/],
     ['toString', {}, /given workload 'toString'/],
     ['register', { key: 3 }, /given option 'key' of workload 'register'; expected one of rate, keys/],
-    ['register', { keys: 'many' }, /given keys=many .*expected a whole number from 1 to 1000\. Type: --with keys=4/],
+    ['register', { keys: 'many' }, /given keys=many .*expected a whole number from 1 to 1000\. Try: --with keys=4/],
     ['register', { keys: 1.5 }, /a whole number from 1/],
     ['register', { keys: '' }, /a whole number from 1/],
     ['register', { rate: -1 }, /expected a number from 0 to/],

@@ -29,16 +29,18 @@ interface AuditOptions {
 
 export function auditCommand(print: (text: string) => void = console.log): Command {
   return new Command('audit')
-    .description("check Raft's invariants in the traces or logs of any system's nodes, and say what their lines show")
+    .description(
+      "Check Raft's invariants in the traces or logs of any Raft implementation, and diagnose common mistakes.",
+    )
     .argument(
       '<file...>',
-      'one file per node: a trace (docs/audit.md), or a log of etcd or hashicorp/raft; or a run: its directory, its name, or latest',
+      'one trace (docs/audit.md) or log of etcd or hashicorp/raft per node; or a run, by name, by directory or as latest',
     )
-    .option('--root <dir>', 'where the directories of runs are', defaultRoot)
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .addOption(
       new Option(
         '--log-event <name=pattern>',
-        "lines of your own program's log that name an event, as a regular expression; repeatable, see docs/audit.md",
+        'regular expression that finds an event in your own log format; repeatable, see docs/audit.md',
       )
         .argParser(logEventOption)
         .default([], 'none'),

@@ -42,21 +42,21 @@ export function campaignCommand(): Command {
   const all = defaults.faults.join('+')
   const command = new Command('campaign')
     .description(
-      'with --for, run new seeds with varied settings until the time is over; otherwise all combinations of workloads, fault sets and seeds; exits with the worst code',
+      'Test a system many times, and group the failures into findings. With --for, it runs new seeds with random settings until the time is up. Otherwise it runs every combination of workloads, fault sets and seeds. The exit code is that of the worst outcome.',
     )
     .addOption(workloadsOption())
     .option(
       '--faults <sets>',
-      `comma-separated sets, each of names joined by +, or none (default: those of the system, or else ${defaults.faults.join(',')},${all}; with --for also power cuts, crash points, and slow links and disks)`,
+      `comma-separated fault sets such as kill+pause, or none (default: set by the system, or ${defaults.faults.join(',')},${all}; with --for, also power cuts, crash points, and slow links and disks)`,
       faultSets,
     )
     .option(
       '--seeds <n>',
-      `how many seeds for each combination (default: ${defaultSeeds}; with --for, no limit)`,
+      `number of seeds per combination (default: ${defaultSeeds}; with --for, no limit)`,
       whole(1, 10_000),
     )
-    .option('--bug <name>', 'a known bug that the nodes have (default: none)')
-    .option('--resume <dir>', 'continue this campaign with its stored settings (default: a new campaign)')
+    .option('--bug <name>', 'enable a known bug (default: none)')
+    .option('--resume <dir>', 'resume a campaign with its stored settings (default: a new campaign)')
   return addCampaign(addChanges(command, 'with --for, in a quarter of the runs')).action(
     async (options: CampaignCommandOptions) => {
       const isNew = isOpenEnded(options) && command.getOptionValueSource('firstSeed') === 'default'

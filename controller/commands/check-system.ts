@@ -58,15 +58,14 @@ const noKillCommands = 'cannot kill a node: the definition has no `kill` and `re
 
 export function checkSystemCommand(): Command {
   const command = new Command('check-system')
-    .description('start a system, try each operation, cut its connections, restart a node, and report what works')
-    .argument('<system>', 'the file of a definition, or the name of a system')
-    .option('--nodes <n>', 'number of nodes (default: that of the system)', whole(0))
-    .addOption(setOption())
-    .option('--op-timeout <ms>', 'time limit of each request (default: 1000, or that of the system)', above0())
-    .option(
-      '--workload <name>',
-      'the workload whose operations are tried: a name or a file (default: that of the system)',
+    .description(
+      'Verify a system definition. Starts the system, tries each operation, partitions the nodes, restarts one, and reports what works.',
     )
+    .argument('<system>', 'definition file, or the name of a built-in system')
+    .option('--nodes <n>', 'number of nodes (default: set by the system)', whole(0))
+    .addOption(setOption())
+    .option('--op-timeout <ms>', 'timeout of each operation (default: 1000, unless set by the system)', above0())
+    .option('--workload <name>', 'name or file of the workload whose operations are tried (default: set by the system)')
   return addYes(command).action(async (name: string, options: SetupOptions & { readonly yes: boolean }) => {
     process.exitCode = await checkSystem(name, options)
   })

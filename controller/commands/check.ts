@@ -13,14 +13,14 @@ import { asWorkloadUsage } from '../plan/parts.ts'
 
 const helpOfRuns = `
 Runs of faultline
-  FILE can also be the name of a run, or ${latest}. A run is checked for the guarantee of its workload, with the options of
-  its plan, unless --model is given.
-  --root DIR          where the directories of runs are (default: ${defaultRoot})
+  FILE can also be the name of a run, or ${latest}. Without --model, a run is checked against the guarantee of its
+  workload, with the options in its plan.
+  --root DIR          directory of stored runs (default: ${defaultRoot})
 `
 
 export function checkCommand(): Command {
   return new Command('check')
-    .description('decide whether recorded histories, ours or those of other tools, are linearizable')
+    .description('Check whether histories from faultline or other tools are linearizable.')
     .argument('[files...]')
     .allowUnknownOption()
     .action(async () => {

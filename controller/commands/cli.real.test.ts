@@ -16,6 +16,7 @@ import { olderNode } from '../../scripts/older-node.ts'
 import { workloads } from '../../workloads/index.ts'
 import { eventually, launch, processesOf, sharedProcess } from '../fixtures/launch.ts'
 import { defaults } from '../plan/draw-plan.ts'
+import { tasks } from './index.ts'
 
 /** Tests of the command line. No command here starts a node. */
 const cwd = mkdtempSync(join(tmpdir(), 'faultline-cli-'))
@@ -40,7 +41,21 @@ describe('--help', () => {
     for (const command of ['run', 'simulate', 'replay', 'campaign', 'check', 'report', 'list', 'node']) {
       expect(out).toMatch(new RegExp(`^  ${command}\\b`, 'm'))
     }
-    expect(out).toContain('0 valid · 1 illegal, stuck, invariant, node-crash · 2 unknown, vacuous · 3 harness')
+    expect(out).toMatch(/0 +valid\s+1 +illegal, stuck, invariant, node-crash\s+2 +unknown, vacuous\s+3 +harness/)
+  })
+
+  test.each([['--help'], ['help']])('%s lists each command under its task, on one line', async (flag) => {
+    const { code, out } = await typed([flag])
+    expect(code).toBe(0)
+    for (const [task, entries] of Object.entries(tasks)) {
+      const lines = Object.entries(entries).map(([name, { summary }]) => ` ${name} ${summary}\n`)
+      expect(out.replace(/ +/g, ' ')).toContain(`\n${task}:\n${lines.join('')}\n`)
+    }
+  })
+
+  test('of a command with many options groups them by topic', async () => {
+    const { out } = await typed(['run', '--help'])
+    expect(out).toMatch(/^System:\n {2}--system .*^Workload:\n {2}--workload .*^Faults:\n {2}--faults /ms)
   })
 
   test.each(['run', 'simulate', 'replay', 'campaign', 'report', 'zoo', 'node'])(
@@ -115,7 +130,7 @@ test('list shows every name of every registry, and every option', async () => {
   }
 })
 
-describe('a usage error exits with 254 and says what was given, what was expected and what to type', () => {
+describe('a usage error exits with 254 and says what was given, what was expected and what to try', () => {
   test.each([
     ['rnu', "unknown command 'rnu'", 'faultline run'],
     ['help chek', "unknown command 'chek'", 'faultline check'],
@@ -179,7 +194,7 @@ describe('a usage error exits with 254 and says what was given, what was expecte
     expect(first).toMatch(/^given: {4}/)
     expect(first).toContain(given)
     expect(second).toMatch(/^expected: \S/)
-    expect(third).toMatch(/^type: {5}/)
+    expect(third).toMatch(/^try: {6}/)
     expect(third).toContain(type.replace(/^faultline /, 'npx $&'))
   })
 })
@@ -411,10 +426,9 @@ describe('on a Node.js version that cannot run TypeScript', () => {
 
 /** Returns the options of a help text, each as one line. */
 function optionsIn(help: string): string[] {
-  const [, text = ''] = help.split('Options:\n')
-  return text
+  return help
     .replace(/\n {8,}/g, ' ')
     .split('\n')
+    .filter((line) => line.startsWith('  -'))
     .map((line) => line.trim())
-    .filter((line) => line.startsWith('-'))
 }

@@ -12,7 +12,8 @@ import { outcomes } from '../../results/store/outcome.ts'
 import { files } from '../../results/store/run.ts'
 import { workloads } from '../../workloads/index.ts'
 import { check } from './check.ts'
-import { commands } from './index.ts'
+import { examplesOf, optionsByTopic } from './help.ts'
+import { commands, tasks } from './index.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 
@@ -66,6 +67,12 @@ test.each([
   expect(page(shownIn)).toContain(code.join('\n').trim())
 })
 
+test.each(Object.entries(commands))('the examples in the help of %s use only its options', async (_name, entry) => {
+  for (const example of entry.examples ?? []) {
+    expect((await entry.load()).parseOptions(example.split(' ')).unknown, example).toEqual([])
+  }
+})
+
 test('each definition in docs/running-cluster.md is valid', () => {
   const blocks = [...page('running-cluster.md').matchAll(/```yaml\n(nodes:.*?)```/gs)].map(([, text = '']) => text)
   expect(blocks).toHaveLength(4)
@@ -101,16 +108,25 @@ test('every file and folder that ARCHITECTURE.md names exists', () => {
 /** An option that an earlier command describes in the same words is only named. */
 async function commandReference(): Promise<string> {
   const sections = [
-    '# Commands\n\nEach command has the same text as its `--help`. The [exit code](results.md#outcomes) is that of the outcome.',
+    '# Commands\n\nThis page has the same text as `npx faultline <command> --help`. The [exit code](results.md#outcomes) is that of the outcome.',
+    [
+      '| task | command | purpose |',
+      '|---|---|---|',
+      ...Object.entries(tasks).flatMap(([task, entries]) =>
+        Object.entries(entries).map(
+          ([name, { summary }], at) => `| ${at === 0 ? task : ''} | [\`${name}\`](#${name}) | ${summary} |`,
+        ),
+      ),
+    ].join('\n'),
   ]
   const describedBy = new Map<string, string>()
-  for (const [name, load] of Object.entries(commands)) {
-    const command = (await load())()
+  for (const [name, { load }] of Object.entries(commands)) {
+    const command = await load()
     const help = command.createHelp()
     const usage = help.commandUsage(command)
     const rows: string[] = []
     const known = new Map<string, string[]>()
-    for (const option of command.options) {
+    for (const option of [...optionsByTopic(command.options).values()].flat()) {
       const row = `| \`${option.flags}\` | ${help.optionDescription(option)} |`
       const earlier = describedBy.get(row)
       if (earlier === undefined) rows.push(row)
@@ -119,7 +135,8 @@ async function commandReference(): Promise<string> {
     }
     for (const [earlier, flags] of known) rows.push(`| ${flags.join(', ')} | as for [\`${earlier}\`](#${earlier}) |`)
     sections.push(
-      `## ${name}\n\n\`npx faultline ${usage}\`: ${help.commandDescription(command)}.`,
+      `## ${name}\n\n\`npx faultline ${usage}\`\n\n${help.commandDescription(command)}`,
+      ...(examplesOf(name).length > 0 ? [['```sh', ...examplesOf(name), '```'].join('\n')] : []),
       ...argumentsOf(command),
       ...(rows.length > 0 ? [['| option | meaning |', '|---|---|', ...rows].join('\n')] : []),
       ...(name === 'check' ? [`\`\`\`text\n${await helpOfCheck()}\`\`\``] : []),

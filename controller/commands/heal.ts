@@ -5,7 +5,9 @@ import { outcomes } from '../../results/store/outcome.ts'
 
 export function healCommand(): Command {
   return new Command('heal')
-    .description('end the faults that a run has left on a cluster that it had not started; the next run does the same')
+    .description(
+      'Undo the faults that an aborted run left on a running cluster. The next run also does this before it starts.',
+    )
     .action(async () => {
       let isAny = false
       const left = await endLeftFaults((text) => {

@@ -1,25 +1,117 @@
-/** All commands in the order of the help. Each is loaded only when it is needed, to start faster. */
+/** All commands, grouped by task in the order of the help. Each is loaded only when it is needed, to start faster. */
 import type { Command } from 'commander'
 
-export const commands: Readonly<Record<string, () => Promise<() => Command>>> = {
-  run: async () => (await import('./run.ts')).runCommand,
-  simulate: async () => (await import('./simulate.ts')).simulateCommand,
-  replay: async () => (await import('./replay.ts')).replayCommand,
-  campaign: async () => (await import('./campaign.ts')).campaignCommand,
-  shrink: async () => (await import('./shrink.ts')).shrinkCommand,
-  issue: async () => (await import('./issue.ts')).issueCommand,
-  nightly: async () => (await import('./nightly.ts')).nightlyCommand,
-  worker: async () => (await import('./worker.ts')).workerCommand,
-  init: async () => (await import('./init.ts')).initCommand,
-  'check-system': async () => (await import('./check-system.ts')).checkSystemCommand,
-  heal: async () => (await import('./heal.ts')).healCommand,
-  check: async () => (await import('./check.ts')).checkCommand,
-  audit: async () => (await import('./audit.ts')).auditCommand,
-  report: async () => (await import('./report.ts')).reportCommand,
-  runs: async () => (await import('./runs.ts')).runsCommand,
-  prune: async () => (await import('./prune.ts')).pruneCommand,
-  serve: async () => (await import('./serve.ts')).serveCommand,
-  list: async () => (await import('./list.ts')).listCommand,
-  zoo: async () => (await import('./zoo.ts')).zooCommand,
-  node: async () => (await import('./node.ts')).nodeCommand,
+export interface Entry {
+  /** One short line for the list of commands. */
+  readonly summary: string
+  /** Arguments that follow the name of the command, shown at the end of its help. */
+  readonly examples?: readonly string[]
+  load(): Promise<Command>
 }
+
+export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
+  'Run tests': {
+    run: {
+      summary: 'test a system once, on real processes',
+      examples: ['--bug leader-local-read', '--system etcd --faults partition,kill --time 60'],
+      load: async () => (await import('./run.ts')).runCommand(),
+    },
+    simulate: {
+      summary: 'run many seeds in a deterministic simulation',
+      examples: ['--runs 1000', '--seed 7 --trace'],
+      load: async () => (await import('./simulate.ts')).simulateCommand(),
+    },
+    campaign: {
+      summary: 'test a system many times, and group the failures',
+      examples: ['--system etcd --for 1h', '--workloads register,append --faults kill,partition+pause'],
+      load: async () => (await import('./campaign.ts')).campaignCommand(),
+    },
+    nightly: {
+      summary: 'run a nightly campaign from cron or CI',
+      examples: ['--system etcd --for 6h'],
+      load: async () => (await import('./nightly.ts')).nightlyCommand(),
+    },
+    worker: {
+      summary: 'execute runs for a campaign on another machine',
+      load: async () => (await import('./worker.ts')).workerCommand(),
+    },
+  },
+  'Set up your system': {
+    init: {
+      summary: 'create a system definition from a template',
+      examples: ['my-store.yaml'],
+      load: async () => (await import('./init.ts')).initCommand(),
+    },
+    'check-system': {
+      summary: 'verify that a system definition works',
+      examples: ['./my-store.yaml'],
+      load: async () => (await import('./check-system.ts')).checkSystemCommand(),
+    },
+    list: {
+      summary: 'list systems, workloads, faults and their options',
+      load: async () => (await import('./list.ts')).listCommand(),
+    },
+    heal: {
+      summary: 'undo faults that a run left on a running cluster',
+      load: async () => (await import('./heal.ts')).healCommand(),
+    },
+  },
+  'Investigate a failure': {
+    replay: {
+      summary: 'repeat a stored run',
+      examples: ['latest --times 10', 'latest --simulate'],
+      load: async () => (await import('./replay.ts')).replayCommand(),
+    },
+    shrink: {
+      summary: 'reduce a failed run to a small reproducer',
+      load: async () => (await import('./shrink.ts')).shrinkCommand(),
+    },
+    issue: {
+      summary: 'print a bug report in Markdown',
+      load: async () => (await import('./issue.ts')).issueCommand(),
+    },
+  },
+  'Check recorded data': {
+    check: {
+      summary: 'check histories from faultline or other tools',
+      load: async () => (await import('./check.ts')).checkCommand(),
+    },
+    audit: {
+      summary: "check Raft's invariants in traces or logs",
+      examples: ['latest', 'n1.log n2.log n3.log'],
+      load: async () => (await import('./audit.ts')).auditCommand(),
+    },
+  },
+  'Manage results': {
+    runs: {
+      summary: 'list stored runs',
+      examples: ['--outcome illegal,stuck --since 7d'],
+      load: async () => (await import('./runs.ts')).runsCommand(),
+    },
+    serve: {
+      summary: 'browse runs and campaigns in a web browser',
+      load: async () => (await import('./serve.ts')).serveCommand(),
+    },
+    report: {
+      summary: 'regenerate the report of a run',
+      load: async () => (await import('./report.ts')).reportCommand(),
+    },
+    prune: {
+      summary: 'delete old runs to free disk space',
+      examples: ['--limit 2GB --dry-run'],
+      load: async () => (await import('./prune.ts')).pruneCommand(),
+    },
+  },
+  'Work with the built-in Raft store': {
+    node: {
+      summary: 'start a single node',
+      load: async () => (await import('./node.ts')).nodeCommand(),
+    },
+    zoo: {
+      summary: 'measure how often each known bug is found',
+      load: async () => (await import('./zoo.ts')).zooCommand(),
+    },
+  },
+}
+
+export const commands: Readonly<Record<string, Entry>> = Object.assign({}, ...Object.values(tasks))

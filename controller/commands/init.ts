@@ -8,8 +8,8 @@ import { quoted } from '../../results/summaries/markdown.ts'
 
 export function initCommand(): Command {
   return new Command('init')
-    .description('write a commented definition of a system to start from')
-    .argument('[file]', 'the file to write: .ts, .js, .yaml or .yml', 'my-store.ts')
+    .description('Create a commented system definition from a template.')
+    .argument('[file]', 'file to create: .ts, .js, .yaml or .yml', 'my-store.ts')
     .action((file: string) => {
       const template = templates[extname(file)]
       if (template === undefined || existsSync(file)) {

@@ -12,11 +12,8 @@ import { systemNamed } from '../plan/parts.ts'
 
 export function listCommand(): Command {
   return new Command('list')
-    .description('list systems, workloads, faults, bugs, models, objects and formats, with their options')
-    .argument(
-      '[system]',
-      'list only this system, with its options and own faults: its name or the file of its definition',
-    )
+    .description('List systems, workloads, faults, known bugs, models and history formats, with their options.')
+    .argument('[system]', 'name or definition file of one system, to list only its options, faults and workloads')
     .action((name: string | undefined) => console.log(name === undefined ? listText() : systemText(name)))
 }
 
@@ -24,21 +21,21 @@ function systemText(name: string): string {
   const lines: string[] = []
   const system = systemNamed(name)
   const listed = Object.fromEntries((system.listed ?? []).map((workload) => [workload.name, workload]))
-  section(lines, 'system (options by --set)', { [name]: system })
-  if (system.listed?.length) section(lines, 'its workloads (--workload NAME, options by --with)', listed)
+  section(lines, 'system (options with --set)', { [name]: system })
+  if (system.listed?.length) section(lines, 'its workloads (--workload NAME, options with --with)', listed)
   return lines.join('\n')
 }
 
 /** The printed text. */
 function listText(): string {
   const lines: string[] = []
-  section(lines, 'systems (--system NAME, options by --set)', systems)
-  section(lines, 'workloads (--workload NAME, options by --with)', workloads)
+  section(lines, 'systems (--system NAME, options with --set)', systems)
+  section(lines, 'workloads (--workload NAME, options with --with)', workloads)
   section(lines, 'faults (--faults NAME,NAME)', builtInFaults)
   section(lines, 'bugs (--bug NAME)', bugs)
   lines.push('models (--model NAME)', ...Object.keys(models).map((name) => `  ${name}`), '')
-  section(lines, 'objects (--model NAME, for histories of other objects than a key-value store)', objects)
-  lines.push('formats of histories (--format NAME)', ...Object.keys(formats).map((name) => `  ${name}`))
+  section(lines, 'objects (--model NAME, for histories that are not from a key-value store)', objects)
+  lines.push('history formats (--format NAME)', ...Object.keys(formats).map((name) => `  ${name}`))
   return lines.join('\n')
 }
 

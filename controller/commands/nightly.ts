@@ -30,15 +30,15 @@ interface NightlyOptions extends Omit<CampaignOptions, 'firstSeed' | 'faults'> {
 export function nightlyCommand(): Command {
   const command = new Command('nightly')
     .description(
-      'test for a night, for cron or a CI schedule: known findings first, then new seeds in simulation and on real processes; exits with the worst code',
+      'Run a nightly campaign from cron or CI. It retests known findings, then runs new seeds in simulation and on real processes. The exit code is that of the worst outcome.',
     )
     .addOption(
-      new Option('--for <duration>', 'begin no run after this time: 10m, 8h')
+      new Option('--for <duration>', 'stop starting runs after this time, such as 10m or 8h')
         .argParser(duration)
         .default(28_800_000, '8h'),
     )
-    .option('--name <name>', 'name of the new directory in campaigns/ (default: the current time)')
-    .option('--bug <name>', 'a known bug that the nodes have (default: none)')
+    .option('--name <name>', 'name of the campaign directory, in campaigns/ next to --root (default: the current time)')
+    .option('--bug <name>', 'enable a known bug (default: none)')
     .addOption(workloadsOption())
     .addOption(limitOption())
   return addSetup(addDatabase(addChanges(command, 'in some of the runs'))).action(async (options: NightlyOptions) => {

@@ -34,18 +34,18 @@ interface NodeCommandOptions {
 
 export function nodeCommand(): Command {
   return new Command('node')
-    .description('start one node by hand, until Ctrl-C')
+    .description('Start one node of the built-in store in the foreground, until Ctrl-C.')
     .option('--id <name>', 'name of this node', nodeName, 'n1')
     .addOption(
-      new Option('--program <name>', 'the program of the node').choices(Object.keys(programs)).default('raft-kv'),
+      new Option('--program <name>', 'implementation to run').choices(Object.keys(programs)).default('raft-kv'),
     )
     .addOption(
-      new Option('--client <host:port>', 'address for clients')
+      new Option('--client <host:port>', 'address to listen on for clients')
         .argParser(address)
         .default({ host: '127.0.0.1', port: 8001 }, '127.0.0.1:8001'),
     )
     .addOption(
-      new Option('--peer <host:port>', 'address for the other nodes')
+      new Option('--peer <host:port>', 'address to listen on for other nodes')
         .argParser(address)
         .default({ host: '127.0.0.1', port: 9001 }, '127.0.0.1:9001'),
     )
@@ -56,10 +56,10 @@ export function nodeCommand(): Command {
     )
     .option(
       '--join',
-      'join the running cluster of --peers as a new member, which POST /members adds (default: found it)',
+      'join the running cluster of --peers; add the node there with POST /members (default: bootstrap a new cluster)',
     )
-    .option('--data <dir>', `its data directory (default: ${join(defaultData, 'NAME')})`)
-    .option('--bug <name>', 'a known bug, with the settings that make it visible (default: none)')
+    .option('--data <dir>', `data directory (default: ${join(defaultData, 'NAME')})`)
+    .option('--bug <name>', 'enable a known bug, with the settings that expose it (default: none)')
     .addOption(setOption())
     .action((options: NodeCommandOptions) => startNode(options))
 }
@@ -148,7 +148,7 @@ function joins(data: string, isAsked: boolean): boolean | Error {
   if (!isAsked) return false
   if (readdirSync(data).some((name) => /^(wal-\d+|snapshot)$/.test(name))) {
     return new Error(
-      `--join needs an empty data directory, but ${data} has the data of a founder. Leave out --join to restart it`,
+      `--join needs an empty data directory, but ${data} belongs to a node that bootstrapped a cluster. Omit --join to restart that node`,
     )
   }
   writeFileSync(marker, '', { flush: true })

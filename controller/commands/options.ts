@@ -35,49 +35,49 @@ export interface SetupOptions {
  * and a swarm draws most of them.
  */
 export function addSetup(command: Command, { isSwarm = false } = {}): Command {
-  const usually = (text: string): string => `(default: ${isSwarm ? 'drawn; with --plain ' : ''}${text})`
+  const usually = (text: string): string => `(default: ${isSwarm ? 'random; with --plain, ' : ''}${text})`
   return command
-    .option('--system <name>', `system under test (default: ${defaults.system})`)
-    .option('--nodes <n>', `number of nodes ${usually('that of the system or the bug, 5 for raft-kv')}`, whole(0))
+    .option('--system <name>', `system under test: a built-in name or a definition file (default: ${defaults.system})`)
+    .option('--nodes <n>', `number of nodes ${usually('set by the system or bug; 5 for raft-kv')}`, whole(0))
     .option('--clients <n>', `number of concurrent clients ${usually(`${defaults.clients}`)}`, whole(1))
     .option(
       '--time <s>',
-      `length of the main phase in seconds ${usually(`${defaults.durationMs / 1000}, or that of the bug or system`)}`,
+      `duration of the workload, in seconds ${usually(`${defaults.durationMs / 1000}, unless set by the system or bug`)}`,
       above0(longestMs / 1000),
     )
     .option(
       '--fault-length <s>',
-      `length of every fault in seconds ${usually('1 to 4, or that of the system')}`,
+      `duration of each fault, in seconds ${usually('1 to 4, unless set by the system')}`,
       above0(longestMs / 1000),
     )
     .option(
       '--calm <s>',
-      `seconds without faults after each one, for systems that recover slowly ${usually('up to 1.5, and some faults overlap, or that of the system')}`,
+      `seconds between faults, for systems that recover slowly ${usually('up to 1.5 with some overlaps, unless set by the system')}`,
       above0(longestMs / 1000),
     )
     .addOption(setOption())
-    .addOption(assignments('--with', 'an option of the workload, repeatable; see `npx faultline list`'))
+    .addOption(assignments('--with', 'set a workload option; repeatable, see `npx faultline list`'))
     .option(
       '--op-timeout <ms>',
-      `an op without an answer after this time is indeterminate ${usually(`${defaults.opTimeoutMs}, or that of the system`)}`,
+      `timeout of each operation, after which it is indeterminate ${usually(`${defaults.opTimeoutMs}, unless set by the system`)}`,
       above0(longestMs),
     )
     .option(
       '--sessions <ttl>',
-      'for raft-kv: clients retry, in sessions that expire after this many log entries; 0 for no retries (default: 0, or that of the bug; drawn if many seeds draw their settings)',
+      'raft-kv only: retry operations in sessions that expire after this many log entries; 0 disables retries (default: 0, unless set by the bug; random in runs with random settings)',
       whole(0, 2 ** 32),
     )
     .option(
       '--availability <share>',
-      'the share of requests that must succeed, at all nodes: total, or a number from 0 to 1 (default: not checked)',
+      'share of requests that must succeed, at all nodes: 0 to 1, or total (default: not checked)',
       availability,
     )
     .option(
       '--recovery <ms>',
-      `a system that has not recovered after this time is stuck (default: ${defaults.recoveryMs}, or that of the system)`,
+      `time to recover after the last fault, before the outcome is stuck (default: ${defaults.recoveryMs}, unless set by the system)`,
       above0(longestMs),
     )
-    .option('--root <dir>', 'where the directories of runs are created', defaultRoot)
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
 }
 
 /** `usually` says when the command draws changes without the flag. */
@@ -85,20 +85,20 @@ export function addChanges(command: Command, usually: string): Command {
   return command
     .option(
       '--changes',
-      `unless --faults is given, also draw membership and move-leader, and in varied real runs restart and upgrade (default: ${usually})`,
+      `add the faults membership and move-leader, and in varied real runs restart and upgrade; ignored with --faults (default: ${usually})`,
     )
-    .option('--no-changes', 'draw none of these faults (default: see --changes)')
+    .option('--no-changes', 'do not add these faults (default: see --changes)')
 }
 
 export function workloadsOption(): Option {
   return new Option(
     '--workload, --workloads <names>',
-    'names or files of workloads, comma-separated (default: that of the system, or all that it supports; for our own systems register,append)',
+    'comma-separated workload names or files (default: set by the system, or all that it supports; register,append for raft-kv and its variants)',
   ).argParser(someNames)
 }
 
 export function setOption(): Option {
-  return assignments('--set', 'an option of the system, repeatable; see `npx faultline list`')
+  return assignments('--set', 'set a system option; repeatable, see `npx faultline list`')
 }
 
 function assignments(flag: string, text: string): Option {
@@ -106,7 +106,7 @@ function assignments(flag: string, text: string): Option {
 }
 
 export function addYes(command: Command): Command {
-  return command.option('--yes', 'do not ask before touching a cluster that already runs', false)
+  return command.option('--yes', 'do not ask for confirmation before testing a running cluster', false)
 }
 
 export interface CampaignOptions extends SetupOptions {
@@ -121,22 +121,23 @@ export function addCampaign(command: Command, setup?: { isSwarm: boolean }): Com
   command
     .option(
       '--first-seed <n>',
-      `the first seed; the others follow it${setup ? '' : '. With --for and without --seeds, the default is a new one'}`,
+      `first of the consecutive seeds${setup ? '' : '; a new one if --for is given without --seeds'}`,
       seedNumber,
       1,
     )
-    .option('--for <duration>', 'start no further run after this time: 90s, 10m, 2h (default: no limit)', duration)
     .option(
-      '--name <name>',
-      'name of the new directory in campaigns/, which is next to --root (default: the current time)',
+      '--for <duration>',
+      'stop starting runs after this time, such as 90s, 10m or 2h (default: no limit)',
+      duration,
     )
+    .option('--name <name>', 'name of the campaign directory, in campaigns/ next to --root (default: the current time)')
   return addSetup(addDatabase(command), setup)
 }
 
 export function addDatabase(command: Command): Command {
   return command.option(
     '--database <url>',
-    'a PostgreSQL database from which `faultline worker` on other machines takes runs (default: only this machine)',
+    'PostgreSQL database that distributes runs to `faultline worker` on other machines (default: run only on this machine)',
   )
 }
 
@@ -178,14 +179,14 @@ export const jobCount = whole(1, 1_024)
 export function nameList(text: string): string[] {
   if (text === 'none') return []
   const names = namesIn(text)
-  if (names.length === 0) throw new InvalidArgumentError('expected names joined by commas, or none.')
+  if (names.length === 0) throw new InvalidArgumentError('expected comma-separated names, or none.')
   return names
 }
 
 /** Like `nameList`, but at least one name is needed. */
 export function someNames(text: string): string[] {
   const names = namesIn(text)
-  if (names.length === 0 || names.includes('none')) throw new InvalidArgumentError('expected names joined by commas.')
+  if (names.length === 0 || names.includes('none')) throw new InvalidArgumentError('expected comma-separated names.')
   return names
 }
 

@@ -6,19 +6,27 @@ test.each([
     'commander.unknownCommand',
     "error: unknown command 'rnu'\n(Did you mean run?)",
     'rnu',
-    { given: "unknown command 'rnu'", expected: 'what npx faultline --help shows', type: 'npx faultline run' },
+    {
+      given: "unknown command 'rnu'",
+      expected: 'the usage that npx faultline --help shows',
+      type: 'npx faultline run',
+    },
   ],
   [
     'commander.unknownOption',
     "error: unknown option '--noodes'\n(Did you mean one of --nodes, --set?)",
     'run',
-    { given: "unknown option '--noodes'", expected: 'what npx faultline run --help shows', type: '--nodes' },
+    { given: "unknown option '--noodes'", expected: 'the usage that npx faultline run --help shows', type: '--nodes' },
   ],
   [
     'commander.unknownOption',
     "error: unknown option '-x'",
     '-x',
-    { given: "unknown option '-x'", expected: 'what npx faultline --help shows', type: 'npx faultline --help' },
+    {
+      given: "unknown option '-x'",
+      expected: 'the usage that npx faultline --help shows',
+      type: 'npx faultline --help',
+    },
   ],
   [
     'commander.invalidArgument',

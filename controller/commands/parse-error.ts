@@ -21,7 +21,7 @@ export function usageOf(
   const [, nearest] = /Did you mean (?:one of )?([^,?]+)/.exec(second) ?? []
   return {
     given: first,
-    expected: `what ${help} shows`,
+    expected: `the usage that ${help} shows`,
     type: nearest === undefined ? help : isCommand ? nearest : `npx faultline ${nearest}`,
   }
 }

@@ -15,10 +15,12 @@ const defaultLimit = 10e9
 
 export function pruneCommand(): Command {
   return new Command('prune')
-    .description('remove old runs until the others fit; the newest and the best example of each finding stay')
+    .description(
+      'Delete stored runs until the rest fit into --limit, starting with the oldest valid runs. The newest run and the best reproducer of each finding are kept.',
+    )
     .addOption(limitOption())
-    .option('--dry-run', 'only say what would be removed', false)
-    .option('--root <dir>', 'where the directories of runs are', defaultRoot)
+    .option('--dry-run', 'show what would be removed, without removing it', false)
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action(({ limit, dryRun, root }: PruneCommandOptions) => {
       const pruned = pruneRoot(root, limit, dryRun)
       for (const { row, bytes } of pruned.removed)
@@ -28,7 +30,7 @@ export function pruneCommand(): Command {
 }
 
 export function limitOption(): Option {
-  return new Option('--limit <size>', 'largest size of all runs together, with MB or GB')
+  return new Option('--limit <size>', 'maximum total size of stored runs, in MB or GB')
     .argParser(bytes)
     .default(defaultLimit, size(defaultLimit))
 }

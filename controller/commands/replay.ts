@@ -32,17 +32,19 @@ interface ReplayOptions {
 
 export function replayCommand(): Command {
   return new Command('replay')
-    .description('repeat a stored run: a simulated run exactly, a real run several times to see how often it fails')
-    .argument('[run]', 'directory or name of the run', 'latest')
-    .option('--times <n>', 'how often to repeat a real run', whole(1), 5)
+    .description(
+      'Repeat a stored run. A simulated run replays exactly. A real run is repeated several times to measure how often it fails.',
+    )
+    .argument('[run]', 'name or directory of the run', 'latest')
+    .option('--times <n>', 'number of repetitions of a real run', whole(1), 5)
     .option(
       '--simulate',
-      'simulate the plan of a real run with different timings until it fails in the same way',
+      'simulate the plan of a real run with different timings, until it fails in the same way',
       false,
     )
-    .option('--runs <n>', 'with --simulate: maximum number of runs', whole(1), 1000)
-    .option('--jobs <n>', 'with --simulate: worker threads (default: one per core)', jobCount)
-    .option('--root <dir>', 'where the directories of runs are, and are created', defaultRoot)
+    .option('--runs <n>', 'maximum number of runs for --simulate', whole(1), 1000)
+    .option('--jobs <n>', 'worker threads for --simulate (default: one per core)', jobCount)
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action(async (given: string, options: ReplayOptions, command: Command) => {
       const run = readWithoutHistory(resolveRun(options.root, given))
       requireObjects(run.plan, {}, join(run.dir, files.plan))

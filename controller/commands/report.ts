@@ -8,9 +8,9 @@ import { coloured } from '../run/display.ts'
 
 export function reportCommand(): Command {
   return new Command('report')
-    .description('write the report of a stored run again; exits with the code of its outcome')
-    .argument('[run]', 'directory or name of the run', 'latest')
-    .option('--root <dir>', 'where the directories of runs are', defaultRoot)
+    .description('Regenerate the report of a stored run. The exit code is that of its outcome.')
+    .argument('[run]', 'name or directory of the run', 'latest')
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, { root }: { root: string }) => {
       const dir = resolveRun(root, given)
       const run = readJudged(dir)

@@ -22,42 +22,36 @@ interface RunCommandOptions extends SetupOptions {
 
 export function runCommand(): Command {
   const command = new Command('run')
-    .description('run a workload on real child processes while faults are injected, then check what the clients saw')
+    .description('Start a system on real processes, run a workload while injecting faults, and check the history.')
     .option(
       '--workload <name>',
-      `the ops of the clients: a name, or the file of a workload (default: ${defaults.workload}, or that of the bug or system)`,
+      `workload name or file (default: ${defaults.workload}, unless set by the system or bug)`,
     )
     .option(
       '--faults <names>',
-      `comma-separated, or none (default: those of the bug or system, or else drawn from all; ${defaults.faults.join(',')} for released systems)`,
+      `comma-separated faults, or none (default: set by the system or bug, or a random choice from all; ${defaults.faults.join(',')} for third-party systems)`,
       nameList,
     )
-    .option('--bug <name>', 'a known bug that the nodes have, with the settings that make it visible (default: none)')
-    .option('--seed <text>', 'decides ops and faults (default: random)')
+    .option('--bug <name>', 'enable a known bug, with the settings that expose it (default: none)')
+    .option('--seed <text>', 'seed for operations and faults (default: random)')
     .option(
       '--scenarios',
-      'draw scenarios, whose faults react to the system (default: unless a seed, faults or their times are given, also by the bug or system)',
+      'trigger faults on events, such as an election (default: on, unless the system sets its faults or --seed, --bug, --faults, --fault-length or --calm is given)',
     )
-    .option('--no-scenarios', 'draw faults with fixed times (default: see --scenarios)')
-    .option('--vary', 'draw the settings that are left open, as a campaign does for each run', false)
+    .option('--no-scenarios', 'inject faults at fixed times (default: see --scenarios)')
+    .option('--vary', 'randomize the settings that are not given, as a campaign does', false)
     .addOption(
       new Option(
         '--plan <file>',
-        'run a stored plan; only --root, --keep-running, --fail-fast and --quiet can be combined with it (default: none)',
+        'run a stored plan; cannot be combined with options that the plan sets (default: none)',
       ).conflicts(settings),
     )
-    .option('--keep-running', 'keep the cluster running after the run until Ctrl-C, to use it with curl', false)
-    .option(
-      '--fail-fast',
-      'check during the run; at the first violation freeze all nodes, keep their files, and end the run',
-      false,
-    )
-  addYes(addChanges(command, 'with --vary, unless a seed is given'))
-    .option('--quiet', 'do not show the progress', false)
+    .option('--keep-running', 'keep the cluster running after the test, until Ctrl-C', false)
+    .option('--fail-fast', 'stop at the first violation, freeze all nodes and keep their files', false)
+  addYes(addChanges(command, 'on with --vary, unless --seed is given'))
+    .option('--quiet', 'hide the progress', false)
     .addOption(
-      new Option('--json', 'print only the summary of the run, as in summary.json')
-        .default(false)
-        .conflicts('keepRunning'),
+      new Option('--json', 'print only the JSON summary, as in summary.json').default(false).conflicts('keepRunning'),
     )
   return addSetup(command).action(async (options: RunCommandOptions) => {
     process.exitCode = await runInTerminal(options)
@@ -75,7 +69,7 @@ async function runInTerminal(options: RunCommandOptions): Promise<number> {
     const addresses = Object.entries(ended.addresses)
     if (addresses.length === 0) return
     const isOurs = systemNamed(system.name).simulatedLinks !== undefined
-    console.log(`\nThe cluster is still running; Ctrl-C stops it.${isOurs ? ' Try:' : ''}`)
+    console.log(`\nThe cluster is still running. Press Ctrl-C to stop it.${isOurs ? ' Try:' : ''}`)
     for (const [node, address] of addresses)
       console.log(isOurs ? `  curl ${address}/status   # ${node}` : `  ${node}: ${address}`)
     await interrupt.next()

@@ -34,21 +34,25 @@ const names = [...Object.keys(outcomes), 'open', 'damaged']
 /** `print` receives the list as text. */
 export function runsCommand(print: (text: string) => void = (text) => process.stdout.write(text)): Command {
   return new Command('runs')
-    .description('list runs, newest first')
-    .argument('[words...]', 'only runs that contain all these words in their name, cause, seed …')
-    .option('--outcome <names>', `comma-separated, of ${names.join(', ')} (default: all)`, someOutcomes)
+    .description('List stored runs, newest first.')
+    .argument('[words...]', 'only runs with all these words in their name, cause, seed or other columns')
+    .option(
+      '--outcome <names>',
+      `only these outcomes, comma-separated: ${names.join(', ')} (default: all)`,
+      someOutcomes,
+    )
     .option('--workload <name>', 'only runs of this workload (default: all)')
     .option('--system <name>', 'only runs of this system (default: all)')
-    .option('--bug <name>', 'only runs with this bug, or none for those without a bug (default: all)')
-    .option('--fault <name>', 'only runs with this fault in the plan, or none for those without faults (default: all)')
+    .option('--bug <name>', 'only runs with this bug; none selects runs without a bug (default: all)')
+    .option('--fault <name>', 'only runs with this fault; none selects runs without faults (default: all)')
     .addOption(new Option('--mode <mode>', 'only real or simulated runs (default: both)').choices(['real', 'sim']))
-    .option('--since <when>', 'only runs started since then: 2h, 7d, 2026-01-31 (default: all)', since)
-    .addOption(new Option('--sort <column>', 'the column to sort by').choices(Object.keys(sorts)).default('started'))
+    .option('--since <when>', 'only runs newer than this, such as 2h, 7d or 2026-01-31 (default: all)', since)
+    .addOption(new Option('--sort <column>', 'column to sort by').choices(Object.keys(sorts)).default('started'))
     .option('--ascending', 'smallest or oldest first', false)
     .option('--limit <n>', `maximum number of runs (default: ${tableLimit}, no limit with --json)`, whole(1))
-    .option('--json', 'print JSON with a version number', false)
-    .option('--rebuild', 'has no effect, as the list is always read from the directories of the runs')
-    .option('--root <dir>', 'where the directories of runs are', defaultRoot)
+    .option('--json', 'print versioned JSON', false)
+    .option('--rebuild', 'no effect; the list is always read from the run directories')
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((words: readonly string[], options: RunsOptions) => print(listOf(words, options)))
 }
 
@@ -80,7 +84,7 @@ function since(text: string): string {
   if (/^[\d.]+[smhd]$/.test(text)) return new Date(Date.now() - duration(text)).toISOString()
   const time = new Date(text)
   if (Number.isNaN(time.getTime()) || !/^\d{4}-/.test(text)) {
-    throw new InvalidArgumentError('expected 90s, 10m, 2h, 7d, or a day as 2026-01-31.')
+    throw new InvalidArgumentError('expected 90s, 10m, 2h, 7d, or a date such as 2026-01-31.')
   }
   return time.toISOString()
 }

@@ -20,20 +20,20 @@ const defaultPort = 7357
 
 export function serveCommand(): Command {
   return new Command('serve')
-    .description('show all runs and campaigns in a browser')
-    .option('--port <n>', '0 for any free port', whole(0, 65_535), defaultPort)
+    .description('Start a web server that shows all runs and campaigns.')
+    .option('--port <n>', 'port to listen on; 0 picks a free one', whole(0, 65_535), defaultPort)
     .option(
       '--host <address>',
-      'address to listen on; other machines can reach any but a loopback address',
+      'address to listen on; any address except loopback exposes the runs to other machines',
       '127.0.0.1',
     )
-    .option('--root <dir>', 'where the directories of runs are', defaultRoot)
-    .option('--campaigns <dir>', 'where campaigns are (default: campaigns/ next to the root)')
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
+    .option('--campaigns <dir>', 'directory of campaigns (default: campaigns/ next to --root)')
     .action(async (options: ServeCommandOptions) => {
       const serving = await started(options)
-      console.log(`${serving.url}  shows ${resolve(options.root)}; Ctrl-C stops the server`)
+      console.log(`${serving.url}  shows ${resolve(options.root)}; press Ctrl-C to stop`)
       if (!isLoopback(options.host))
-        console.log(pc.yellow('warning: all runs can be read by everyone who can reach this address'))
+        console.log(pc.yellow('warning: anyone who can reach this address can read all runs'))
       await interruptSignal().next()
       await new Promise<void>((done) => serving.close(done))
     })

@@ -26,14 +26,16 @@ const realMs = 300_000
 
 export function shrinkCommand(): Command {
   return new Command('shrink')
-    .description('look for a smaller plan that fails in the same way as a run: fewer faults, nodes, clients and ops')
-    .argument('[run]', 'directory or name of the run', 'latest')
+    .description(
+      'Search for a smaller plan that fails in the same way as a run, with fewer faults, nodes, clients and operations.',
+    )
+    .argument('[run]', 'name or directory of the run', 'latest')
     .option(
       '--for <duration>',
-      `search at most this long: 90s, 10m, 2h (default: ${simulatedMs / 1000}s, and ${realMs / 60_000}m for a real run)`,
+      `time limit, such as 90s, 10m or 2h (default: ${simulatedMs / 1000}s for a simulated run, ${realMs / 60_000}m for a real run)`,
       duration,
     )
-    .option('--root <dir>', 'where the directories of runs are, and are created', defaultRoot)
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, options: ShrinkOptions) => shrinkRun(given, options))
 }
 

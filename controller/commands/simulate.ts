@@ -46,7 +46,7 @@ const manySeeds = ['runs', 'for', 'firstSeed', 'keepGoing', 'jobs', 'name', 'dat
 export function simulateCommand(): Command {
   const command = new Command('simulate')
     .description(
-      'run many seeds in a deterministic simulation; each seed draws all settings that are not given, and every failure can be repeated exactly',
+      'Run many seeds in a deterministic simulation. Each seed randomizes the settings that are not given. Every failure can be replayed exactly.',
     )
     .option('--runs <n>', `number of seeds (default: ${defaultRuns}, or no limit with --for)`, whole(1))
     .addOption(
@@ -56,44 +56,45 @@ export function simulateCommand(): Command {
       ).conflicts(manySeeds),
     )
     .addOption(
-      new Option('--plan <file>', 'run only this plan; settings of the plan cannot be given (default: none)').conflicts(
-        [...manySeeds, ...settings, 'plain', 'world'],
-      ),
+      new Option(
+        '--plan <file>',
+        'run a stored plan; cannot be combined with options that the plan sets (default: none)',
+      ).conflicts([...manySeeds, ...settings, 'plain', 'world']),
     )
-    .option('--plain', 'use the default settings of `npx faultline run` instead of drawing them', false)
-    .option('--scenarios', 'most runs have scenarios, whose faults react to the system; with --plain, all', false)
+    .option('--plain', 'use the defaults of `npx faultline run` instead of random settings', false)
+    .option('--scenarios', 'trigger faults on events, such as an election, in most runs; with --plain, in all', false)
     .option(
       '--world <text>',
-      'seed of everything but ops and faults, for example latencies (default: the seed of the run)',
+      'seed for everything except operations and faults, such as latencies (default: the seed of the run)',
     )
-    .option('--keep-going', 'continue after a failure and report all failures at the end', false)
+    .option('--keep-going', 'continue after a failure, and report all failures at the end', false)
     .addOption(
       new Option('--jobs <n>', 'worker threads (default: one per core)').argParser(jobCount).conflicts('database'),
     )
-    .option('--trace', 'with --seed or --plan: print all events of all nodes as a table', false)
-    .option('--fail-fast', 'with --seed or --plan: end the run at the first violation', false)
+    .option('--trace', 'print the events of all nodes as a table; needs --seed or --plan', false)
+    .option('--fail-fast', 'stop at the first violation; needs --seed or --plan', false)
     .addOption(
-      new Option('--from <s>', 'first second of the trace; nodes start before second 0 (default: all from the start)')
+      new Option('--from <s>', 'start the trace at this second; nodes boot before second 0 (default: the beginning)')
         .argParser(finite)
         .implies({ trace: true }),
     )
     .addOption(
-      new Option('--until <s>', 'last second of the trace (default: all to the end)')
+      new Option('--until <s>', 'end the trace at this second (default: the end)')
         .argParser(finite)
         .implies({ trace: true }),
     )
     .option(
       '--workload <name>',
-      'the ops of the clients: a name, or the file of a workload (default: drawn; with --plain register, or that of the bug)',
+      'workload name or file (default: random; with --plain, register, unless set by the bug)',
     )
     .option(
       '--faults <names>',
-      'comma-separated, or none (default: drawn from all; with --plain those of `run`, or those of the bug)',
+      'comma-separated faults, or none (default: a random choice from all; with --plain, as for `run`)',
       nameList,
     )
     .option(
       '--bug <names>',
-      'a known bug that the nodes have, with the options that make it visible; with several, separated by commas, each seed draws one (default: none)',
+      'enable a known bug, with the options that expose it; each seed picks one from a comma-separated list (default: none)',
     )
   addChanges(command, 'in half of the runs, unless --seed, --first-seed, --bug or --plain is given')
   return addCampaign(command, { isSwarm: true }).action(async (options: SimulateOptions) => {

@@ -7,19 +7,19 @@ import { interruptSignal } from '../run/interrupt.ts'
 export function workerCommand(): Command {
   return new Command('worker')
     .description(
-      'do runs for campaigns with `--database` on other machines, until Ctrl-C; refuses campaigns of other versions, and ends if it lacks the system',
+      'Execute runs for campaigns that were started with --database on other machines, until Ctrl-C. The worker refuses campaigns from other versions of faultline, and exits if the system is not installed.',
     )
-    .requiredOption('--database <url>', 'the database of the campaign: postgres://USER:PASSWORD@HOST/NAME')
+    .requiredOption('--database <url>', 'database of the campaign, as postgres://USER:PASSWORD@HOST/NAME')
     .action(async ({ database }: { database: string }) => {
       const queue = await openQueue(database)
-      console.log('waiting for runs; Ctrl-C ends the worker')
+      console.log('waiting for runs; press Ctrl-C to stop')
       try {
         await work(queue, {
           signal: interruptSignal().signal,
           onWork: ([first, ...others]) =>
             console.log(`${first?.id}${others.length === 0 ? '' : ` and ${others.length} more`}`),
           onOtherVersion: (name) =>
-            console.error(`refused: a campaign needs workers of ${name}, and this one is ${queue.name}`),
+            console.error(`refused a campaign that needs workers of ${name}; this worker is ${queue.name}`),
         })
       } finally {
         await queue.close()

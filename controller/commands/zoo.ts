@@ -33,36 +33,36 @@ const columns = ['bug', 'what is wrong', 'on real processes', 'in simulation', '
 
 export function zooCommand(): Command {
   return new Command('zoo')
-    .description('measure how often each known bug is found, in simulation and on real processes')
+    .description('Measure how often each known bug is found, in simulation and on real processes.')
     .argument('[bugs...]', `names of bugs, or ${noBug} for correct nodes (default: all bugs)`)
-    .option('--runs <n>', 'runs on real processes with each bug, with its own settings', whole(0), 10)
-    .option('--simulated <n>', 'simulated runs with each bug, with random settings and faults', whole(0), 100)
-    .option('--first-seed <n>', 'the first seed; the others follow it', seedNumber, 1)
+    .option('--runs <n>', 'real runs per bug, with the settings that expose it', whole(0), 10)
+    .option('--simulated <n>', 'simulated runs per bug, with random settings and faults', whole(0), 100)
+    .option('--first-seed <n>', 'first of the consecutive seeds', seedNumber, 1)
     .option(
       '--at-least <n>',
-      `exit with 1 unless this many real runs find each bug; with ${noBug}, unless as many are valid and none fails (default: no check)`,
+      `exit with 1 unless this many real runs find each bug; for ${noBug}, this many must be valid and no run may fail (default: no check)`,
       whole(1),
     )
-    .option('--time <s>', 'length of a real run in seconds (default: 30, or that of the bug)', above0())
-    .option(
-      '--write <file>',
-      'write the results into the table of this file, such as docs/known-bugs.md (default: none)',
-    )
+    .option('--time <s>', 'duration of a real run, in seconds (default: 30, unless set by the bug)', above0())
+    .option('--write <file>', 'update the table of results in this file, such as docs/known-bugs.md (default: none)')
     .addOption(
-      new Option('--blind', "treat the nodes like any user's system: no traces, default options, no settings for a bug")
+      new Option(
+        '--blind',
+        'test the nodes as a black box, with default options, no traces and no settings for the bug',
+      )
         .default(false)
         .conflicts(['runs', 'simulated', 'atLeast', 'time', 'write']),
     )
     .addOption(timeOption('--simulated-for', 'simulated time', 20))
     .addOption(timeOption('--real-for', 'time on real processes', 5))
-    .option('--root <dir>', 'where the directories of runs are created', defaultRoot)
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action(async (names: readonly string[], options: ZooOptions) => {
       process.exitCode = await zoo(names.length > 0 ? names : Object.keys(bugs), options)
     })
 }
 
 function timeOption(flag: string, what: string, minutes: number): Option {
-  return new Option(`${flag} <duration>`, `with --blind: ${what} for each bug; 0s for none`)
+  return new Option(`${flag} <duration>`, `${what} per bug for --blind; 0s skips it`)
     .argParser(duration)
     .default(minutes * 60_000, `${minutes}m`)
     .implies({ blind: true })

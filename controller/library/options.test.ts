@@ -19,19 +19,19 @@ const plan = drawPlan({ seed: '1' })
 
 test.each<[unknown, string]>([
   [{ durationMS: 5 }, "given the option 'durationMS'; expected one of system, "],
-  [{ time: 5 }, 'Type: durationMs'],
+  [{ time: 5 }, 'Try: durationMs'],
   [{ isSimulated: true }, "the option 'isSimulated'"],
   [{ durationMs: '5s' }, "given durationMs: '5s'; expected whole milliseconds"],
   [{ clients: 0 }, 'given clients: 0; expected a whole number of at least 1'],
   [{ signal: new AbortController() }, 'expected an AbortSignal'],
   [{ faults: 'kill' }, 'expected an array of faults or their names'],
-  [{ faults: ['kil'] }, "Type: faults: ['kill']"],
+  [{ faults: ['kil'] }, "Try: faults: ['kill']"],
   [{ faults: [{ name: 'x', begin: () => '' }] }, 'given faults[0]; expected the name of a fault, or the result of'],
   [{ faults: [faultNamed('kill')] }, 'expected a name that no other fault has'],
   [{ faults: [faultNamed('x'), faultNamed('x')] }, "given faults[1], named 'x'"],
-  [{ faults: ['kill'], durationMs: 500 }, 'Type: durationMs: 5000, or faults: []'],
-  [{ nodes: 99 }, 'given nodes: 99; expected raft-kv has 1 to 9 nodes. Type: nodes: 5'],
-  [{ workloadOptions: { rat: 1 } }, 'Type: workloadOptions: { rate: '],
+  [{ faults: ['kill'], durationMs: 500 }, 'Try: durationMs: 5000, or faults: []'],
+  [{ nodes: 99 }, 'given nodes: 99; expected raft-kv has 1 to 9 nodes. Try: nodes: 5'],
+  [{ workloadOptions: { rat: 1 } }, 'Try: workloadOptions: { rate: '],
   [{ system: { ...etcd, start: 1 } }, 'start'],
   [{ system: './absent.ts' }, 'there is no file'],
   [{ workload: './absent.ts' }, 'there is no file'],
@@ -42,7 +42,7 @@ test.each<[unknown, string]>([
   [{ plan, system: 'etcd' }, "given the system 'etcd' with a plan"],
   [{ plan, system: { ...etcd } }, 'given a definition with a plan for raft-kv'],
   [{ plan: { ...plan, clients: 'many' } }, 'clients'],
-  [{ plan: { ...plan, inline: ['faults'] } }, 'Type: await run({ plan: "RUN/plan.json", faults })'],
+  [{ plan: { ...plan, inline: ['faults'] } }, 'Try: await run({ plan: "RUN/plan.json", faults })'],
 ])('wrong input %# rejects before a run begins', async (options, message) => {
   const rejected = expect(run({ root, ...(options as RunOptions) })).rejects
   await rejected.toThrow(UsageError)
@@ -58,7 +58,7 @@ test('a cluster that already runs is not touched without consent', async () => {
     kill: 'false',
     restart: 'false',
   })
-  await expect(run({ root, system, faults: ['kill'] })).rejects.toThrow('expected your consent. Type: yes: true')
+  await expect(run({ root, system, faults: ['kill'] })).rejects.toThrow('expected your consent. Try: yes: true')
 })
 
 test('a built-in definition keeps its name, and a changed one makes the plan inline', () => {

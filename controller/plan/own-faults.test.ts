@@ -61,7 +61,7 @@ test.each([
   ['weather:n1', 'expected weather: followed by one of'],
   ['clock:fast:n1', 'which this system does not support'],
   ['flush:leeder', "given fault 'flush:leeder'"],
-  ['flsh', 'Type: --faults flush'],
+  ['flsh', 'Try: --faults flush'],
 ])('--faults %s is refused', (choice, text) => {
   expect(() => drawPlan({ seed: '1', system, faults: [choice] })).toThrow(text)
 })

@@ -200,12 +200,10 @@ describe('resolveRun', () => {
   })
 
   test('fails with an error that names the given run, the existing runs and what to type', () => {
-    expect(() => resolveRun(root, 'x')).toThrow(
-      /given the run "x";.*which holds no runs yet\. Type: npx faultline run$/,
-    )
+    expect(() => resolveRun(root, 'x')).toThrow(/given the run "x";.*which holds no runs yet\. Try: npx faultline run$/)
     for (let day = 1; day <= 7; day++) create(`2026010${day}-run`)
     expect(() => resolveRun(root, 'x')).toThrow(
-      /which has 20260107-run, 20260106-run, .*20260103-run and 2 older\. Type: latest$/,
+      /which has 20260107-run, 20260106-run, .*20260103-run and 2 older\. Try: latest$/,
     )
     expect(() => resolveRun(root, '2026010')).toThrow('20260107-run')
     expect(() => resolveRun(root, '')).toThrow('given the run ""')

@@ -20,7 +20,7 @@ test('a text from the command line gets the type of its option', () => {
 })
 
 test.each([
-  [{ tickMs: 0 }, 'given tickMs=0 for the system; expected a whole number from 1 to 1000000000. Type: --set tickMs=25'],
+  [{ tickMs: 0 }, 'given tickMs=0 for the system; expected a whole number from 1 to 1000000000. Try: --set tickMs=25'],
   [{ electionTicks: 1 }, 'given electionTicks=1 for the system; expected a whole number from 2 to 1000000000'],
   [{ electionTicks: 2.5 }, 'given electionTicks=2.5 for the system; expected a whole number'],
   [{ snapshotEvery: -1 }, 'given snapshotEvery=-1 for the system; expected a whole number from 0 to 1000000000'],
