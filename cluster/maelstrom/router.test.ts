@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { EventWithoutTime } from '../events.ts'
 import { seededRandom } from '../random.ts'
 import { Scheduler } from '../sim/scheduler.ts'
 import { operationsOf } from './operations.ts'
@@ -9,11 +10,24 @@ import { neighbours } from './topology.ts'
 function network(latencyMs = 0) {
   const clock = new Scheduler()
   const lines = { n1: [] as string[], n2: [] as string[] }
-  const ignored = { log: () => undefined, emit: () => undefined }
-  const router = new Router({ ...ignored, nodes: ['n1', 'n2'], clock, random: seededRandom('1'), latencyMs })
-  for (const [node, received] of Object.entries(lines)) router.attach(node, (line) => received.push(line))
+  const events: EventWithoutTime[] = []
+  const outputs = { log: () => undefined, emit: (event: EventWithoutTime) => events.push(event) }
+  const router = new Router({
+    ...outputs,
+    nodes: ['n1', 'n2'],
+    clock,
+    random: seededRandom('1'),
+    latencyMs,
+    maxBacklog: 3,
+  })
+  for (const [node, received] of Object.entries(lines)) {
+    router.attach(node, (line, done) => {
+      received.push(line)
+      done()
+    })
+  }
   const print = (dest: string, body: string) => router.receive('n1', `{"src":"n1","dest":"${dest}","body":${body}}`)
-  return { clock, lines, print, router }
+  return { clock, events, lines, print, router }
 }
 
 // A double cannot tell these two apart.
@@ -67,6 +81,39 @@ test('messages between servers are counted and delayed, and those of clients are
     [1, 2],
   ])
   expect(router.messageCounts).toEqual({ betweenNodes: 2, withServices: 2 })
+})
+
+test.each(['n2', 'lin-kv'])(
+  'too many delayed messages for %s end the run, but clients still get replies',
+  async (dest) => {
+    const { clock, events, lines, print, router } = network(100)
+    const reply = router.client('n1').request({ type: 'read' })
+    for (let count = 0; count < 10; count++) print(dest, '{}')
+    clock.runUntil(1_000_000)
+    expect(events).toEqual([{ type: 'harness', what: expect.stringContaining('flooded the network: 4 messages') }])
+    expect([lines.n1.length, lines.n2.length]).toEqual([1, 0])
+    print('c0', '{"in_reply_to":1}')
+    expect(await reply).toEqual({ in_reply_to: 1 })
+  },
+)
+
+test('too many messages that a node has not read end the run', () => {
+  const { events, print, router } = network()
+  router.attach('n2', () => undefined)
+  for (let count = 0; count < 10; count++) print('n2', '{}')
+  expect(events.map(({ type }) => type)).toEqual(['harness'])
+})
+
+test('messages that were delivered, cut off or sent to a dead node leave the backlog', () => {
+  const { events, print, router } = network()
+  const printMany = (dest: string) => Array.from({ length: 10 }, () => print(dest, '{}'))
+  printMany('n2')
+  printMany('lin-kv')
+  router.detach('n2')
+  printMany('n2')
+  router.cut([{ from: 'n1', to: 'n2' }])
+  printMany('n2')
+  expect(events.map(({ type }) => type)).toEqual(['link-cut'])
 })
 
 test.each([

@@ -9,7 +9,8 @@ import { drawAction, type WeatherCounts } from '../faults/weather.ts'
 import { readable } from '../processes/foreign-text.ts'
 import type { Random } from '../random.ts'
 import type { Link, LinkWeather, MessageCounts, NodeId, NodeMessage } from '../system.ts'
-import type { LineRouter } from '../third-party/external-process.ts'
+import type { LineInput, LineRouter } from '../third-party/external-process.ts'
+import { Backlog } from './backlog.ts'
 import { parseExact, stringifyExact } from './exact-json.ts'
 import { type Body, createServices, type Service } from './services.ts'
 
@@ -30,6 +31,8 @@ export interface RouterOptions {
   readonly random: Random
   /** The time that each message takes, except those from and to clients. */
   readonly latencyMs: number
+  /** How many messages may wait for delivery. Default: that of `Backlog`. */
+  readonly maxBacklog?: number
 }
 
 /** If there are more messages, the older half of them is forgotten. */
@@ -42,7 +45,8 @@ export class Router implements LineRouter {
   readonly #options: RouterOptions
   readonly #services: ReadonlyMap<string, Service>
   /** Writes a line to the standard input of a node that runs. */
-  readonly #inputs = new Map<NodeId, (line: string) => void>()
+  readonly #inputs = new Map<NodeId, LineInput>()
+  readonly #backlog: Backlog
   /** Receives the replies to each client. */
   readonly #clients = new Map<string, (reply: Body) => void>()
   #clientCount = 0
@@ -55,9 +59,10 @@ export class Router implements LineRouter {
   constructor(options: RouterOptions) {
     this.#options = options
     this.#services = createServices(options.random.fork('services'))
+    this.#backlog = new Backlog((what) => options.emit({ type: 'harness', what }), options.maxBacklog)
   }
 
-  attach(node: NodeId, input: (line: string) => void): void {
+  attach(node: NodeId, input: LineInput): void {
     this.#inputs.set(node, input)
   }
 
@@ -76,7 +81,7 @@ export class Router implements LineRouter {
             if (reply.in_reply_to === msgId) resolve(reply)
           })
           const message = { src: id, dest: node, body: { ...body, msg_id: msgId } }
-          this.#pass({ from: 'clients', to: node }, () => this.#inputs.get(node)?.(JSON.stringify(message)))
+          this.#pass({ from: 'clients', to: node }, () => this.#inputs.get(node)?.(JSON.stringify(message), noop))
         }),
       close: () => void this.#clients.delete(id),
     }
@@ -87,24 +92,32 @@ export class Router implements LineRouter {
     const message = parse(line)
     if (message === undefined) return this.#warn(from, `this line is not a message: ${line}`)
     const { dest, body } = message
+    const isForClient = /^c\d+$/.test(dest)
+    if (this.#backlog.hasOverflowed && !isForClient) return // The run is ending.
     const service = this.#services.get(dest)
     if (service !== undefined) {
       // No fault reaches the services, as in Maelstrom.
       this.messageCounts.withServices += 2
+      const release = this.#backlog.hold(line)
       this.#afterLatency(() => {
-        const reply = { src: dest, dest: from, body: { ...service(body, from), in_reply_to: body.msg_id } }
-        this.#afterLatency(() => this.#inputs.get(from)?.(stringifyExact(reply)))
+        release()
+        const answer = { ...service(body, from), in_reply_to: body.msg_id }
+        const reply = stringifyExact({ src: dest, dest: from, body: answer })
+        const releaseReply = this.#backlog.hold(reply)
+        this.#afterLatency(() => this.#write(from, reply, releaseReply))
       })
     } else if (this.#options.nodes.includes(dest)) {
       const record = this.#record(from, dest, body)
+      const release = this.#backlog.hold(line)
       const deliver = (): void => {
         record.receivedUs = this.#options.clock.monotonicUs()
-        this.#inputs.get(dest)?.(line)
+        this.#write(dest, line, release)
       }
       this.messageCounts.betweenNodes++
-      const isSent = this.#pass({ from, to: dest }, () => this.#afterLatency(deliver))
-      if (!isSent) record.lost = 'dropped'
-    } else if (/^c\d+$/.test(dest)) {
+      if (this.#pass({ from, to: dest }, () => this.#afterLatency(deliver))) return
+      record.lost = 'dropped'
+      release()
+    } else if (isForClient) {
       // A client that was closed after a time-out no longer receives replies.
       this.#pass({ from, to: 'clients' }, () => this.#clients.get(dest)?.(body))
     } else {
@@ -143,6 +156,13 @@ export class Router implements LineRouter {
     const message: Mutable<NodeMessage> = { sentUs: this.#options.clock.monotonicUs(), from, to, type, text }
     if (this.messages.push(message) > messagesAtMost) this.messages.splice(0, messagesAtMost / 2)
     return message
+  }
+
+  /** A node that does not run loses the line. */
+  #write(node: NodeId, line: string, done: () => void): void {
+    const input = this.#inputs.get(node)
+    if (input === undefined || this.#backlog.hasOverflowed) done()
+    else input(line, done)
   }
 
   #afterLatency(deliver: () => void): void {
@@ -200,6 +220,8 @@ function parse(line: string): { readonly dest: string; readonly body: Body } | u
     return undefined
   }
 }
+
+function noop(): void {}
 
 function nameOf({ from, to }: Link): string {
   return `${from}>${to}`

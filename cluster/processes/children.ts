@@ -39,8 +39,8 @@ export interface Child {
   pids(): readonly number[]
   /** Whether the child is stopped by SIGSTOP. */
   isStopped(): boolean
-  /** Writes a line to the child's stdin, unless it is dead. */
-  write(line: string): void
+  /** Writes a line to the child's stdin, unless it is dead. Calls `done` when the line has left this process or is lost. */
+  write(line: string, done?: () => void): void
   /** Sends a signal to the child, unless it is dead. */
   signal(name: NodeJS.Signals): void
 }
@@ -82,7 +82,7 @@ export function startProcess(
     pid: subprocess.pid,
     pids: () => (subprocess.pid === undefined ? [] : processTree([subprocess.pid])),
     isStopped: () => subprocess.pid !== undefined && isStopped(subprocess.pid),
-    write: (line) => void subprocess.stdin.write(`${line}\n`),
+    write: (line, done) => void subprocess.stdin.write(`${line}\n`, done),
     signal: (name) => void subprocess.kill(name),
   }
 }

@@ -4,6 +4,8 @@ import type { Cancel, Clock } from '../env.ts'
 interface Timer {
   readonly dueUs: number
   readonly run: () => void
+  /** Whether it has run or was cancelled. */
+  isOver: boolean
 }
 
 /**
@@ -11,6 +13,7 @@ interface Timer {
  * their calls. Node's own timers do not guarantee this, as they count from a cached time.
  */
 export function realClock(): Clock {
+  /** Sorted by time. Each delayed message has a timer, so no step may visit all timers for each of them. */
   const timers: Timer[] = []
   let alarm: NodeJS.Timeout | undefined
 
@@ -23,30 +26,43 @@ export function realClock(): Clock {
 
   function ring(): void {
     const nowUs = monotonicUs()
+    let count = 0
     try {
-      for (let first = timers[0]; first !== undefined && first.dueUs <= nowUs; first = timers[0]) {
-        timers.shift()
-        first.run()
+      for (let next = timers[0]; next !== undefined && next.dueUs <= nowUs; next = timers[count]) {
+        count++
+        next.isOver = true
+        next.run()
       }
     } finally {
+      timers.splice(0, count)
       arm()
     }
   }
 
   function after(us: number, run: () => void): Cancel {
-    const timer = { dueUs: monotonicUs() + Math.max(0, us), run }
-    timers.push(timer)
-    timers.sort((a, b) => a.dueUs - b.dueUs)
+    const timer = { dueUs: monotonicUs() + Math.max(0, us), run, isOver: false }
+    timers.splice(countDue(timers, timer.dueUs), 0, timer)
     arm()
     return () => {
-      const at = timers.indexOf(timer)
-      if (at < 0) return
-      timers.splice(at, 1)
+      if (timer.isOver) return
+      timer.isOver = true
+      timers.splice(timers.indexOf(timer), 1)
       arm()
     }
   }
 
   return { monotonicUs, wallUs: () => Date.now() * 1000, after }
+}
+
+/** Counts the sorted timers that are due at this time, by binary search. */
+function countDue(timers: readonly Timer[], timeUs: number): number {
+  let [low, high] = [0, timers.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((timers[middle]?.dueUs ?? Infinity) <= timeUs) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 function monotonicUs(): number {
