@@ -76,38 +76,42 @@ const applications = [
   correct(`${store} ${paced} --faults partition:isolate-leader --workload bank --set bug=stale-reads`),
 ]
 
+/** Each client waits for its first op, so even a busy machine answers more ops than a valid run needs. */
+const briefly = '--time 2 --faults none --clients 60 --with rate=5 --op-timeout 10000'
+
 /** Programs for Maelstrom. Their nodes talk only to a service, so a partition must change nothing. */
 const maelstrom = [
   ['unique-ids', 'same-ids'],
   ['g-counter', 'own-sum'],
   ['kafka', 'skips'],
 ].flatMap(([workload, bug]) => {
-  const program = `--system calibration/systems/maelstrom.yaml --workload ${workload} --with rate=20`
+  const program = `--system calibration/systems/maelstrom.yaml --workload ${workload}`
   return [
-    correct(`${program} --time 2 --faults none --nodes 2`, short),
-    broken(`${program} --time 2 --faults none --nodes 2 --recovery 3000 --set bug=${bug}`, short),
-    ...twins(`${program} ${paced} --faults partition,pause`, `bug=${bug}`),
+    correct(`${program} ${briefly} --nodes 2`, short),
+    broken(`${program} ${briefly} --nodes 2 --recovery 3000 --set bug=${bug}`, short),
+    ...twins(`${program} ${paced} --with rate=20 --faults partition,pause`, `bug=${bug}`),
   ]
 })
 
 /** Maelstrom's transactions and the check of availability. A node that forwards requests is correct, but not available. */
-const txnNodes = '--system calibration/systems/txn-store.ts --with rate=40'
+const txnNodes = '--system calibration/systems/txn-store.ts'
 const lists = `${txnNodes} --workload txn-list-append --set layout=primary`
 const registers = `${txnNodes} --workload txn-rw-register`
 const committed = `${registers} --with isolation=read-committed`
-const briefly = '--time 2 --faults none'
-const available = '--availability total --op-timeout 3000 --time 5 --fault-length 2 --faults partition:isolate-one'
+const busy = `${paced} --with rate=40`
+const available =
+  '--availability total --with rate=40 --op-timeout 3000 --time 5 --fault-length 2 --faults partition:isolate-one'
 const maelstromTransactions = [
   ...twins(`${lists} ${briefly}`, 'bug=no-replication', short),
   ...twins(`${committed} ${briefly}`, 'bug=keeps-aborted', short),
   ...twins(
-    `${registers} ${briefly} --with isolation=read-uncommitted --with keys=2 --with reads=0.1`,
+    `${registers} --time 2 --faults none --with rate=40 --with isolation=read-uncommitted --with keys=2 --with reads=0.1`,
     'bug=mixes-writes',
   ),
-  correct(`${lists} ${paced} --faults partition,pause`),
-  correct(`${registers} ${paced} --faults partition,pause --set layout=primary`),
+  correct(`${lists} ${busy} --faults partition,pause`),
+  correct(`${registers} ${busy} --faults partition,pause --set layout=primary`),
   ...twins(`${committed} ${available}`, 'layout=primary', short),
-  correct(`${committed} ${paced} --faults partition,pause,weather --availability total`),
+  correct(`${committed} ${busy} --faults partition,pause,weather --availability total`),
   correct(`${store} ${paced} --faults kill,pause,restart --nodes 1 --availability total`),
   broken(`${store} ${paced} --faults partition:isolate-leader --availability total`),
 ]
