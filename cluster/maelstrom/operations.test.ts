@@ -27,3 +27,9 @@ test.each<[f: string, value: unknown, request: Body, reply: Body, result: unknow
 test.each([{}, { msgs: [] }])('the reply %j to a poll is refused, not read as empty', async (reply) => {
   await expect(exchange('poll', 0, reply)).rejects.toThrow("poll_ok has no object in its field 'msgs'")
 })
+
+test('the read of a counter without a value is refused, not read as absent', async () => {
+  const request = async (): Promise<Body> => ({ type: 'read_ok', messages: [] })
+  const read = operationsOf['g-counter']!().read!({ request, close: () => undefined }, 'counter')
+  await expect(read).rejects.toThrow("read_ok has no field 'value'")
+})

@@ -77,7 +77,11 @@ async function generate(client: MaelstromClient): Promise<Json> {
 
 function counterOperations(): Partial<Operations<MaelstromClient>> {
   return {
-    read: async (client) => (await call(client, 'read')).value as StoredValue,
+    async read(client) {
+      const { value } = await call(client, 'read')
+      if (value === undefined) throw new DefinitionError("read_ok has no field 'value'")
+      return value as StoredValue // `ClientConnection` checks the type.
+    },
     add: (client, _key, delta) => call(client, 'add', { delta }),
   }
 }
