@@ -116,6 +116,15 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
     { evidence: [effective, missed] },
   ],
   ['a fault without a control', 'vacuous', "had no effect: the system has no control 'links'", { evidence: [skipped] }],
+  [
+    'a partition of nodes that talked only outside the main phase',
+    'vacuous',
+    'the fault partition had no effect',
+    {
+      evidence: [evidence('partition', { beganUs: 2_000_000 })],
+      traffic: { betweenNodes: 0, withServices: 0, ops: 60, perOp: 0 },
+    },
+  ],
   ['keys that could not be read', 'stuck', '2 keys could not be read (k1, k2)', { unread: ['k1', 'k2'] }],
   ['a run with only 49 ops', 'vacuous', 'only 49 of 49 ops were answered', { history: served(49) }],
   [

@@ -325,8 +325,8 @@ function vacuousFindings({ counts, verdict }: Omit<Verdict, 'problem'>, plan: Pl
  * The faults of links that began in a run whose nodes sent each other no message. The tester carries all messages of such
  * a system, so the run shows that the nodes work without links. In other systems, the messages may have bypassed it.
  */
-function needlessFaults({ system }: Plan, { evidence, traffic }: SessionResult): string[] {
-  if (system.nodes === 1 || traffic?.betweenNodes !== 0) return []
+function needlessFaults({ system }: Plan, { evidence, hasSilentNodes }: SessionResult): string[] {
+  if (system.nodes === 1 || !hasSilentNodes) return []
   return ['partition', 'weather'].filter((kind) =>
     evidence.some(({ beganUs, planned }) => planned.fault === kind && beganUs !== undefined),
   )

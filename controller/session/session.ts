@@ -43,6 +43,8 @@ export interface SessionResult {
   /** Why the system did not start. Absent if it did. */
   readonly startError?: Error
   readonly traffic?: Traffic
+  /** Whether the tester carries all messages, and no node sent one to a node in any phase. Default: false. */
+  readonly hasSilentNodes?: boolean
   readonly isInterrupted: boolean
   /** Why and when the main phase was ended before its time. Absent if it was not. */
   readonly shortened?: { readonly reason: string; readonly timeUs: number } | undefined
@@ -403,6 +405,7 @@ export class Session {
       harness: this.#harness,
       ...(this.#startError && { startError: this.#startError }),
       ...(this.#traffic && { traffic: this.#traffic }),
+      ...(this.#options.system.messageCounts?.()?.betweenNodes === 0 && { hasSilentNodes: true }),
       isInterrupted: this.#isInterrupted,
       ...(this.#shortened && { shortened: this.#shortened }),
       ...(onlyLeader === undefined ? {} : { onlyLeader }),
