@@ -16,6 +16,7 @@ test.each([
   ['raft-kv', { outcome: 'illegal', anomaly }, 'raft-kv/illegal/stale-read'],
   ['raft-kv', { outcome: 'illegal', anomaly, invariant }, 'raft-kv/illegal/log-matching'],
   ['etcd', { outcome: 'illegal', anomaly: { ...anomaly, class: 'non-monotonic read' } }, 'etcd/illegal/stale-read'],
+  ['etcd', { outcome: 'illegal', anomaly: { ...anomaly, class: 'skipped entry' } }, 'etcd/illegal/lost-write'],
   ['../My Store.yaml', { outcome: 'stuck' }, 'my-store/stuck'],
 ] as const)(
   'for %s a signature consists of system, outcome, and invariant or kind of anomaly',

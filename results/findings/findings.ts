@@ -169,14 +169,21 @@ function countBy(names: readonly string[]): Record<string, number> {
 /** The audit of the nodes' traces adds `invariant`. */
 type Facts = Pick<Outcome, 'outcome' | 'anomaly'> & { readonly invariant?: { readonly name: string } }
 
+/** Kinds of anomalies that have the signature of another kind, because chance decides which of the two a bug shows. */
+const sameCause: Readonly<Record<string, string>> = {
+  // It is a stale read whose newer value was seen by another operation.
+  'non-monotonic read': 'stale read',
+  // A missing entry counts as lost if the final polls happen to miss it too.
+  'skipped entry': 'lost write',
+}
+
 /**
  * Names the cause of a failure as far as it shows, so that failures with the same cause can be counted together: system,
  * outcome, and the first broken invariant, or else the kind of anomaly: `raft-kv/illegal/stale-read`. It does
- * not depend on seed, version, workload or faults. A non-monotonic read is a stale read whose newer value was seen by
- * another operation, so both have the same signature.
+ * not depend on seed, version, workload or faults.
  */
 export function signatureOf(system: string, { outcome, invariant, anomaly }: Facts): string {
-  const kind = invariant?.name ?? (anomaly?.class === 'non-monotonic read' ? 'stale read' : anomaly?.class)
+  const kind = invariant?.name ?? (anomaly && (sameCause[anomaly.class] ?? anomaly.class))
   return [systemWord(system), word(outcome), ...(kind === undefined ? [] : [word(kind)])].join('/')
 }
 
