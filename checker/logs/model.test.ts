@@ -118,3 +118,18 @@ test('events of other tools with send and poll are read as a log, with their key
   const history = readHistory(JSON.stringify(events))
   expect([history.model, judged(history).verdict]).toEqual(['log', 'valid'])
 })
+
+test('events of other tools with put, delete and watch are read as a log', () => {
+  const steps = [
+    ['put', 'a', 1],
+    ['delete', null, 2],
+    ['delete', null, null],
+    ['put', 'c', 5],
+    ['watch', 0, [a, c]],
+  ] as const
+  const events = steps.flatMap(([f, value, result]) => [
+    { process: 0, type: 'invoke', f, key: 'k', value },
+    { process: 0, type: 'ok', f, key: 'k', value: result },
+  ])
+  expect(judged(readHistory(JSON.stringify(events)))).toMatchObject({ kind: 'lost write', proof: [2, 8] })
+})

@@ -79,6 +79,8 @@ export function meaningOf(
   const events = ops.map((op) => {
     const { type, process, f, value, error, index, key, at } = op
     const event: Draft = { index, timeUs: Number.NaN, process, type, f }
+    // The reader has given `put` the name that key-value stores use.
+    if (model === 'log' && f === 'write') event.f = 'put'
     if (key !== null) event.key = nameOf(key, at)
     if (error !== undefined) event.error = error
     if (type === 'invoke') {
@@ -97,8 +99,9 @@ export function meaningOf(
 
 /** A queue also has `send` and `poll`, but its polls ask for no position and return no list. */
 function isOfLog(ops: readonly Op[], functions: readonly string[]): boolean {
-  if (!functions.every((f) => f === 'send' || f === 'poll')) return false
-  const polls = ops.filter(({ f }) => f === 'poll')
+  const known = functions.includes('watch') ? ['write', 'delete', 'watch'] : ['send', 'poll']
+  if (!functions.every((f) => known.includes(f))) return false
+  const polls = ops.filter(({ f }) => f === 'poll' || f === 'watch')
   const hasList = ({ value }: Op) => (isFields(value) ? Object.values(value) : [value]).some(isList)
   return (
     polls.some((op) => op.type === 'invoke' && op.value !== null) && polls.some((op) => op.type === 'ok' && hasList(op))
