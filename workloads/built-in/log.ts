@@ -94,21 +94,30 @@ function entriesIn(given: unknown): Entry[] {
 
 /** Finds the mistakes in a definition that would look like skipped, reordered or diverging entries. */
 function trial(key: string): TrialSteps {
-  const poll = (from: Json = 0, of = key): Request => ({ f: 'poll', key: of, value: from })
-  const otherwise = (from: Json, value: number): string =>
-    `send returned the position ${from} for the value ${value}, but a poll from ${from} did not begin with ` +
-    `[${from}, ${value}]. Do both count positions alike, and does a poll include the position that it starts from?`
   return [
-    { request: { f: 'send', key, value: 101 } },
-    { request: { f: 'send', key, value: 102 } },
-    ([first = 0]) => ({ request: poll(first), expected: [[first, 101]], otherwise: otherwise(first, 101) }),
-    ([, second = 0]) => ({ request: poll(second), expected: [[[second, 102]]], otherwise: otherwise(second, 102) }),
-    ([first]) => ({
-      request: poll(first, `${key}-unused`),
+    ...positionsTrial(key, { write: 'send', read: 'poll' }),
+    ([first = 0]) => ({
+      request: { f: 'poll', key: `${key}-unused`, value: first },
       expected: [null, []],
       otherwise: 'a poll returned entries for a key that was never written. Each key must be a separate log',
     }),
-    { request: poll() },
+    { request: { f: 'poll', key, value: 0 } },
+  ]
+}
+
+/** Writes 101 and 102, and reads from the position of each. These must be the first steps of a trial. */
+export function positionsTrial(key: string, { write, read }: Readonly<Record<'write' | 'read', string>>): TrialSteps {
+  const readFrom = (from: Json, value: number) => ({
+    request: { f: read, key, value: from },
+    otherwise:
+      `${write} returned the position ${from} for the value ${value}, but a ${read} from ${from} did not begin with ` +
+      `[${from}, ${value}]. Do both count positions alike, and does a ${read} include the position that it starts from?`,
+  })
+  return [
+    { request: { f: write, key, value: 101 } },
+    { request: { f: write, key, value: 102 } },
+    ([first = 0]) => ({ ...readFrom(first, 101), expected: [[first, 101]] }),
+    ([, second = 0]) => ({ ...readFrom(second, 102), expected: [[[second, 102]]] }),
   ]
 }
 

@@ -33,11 +33,27 @@ test('a system with a queue and a set is tried for the workload of the run', asy
   for (const workload of ['g-set', 'queue']) await trial(operations, { defaults: { workload } })
 })
 
+/** Tries a store whose watches begin `shift` positions after the one that they ask for. */
+function watchTrial(shift: number, more: object = {}): Promise<unknown> {
+  const events: [position: number, value: number][] = []
+  const operations = {
+    put: (_client: unknown, _key: string, value: number) => events.push([events.length + 1, value]),
+    watch: (_client: unknown, _key: string, from: number) => events.filter(([at]) => at >= from + shift),
+    delete: () => events.length + 1,
+  }
+  return trial({ ...operations, ...more }, { defaults: { workload: 'watch' } })
+}
+
+test('a watch must begin at the position that a put returned, or its events would look skipped or reordered', async () => {
+  await watchTrial(0)
+  await expect(watchTrial(1)).rejects.toThrow('a watch from 1 did not begin with [1, 101]')
+  await expect(watchTrial(-1)).rejects.toThrow('a watch from 2 did not begin with [2, 102]')
+})
+
 test('a delete that returns no position is refused for watch, as its events would look like phantoms', {
   tags: ['slow'],
 }, async () => {
-  const operations = { put: () => 1, watch: () => [[1, 1]], delete: () => undefined }
-  await expect(trial(operations, { defaults: { workload: 'watch' } })).rejects.toThrow('delete returned null. A delete')
+  await expect(watchTrial(0, { delete: () => undefined })).rejects.toThrow('delete returned null. A delete')
 })
 
 test('a group must be a string or a number', async () => {

@@ -13,7 +13,7 @@ import {
   type Step,
   weightOf,
 } from '../definition/api.ts'
-import { batch, finalPolls, position, positionAfter } from './log.ts'
+import { batch, finalPolls, position, positionAfter, positionsTrial } from './log.ts'
 
 const operations = {
   put: { takes: Number, returns: position },
@@ -41,11 +41,11 @@ export const watch = defineWorkload({
     'the oldest one that the system says it has kept',
   model: { name: 'log' },
   trial: (key, known) => [
-    { request: { f: 'put', key, value: 1 } },
+    ...positionsTrial(key, { write: 'put', read: 'watch' }),
     {
       request: { f: 'watch', key, value: 0 },
-      accepts: (result) => !Array.isArray(result) || result.some((entry) => entry[1] === 1),
-      otherwise: 'A watch from position 0 must deliver [POSITION, 1] after 1 was put',
+      accepts: (result) => !Array.isArray(result) || result.some((entry) => entry[1] === 101),
+      otherwise: 'A watch from position 0 must deliver [POSITION, 101] after 101 was put',
     },
     ...(known.includes('delete') ? [deleteTrial(key)] : []),
   ],
