@@ -183,7 +183,7 @@ const sameCause: Readonly<Record<string, string>> = {
  * not depend on seed, version, workload or faults.
  */
 export function signatureOf(system: string, { outcome, invariant, anomaly }: Facts): string {
-  const kind = invariant?.name ?? (anomaly && (sameCause[anomaly.class] ?? anomaly.class))
+  const kind = invariant?.name ?? sameCause[anomaly?.class ?? ''] ?? anomaly?.class
   return [systemWord(system), word(outcome), ...(kind === undefined ? [] : [word(kind)])].join('/')
 }
 
