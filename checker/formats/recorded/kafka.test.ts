@@ -104,6 +104,15 @@ test('a text of events does not record rewinds, so each assignment may be one', 
   expect(checkHistory(readHistory(edn(rows))).cause?.kind).toBe('reordered entries')
 })
 
+test('a successful poll without a result is not taken for an empty one, and a note says so', () => {
+  const bare: Row = [9, 'poll', '[[:poll]]']
+  const waited = readHistory(edn([...sends, ...ending(a), ...Array.from({ length: 7 }, () => bare)]))
+  expect(checkHistory(waited).verdict).toBe('unknown')
+  expect(waited.notes).toContainEqual(expect.stringMatching(/^7 successful polls without a result.*history\.txt/))
+  const advanced = edn([...sends, ...ending(a), bare, poll(9, `{7 [${c}]}`), ...ending()])
+  expect(checkHistory(readHistory(advanced)).verdict).toBe('valid')
+})
+
 test('--key checks one key of polls that cover several', () => {
   const history = readHistory(edn([...sends, send(1, 0, '8'), rewind(1, '[7 8]'), poll(1, `{7 [${c}], 8 [${a}]}`)]))
   expect(['7', '8'].map((key) => checkHistory(history, { key }).verdict)).toEqual(['illegal', 'valid'])

@@ -57,6 +57,7 @@ export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaC
   const events: Draft[] = []
   const times: Op['time'][] = []
   let others = 0
+  let withoutResult = 0
   for (const op of ops) {
     const { at, error, f, index, process, type } = op
     const failHere = (message: string) => fail(message, at)
@@ -71,6 +72,7 @@ export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaC
       if (error !== undefined) event.error = error
       if (f === 'send') readSend(event, op, invocation, failHere)
       else readPoll(event, op, consumer, failHere)
+      if (type === 'ok' && event.type !== 'ok') withoutResult++
       events.push(event)
       times.push(op.time)
     } else if (f !== 'assign' && f !== 'crash') {
@@ -82,6 +84,10 @@ export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaC
     if (type === 'info' || (f === 'crash' && type === 'ok')) consumers.delete(process)
   }
   if (others > 0) notes.push(`${plural(others, 'operation')} (assign, crash) only set where polls start`)
+  if (withoutResult > 0) {
+    const polls = `${plural(withoutResult, 'successful poll')} without a result left out`
+    notes.push(`${polls}. Maelstrom records the results of its final polls only in history.txt, so check that file too`)
+  }
   return { events, times }
 }
 
@@ -119,7 +125,9 @@ function readPoll(event: Draft, op: Op, consumer: Consumer, fail: Fail): void {
   const [result = null] = op.type === 'ok' || Array.isArray(op.value) ? partOf(op, fail) : []
   if (result !== null && !isFields(result)) fail('a poll should return {key [[offset value] …]}')
   // A poll that failed after its response, for example while it committed its offsets, has still seen these entries.
-  if (op.type === 'ok' || result !== null) Object.assign(event, { type: 'ok', output: { value: result ?? {} } })
+  if (result !== null) Object.assign(event, { type: 'ok', output: { value: result } })
+  // An empty poll returns {}, so the result of this one was not recorded.
+  else if (op.type === 'ok') event.type = 'fail'
   for (const [key, pairs] of Object.entries(result ?? {})) {
     if (!Array.isArray(pairs) || pairs.length === 0) continue
     // The model refuses malformed pairs.
@@ -128,7 +136,7 @@ function readPoll(event: Draft, op: Op, consumer: Consumer, fail: Fail): void {
     consumer.set(key, next < (consumer.get(key) ?? next) ? null : next)
   }
   // The consumer may or may not have advanced.
-  if (op.type !== 'ok') for (const key of consumer.keys()) consumer.set(key, null)
+  if (op.type !== 'ok' || result === null) for (const key of consumer.keys()) consumer.set(key, null)
 }
 
 function offsetOf(pair: Json): number {
