@@ -232,5 +232,5 @@ test('a promised level is kept by a history that breaks only stronger ones, and 
   expect(broken.cause?.text).toContain('Serializable was expected; this history keeps only strong session snapshot')
   const strict = checkHistory(history)
   expect(strict.cause).toMatchObject({ kind: 'write skew', confirmed: true })
-  expect(strict.page('').match(/marker-end/g)?.length, 'arrows on the page').toBe(2)
+  expect(strict.page('').match(/class="edge/g)?.length, 'arrows on the page').toBe(2)
 })

@@ -156,26 +156,21 @@ function coreOf<S, I, O>(
 ${corePicture({ label: 'the core', at, rows }, arrows, arrows.length === 0 ? proofOf(model, core) : undefined)}`
 }
 
-/** Draws operations that contradict each other, with what a single copy would hold, and says why no order fits. */
+/** Draws operations that contradict each other, with what a single copy would hold, and says why no order fits. The rows keep their order. */
 export function corePicture(
   { rows, ...more }: Picture,
   arrows: readonly Arrow[],
-  reasons: readonly ProofLine[] = reasonsOf(arrows),
+  reasons: readonly ProofLine[] = [],
 ): Html {
   const core = rows.filter(({ kind }) => kind === 'core')
   const times = core.flatMap(({ bars }) => bars.map(({ start, end = start }) => ({ call: start, return: end })))
   const { values, wrong } = singleCopy(reasons, times)
-  const numbered = core.map((row, op) => ({ ...row, number: op + 1, wrong: wrong?.op === op ? wrong.text : undefined }))
-  const others = rows.filter(({ kind }) => kind !== 'core')
-  const cycle = arrows.length === 0 ? undefined : transactionsPicture({ ...more, rows: numbered }, arrows)
-  return html`${cycle}${picture({ ...more, rows: [...numbered, ...copyRow(values), ...others] })}${proofList(reasons, core)}`
-}
-
-/** Why transactions must come before others, as lines like those of a proof. */
-function reasonsOf(arrows: readonly Arrow[]): ProofLine[] {
-  return arrows.map(({ from, to, text }) => {
-    return { depth: 0, kind: 'placed', op: from, text: `must come before op ${to + 1}: ${text}` }
+  const numbered = rows.map((row): Row => {
+    const op = core.indexOf(row)
+    return op < 0 ? row : { ...row, number: op + 1, wrong: wrong?.op === op ? wrong.text : undefined }
   })
+  const cycle = arrows.length === 0 ? undefined : transactionsPicture(core, arrows)
+  return html`${picture({ ...more, rows: [...numbered, ...copyRow(values)] })}${cycle ?? proofList(reasons, core)}`
 }
 
 function rowOf<S, I, O>(
@@ -186,7 +181,7 @@ function rowOf<S, I, O>(
   const { id, process, input, output, call, return: end } = operation
   const json = () => `${JSON.stringify(input)} -> ${JSON.stringify(output) ?? '?'}`
   const text = shortened(model.describeOperation?.(input, output) ?? json(), 400)
-  const detail = `${at(call)} to ${isPending(operation) ? 'no answer' : at(end)}, event ${id}`
+  const detail = `${at(call)} to ${isPending(operation) ? 'no response' : at(end)}, event ${id}`
   // Explanations name the client, whose process may change.
   const client = 'client' in operation && typeof operation.client === 'number' ? operation.client : process
   return { name: `c${client}`, text, detail, bars: [{ start: call, end, title: text }] }

@@ -20,7 +20,7 @@ body { margin: 0; background: var(--paper); color: var(--ink); font: 15px/1.5 va
 main { max-width: 1216px; margin: 0 auto; padding: 16px 24px 64px }
 code, .mono { font-family: var(--mono); font-size: 0.92em }
 a { color: var(--ok) }
-h1 { font-size: 21px; line-height: 1.35; font-weight: 620; margin: 10px 0 6px; text-wrap: pretty }
+h1 { font-size: 23px; line-height: 1.3; font-weight: 660; margin: 10px 0 6px; text-wrap: pretty }
 h2 { font-size: 18px; line-height: 1.3; font-weight: 620; margin: 0 0 4px }
 h3 { font-size: 15px; font-weight: 600; margin: 20px 0 2px }
 .panel { background: var(--card); border: 1px solid var(--line); border-radius: 12px; padding: 18px 24px; margin-top: 16px }
@@ -34,24 +34,40 @@ h3 { font-size: 15px; font-weight: 600; margin: 20px 0 2px }
 .tone-warn { --tone: var(--warn); --tone-ground: var(--warn-ground) }
 .badge { display: inline-flex; gap: 8px; padding: 2px 12px; border-radius: 99px; border: 1px solid var(--tone); color: var(--tone); background: var(--tone-ground); font-weight: 680; letter-spacing: 0.05em; text-transform: uppercase }
 .class { margin-left: 8px; color: var(--soft) }
-.picture { margin: 14px 0 0; font-size: 13.5px; line-height: 1.4; --answer: color-mix(in srgb, var(--bad) 55%, transparent) }
-.row { display: grid; grid-template-columns: minmax(0, 6fr) minmax(0, 7fr); gap: 0 18px; border-top: 1px solid var(--line) }
-.row .what { padding: 4px 0 }
-.row .says { font-family: var(--mono); font-size: 12.5px }
-.row small { color: var(--soft); font-size: 12px }
+.picture { display: grid; grid-template-columns: max-content minmax(0, 1fr) minmax(0, 1fr); margin: 16px 0 0; font-size: 13.5px; line-height: 20px; --response: color-mix(in srgb, var(--soft) 45%, transparent); --shade: color-mix(in srgb, var(--fail) 9%, transparent) }
+.picture > * { grid-column: 1 / -1 }
+.row { display: grid; grid-template-columns: subgrid; border-bottom: 1px solid var(--line) }
+.when { padding: 5px 14px 5px 0; text-align: right; color: var(--soft); font-size: 12.5px; font-variant-numeric: tabular-nums } .when:empty { padding: 0 }
+.row .what { padding: 5px 18px 5px 0 }
+:is(.core, .operation) .says { font-family: var(--mono); font-size: 12.5px }
+.copy .says { color: var(--soft) }
+.row small { display: inline-block; margin-left: 4px; color: var(--soft); font-size: 12px }
 .row strong { color: var(--bad); font-weight: 620; display: block }
-.track { position: relative; min-height: 28px; background: var(--ground-lines) }
-.bar { position: absolute; top: 6px; height: 16px; min-width: 3px; border-radius: 2px; overflow: hidden; white-space: nowrap; text-overflow: ellipsis; font: 12px/16px var(--mono); background: var(--ok); color: var(--card) }
+.track { position: relative; min-height: 30px; background: var(--behind) }
+.bar { position: absolute; top: 6px; height: 18px; min-width: 3px; border-radius: 3px; overflow: hidden; white-space: nowrap; text-overflow: ellipsis; text-indent: 8px; font: 12px/18px var(--sans); background: var(--ok); color: var(--card) }
+.bar:is(.earlier, .later) { clip-path: polygon(var(--left, 0px) 0, calc(100% - var(--right, 0px)) 0, 100% 50%, calc(100% - var(--right, 0px)) 100%, var(--left, 0px) 100%, 0 50%) }
+.bar.earlier { --left: 7px; text-indent: 12px } .bar.later { --right: 7px }
 .operation .bar { background: var(--ok-soft) } .wrong .bar { background: var(--bad) }
 .bar.open { background: linear-gradient(90deg, var(--info), transparent); color: var(--info); text-align: right; font-weight: 700 }
-.event .bar { background: var(--ink); width: 4px }
-.context .bar { background: var(--ground); border: 1px solid var(--soft); height: 14px; line-height: 12px; color: var(--ink) }
-.copy .bar { border-left: 2px solid var(--good); border-radius: 0; background: var(--good-ground); color: var(--ink); padding-left: 5px; text-align: left; font-weight: 400 }
-.axis .track { height: 20px; min-height: 0; color: var(--soft); font-size: 12px; background: none }
-.axis span { position: absolute; white-space: nowrap; font-variant-numeric: tabular-nums }
-.cycle { display: block; min-width: 760px; max-width: 1100px; font: 12px var(--mono); fill: var(--ink) }
-.cycle rect { fill: var(--ok) } .cycle path { stroke: var(--bad); stroke-width: 1.5 } .cycle marker path { fill: var(--bad); stroke: none }
-.cycle text { paint-order: stroke; stroke: var(--card); stroke-width: 5px; stroke-linejoin: round } .cycle tspan { font-weight: 700 } .cycle .time { fill: var(--soft) }
+.event .bar { top: 9px; width: 12px !important; height: 12px; margin-left: -6px; border-radius: 2px; background: var(--bad); rotate: 45deg }
+.fault .bar { background: var(--fail); font-weight: 600 }
+.leader .bar { background: color-mix(in srgb, var(--good) 26%, var(--card)); color: var(--ink) }
+.context .bar { background: color-mix(in srgb, var(--soft) 24%, var(--card)); color: var(--ink) }
+.copy .bar { border-left: 2px solid var(--soft); border-radius: 0; background: var(--ground); color: var(--ink); text-indent: 5px; text-align: left; font-family: var(--mono); font-weight: 400 }
+.axis { color: var(--soft); font-size: 12px; border-color: var(--soft) }
+.axis .what { grid-column: 1 / 3; padding-block: 0 4px; text-align: right; font-style: italic }
+.axis .track { min-height: 24px; background: none }
+.axis span { --at: 50%; position: absolute; height: 100%; translate: calc(-1 * var(--at)); white-space: nowrap; font-variant-numeric: tabular-nums; background: linear-gradient(var(--soft) 0 0) var(--at) 100% / 1px 5px no-repeat }
+.axis .first { --at: 0% } .axis .last { --at: 100% }
+.cycle { display: grid; grid-template-columns: 22px minmax(0, 1fr); width: fit-content; margin-top: 8px; font-size: 13.5px }
+.cycle > * { grid-column: 2 }
+.cycle .transaction { padding: 4px 10px; border: 1px solid var(--soft); border-radius: 7px }
+.cycle .edge { position: relative; margin-left: 19px; padding: 8px 0 10px 14px; border-left: 2px solid var(--bad) }
+.cycle .edge::after, .cycle .back::after { content: ""; position: absolute; border: 6px solid transparent }
+.cycle .edge::after { left: -7px; bottom: -7px; border-top: 9px solid var(--bad) }
+.cycle .edge.closing { margin-left: 0; padding-left: 35px; border: 0; background: linear-gradient(var(--bad) 0 0) 19px 0 / 2px 100% no-repeat, linear-gradient(var(--bad) 0 0) 0 100% / 21px 2px no-repeat } .cycle .closing::after { content: none }
+.cycle .back { position: relative; grid-column: 1; margin-top: 14px; border: 2px solid var(--bad); border-right: 0; border-radius: 8px 0 0 8px }
+.cycle .back::after { top: -7px; right: -7px; border-left: 9px solid var(--bad) }
 figure { margin: 14px 0 0 }
 .op-number { display: inline-block; min-width: 19px; padding: 0 4px; border-radius: 99px; border: 1px solid var(--soft); font-size: 12px; line-height: 17px; text-align: center; font-weight: 650 }
 .wrong .op-number { border-color: var(--bad); color: var(--bad) }
@@ -64,11 +80,11 @@ summary { cursor: pointer; font-weight: 600 }
 table { border-collapse: collapse; width: 100%; font-size: 13.5px }
 th, td { text-align: left; vertical-align: top; padding: 6px 16px 6px 0; border-bottom: 1px solid var(--line) }
 thead th { color: var(--soft); font-weight: 500; font-size: 12.5px }
-@media (min-width: 701px) { .arrows + .picture .core, .arrows + .picture:not(:has(.context, .event)), .arrows ~ .proof { display: none } }
 @media (max-width: 700px) {
-  .arrows { display: none }
-  main { padding: 8px 8px 40px } .panel { padding: 12px } h1 { font-size: 17px }
-  .row { grid-template-columns: minmax(0, 1fr) } .row .what { padding: 3px 0 0 } .track { min-height: 20px } .bar { top: 2px } .wide-only, .context small { display: none }
+  main { padding: 8px 8px 40px } .panel { padding: 12px } h1 { font-size: 19px }
+  .picture { grid-template-columns: max-content minmax(0, 1fr) }
+  .when { padding: 4px 10px 0 0 } .row .what { padding: 4px 0 0 } .row small { margin: 0 } .axis .what { text-align: left; padding: 0 }
+  .track { grid-column: 1 / -1; min-height: 26px } .bar { top: 3px } .event .bar { top: 6px } .wide-only { display: none }
 }
 @media print {
   body { font-size: 11px; print-color-adjust: exact; -webkit-print-color-adjust: exact }

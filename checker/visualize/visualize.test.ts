@@ -50,7 +50,7 @@ describe('the page', () => {
     expect(text).toContain('what a single copy would hold 1 2')
     expect(text).toContain('2 c1 write 2 comes next, because it was answered before any other op began')
     expect(text).toContain('✕ here the order gets stuck')
-    expect(text).toContain('6 s to no answer')
+    expect(text).toContain('6 s to no response')
   })
 
   test('of a valid history numbers its operations and shows the state after each', () => {
@@ -106,7 +106,7 @@ const row = (kind: Row['kind'], start: number, end: number): Row => ({
   bars: [{ start, end }],
 })
 
-test('a picture keeps the order of all moments, and gives them the same distance', () => {
+test('a picture keeps the order of all moments', () => {
   const spans = fc.array(fc.tuple(fc.nat(1_000_000), fc.integer({ min: 1, max: 1000 })), { minLength: 1, maxLength: 9 })
   fc.assert(
     fc.property(spans, (drawn) => {
@@ -116,10 +116,21 @@ test('a picture keeps the order of all moments, and gives them the same distance
           if (start + long < other) expect(bars[a]![0] + bars[a]![1]).toBeLessThan(bars[b]![0] + 0.02)
     }),
   )
-  expect(barsOf([row('core', 0, 1000), row('core', 60_000_000, 60_001_000)])).toEqual([
-    [0, 33.33],
-    [66.67, 33.33],
+})
+
+test('the axis is to scale if that shows all moments, and otherwise says that it is compressed', () => {
+  const near = [row('core', 0, 1000), row('core', 3000, 4000)]
+  expect(barsOf(near)).toEqual([
+    [0, 25],
+    [75, 25],
   ])
+  expect(picture({ label: '', rows: near, at: String }).markup).toContain('Time is to scale')
+  const far = [row('core', 0, 1000), row('core', 60_000_000, 60_001_000)]
+  expect(barsOf(far)).toEqual([
+    [0, 8.33],
+    [91.67, 8.33],
+  ])
+  expect(picture({ label: '', rows: far, at: String }).markup).toContain('Time is compressed, not to scale')
 })
 
 test('a fault is drawn only while the operations last', () => {

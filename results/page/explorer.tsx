@@ -9,6 +9,10 @@ import { Latency } from './latency.tsx'
 const drawnAtMost = 2000
 const narrowestUs = 20
 const leastMarginUs = 5000
+/** In a smaller share of the width, only the first letter of a text would fit. */
+const leastTextShare = 0.03
+/** With more operations in view, few of them have room for their text. */
+const readableAtMost = 300
 
 interface View {
   readonly fromUs: number
@@ -22,7 +26,7 @@ export function Explorer({ data }: { data: PageData }) {
   const [text, setText] = useState('')
   const found = useMemo(() => matching(ops, text), [data, text])
   const [chosen, choose] = useState(() => {
-    const shown = selected === undefined ? anomalous : [selected]
+    const shown = selected === undefined ? firstShown(data, anomalous) : [selected]
     // Without an anomaly, the first view has as many ops as can be drawn.
     const next = ops[drawnAtMost]
     const first = within(ops[0]?.callUs ?? 0, next === undefined ? endUs : next.callUs - 1, endUs)
@@ -60,15 +64,15 @@ export function Explorer({ data }: { data: PageData }) {
     ['+', 'zoom in', view.fromUs + width / 4, view.toUs - width / 4],
     ['whole run', 'whole run', 0, endUs],
   ]
-  if (ops.length === 0) return <p class="note">The history is empty: no client called any op.</p>
+  if (ops.length === 0) return <p class="note">The history is empty. No client invoked an operation.</p>
   return (
     <>
       <Latency data={data} {...view} onPick={show} />
       <div class="tools">
         <input
           type="search"
-          placeholder="Search: write 23003, time-out, c4, k7, n2 …"
-          aria-label="search ops"
+          placeholder="Search: write 23003, timeout, c4, k7, n2 …"
+          aria-label="search operations"
           value={text}
           onInput={(event) => setText(event.currentTarget.value)}
         />
@@ -88,17 +92,25 @@ export function Explorer({ data }: { data: PageData }) {
           </span>
         )}
         <output aria-live="polite">
-          {count(inView.length)} of {count(found.length)} {found === ops ? 'ops' : 'matches'} in this time
+          {count(inView.length)} of {count(found.length)} {found === ops ? 'operations' : 'matches'} in this range
           {inView.length > drawnAtMost && `, the first ${count(drawnAtMost)} are drawn`}
         </output>
       </div>
       <Lanes data={data} ops={drawn} view={view} anomalous={anomalous} selected={selected} />
-      <p class="note">
-        Blue ops were answered, orange ones failed and had no effect, and violet ones with a ? were never answered, so
-        they may have had an effect. Red ops belong to the anomaly. Click an op for its details.
+      <p class="note legend">
+        <span class="op">ok</span> <span class="op fail">failed, no effect</span>{' '}
+        <span class="op info">? indeterminate</span>{' '}
+        {core.length > 0 && <span class="op core">part of the anomaly</span>} Click an operation for its details.
       </p>
     </>
   )
+}
+
+/** The whole anomaly. If it spans too many operations, its operation nearest to the moment when it went wrong. */
+function firstShown({ ops, broke, endUs }: PageData, anomalous: readonly Op[]): readonly Op[] {
+  if (opsIn(around(anomalous, endUs), ops).length <= readableAtMost) return anomalous
+  const away = (op: Op) => Math.abs(op.endUs - broke.timeUs)
+  return anomalous.toSorted((a, b) => away(a) - away(b)).slice(0, 1)
 }
 
 function opsIn({ fromUs, toUs }: View, ops: readonly Op[]): readonly Op[] {
@@ -179,7 +191,7 @@ function Lanes({ data, ops, view, anomalous, selected }: LanesProps) {
       }
     })
   const faults = data.bands.map(({ id, fault, target, effect, fromUs, toUs, tint }): Bar => {
-    const text = `${id} ${fault}: ${target}${effect === undefined ? ', without effect' : ''}`
+    const text = `${id} ${fault}: ${target}${effect === undefined ? ', no effect observed' : ''}`
     return { fromUs, toUs, kind: `tint${tint}`, text }
   })
   const states = data.states.map(({ node, state, text, fromUs, toUs }) => ({
@@ -249,7 +261,7 @@ function Group({ name, bars, view }: { name: string; bars: readonly Bar[]; view:
                   title={bar.text}
                   {...(bar.id === undefined ? {} : { href: `#op=${bar.id}` })}
                 >
-                  {bar.text}
+                  {room > leastTextShare * (toUs - fromUs) || bar.kind.includes('core') ? bar.text : ''}
                 </a>
               )
             })}
@@ -273,7 +285,7 @@ function lanesOf(bars: readonly Bar[]): readonly (readonly Bar[])[] {
 
 function Details({ op }: { op: Op }) {
   const { id, text, key, node, process, outcome, callUs, endUs } = op
-  const ended = outcome === 'info' ? 'no answer after' : outcome === 'fail' ? 'failed after' : 'answered after'
+  const ended = outcome === 'info' ? 'indeterminate after' : outcome === 'fail' ? 'failed after' : 'ok after'
   return (
     <p class="details" aria-live="polite">
       <b>
@@ -281,7 +293,7 @@ function Details({ op }: { op: Op }) {
       </b>
       <br />
       {key === undefined ? '' : `key ${key}, `}
-      {node === undefined ? '' : `at ${node}, `}called {exact(callUs)}, {ended} {duration(endUs - callUs)}; process{' '}
+      {node === undefined ? '' : `on ${node}, `}invoked at {exact(callUs)}, {ended} {duration(endUs - callUs)}; process{' '}
       {process}, event {id} of the history
     </p>
   )

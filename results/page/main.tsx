@@ -1,7 +1,8 @@
-/** The program of a report page: unpacks the run's data, and draws the nodes and the explorer into the page. */
+/** The program of a report page: unpacks the run's data, and draws the nodes, the logs and the explorer into the page. */
 import { render } from 'preact'
 import type { PageData } from '../report/data.ts'
 import { Explorer } from './explorer.tsx'
+import { Logs } from './logs.tsx'
 import { Moment } from './moment.tsx'
 import './page.css'
 
@@ -17,6 +18,7 @@ async function start(): Promise<void> {
   if (!text) return
   const data = await unpackData(text)
   mount('moment', <Moment data={data} />)
+  mount('logs', <Logs data={data} />)
   mount('explorer', <Explorer data={data} />)
   document.documentElement.dataset.drawn = 'yes'
 }

@@ -1,17 +1,19 @@
-/** What is known about all nodes at one moment: their states, last events and log lines. */
+/** What is known about all nodes at one moment: their states and last events. */
 
 import type { PageData } from '../report/data.ts'
 import { duration } from '../report/figures.ts'
 import { exact, useSelected } from './explorer.tsx'
 
 const eventsShown = 3
-const linesBefore = 9
-const linesAfter = 3
 
-/** The moment is the end of the selected op, or when it first went wrong. */
-export function Moment({ data }: { data: PageData }) {
+/** The end of the selected operation, or else the moment when the run first went wrong. */
+export function useMoment(data: PageData): PageData['broke'] {
   const selected = useSelected(data)
-  const { timeUs, what } = selected ? { timeUs: selected.endUs, what: `op #${selected.id} ended` } : data.broke
+  return selected ? { timeUs: selected.endUs, what: `operation #${selected.id} ended` } : data.broke
+}
+
+export function Moment({ data }: { data: PageData }) {
+  const { timeUs, what } = useMoment(data)
   return (
     <>
       <p>
@@ -52,31 +54,6 @@ export function Moment({ data }: { data: PageData }) {
             })}
           </tbody>
         </table>
-      </div>
-      <div class="logs">
-        {data.logs.map(({ node, lines }) => {
-          const isTimed = lines.some((line) => line.timeUs !== undefined)
-          // A line without a time belongs to the one before it.
-          const later = lines.findIndex((line) => (line.timeUs ?? 0) > timeUs)
-          const split = later < 0 ? lines.length : later
-          const first = Math.max(0, split - linesBefore)
-          return (
-            <div key={node}>
-              <h3>
-                {node}’s log {isTimed ? 'around this moment' : 'at its end'}
-              </h3>
-              <pre>
-                {lines.slice(first, split + linesAfter).map(({ text, timeUs: at }, line) => (
-                  <span key={first + line} class={first + line >= split ? 'later' : ''}>
-                    {at === undefined ? '' : `${(at / 1e6).toFixed(3)}  `}
-                    {text}
-                    {'\n'}
-                  </span>
-                ))}
-              </pre>
-            </div>
-          )
-        })}
       </div>
     </>
   )

@@ -1,5 +1,5 @@
 /** Reports in Chromium: a simulated run from the command line, and generated runs with up to 100,000 ops. */
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -84,7 +84,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
       await expect.poll(times).not.toBe(around)
       await links.last().click()
       await expect.poll(times).toBe(around)
-      expect(await page.locator('#moment').innerText()).toMatch(/when op #\d+ ended/)
+      expect(await page.locator('#moment').innerText()).toMatch(/when operation #\d+ ended/)
       const [row = ''] = await page.locator('#moment tbody tr', { hasText: 'leader' }).allInnerTexts()
       expect(row).toMatch(/^n\d\tleader of term \d+\t/)
     })
@@ -137,7 +137,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
   test('of 100,000 ops can be searched and zoomed', async () => {
     await open(written('big.html', reportHtml(bigRun(100_000, { stale: true }))))
     await page.getByLabel('whole run').click()
-    await expect.poll(shown).toBe('100,000 of 100,000 ops in this time, the first 2,000 are drawn')
+    await expect.poll(shown).toBe('100,000 of 100,000 operations in this range, the first 2,000 are drawn')
     const whole = await times()
     const chart = (await page.locator('.chart .u-over').boundingBox())!
     await page.mouse.move(chart.x + 200, chart.y + 50)
@@ -149,8 +149,8 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
     await page.getByLabel('zoom in').click()
     await page.getByLabel('later').click()
     await expect.poll(times).not.toBe(chosen)
-    await page.getByLabel('search ops').fill('99999 WRITE')
-    await expect.poll(shown).toBe('1 of 1 matches in this time')
+    await page.getByLabel('search operations').fill('99999 WRITE')
+    await expect.poll(shown).toBe('1 of 1 matches in this range')
     expect(await page.locator('.op[href]').allInnerTexts()).toEqual([expect.stringMatching(/^write 99999/)])
   })
 
@@ -165,7 +165,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
 
     test('first shows a time in which all ops are drawn', async () => {
       await open(file)
-      expect(await shown()).toBe('2,000 of 10,000 ops in this time')
+      expect(await shown()).toBe('2,000 of 10,000 operations in this range')
       expect(await times()).toMatch(/^2\.000/)
       expect(await page.locator('.op[href]').count()).toBe(2_000)
     })
@@ -180,7 +180,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
       await open(file, one)
       await expect.poll(isSeen).toBe(true)
       await page.getByLabel('whole run').click()
-      await page.getByLabel('search ops').fill('no such op')
+      await page.getByLabel('search operations').fill('no such op')
       await page.evaluate((hash) => {
         scrollTo(0, 0)
         location.assign(hash!)
@@ -192,7 +192,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
     test('a search finds whole names, and keeps the chosen time if it can', async () => {
       await open(file)
       const chosen = await times()
-      const search = page.getByLabel('search ops')
+      const search = page.getByLabel('search operations')
       const first = operations.slice(0, 2_000).map(({ invocation }) => invocation)
       for (const [text, matches] of [
         ['k1', first.filter(({ key }) => key === 'k1')],
@@ -203,11 +203,11 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
         await search.fill(text)
         await expect
           .poll(shown)
-          .toMatch(new RegExp(`^${matches.length.toLocaleString('en')} of [\\d,]+ matches in this time$`))
+          .toMatch(new RegExp(`^${matches.length.toLocaleString('en')} of [\\d,]+ matches in this range$`))
         expect(await times()).toBe(chosen)
       }
       await search.fill(`#${operations[7_000]!.invocation.index}`)
-      await expect.poll(shown).toBe('1 of 1 matches in this time')
+      await expect.poll(shown).toBe('1 of 1 matches in this range')
       expect(await times()).not.toBe(chosen)
       await search.fill('')
       await expect.poll(times).toBe(chosen)
@@ -225,12 +225,34 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
     })
   })
 
+  test('lists the logs of all nodes by time, filters them, and fits a phone', async () => {
+    const run = bigRun(300, { keys: 3, stale: true })
+    mkdirSync(join(dir, 'logs'))
+    const early = Array.from({ length: 30 }, (_, at) => `09:59:58.${100 + at} starting\n`).join('')
+    writeFileSync(join(dir, 'logs/n1.log'), `${early}09:59:59.1 one\n09:59:59.3 three ${'x'.repeat(300)}\n`)
+    writeFileSync(join(dir, 'logs/n2.log'), '09:59:59.2 two <img src=x>\n')
+    const outcome = { ...run.outcome!, clientsBeganAt: '2026-12-23T10:00:00.000Z' }
+    await open(written('logs.html', reportHtml({ ...run, dir, outcome, files: ['logs/n1.log', 'logs/n2.log'] })))
+    const nodes = () => page.locator('.log .line b').allInnerTexts()
+    expect((await nodes()).slice(-3)).toEqual(['n1', 'n2', 'n1'])
+    await page.getByText('Show 13 earlier lines').click()
+    await expect.poll(nodes).toHaveLength(33)
+    await page.setViewportSize({ width: 390, height: 800 })
+    await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
+    await page.setViewportSize({ width: 1280, height: 1000 })
+    await page.getByRole('button', { name: 'n2' }).click()
+    await expect.poll(nodes).toEqual(['n2'])
+    await page.getByRole('button', { name: 'all nodes' }).click()
+    await page.getByLabel('filter log lines').fill('THREE')
+    await expect.poll(nodes).toEqual(['n1'])
+  })
+
   test('cannot be changed by markup or code in the texts of a run', async () => {
     const attack = '</script><img src=x onerror="document.title=1"><!-- \u2028 $1 $& {{x}}'
     const run = bigRun(300, { keys: 3 })
     const history = run.history.map((event) => ({ ...event, key: event.key + attack, error: attack, node: attack }))
     await open(written('attack.html', reportHtml({ ...run, name: attack, operations: operationsOf(history) })))
-    await page.getByLabel('search ops').fill('#0')
+    await page.getByLabel('search operations').fill('#0')
     await page.locator('.op[href]').last().click()
     expect(await detail()).toContain('<img')
     expect(await page.locator('img').count()).toBe(0)

@@ -1,93 +1,97 @@
-/** The picture of an anomaly: its operations, what a single copy would hold, and what happened to the nodes meanwhile. */
-import { corePicture, type Row } from 'porcupine-ts/visualize'
-import type { ShownOperation } from '../store/operations.ts'
-import { actorOf } from '../store/operations.ts'
-import type { Anomaly } from '../store/outcome.ts'
+/** The picture of a failure, in order of time: the faults, the leaders, and the operations or events that show it. */
+import { corePicture } from 'porcupine-ts/visualize'
+import { failureOf } from '../store/messages.ts'
+import { actorOf, type ShownOperation } from '../store/operations.ts'
+import type { Anomaly, Outcome } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { leaderships } from '../store/statistics.ts'
+import { type Step, withContext } from './context.ts'
 import { bandsOf } from './data.ts'
 import { duration, moment, momentsOf } from './figures.ts'
 import { type Html, html } from './html.ts'
-import { nearUs } from './why.ts'
-
-/** Of more faults or leaders, the latest are drawn. */
-const contextsAtMost = 3
 
 /** Holds only for linearizability. Other guarantees may allow a read to miss an acknowledged write. */
 const inRealTime =
-  ', and the op took effect somewhere in it. Lines mark answers: what begins to the right must see their effect'
+  ' Vertical lines mark responses. An operation that begins to the right of a line must see its effect.'
 
-export function anomalyPart(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
-  const core = anomaly.core.toSorted((a, b) => a.callUs - b.callUs)
-  if (core.length === 0) return html``
-  const at = momentsOf(core)
-  const { proof, guarantee, confirmed, arrows = [] } = anomaly
-  const rows = core.map((operation, place): Row => {
-    const { text, node, callUs: start, returnUs: end = Number.POSITIVE_INFINITY } = operation
-    const took = end === Number.POSITIVE_INFINITY ? 'never answered' : `took ${duration(end - start)}`
-    const detail = `${node === undefined ? '' : `at ${node}, `}${at(start)}, ${took}`
-    return {
-      kind: 'core',
-      name: actorOf(operation),
-      number: place + 1,
-      text,
-      detail,
-      bars: [{ start, end, title: text }],
-    }
-  })
-  const whole = {
-    label: `ops that ${guarantee === undefined ? 'contradict each other' : 'must not occur'}`,
-    at,
-    rows: [...rows, ...contextOf(run, core, endUs)],
-    caption: `A bar lasts from request to answer${guarantee === undefined ? inRealTime : ''}. Time is not to scale.`,
-  }
-  const searched = confirmed ? ' An exhaustive search of all orders confirms it.' : ''
-  return html`${corePicture(whole, arrows, proof)}
-<p class="note">${guarantee === undefined ? '' : `This workload checks that ${guarantee}.`}</p>
-${proof && html`<p class="note">So no order fits the times and answers of these ops.${searched}</p>`}`
+/** `undefined` if the outcome has no moment to show. */
+export function failurePicture(run: LoadedRun, endUs: number): Html | undefined {
+  const { outcome } = run
+  if (outcome === undefined) return undefined
+  if (outcome.anomaly !== undefined && outcome.anomaly.core.length > 0)
+    return anomalyPicture(run, outcome.anomaly, endUs)
+  const steps = eventSteps(run, outcome, endUs)
+  if (steps.length === 0) return undefined
+  // A system that is stuck shows it long after the last fault.
+  const lastFaults = outcome.outcome === 'stuck' ? bandsOf(run.evidence, endUs).slice(-3) : []
+  const focus = [...steps, ...lastFaults].map(({ toUs }) => toUs)
+  const whole = withContext(run, { steps, focus, at: moment }, endUs)
+  return whole.rows.length > 1 ? corePicture({ label: 'timeline of the failure', at: moment, ...whole }, []) : undefined
 }
 
-/** What broke first inside the nodes, and the faults and leaders around a call, an answer, or that moment. */
-function contextOf(
-  { outcome, events, evidence }: LoadedRun,
-  operations: readonly ShownOperation[],
-  endUs: number,
-): Row[] {
-  const lastUs = Math.max(...operations.map(({ callUs, returnUs = callUs }) => returnUs))
-  const invariant =
-    outcome?.invariant !== undefined && outcome.invariant.timeUs <= lastUs ? outcome.invariant : undefined
-  const moments = [
-    ...operations.flatMap(({ callUs, returnUs = callUs }) => [callUs, returnUs]),
-    invariant?.timeUs ?? lastUs,
-  ]
-  const isMeanwhile = ({ fromUs, toUs }: { readonly fromUs: number; readonly toUs: number }) =>
-    moments.some((timeUs) => fromUs <= timeUs && timeUs <= toUs)
-  const row = (name: string, text: string, fromUs: number, toUs: number): Row => {
-    const detail = `${moment(Math.max(0, fromUs))} to ${moment(toUs)}`
-    return { kind: 'context', name, text, detail, bars: [{ start: fromUs, end: toUs, title: text }] }
+function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
+  const { proof, guarantee, confirmed, arrows = [] } = anomaly
+  const core = anomaly.core.toSorted((a, b) => a.callUs - b.callUs)
+  const at = formatOf(core)
+  const operations = core.map((operation) => operationStep(operation, at))
+  const lastUs = Math.max(...operations.map(({ toUs }) => toUs))
+  const broken = invariantStep(run.outcome, at).filter(({ fromUs }) => fromUs <= lastUs)
+  const explainedUs = run.outcome?.explained?.timeUs
+  const moments = explainedUs === undefined ? operations.flatMap(({ fromUs, toUs }) => [fromUs, toUs]) : [explainedUs]
+  const focus = [...moments, ...broken.map(({ fromUs }) => fromUs)]
+  const whole = {
+    label: 'timeline of the anomaly',
+    at,
+    ...withContext(run, { steps: [...operations, ...broken], focus, at }, endUs),
+    caption: `The bar of an operation spans from request to response.${guarantee === undefined ? inRealTime : ''}`,
   }
-  // A fault that had just ended still has effects, and one that begins soon after an answer may have undone it.
-  const faults = bandsOf(evidence, endUs).filter(
-    ({ fromUs, toUs }) => fromUs < lastUs && isMeanwhile({ fromUs: fromUs - nearUs, toUs: toUs + nearUs }),
-  )
-  const leaders = leaderships(events, endUs).filter(isMeanwhile)
+  const searched = confirmed ? ' An exhaustive search confirms it.' : ''
+  return html`${corePicture(whole, arrows, proof)}
+<p class="note">${guarantee === undefined ? '' : `This workload checks that ${guarantee}.`}</p>
+${proof && html`<p class="note">No order fits the times and responses of these operations.${searched}</p>`}`
+}
+
+/** Microseconds are needed only to tell the times of different operations apart. Each row says how long its own took. */
+function formatOf(core: readonly ShownOperation[]): (us: number) => string {
+  const times = core.flatMap(({ callUs, returnUs = callUs }) => [...new Set([moment(callUs), moment(returnUs)])])
+  return new Set(times).size === times.length ? moment : momentsOf(core)
+}
+
+function operationStep(operation: ShownOperation, at: (us: number) => string): Step {
+  const { text, node, callUs: start, returnUs } = operation
+  const took = returnUs === undefined ? 'no response' : `took ${duration(returnUs - start)}`
+  const detail = `${node === undefined ? '' : `on ${node}, `}${took}`
+  const bars = [{ start, end: returnUs ?? Number.POSITIVE_INFINITY, title: text }]
+  const row = { kind: 'core', when: at(start), name: actorOf(operation), text, detail, bars } as const
+  return { row, node, fromUs: start, toUs: returnUs ?? start }
+}
+
+/** The events that show a failure without an anomaly. */
+function eventSteps({ events, history }: LoadedRun, outcome: Outcome, endUs: number): Step[] {
+  const broken = invariantStep(outcome, moment)
+  if (outcome.outcome === 'invariant') return broken
+  if (outcome.outcome === 'node-crash') {
+    const { timeUs } = failureOf(outcome, events, endUs)
+    const death = events.find((event) => event.type === 'node-dead' && event.timeUs === timeUs)
+    if (death?.type !== 'node-dead') return broken
+    return [...broken, eventStep(timeUs, { name: death.node, text: `crashed (${death.how})` })]
+  }
+  if (outcome.outcome !== 'stuck') return []
+  const served = history.findLast(({ type }) => type === 'ok')
+  const isServing = served === undefined || outcome.recovery?.servedMs !== undefined
   return [
-    ...(invariant === undefined
-      ? []
-      : [
-          {
-            kind: 'event' as const,
-            name: invariant.node,
-            text: `broke ${invariant.name.replaceAll('-', ' ')}`,
-            detail: moment(invariant.timeUs),
-            bars: [{ start: invariant.timeUs, title: invariant.sentence }],
-          },
-        ]),
-    ...leaders
-      .slice(-contextsAtMost)
-      .map(({ node, term, fromUs, toUs }) => row(node, `believed that it led, in term ${term}`, fromUs, toUs)),
-    ...faults
-      .slice(-contextsAtMost)
-      .map(({ id, fault, target, fromUs, toUs }) => row(id, `${fault}: ${target}`, fromUs, toUs)),
+    ...broken,
+    ...(isServing ? [] : [eventStep(served.timeUs, { name: '', text: 'last successful operation' })]),
+    eventStep(endUs, { name: '', text: 'the run ended without recovery' }),
   ]
+}
+
+function invariantStep(outcome: Outcome | undefined, at: (us: number) => string): Step[] {
+  if (outcome?.invariant === undefined) return []
+  const { node, name, timeUs } = outcome.invariant
+  return [eventStep(timeUs, { name: node, text: `broke the invariant “${name.replaceAll('-', ' ')}”` }, at)]
+}
+
+function eventStep(timeUs: number, { name, text }: { name: string; text: string }, at = moment): Step {
+  const bars = [{ start: timeUs, title: text }]
+  return { fromUs: timeUs, toUs: timeUs, row: { kind: 'event', when: at(timeUs), name, text, bars } }
 }

@@ -10,7 +10,7 @@ import { outcomeOf, shownOperation } from '../store/operations.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { leaderships } from '../store/statistics.ts'
 import { type NodeEvent, nodeEvents, type State, statesOf } from './lane-states.ts'
-import { type NodeLog, readLogs } from './logs.ts'
+import { type Logs, readLogs } from './logs.ts'
 import { type MemberHistory, memberHistory } from './members.ts'
 import { type VersionPeriod, versionPeriods } from './versions.ts'
 
@@ -27,7 +27,7 @@ export interface PageData {
   readonly members: MemberHistory
   readonly versions: readonly VersionPeriod[]
   readonly events: readonly NodeEvent[]
-  readonly logs: readonly NodeLog[]
+  readonly logs: Logs
   /** The moment that is shown while no op is selected. */
   readonly broke: Failure
 }
@@ -36,7 +36,7 @@ export interface Op extends ShownOperation {
   /** The index of its invocation in the history. */
   readonly id: number
   readonly outcome: 'ok' | 'fail' | 'info'
-  /** When the client got an answer or gave up. */
+  /** When the client got a response or gave up. */
   readonly endUs: number
 }
 

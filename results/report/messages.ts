@@ -45,7 +45,7 @@ export function messagesPanel(run: LoadedRun, broke: Failure): Html {
   const drawn = nearest(others.length < fewMessages ? messages : others, broke, arrowsAtMost)
   return html`<section class="panel" id="messages">
 <h2>Messages between the nodes</h2>
-<p class="note">Around ${moment(broke.timeUs)}, when ${broke.what}. Time runs down and is not to scale. An arrow leads from the sending of a message to its arrival, or to a cross if it was lost. A wide lane is a leader, a dashed one a node that is dead or paused.</p>
+<p class="note">Around ${moment(broke.timeUs)}, when ${broke.what}. Time runs down and is not to scale. Each arrow is a message, and ends in a cross if the message was lost. A wide lane is a leader. A dashed lane is a node that is down or paused.</p>
 ${diagram(run, drawn, broke)}
 <p class="note">These are the ${plural(drawn.length, 'message')} nearest to the failure${others.length < fewMessages ? '' : ', without heartbeats'}. messages.jsonl contains all ${count(messages.length)} stored messages.</p>
 </section>`
@@ -119,7 +119,7 @@ function opMarks(outcome: Outcome | undefined): Mark[] {
     const { node, callUs, returnUs, text } = op
     if (node === undefined) return []
     const name = `op ${at + 1} of ${actorOf(op)}`
-    const call = { timeUs: callUs, node, text: `${name} called`, isOp: true }
+    const call = { timeUs: callUs, node, text: `${name} invoked`, isOp: true }
     return returnUs === undefined ? [call] : [call, { ...call, timeUs: returnUs, text: `${name}: ${text}` }]
   })
 }

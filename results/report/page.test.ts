@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { illegalRun, stuckRun, validRun, withMessages } from '../store/examples.fixture.ts'
-import { outcomes } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
+import { headlineOf } from './headline.ts'
 import { reportHtml } from './page.ts'
 import { reportText } from './text.ts'
 
@@ -82,16 +82,17 @@ function unclosed(page: string): string[] {
 test('the page of a valid run says what was proved and shows no anomaly', () => {
   const text = textOf(reportHtml(validRun()))
   expect(text).toContain('✓ valid')
-  expect(text).toContain(outcomes.valid.meaning)
+  expect(text).toContain(headlineOf(validRun().outcome).title)
   expect(text).toContain('4 took effect')
-  expect(text).not.toContain('A bar lasts from request to answer')
+  expect(text).not.toContain('spans from request to response')
 })
 
 test('the page of an illegal run shows the ops of its anomaly and the explanation', () => {
   const run = illegalRun()
   const text = textOf(reportHtml(run))
   const { anomaly } = run.outcome!
-  expect(text).toContain(anomaly!.sentence)
+  const { title, example, cause } = headlineOf(run.outcome)
+  expect(text).toContain(`${title} ${example} ${cause}`)
   for (const [at, { text: says, client }] of anomaly!.core.entries())
     expect(text).toContain(`${at + 1} c${client} ${says}`)
   expect(text).toContain('9.246 s')
@@ -100,7 +101,9 @@ test('the page of an illegal run shows the ops of its anomaly and the explanatio
 test('the explanation of an anomaly is not repeated if it is the cause of the run', () => {
   const run = illegalRun()
   const cause = run.outcome!.anomaly!.sentence
-  expect(textOf(reportHtml({ ...run, outcome: { ...run.outcome!, cause } })).split(cause)).toHaveLength(2)
+  expect(
+    textOf(reportHtml({ ...run, outcome: { ...run.outcome!, cause } })).split(headlineOf(run.outcome).example),
+  ).toHaveLength(2)
 })
 
 test('an op of the core that never returned fades out with a question mark', () => {
@@ -111,7 +114,7 @@ test('an op of the core that never returned fades out with a question mark', () 
   )
   const page = reportHtml({ ...run, outcome: { ...run.outcome!, anomaly: { ...anomaly, core } } })
   expect(page.match(/class="bar open"[^>]*>\?</g)).toHaveLength(1)
-  expect(textOf(page)).toContain('at n3, 9.231 s, never answered')
+  expect(textOf(page)).toContain('on n3, no response')
 })
 
 test('an anomaly without a core is still explained', () => {
@@ -119,7 +122,7 @@ test('an anomaly without a core is still explained', () => {
   const anomaly = { ...run.outcome!.anomaly!, core: [] }
   const page = reportHtml({ ...run, outcome: { ...run.outcome!, anomaly } })
   expect(withoutProgram(page)).not.toMatch(/NaN|Infinity/)
-  expect(textOf(page)).toContain('that read began, and nothing wrote 9001 again: a stale read.')
+  expect(textOf(page)).toContain('nothing wrote 9001 again.')
 })
 
 test('the page of a stuck run says that no client was served after the last heal', () => {
@@ -132,7 +135,7 @@ test('the page of a stuck run says that no client was served after the last heal
 test('the table of faults distinguishes those that took effect, had none, or were skipped', () => {
   const text = textOf(reportHtml(validRun()))
   expect(text).toContain('✓ yes: 212 frames held back')
-  expect(text).toContain('✕ no: there is no evidence that it did')
+  expect(text).toContain('✕ no effect observed')
   expect(text).toContain('– skipped: raft-kv has no control over the delay of links')
 })
 

@@ -8,12 +8,13 @@ import { effectsText } from '../../nemesis/node-faults.ts'
 import { type FaultEvidence, faultsOf } from '../../nemesis/plan.ts'
 import { workloads } from '../../workloads/index.ts'
 import { brokeAt } from '../store/messages.ts'
-import { lookOf, outcomes } from '../store/outcome.ts'
+import { lookOf } from '../store/outcome.ts'
 import { installText, type LoadedRun } from '../store/run.ts'
 import { type FaultRecovery, recoveries } from '../store/statistics.ts'
-import { anomalyPart } from './anomaly.ts'
+import { failurePicture } from './anomaly.ts'
 import { opsAtMost, packData, pageData } from './data.ts'
 import { count, duration, moment, plural, shortened } from './figures.ts'
+import { anomalyTitle, asSentence, exampleOf, headlineOf } from './headline.ts'
 import { type Html, html, trusted } from './html.ts'
 import { messagesPanel } from './messages.ts'
 import { pageProgram, policyFor } from './program.ts'
@@ -27,23 +28,25 @@ export function reportHtml(run: LoadedRun, program: string = pageProgram()): str
   const broke = brokeAt(outcome, events, endUs)
   // Only the built program may run, so no text of a run can be executed.
   const policy = `default-src 'none'; style-src 'unsafe-inline'; script-src ${policyFor(program)}`
-  const data = html`<script type="application/octet-stream" id="run">${program === '' ? '' : packData(pageData(run, endUs))}</script>`
+  const shown = pageData(run, endUs)
+  const data = html`<script type="application/octet-stream" id="run">${program === '' ? '' : packData(shown)}</script>`
   return html`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="${policy}">
-<title>${outcome?.outcome ?? 'no outcome'}: ${run.name}</title>
+<title>${headlineOf(outcome).title} · ${run.name}</title>
 <style>${trusted(style)}</style>
 </head>
 <body>
-<main>
+<main class="tone-${lookOf(outcome?.outcome).tone}">
 ${verdictPanel(run, endUs)}
 ${messagesPanel(run, broke)}
 ${auditPanel(run)}
-${programPanel(program, 'moment', 'State of the nodes', 'What the nodes reported and logged around the selected op, or when it first went wrong. The verdict depends only on what clients saw.')}
-${programPanel(program, 'explorer', 'The whole history', `The latency of each op, by the time when it ended. A small ring is a failure, a large ring an op without an answer. Drag to choose the time that is shown below.${sampleHint(run)}`)}
+${programPanel(program, 'moment', 'State of the nodes', 'Select an operation in the history to see the nodes at its end. The verdict depends only on what clients saw.')}
+${shown.logs.lines.length === 0 ? undefined : programPanel(program, 'logs', 'Logs', 'The logs of all nodes, merged by their timestamps. Times count from the start of the workload.')}
+${programPanel(program, 'explorer', 'History', `Each dot is the latency of an operation. Small rings failed, large rings are indeterminate, and shaded areas are faults. Drag to choose a time range.${sampleHint(run)}`)}
 ${faultsPanel(run, broke.timeUs)}
 ${runPanel(run)}
 </main>
@@ -62,25 +65,30 @@ export function endOfRun({ events, evidence, history }: Pick<LoadedRun, 'events'
 }
 
 function verdictPanel(run: LoadedRun, endUs: number): Html {
-  const { outcome, environment } = run
+  const { outcome, environment, plan } = run
   const { sign, tone } = lookOf(outcome?.outcome)
-  const anomaly = outcome?.anomaly
-  const meaning =
-    outcome === undefined ? 'this page shows what was stored until then' : outcomes[outcome.outcome].meaning
+  const { title, example, output, cause } = headlineOf(outcome)
   const notes = notesOf(run)
-  const [headline, ...log] = (outcome?.cause ?? 'The run ended before its history was checked.').split('\n')
+  // Another outcome can outrank an anomaly, whose picture then needs its own sentence.
+  const further = outcome?.outcome === 'illegal' ? undefined : outcome?.anomaly
   return html`<section class="panel verdict tone-${tone}" id="outcome">
-<p><span class="badge"><span aria-hidden="true">${sign}</span>${outcome?.outcome ?? 'no outcome'}</span> <span class="class">${meaning}</span></p>
-<h1>${headline}</h1>
-${log.map((line) => html`<div class="mono">${line}</div>`)}
-${outcome?.why === undefined ? undefined : html`<p class="why">${outcome.why}</p>`}
-${anomaly === undefined || outcome?.cause.includes(anomaly.sentence) ? undefined : html`<p>${anomaly.sentence}</p>`}
-${anomaly === undefined ? undefined : anomalyPart(run, anomaly, endUs)}
+<p><span class="badge"><span aria-hidden="true">${sign}</span>${outcome?.outcome ?? 'no outcome'}</span> <span class="class">${plan.system.name} · workload ${plan.workload.name} · seed ${plan.seed}</span></p>
+<h1>${title}</h1>
+<p class="lead">${example}</p>
+${output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`}
+${cause === '' ? undefined : html`<p class="lead">${cause}</p>`}
+${further && html`<h2>${anomalyTitle(further)}</h2><p>${exampleOf(further)}</p>`}
+${failurePicture(run, endUs)}
 <h2>Repeat this run</h2>
-<div class="repeat"><pre id="repeat">${environment.repeat}</pre><button type="button" data-copies="repeat" hidden>Copy</button></div>
-<p class="note">${hasFailed(run) && !run.plan.inline ? html`Where the run is stored, <code>npx faultline shrink ${run.name}</code> looks for a smaller example. ` : undefined}${installText(environment)}</p>
-${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${note}</li>`)}</ul>`}
+<div class="repeat"><pre id="repeat">${commandOf(environment.repeat)}</pre><button type="button" data-copies="repeat" hidden>Copy</button></div>
+<p class="note">${hasFailed(run) && !run.plan.inline ? html`<code>npx faultline shrink ${run.name}</code> searches for a smaller reproducer. ` : undefined}${installText(environment)}</p>
+${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${asSentence(note)}</li>`)}</ul>`}
 </section>`
+}
+
+/** A browser would break a line between the hyphens of a flag and its name. */
+function commandOf(command: string): Html {
+  return html`${command.split(/(?<= )(--[\w-]+)/).map((part, at) => (at % 2 === 0 ? part : html`<span class="flag">${part}</span>`))}`
 }
 
 /** What the traces of the nodes show: patterns, the lines with them, and the place to look at in the code. */
@@ -92,7 +100,7 @@ function auditPanel({ outcome }: LoadedRun): Html | undefined {
 
 function sampleHint({ operations: { length } }: LoadedRun): string {
   if (length <= opsAtMost) return ''
-  return ` This run has ${count(length)} ops. The page has the ${count(opsAtMost / 2)} around the failure or at the end, and an even sample of the others; history.jsonl has all.`
+  return ` This run has ${count(length)} operations. The page has the ${count(opsAtMost / 2)} around the failure or at the end, and an even sample of the others. history.jsonl has all of them.`
 }
 
 /** A panel that the page's program fills. */
@@ -100,7 +108,7 @@ function programPanel(program: string, id: string, title: string, hint: string):
   return html`<section class="panel"><h2>${title}</h2><p class="note">${hint}</p><div id="${id}">${
     program !== ''
       ? html`<p class="note">This part needs JavaScript. The other parts of the page do not.</p>`
-      : html`<p class="note">This part is missing, because the page's program had not been built when the report was written. Type <code>npm run build:page</code>, then write the report again with <code>npx faultline report</code>.</p>`
+      : html`<p class="note">This part is missing because the page's script had not been built. Run <code>npm run build:page</code>, then write the report again with <code>npx faultline report</code>.</p>`
   }</div></section>`
 }
 
@@ -125,7 +133,7 @@ ${[...kinds].map(([kind, own]) => {
   const effects = effectsText(own, (proven) => `${proven} took effect`)
   const rows = own.map((one) => faultRow(one, served.get(one.planned.id)))
   const summary = html`<summary>${kind}: ${own.length}, of which ${effects}</summary>`
-  const table = html`<div class="wide"><table><thead><tr><th></th><th>target</th><th>began</th><th>ended</th><th>took effect?</th><th>next op succeeded after</th></tr></thead><tbody>${rows}</tbody></table></div>`
+  const table = html`<div class="wide"><table><thead><tr><th></th><th>target</th><th>began</th><th>ended</th><th>took effect?</th><th>next success after</th></tr></thead><tbody>${rows}</tbody></table></div>`
   return evidence.length <= fewFaults
     ? html`<details open>${summary}${table}</details>`
     : html`<details>${summary}${table}</details>`
@@ -137,7 +145,7 @@ function faultRow(
   { planned, beganUs, endedUs, resolved, effect, skipped, refuted, unconfirmed }: FaultEvidence,
   recovery?: FaultRecovery,
 ): Html {
-  const doubt = unconfirmed === undefined ? '✕ no: there is no evidence that it did' : `? unconfirmed: ${unconfirmed}`
+  const doubt = unconfirmed === undefined ? '✕ no effect observed' : `? unconfirmed: ${unconfirmed}`
   const noEffect = refuted === undefined ? doubt : `✕ refuted: ${refuted}`
   const took =
     skipped !== undefined

@@ -8,7 +8,7 @@ import { builtProgram, pageProgram, policyFor } from './program.ts'
 
 test('without the built program, the page still has outcome, core, proof and faults, and allows no script', () => {
   const page = reportHtml(illegalRun({ ops: 400 }), '')
-  for (const part of ['✕', 'ops that contradict each other', 'a stale read', 'npm run build:page'])
+  for (const part of ['✕', 'timeline of the anomaly', 'Stale read on key k2', 'npm run build:page'])
     expect(page).toContain(part)
   expect(page).not.toContain('<script')
   expect(page).toContain('script-src &#39;none&#39;')

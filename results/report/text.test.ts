@@ -61,7 +61,7 @@ test('log lines in a cause stay lines, in the text and on the page', () => {
   const cause = 'n1 ended with exit 3; the end of its log:\nport 2379\nis taken'
   const changed = { ...run, outcome: { ...run.outcome, cause } } as typeof run
   expect(reportText(changed)).toContain(`: ${cause}\n`)
-  expect(reportHtml(changed)).toContain('<div class="mono">is taken</div>')
+  expect(reportHtml(changed)).toContain('<pre class="output">port 2379\nis taken\n</pre>')
 })
 
 test('the text of an interrupted run reports the interruption and no outcome', () => {

@@ -109,7 +109,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
       await page.locator('[data-copies]').click()
       await expect.poll(() => page.locator('[data-copies]').innerText()).toBe(label)
       if (label !== 'Copied') await page.keyboard.press('Control+C')
-      const search = page.getByLabel('search ops')
+      const search = page.getByLabel('search operations')
       await search.focus()
       await page.keyboard.press('Control+V')
       await expect.poll(() => search.inputValue()).toBe(command)

@@ -199,7 +199,7 @@ function faultText({ planned, resolved, beganUs = 0, endedUs, effect, isOwn }: F
 }
 
 function logsAround(run: LoadedRun, timeUs: number): string[] {
-  return readLogs(run, timeUs).flatMap(({ node, lines }) => {
+  return [...Map.groupBy(readLogs(run, timeUs).lines, ({ node }) => node)].flatMap(([node, lines]) => {
     const near = lines.filter(
       (line) => line.timeUs !== undefined && line.timeUs > timeUs - logBeforeUs && line.timeUs < timeUs + logAfterUs,
     )

@@ -1,0 +1,172 @@
+/** The logs of all nodes as one list in order of time, with the faults and the chosen moment between their lines. */
+import { useMemo, useState } from 'preact/hooks'
+import type { PageData } from '../report/data.ts'
+import { count, plural } from '../report/figures.ts'
+import type { LogLine } from '../report/logs.ts'
+import { useMoment } from './moment.tsx'
+
+/** The lines that are shown at first, and those that a button adds. */
+const [linesBefore, linesAfter, linesMore] = [20, 8, 100]
+
+/** A timestamp that ends later in its line is not part of a prefix. */
+const prefixAtMost = 45
+
+/** What the tester did or saw. */
+interface Mark {
+  readonly timeUs: number
+  readonly kind: 'fault' | 'moment'
+  readonly text: string
+}
+
+export function Logs({ data }: { data: PageData }) {
+  const { files, lines } = data.logs
+  const { timeUs, what } = useMoment(data)
+  const [nodes, setNodes] = useState<readonly string[]>([])
+  const [search, setSearch] = useState('')
+  const found = useMemo(() => matching(lines, nodes, search), [lines, nodes, search])
+  const timed = found.filter((line) => line.timeUs !== undefined)
+  const untimed = Map.groupBy(found.slice(timed.length), ({ node }) => node)
+  const later = timed.findIndex((line) => (line.timeUs ?? 0) > timeUs)
+  const marks = data.bands.flatMap(({ id, fault, target, fromUs, toUs }): Mark[] => [
+    { timeUs: fromUs, kind: 'fault', text: `${fault} began: ${target} (${id})` },
+    ...(toUs > fromUs && toUs < data.endUs
+      ? [{ timeUs: toUs, kind: 'fault', text: `${fault} ended (${id})` } as const]
+      : []),
+  ])
+  const toggle = (node: string) =>
+    setNodes(nodes.includes(node) ? nodes.filter((each) => each !== node) : [...nodes, node])
+  const tintOf = (node: string) => `node${files.findIndex((file) => file.node === node) % 5}`
+  const cut = files.filter(({ isCut }) => isCut)
+  // Another moment or filter starts with the first number of lines again.
+  const view = JSON.stringify([timeUs, nodes, search])
+  return (
+    <>
+      <div class="tools">
+        <button type="button" aria-pressed={nodes.length === 0} onClick={() => setNodes([])}>
+          all nodes
+        </button>
+        {files.map(({ node }) => (
+          <button
+            key={node}
+            type="button"
+            class={tintOf(node)}
+            aria-pressed={nodes.includes(node)}
+            onClick={() => toggle(node)}
+          >
+            {node}
+          </button>
+        ))}
+        <input
+          type="search"
+          placeholder="Filter lines"
+          aria-label="filter log lines"
+          value={search}
+          onInput={(event) => setSearch(event.currentTarget.value)}
+        />
+        <output aria-live="polite">
+          {found.length < lines.length && `${count(found.length)} of `}
+          {plural(lines.length, 'line')}
+        </output>
+      </div>
+      {timed.length > 0 && (
+        <List
+          key={view}
+          lines={timed}
+          split={later < 0 ? timed.length : later}
+          marks={marks}
+          moment={{ timeUs, kind: 'moment', text: what }}
+          tintOf={tintOf}
+        />
+      )}
+      {[...untimed].map(([node, own]) => (
+        <div key={`${view} ${node}`}>
+          <p class="note">The log of {node} cannot be placed on the time axis. These are its last lines.</p>
+          <List lines={own} split={own.length} marks={[]} tintOf={tintOf} />
+        </div>
+      ))}
+      {cut.length > 0 && (
+        <p class="note">
+          This page has only the lines around {(data.broke.timeUs / 1e6).toFixed(3)} s. The whole logs are in
+          {cut.map(({ node }) => (
+            <span key={node}>
+              {' '}
+              <a href={`logs/${encodeURIComponent(node)}.log`}>logs/{node}.log</a>
+            </span>
+          ))}
+          .
+        </p>
+      )}
+    </>
+  )
+}
+
+/** The lines of these nodes, or of all if none is chosen, that contain all words of the search. */
+function matching(lines: readonly LogLine[], nodes: readonly string[], search: string): readonly LogLine[] {
+  const words = search.toLowerCase().match(/\S+/g) ?? []
+  return lines.filter(
+    ({ node, text }) =>
+      (nodes.length === 0 || nodes.includes(node)) && words.every((word) => text.toLowerCase().includes(word)),
+  )
+}
+
+interface ListProps {
+  readonly lines: readonly LogLine[]
+  /** The number of lines up to the moment. */
+  readonly split: number
+  /** Shown if they fall between the lines that are shown. */
+  readonly marks: readonly Mark[]
+  readonly moment?: Mark
+  tintOf(node: string): string
+}
+
+function List({ lines, split, marks, moment, tintOf }: ListProps) {
+  const [from, setFrom] = useState(Math.max(0, split - linesBefore))
+  const [to, setTo] = useState(Math.min(lines.length, split + linesAfter))
+  const fromUs = lines[from - 1]?.timeUs ?? lines[from]?.timeUs ?? 0
+  const toUs = Math.max(lines[to - 1]?.timeUs ?? 0, moment?.timeUs ?? 0)
+  const between = marks.filter(({ timeUs }) => timeUs >= fromUs && timeUs <= toUs)
+  const rows = [...lines.slice(from, to), ...between, ...(moment ? [moment] : [])].sort(
+    (a, b) => (a.timeUs ?? 0) - (b.timeUs ?? 0),
+  )
+  return (
+    <div class="log">
+      {from > 0 && (
+        <button type="button" onClick={() => setFrom(Math.max(0, from - linesMore))}>
+          Show {plural(Math.min(from, linesMore), 'earlier line')}
+        </button>
+      )}
+      {rows.map((row, at) =>
+        'kind' in row ? (
+          <div key={at} class={`mark ${row.kind}`}>
+            <time>{(row.timeUs / 1e6).toFixed(3)} s</time>
+            <span>{row.text}</span>
+          </div>
+        ) : (
+          <Line key={at} line={row} tint={tintOf(row.node)} />
+        ),
+      )}
+      {to < lines.length && (
+        <button type="button" onClick={() => setTo(Math.min(lines.length, to + linesMore))}>
+          Show {plural(Math.min(lines.length - to, linesMore), 'later line')}
+        </button>
+      )}
+    </div>
+  )
+}
+
+/** The line's own timestamp is dimmed, as the first column repeats it. In JSON, it is one field among others. */
+function Line({ line: { node, text, timeUs = 0, stamp }, tint }: { line: LogLine; tint: string }) {
+  const end = stamp === undefined || text.startsWith('{') || stamp.end > prefixAtMost ? 0 : stamp.end
+  return (
+    <div class="line">
+      <time title={stamp?.isCoarse ? 'The log has whole seconds. The line may be up to 1 s later.' : undefined}>
+        {stamp && (stamp.isCoarse ? `≈ ${(timeUs / 1e6).toFixed(1)} s` : `${(timeUs / 1e6).toFixed(3)} s`)}
+      </time>
+      <b class={tint}>{node}</b>
+      <span>
+        <span class="quiet">{text.slice(0, end)}</span>
+        {text.slice(end)}
+      </span>
+    </div>
+  )
+}
