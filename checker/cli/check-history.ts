@@ -178,7 +178,8 @@ function decided<S, I, O, Op extends Operation<I, O>>(
     notes: allNotes,
     page(title) {
       const unit = hasTimes(operations) ? { name: 's', size: 1_000_000 } : { name: '', size: 1 }
-      const explanation = found === undefined ? {} : { cause: found.text, core: found.core, arrows: found.arrows ?? [] }
+      const explanation =
+        found === undefined ? {} : { kind: found.kind, cause: found.text, core: found.core, arrows: found.arrows ?? [] }
       const further = found?.others?.map(({ text }) => `Also: ${text}`) ?? []
       return wrapModelErrors(model, operations, (asked) =>
         visualize(asked, result, { title, notes: [...allNotes, ...further], unit, ...explanation }),

@@ -30,6 +30,8 @@ interface Unit {
 export interface VisualizeOptions<Op> {
   /** The name of the history, such as a file name. */
   readonly title?: string
+  /** The name of the anomaly, such as `stale read`. It is the heading of the page. */
+  readonly kind?: string | undefined
   /** The explanation of an illegal history, as a sentence. */
   readonly cause?: string
   /** The core of the illegal partition, from `minimize`. By default the core that the engine found, if there is one. */
@@ -52,6 +54,7 @@ const maxStates = 8
 /** In a larger partition, the longest prefix is not searched. */
 const maxOperationsToSearch = 20_000
 const verdictSigns = { valid: '✓ valid', illegal: '✕ illegal', unknown: '? unknown' } as const
+const headings = { valid: 'no anomaly found', illegal: 'no valid order', unknown: 'history not decided' } as const
 const tones = { valid: 'good', illegal: 'bad', unknown: 'warn' } as const
 
 /** Returns the text of an HTML file. */
@@ -61,10 +64,10 @@ export function visualize<S, I, O, Op extends Operation<I, O>>(
   options: VisualizeOptions<Op> = {},
 ): string {
   const { title = 'a history', cause, notes = [] } = options
-  const { verdict, partitions, explored } = result
+  const { verdict, partitions } = result
   const count = partitions.reduce((sum, { size }) => sum + size, 0)
-  const searched = checksRules(model) ? [] : [plural(partitions.length, 'partition'), plural(explored, 'configuration')]
-  const facts = [plural(count, 'operation'), ...searched].join(', ')
+  const facts = `${plural(count, 'operation')}${partitions.length > 1 ? ` on ${plural(partitions.length, 'key')}` : ''}`
+  const heading = options.kind ?? headings[verdict]
   const chosen = chosenOf(partitions)
   // The policy forbids scripts, even if a history contained one.
   return html`<!doctype html>
@@ -74,10 +77,10 @@ export function visualize<S, I, O, Op extends Operation<I, O>>(
 <title>${verdictSigns[verdict]}: ${title}</title>
 <style>${trusted(style)}</style></head>
 <body><main><section class="panel verdict tone-${tones[verdict]}">
-<p><span class="badge">${verdictSigns[verdict]}</span> <span class="class">${title}</span></p>
-${cause === undefined ? undefined : html`<h1>${shortened(cause, 4000)}</h1>`}
+<p><span class="badge">${verdictSigns[verdict]}</span> <span class="class">${title} · ${facts}</span></p>
+<h1>${heading.charAt(0).toUpperCase()}${heading.slice(1)}</h1>
+${cause === undefined ? undefined : html`<p class="lead">${shortened(cause, 4000)}</p>`}
 ${notes.map((note) => html`<p class="note">${note}</p>`)}
-<p class="note">${facts}</p>
 ${chosen === undefined ? html`<p>There are no operations.</p>` : drawn(model, chosen, result, options)}
 </section>${partitions.length > 1 ? tableOfPartitions(partitions) : undefined}</main></body></html>
 `.markup
@@ -120,7 +123,8 @@ function drawn<S, I, O, Op extends Operation<I, O>>(
   )
   const coreIds = new Set(core.map(({ id }) => id))
   const rows = shown.map((each): Row => {
-    const wrong = verdict !== 'valid' && each.id === stuck?.id ? 'here the order gets stuck' : undefined
+    const wrong =
+      verdict !== 'valid' && each.id === stuck?.id ? 'the longest order ends before this operation' : undefined
     const kind = coreIds.has(each.id) ? 'core' : 'operation'
     return { ...rowOf(model, each, at), kind, number: ranks.get(each.id), wrong }
   })
@@ -252,7 +256,7 @@ function tableOfPartitions(partitions: readonly PartitionResult<unknown>[]): Htm
   const rank = { illegal: 0, unknown: 1, valid: 2 } as const
   const ordered = partitions.toSorted((a, b) => rank[a.verdict] - rank[b.verdict]).slice(0, maxPartitions)
   const more = partitions.length > ordered.length ? `, ${ordered.length} of ${partitions.length}` : ''
-  return html`<section class="panel"><h2>All partitions${more}</h2>
+  return html`<section class="panel"><h2>All keys${more}</h2>
 <div class="wide"><table><thead><tr><th>key</th><th>verdict</th><th>operations</th><th>engine</th><th></th></tr></thead><tbody>
 ${ordered.map(({ key = '', verdict, size, engine, reason = '' }) => html`<tr>${[key, verdictSigns[verdict], size, engine, reason].map((text) => html`<td>${shortened(String(text), 200)}</td>`)}</tr>`)}
 </tbody></table></div></section>`

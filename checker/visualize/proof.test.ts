@@ -22,8 +22,8 @@ test('a stale read is proved with the two writes before it', () => {
     op(3, [40, 50], { f: 'read' }, { value: 1 }),
   ]
   expect(textsOf(proofOf(register, history))).toEqual([
-    '1 placed: comes next, because it was answered before any other op began; then the state is 1',
-    '2 placed: comes next, because it was answered before any other op began; then the state is 2',
+    '1 placed: comes next, because it ended before any other operation began; then the state is 1',
+    '2 placed: comes next, because it ended before any other operation began; then the state is 2',
     '3 refused: expected 2, got 1',
   ])
 })
@@ -32,7 +32,7 @@ test('with versions, two ops are enough to prove a stale read', () => {
   const write = op(7, [20, 30], { f: 'write', value: 2 }, { version: 24 })
   const read = op(9, [40, 50], { f: 'read' }, { value: 1, version: 22 })
   expect(textsOf(proofOf(casRegister, [write, read]))).toEqual([
-    '1 placed: comes next, because it was answered before any other op began; then the state is 2 (version 24)',
+    '1 placed: comes next, because it ended before any other operation began; then the state is 2 (version 24)',
     '2 refused: expected 2 (version 24), got 1 (version 22)',
   ])
 })
@@ -46,11 +46,11 @@ test('if two ops may come next, the proof follows both branches', () => {
   ]
   expect(textsOf(proofOf(register, history))).toEqual([
     '1 placed: may come next; then the state is 1',
-    '  2 placed: comes next, because it was answered before any other op began; then the state is 2',
+    '  2 placed: comes next, because it ended before any other operation began; then the state is 2',
     '  3 refused: expected 2, got 1',
-    '  4 waits: must come after op 3, which was answered before it began',
+    '  4 waits: must come after operation 3, which ended before it began',
     '2 placed: may come next; then the state is 2',
-    '  1 placed: comes next, because it was answered before any other op began; then the state is 1',
+    '  1 placed: comes next, because it ended before any other operation began; then the state is 1',
     '  3 placed: fits here and changes nothing',
     '  4 refused: expected 1, got 2',
   ])

@@ -61,7 +61,7 @@ function linesOf<S, I, O>(
     const atOnce = free.find(({ op, next }) => isQuiet(model, core[op]) && next.length === 1)
     const branches = atOnce === undefined ? free : [atOnce]
     if (seen.has(name)) {
-      const text = 'the remaining ops and the state are the same as in an earlier step'
+      const text = 'the remaining operations and the state are the same as in an earlier step'
       lines.push({ depth, kind: 'seen', op: left[0] ?? 0, text })
       return true
     }
@@ -99,17 +99,17 @@ function candidate<S, I, O>(
   if (operation === undefined) return { kind: 'waits', text: '', next: [] }
   const first = left.find((at) => (core[at]?.return ?? Number.POSITIVE_INFINITY) < operation.call)
   if (first !== undefined)
-    return { kind: 'waits', text: `must come after op ${numbers[first]}, which was answered before it began`, next: [] }
+    return { kind: 'waits', text: `must come after operation ${numbers[first]}, which ended before it began`, next: [] }
   const next = model.step(state, operation.input, operation.output)
   const [after] = next
   if (after === undefined) return { kind: 'refused', text: refusal(state, operation, model), next }
   // If a legal order has this operation here, the same order without it is legal too.
   if (isPending(operation) && next.every((each) => JSON.stringify(each) === JSON.stringify(state)))
-    return { kind: 'waits', text: 'has no answer, and would change nothing here', next: [] }
+    return { kind: 'waits', text: 'has no response, and would change nothing here', next: [] }
   const rest = left.filter((at) => at !== op)
   const isAlone = !rest.some((at) => (core[at]?.call ?? 0) <= operation.return)
   const why =
-    isAlone && rest.length > 0 ? 'comes next, because it was answered before any other op began' : 'comes next'
+    isAlone && rest.length > 0 ? 'comes next, because it ended before any other operation began' : 'comes next'
   const holds = stateAfter(after, core, model)
   const text = isQuiet(model, operation) ? 'fits here and changes nothing' : `${why}; then the state is ${holds}`
   return { kind: 'placed', text, holds, next }

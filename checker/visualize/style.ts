@@ -26,7 +26,8 @@ h3 { font-size: 15px; font-weight: 600; margin: 20px 0 2px }
 .panel { background: var(--card); border: 1px solid var(--line); border-radius: 12px; padding: 18px 24px; margin-top: 16px }
 .panel h2:not(:first-child) { margin-top: 24px }
 .note { color: var(--soft); font-size: 13.5px; margin: 6px 0; max-width: 78em; text-wrap: pretty }
-.note:empty { display: none }
+.lead { font-size: 16px; margin: 4px 0; text-wrap: pretty }
+.note:empty, .lead:empty { display: none }
 .verdict { border-top: 5px solid var(--tone) }
 .verdict > p:first-child { margin: 0 }
 .tone-good { --tone: var(--good); --tone-ground: var(--good-ground) }
@@ -81,7 +82,8 @@ table { border-collapse: collapse; width: 100%; font-size: 13.5px }
 th, td { text-align: left; vertical-align: top; padding: 6px 16px 6px 0; border-bottom: 1px solid var(--line) }
 thead th { color: var(--soft); font-weight: 500; font-size: 12.5px }
 @media (max-width: 700px) {
-  main { padding: 8px 8px 40px } .panel { padding: 12px } h1 { font-size: 19px }
+  main { padding: 8px 8px 40px } .panel { padding: 12px } h1 { font-size: 19px } .lead { font-size: 15px }
+  .class { display: block; margin: 6px 0 0; font-size: 13px }
   .picture { grid-template-columns: max-content minmax(0, 1fr) }
   .when { padding: 4px 10px 0 0 } .row .what { padding: 4px 0 0 } .row small { margin: 0 } .axis .what { text-align: left; padding: 0 }
   .track { grid-column: 1 / -1; min-height: 26px } .bar { top: 3px } .event .bar { top: 6px } .wide-only { display: none }

@@ -43,13 +43,15 @@ const stale = [write(0, 1, 0, 10), write(1, 2, 20, 30), read(2, 1, 40, 50), writ
 
 describe('the page', () => {
   test('of an illegal history shows its core, what was expected, the proof, and the longest order', () => {
-    const text = textOf(pageOf(stale, { cause: 'read 1 too late', title: 'it', unit: { name: 's', size: 10 } }))
-    expect(text).toMatch(/✕ illegal it read 1 too late/)
+    const text = textOf(
+      pageOf(stale, { kind: 'stale read', cause: 'read 1 too late', title: 'it', unit: { name: 's', size: 10 } }),
+    )
+    expect(text).toMatch(/✕ illegal it · 4 operations Stale read read 1 too late/)
     expect(text).toContain('3 operations that no order fits')
     expect(text).toContain('read -> 1 4 s to 5 s, event 2 ✕ expected 2, got 1')
     expect(text).toContain('what a single copy would hold 1 2')
-    expect(text).toContain('2 c1 write 2 comes next, because it was answered before any other op began')
-    expect(text).toContain('✕ here the order gets stuck')
+    expect(text).toContain('2 c1 write 2 comes next, because it ended before any other operation began')
+    expect(text).toContain('✕ the longest order ends before this operation')
     expect(text).toContain('6 s to no response')
   })
 

@@ -12,7 +12,7 @@ const leastMarginUs = 5000
 /** In a smaller share of the width, only the first letter of a text would fit. */
 const leastTextShare = 0.03
 /** With more operations in view, few of them have room for their text. */
-const readableAtMost = 300
+const readableAtMost = 100
 
 interface View {
   readonly fromUs: number
@@ -25,13 +25,10 @@ export function Explorer({ data }: { data: PageData }) {
   const anomalous = useMemo(() => ops.filter(({ id }) => core.includes(id)), [data])
   const [text, setText] = useState('')
   const found = useMemo(() => matching(ops, text), [data, text])
-  const [chosen, choose] = useState(() => {
-    const shown = selected === undefined ? firstShown(data, anomalous) : [selected]
-    // Without an anomaly, the first view has as many ops as can be drawn.
-    const next = ops[drawnAtMost]
-    const first = within(ops[0]?.callUs ?? 0, next === undefined ? endUs : next.callUs - 1, endUs)
-    return { ...(shown.length > 0 ? around(shown, endUs) : first), text }
-  })
+  const [chosen, choose] = useState(() => ({
+    ...(selected ? around([selected], endUs) : firstView(data, anomalous)),
+    text,
+  }))
   // A new search keeps the chosen time, unless it finds ops only at other times.
   const isKept = chosen.text === text || found.length === 0 || opsIn(chosen, found).length > 0
   const view = isKept ? chosen : around(found, endUs)
@@ -106,11 +103,14 @@ export function Explorer({ data }: { data: PageData }) {
   )
 }
 
-/** The whole anomaly. If it spans too many operations, its operation nearest to the moment when it went wrong. */
-function firstShown({ ops, broke, endUs }: PageData, anomalous: readonly Op[]): readonly Op[] {
-  if (opsIn(around(anomalous, endUs), ops).length <= readableAtMost) return anomalous
-  const away = (op: Op) => Math.abs(op.endUs - broke.timeUs)
-  return anomalous.toSorted((a, b) => away(a) - away(b)).slice(0, 1)
+/** The anomaly if it is short, or else the moment when the run went wrong. Without both, as much as can be drawn. */
+function firstView({ ops, broke, endUs }: PageData, anomalous: readonly Op[]): View {
+  const whole = around(anomalous, endUs)
+  if (anomalous.length > 0 && opsIn(whole, ops).length <= readableAtMost) return whole
+  if (anomalous.length === 0 && broke.timeUs >= endUs)
+    return within(ops[0]?.callUs ?? 0, (ops[drawnAtMost]?.callUs ?? endUs + 1) - 1, endUs)
+  const last = ops.findLastIndex(({ callUs }) => callUs <= broke.timeUs)
+  return within(ops[last - readableAtMost / 2]?.callUs ?? 0, ops[last + readableAtMost / 2]?.callUs ?? endUs, endUs)
 }
 
 function opsIn({ fromUs, toUs }: View, ops: readonly Op[]): readonly Op[] {

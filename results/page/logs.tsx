@@ -8,6 +8,8 @@ import { useMoment } from './moment.tsx'
 /** The lines that are shown at first, and those that a button adds. */
 const [linesBefore, linesAfter, linesMore] = [20, 8, 100]
 
+/** Of a stack trace, further lines are folded. */
+const moreUnfolded = 6
 /** A timestamp that ends later in its line is not part of a prefix. */
 const prefixAtMost = 45
 
@@ -28,9 +30,9 @@ export function Logs({ data }: { data: PageData }) {
   const untimed = Map.groupBy(found.slice(timed.length), ({ node }) => node)
   const later = timed.findIndex((line) => (line.timeUs ?? 0) > timeUs)
   const marks = data.bands.flatMap(({ id, fault, target, fromUs, toUs }): Mark[] => [
-    { timeUs: fromUs, kind: 'fault', text: `${fault} began: ${target} (${id})` },
+    { timeUs: fromUs, kind: 'fault', text: `fault ${id} began: ${fault} ${target}` },
     ...(toUs > fromUs && toUs < data.endUs
-      ? [{ timeUs: toUs, kind: 'fault', text: `${fault} ended (${id})` } as const]
+      ? [{ timeUs: toUs, kind: 'fault', text: `fault ${id} ended: ${fault}` } as const]
       : []),
   ])
   const toggle = (node: string) =>
@@ -103,10 +105,10 @@ export function Logs({ data }: { data: PageData }) {
 /** The lines of these nodes, or of all if none is chosen, that contain all words of the search. */
 function matching(lines: readonly LogLine[], nodes: readonly string[], search: string): readonly LogLine[] {
   const words = search.toLowerCase().match(/\S+/g) ?? []
-  return lines.filter(
-    ({ node, text }) =>
-      (nodes.length === 0 || nodes.includes(node)) && words.every((word) => text.toLowerCase().includes(word)),
-  )
+  return lines.filter(({ node, text, more = [] }) => {
+    const searched = [text, ...more].join(' ').toLowerCase()
+    return (nodes.length === 0 || nodes.includes(node)) && words.every((word) => searched.includes(word))
+  })
 }
 
 interface ListProps {
@@ -155,7 +157,7 @@ function List({ lines, split, marks, moment, tintOf }: ListProps) {
 }
 
 /** The line's own timestamp is dimmed, as the first column repeats it. In JSON, it is one field among others. */
-function Line({ line: { node, text, timeUs = 0, stamp }, tint }: { line: LogLine; tint: string }) {
+function Line({ line: { node, text, timeUs = 0, stamp, more = [] }, tint }: { line: LogLine; tint: string }) {
   const end = stamp === undefined || text.startsWith('{') || stamp.end > prefixAtMost ? 0 : stamp.end
   return (
     <div class="line">
@@ -165,7 +167,13 @@ function Line({ line: { node, text, timeUs = 0, stamp }, tint }: { line: LogLine
       <b class={tint}>{node}</b>
       <span>
         <span class="quiet">{text.slice(0, end)}</span>
-        {text.slice(end)}
+        {[text.slice(end), ...more.slice(0, moreUnfolded)].join('\n')}
+        {more.length > moreUnfolded && (
+          <details>
+            <summary>more lines</summary>
+            {more.slice(moreUnfolded).join('\n')}
+          </details>
+        )}
       </span>
     </div>
   )

@@ -45,7 +45,8 @@ export function Moment({ data }: { data: PageData }) {
                   <td>
                     {events.slice(-eventsShown).map((event) => (
                       <div key={`${event.timeUs} ${event.text}`}>
-                        {event.text} <span class="quiet">{duration(timeUs - event.timeUs)} earlier</span>
+                        {event.text}{' '}
+                        {event.timeUs < timeUs && <span class="quiet">{duration(timeUs - event.timeUs)} earlier</span>}
                       </div>
                     ))}
                   </td>

@@ -46,18 +46,20 @@ export function withContext(
   const isQuiet = faults.length === 0 && near.length === 1 && steps.every(({ node }) => node === near[0]?.node)
   const leaders = isQuiet ? [] : near
   const groups = groupsOf(events)
+  const isRival = (a: Leadership, b: Leadership) => a.node !== b.node && groups.get(a.node) === groups.get(b.node)
   // A former leader may come back from a restart with its old term.
   const replaces = (later: Leadership, earlier: Leadership) =>
-    later.node !== earlier.node &&
-    groups.get(later.node) === groups.get(earlier.node) &&
-    later.fromUs > earlier.fromUs &&
-    (later.term === 0 || later.term >= earlier.term)
+    isRival(later, earlier) && later.fromUs > earlier.fromUs && (later.term === 0 || later.term >= earlier.term)
   const successors = leaders.filter((leader) => leaders.some((other) => replaces(leader, other)))
   const from = Math.min(...[...steps, ...faults, ...successors].map(({ fromUs }) => fromUs))
   const leaderStep = (leader: Leadership): Step => {
     const { node, fromUs, toUs } = leader
     const row = leaderRow(leader, endUs, hasTerms(events))
-    if (fromUs >= from) return { fromUs, toUs, row: { ...row, when: at(fromUs), text: 'became leader' } }
+    const isOutdated = leaders.some(
+      (other) => other.fromUs < fromUs && isRival(leader, other) && !replaces(leader, other),
+    )
+    const text = isOutdated ? 'began to act as leader in an old term' : 'became leader'
+    if (fromUs >= from) return { fromUs, toUs, row: { ...row, when: at(fromUs), text } }
     // A leader from before the picture stands above the first operation that it served.
     const served = steps.find((step) => step.node === node && step.fromUs < toUs && step.toUs >= Math.min(...focus))
     const isStale =

@@ -40,7 +40,7 @@ test.each([
   ['a node with a local time', '2026-12-23 06:39:24.500 +0545 ready'],
   ['a node with colours', '\u001b[32m00:54:24.500\u001b[0m ready'],
 ])('the lines of %s are put on the clock of the history', (_name, line) => {
-  expect(timesOf(line, '  more of it')).toEqual([4_500_000, 4_500_000])
+  expect(read([log('n1', line, '  more of it')]).lines).toMatchObject([{ timeUs: 4_500_000, more: ['  more of it'] }])
 })
 
 test('the lines of all nodes are merged by time, and logs without times come last', () => {
@@ -51,7 +51,6 @@ test('the lines of all nodes are merged by time, and logs without times come las
   ])
   expect(lines.map(({ node, text }) => `${node} ${text}`)).toEqual([
     'n2 00:54:21.0 a',
-    'n2   continued',
     'n3 $ start',
     'n3 00:54:22.0 b',
     'n3 00:54:23.0 c',
@@ -64,7 +63,7 @@ test('the lines of all nodes are merged by time, and logs without times come las
 
 test.each([
   ['whole seconds stay behind exact times', ['00:54:21.7 a', 'raft 00:54:21 b', 'raft 00:54:22 c'], [1.7, 1.7, 2]],
-  ['addresses are no times', ['00:54:21.0 a', 'link 02:42:00:54:30:11', 'fe80::00:54:30'], [1, 1, 1]],
+  ['addresses are no times', ['00:54:21.0 a', 'link 02:42:00:54:30:11', 'fe80::00:54:30'], [1]],
   ['the time of a banner is ignored', ['built at 17:03:09', '00:54:21.0 a', '00:54:22.0 b'], [1, 1, 2]],
   [
     'a long run keeps its time zone',
@@ -74,10 +73,20 @@ test.each([
   [
     'a log goes on after an hour of silence',
     ['00:54:21.0 a', '00:54:22.0 b', '01:54:20.0 c', '01:54:21.0 d'],
-    [1, 2, 2, 3601],
+    [1, 2, 3601],
   ],
 ])('%s', (_name, lines, seconds) => {
   expect(timesOf(...lines)).toEqual(seconds.map((each) => each * 1e6))
+})
+
+test('a long stack trace keeps its start, its end and the lines before it', () => {
+  const trace = Array.from({ length: 5000 }, (_, at) => `frame ${at}`)
+  const { files, lines } = read([log('n1', '00:54:21.0 ready', '00:54:22.0 panic', ...trace)], 9e6)
+  expect(lines.map(({ more }) => more)).toEqual([
+    undefined,
+    [...trace.slice(0, 60), '… 4,900 lines omitted', ...trace.slice(-40)],
+  ])
+  expect(files).toEqual([{ node: 'n1', isCut: true }])
 })
 
 test('a log may cross midnight', () => {

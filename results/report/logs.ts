@@ -4,12 +4,14 @@ import { basename, join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { fileLines } from '../../cluster/file-pieces.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { shortened } from './figures.ts'
+import { plural, shortened } from './figures.ts'
 import { logClock, type Stamp } from './log-clock.ts'
 
 export interface LogLine {
   readonly node: string
   readonly text: string
+  /** The lines without a timestamp that follow one with a timestamp, such as a stack trace. */
+  readonly more?: readonly string[]
   /**
    * The place of the line on the history's clock. A line without a timestamp stays with its neighbour in the file.
    * Absent if no line of the file has one, or if the time at which the history began is not known.
@@ -28,6 +30,8 @@ export interface Logs {
 
 const [linesBefore, linesAfter] = [1000, 500]
 const lineLength = 1000
+/** Of a long stack trace, this many lines of its start and of its end are kept. */
+const [moreFirst, moreLast] = [60, 40]
 
 /** Returns the lines of each node around a moment, or the last ones if they have no times. */
 export function readLogs(
@@ -48,33 +52,62 @@ export function readLogs(
   }
 }
 
-/** Reads a file up to its last line that is needed, and holds only a few thousand lines at a time. */
+interface Entry {
+  readonly text: string
+  readonly stamp: Stamp | undefined
+  readonly more: string[]
+  /** The number of lines that are missing in the middle of `more`. */
+  omitted: number
+}
+
+/** Reads a file up to its last line that is needed, and holds only a few thousand entries at a time. */
 function readLog(path: string, zeroMs: number, aroundUs: number) {
   const node = basename(path, '.log')
-  const stampOf = logClock(linesOf(path), zeroMs)
-  const kept: { text: string; stamp: Stamp | undefined }[] = []
+  const kept: Entry[] = []
   let [all, later] = [0, 0]
-  for (const text of linesOf(path)) {
+  for (const entry of entriesOf(path, zeroMs)) {
     all++
-    const stamp = stampOf(text)
-    if (later > 0 || (stamp !== undefined && stamp.timeUs > aroundUs)) later++
+    if (later > 0 || (entry.stamp !== undefined && entry.stamp.timeUs > aroundUs)) later++
     if (later > linesAfter) break
-    kept.push({ text, stamp })
+    kept.push(entry)
     if (later === 0 && kept.length > 2 * linesBefore) kept.splice(0, linesBefore)
   }
   const shown = kept.slice(-linesBefore - Math.min(later, linesAfter))
   const nextUs = (from: number) => shown.find(({ stamp }, at) => at >= from && stamp !== undefined)?.stamp?.timeUs
   let placeUs = nextUs(0)
-  const lines = shown.map(({ text, stamp }, at): LogLine => {
-    const line = { node, text: text.length > lineLength ? shortened(text.slice(0, 2 * lineLength), lineLength) : text }
-    if (placeUs === undefined) return line
-    // The tester writes a command line before the output of that command. Other lines continue the line before them.
-    const ownUs = stamp?.timeUs ?? (text.startsWith('$ ') ? nextUs(at) : undefined) ?? placeUs
+  const lines = shown.map(({ text, stamp, more, omitted }, at): LogLine => {
+    if (placeUs === undefined) return { node, text }
+    // A line without a timestamp starts a program here, so it belongs to the output that follows.
+    const ownUs = stamp?.timeUs ?? nextUs(at) ?? placeUs
     // etcd mixes whole seconds with exact times. A line of the first kind was not written before the line above it.
     placeUs = stamp?.isCoarse && placeUs < ownUs + 1e6 ? Math.max(ownUs, placeUs) : ownUs
-    return { ...line, timeUs: placeUs, ...(stamp && { stamp: { end: stamp.end, isCoarse: stamp.isCoarse } }) }
+    const rest = omitted === 0 ? more : more.toSpliced(moreFirst, 0, `… ${plural(omitted, 'line')} omitted`)
+    return {
+      ...{ node, text, timeUs: placeUs },
+      ...(stamp && { stamp: { end: stamp.end, isCoarse: stamp.isCoarse } }),
+      ...(rest.length > 0 && { more: rest }),
+    }
   })
-  return { node, isCut: lines.length < all, lines }
+  return { node, isCut: lines.length < all || shown.some(({ omitted }) => omitted > 0), lines }
+}
+
+/** Joins each line that has a timestamp with those that continue it. The tester writes `$ COMMAND` at each start. */
+function* entriesOf(path: string, zeroMs: number): Generator<Entry> {
+  const stampOf = logClock(linesOf(path), zeroMs)
+  let entry: Entry | undefined
+  for (const line of linesOf(path)) {
+    const isCommand = line.startsWith('$ ')
+    const stamp = isCommand ? undefined : stampOf(line)
+    const text = line.length > lineLength ? shortened(line.slice(0, 2 * lineLength), lineLength) : line
+    if (entry?.stamp === undefined || stamp !== undefined || isCommand) {
+      if (entry !== undefined) yield entry
+      entry = { text, stamp, more: [], omitted: 0 }
+    } else if (entry.more.push(text) > moreFirst + moreLast) {
+      entry.more.splice(moreFirst, 1)
+      entry.omitted++
+    }
+  }
+  if (entry !== undefined) yield entry
 }
 
 /** The lines that are not empty, without the colours of a terminal. */

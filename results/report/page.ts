@@ -123,7 +123,7 @@ function faultsPanel({ plan, evidence, operations }: LoadedRun, timeUs: number):
     return html`<section class="panel" id="faults"><h2>Faults</h2><p class="note">${planned === 0 ? 'No faults were planned.' : missing}</p></section>`
   }
   const active = evidence.filter(({ beganUs = timeUs + 1, endedUs = timeUs }) => beganUs <= timeUs && endedUs >= timeUs)
-  const names = active.map(({ planned: { id, fault }, resolved }) => `${id} ${fault} (${resolved?.text ?? '–'})`)
+  const names = active.map(({ planned: { id, fault }, resolved }) => `${id}, ${fault} ${resolved?.text ?? ''}`.trim())
   const served = new Map(recoveries(operations, evidence).map((one) => [one.id, one]))
   const kinds = Map.groupBy(evidence, ({ planned }) => planned.fault)
   return html`<section class="panel" id="faults">

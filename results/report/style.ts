@@ -8,7 +8,6 @@ export const style = `${common}
 .repeat .flag { white-space: nowrap }
 .quiet { color: var(--soft) }
 .good { color: var(--good) } .bad { color: var(--bad) }
-.lead { font-size: 16px; margin: 4px 0; text-wrap: pretty } .lead:empty { display: none }
 .output { margin: 8px 0; padding: 8px 14px; border-radius: 9px; background: var(--ground); font: 12px/1.6 var(--mono); overflow-x: auto }
 .repeat { display: flex; border: 1px solid var(--line); border-radius: 9px; background: var(--ground); overflow: hidden }
 .repeat pre { flex: 1; margin: 0; padding: 8px 14px; font: 13.5px/1.5 var(--mono); white-space: pre-wrap; overflow-wrap: anywhere }
@@ -36,6 +35,6 @@ svg { display: block; width: 100%; min-width: 760px; height: auto; font: 12px va
 .mark.op circle, .mark.op .label, text.failure { fill: var(--bad) }
 line.failure { stroke: var(--bad); stroke-width: 1.6 }
 text.failure { font-size: 11px; font-weight: 640; paint-order: stroke; stroke: var(--card); stroke-width: 4px }
-@media (max-width: 700px) { th, td { padding-right: 8px; font-size: 12px } .lead { font-size: 15px } .class { display: block; margin: 6px 0 0; font-size: 13px } }
+@media (max-width: 700px) { th, td { padding-right: 8px; font-size: 12px } }
 @media print { svg { min-width: 0 } .repeat button { display: none } }
 `
