@@ -3,7 +3,6 @@
  * which of two moments came first. The axis is then compressed: all moments keep their order, and a longer time between
  * two neighbouring moments is never drawn shorter than a shorter one.
  */
-import type { Picture, Row } from './picture.ts'
 
 export interface Axis {
   readonly first: number
@@ -25,16 +24,11 @@ const narrowest = 0.1
 /** The space to the right of the last moment, in percent, if an operation has no response. */
 const openSpace = 10
 
-/** The axis covers the operations and events, and begins at `from` if that is earlier. */
-export function axisOf({ rows, from }: Pick<Picture, 'rows' | 'from'>): Axis {
-  const timesOf = (some: readonly Row[]) =>
-    some.flatMap(({ bars }) => bars.flatMap(({ start, end = start }) => [start, end]))
-  const own = timesOf(rows.filter(({ kind }) => kind === 'operation' || kind === 'core' || kind === 'event'))
-  const finite = [...own, from ?? Number.NaN].filter(Number.isFinite)
+/** The axis covers the moments in `own`, where Infinity stands for a missing response, and those `others` between them. */
+export function axisOf({ own, others }: Record<'own' | 'others', readonly number[]>): Axis {
+  const finite = own.filter(Number.isFinite)
   const [first, last] = [Math.min(...finite), Math.max(...finite)]
-  const times = [...new Set([...finite, ...timesOf(rows).filter((time) => time > first && time < last)])].sort(
-    (a, b) => a - b,
-  )
+  const times = [...new Set([...finite, ...others.filter((time) => time > first && time < last)])].sort((a, b) => a - b)
   const gaps = times.slice(1).map((time, at) => time - (times[at] ?? time))
   const [shortest, longest] = [Math.min(...gaps), Math.max(...gaps)]
   const isCompressed = shortest < longest && shortest < leastShare * (last - first)

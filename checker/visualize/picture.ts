@@ -53,16 +53,20 @@ export interface Picture {
 /** Labels of the axis are at least this far apart, in percent. */
 const labelDistance = 17
 
-export function picture(whole: Picture): Html {
-  const { label, rows, caption, at } = whole
-  const axis = axisOf(whole)
+export function picture({ label, rows, from, caption, at }: Picture): Html {
+  const own = timesOf(rows.filter(({ kind }) => kind === 'operation' || kind === 'core' || kind === 'event'))
+  const axis = axisOf({ own: from === undefined ? own : [from, ...own], others: timesOf(rows) })
   return html`<figure class="picture" aria-label="${label}" style="--behind:${backgroundOf(rows, axis)}">
 <div class="row axis"><div class="what">${scaleText(axis)}</div><div class="track" aria-hidden="true">${labelsOf(axis, at)}</div></div>
 ${rows.map((row) => drawRow(row, axis))}
 ${caption === undefined ? undefined : html`<figcaption class="note">${caption}</figcaption>`}</figure>`
 }
 
-export function scaleText({ isCompressed }: Axis): string {
+function timesOf(rows: readonly Row[]): number[] {
+  return rows.flatMap(({ bars }) => bars.flatMap(({ start, end = start }) => [start, end]))
+}
+
+function scaleText({ isCompressed }: Axis): string {
   return isCompressed ? 'Time is compressed, not to scale' : 'Time is to scale'
 }
 
