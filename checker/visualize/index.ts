@@ -128,8 +128,8 @@ function drawn<S, I, O, Op extends Operation<I, O>>(
     const kind = coreIds.has(each.id) ? 'core' : 'operation'
     return { ...rowOf(model, each, at), kind, number: ranks.get(each.id), wrong }
   })
-  const label = key === undefined ? 'All operations' : `Key ${key}`
-  const size = shown.length === operations.length ? shown.length : `${shown.length} of ${operations.length}`
+  const label = key === undefined ? 'The history' : `Key ${key}`
+  const size = `${shown.length === operations.length ? '' : `${shown.length} of `}${plural(operations.length, 'operation')}`
   const order = verdict === 'valid' ? 'A legal order' : 'The longest legal order that was found'
   const states = copyRow(statesAlong(model, linearization))
   const note = checksRules(model)

@@ -41,8 +41,9 @@ h3 { font-size: 15px; font-weight: 600; margin: 20px 0 2px }
 .when { padding: 5px 14px 5px 0; text-align: right; color: var(--soft); font-size: 12.5px; font-variant-numeric: tabular-nums } .when:empty { padding: 0 }
 .row .what { padding: 5px 18px 5px 0 }
 :is(.core, .operation) .says { font-family: var(--mono); font-size: 12.5px }
+.says { margin-right: 4px }
 .copy .says { color: var(--soft) }
-.row small { display: inline-block; margin-left: 4px; color: var(--soft); font-size: 12px }
+.row small { display: inline-block; color: var(--soft); font-size: 12px }
 .row strong { color: var(--bad); font-weight: 620; display: block }
 .track { position: relative; min-height: 30px; background: var(--behind) }
 .bar { position: absolute; top: 6px; height: 18px; min-width: 3px; border-radius: 3px; overflow: hidden; white-space: nowrap; text-overflow: ellipsis; text-indent: 8px; font: 12px/18px var(--sans); background: var(--ok); color: var(--card) }
@@ -85,7 +86,7 @@ thead th { color: var(--soft); font-weight: 500; font-size: 12.5px }
   main { padding: 8px 8px 40px } .panel { padding: 12px } h1 { font-size: 19px } .lead { font-size: 15px }
   .class { display: block; margin: 6px 0 0; font-size: 13px }
   .picture { grid-template-columns: max-content minmax(0, 1fr) }
-  .when { padding: 4px 10px 0 0 } .row .what { padding: 4px 0 0 } .row small { margin: 0 } .axis .what { text-align: left; padding: 0 }
+  .when { padding: 4px 10px 0 0 } .row .what { padding: 4px 0 0 } .axis .what { text-align: left; padding: 0 }
   .track { grid-column: 1 / -1; min-height: 26px } .bar { top: 3px } .event .bar { top: 6px } .wide-only { display: none }
 }
 @media print {

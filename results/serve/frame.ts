@@ -16,7 +16,7 @@ ${isRunning ? html`<meta http-equiv="refresh" content="5">` : undefined}
 </head>
 <body>
 <main>
-<header class="top"><span><a href="/"><b>faultline</b> findings and runs</a> · <a href="/campaigns/">campaigns</a></span></header>
+<header class="top"><b>faultline</b> <a href="/">findings and runs</a> <a href="/campaigns/">campaigns</a></header>
 ${body}
 </main>
 </body>
@@ -56,7 +56,10 @@ function lookOfStatus(status: Status): ReturnType<typeof lookOf> {
 /** Added to the style sheet of reports. */
 export const moreStyle = `
 main { max-width: 1560px }
-.top a { color: inherit; text-decoration: none } .top a:hover { text-decoration: underline }
+.top { display: flex; gap: 20px }
+.hint { color: var(--soft); font-size: 13.5px; overflow-wrap: anywhere }
+h1 { margin: 0 0 10px } h1 .badge { font-size: 14px; vertical-align: middle }
+.top a { text-decoration: none } .top a:hover { text-decoration: underline }
 td .badge { padding: 1px 10px 1px 8px; gap: 6px; font-size: 12.5px; white-space: nowrap }
 .chips { display: flex; flex-wrap: wrap; gap: 8px; margin: 4px 0 16px }
 .chips a { padding: 3px 12px; border: 1px solid var(--line); border-radius: 99px; color: var(--ink); text-decoration: none; font-size: 13.5px }
@@ -66,15 +69,22 @@ td .badge { padding: 1px 10px 1px 8px; gap: 6px; font-size: 12.5px; white-space:
 time { white-space: nowrap } details { margin-top: 14px } summary { cursor: pointer; color: var(--soft) }
 .search { display: flex; gap: 8px; margin: 0 0 18px; max-width: 640px }
 .search input[type=search] { flex: 1; min-width: 0 }
-.search :is(input, button) { font: 14px var(--sans); color: var(--ink); background: var(--card); border: 1px solid var(--line); border-radius: 7px; padding: 6px 12px }
+.search input, button { font: 14px var(--sans); color: var(--ink); background: var(--card); border: 1px solid var(--line); border-radius: 7px; padding: 6px 12px }
 :focus-visible { outline: 2px solid var(--ok); outline-offset: 2px }
-thead a { color: inherit } th, td { overflow-wrap: break-word }
-td:first-child { font-family: var(--mono); font-size: 12.5px; max-width: 300px }
-td code { font-size: 12.5px; overflow-wrap: anywhere }
+thead a { color: inherit } thead th { vertical-align: bottom } th, td { overflow-wrap: break-word }
+button { cursor: pointer; white-space: nowrap } th button { padding: 2px 8px; font-size: 12.5px }
+td:first-child { max-width: 340px } td:first-child > a { font: 12.5px var(--mono) }
+td code { display: inline-block; font-size: 12.5px; overflow-wrap: anywhere }
 @media (max-width: 700px) {
-  .wide table { min-width: 0 } .wide thead { display: none }
-  .wide tr { display: block; padding: 10px 0; border-bottom: 1px solid var(--line) }
-  .wide td { display: inline-block; padding: 2px 14px 2px 0; border: 0 } .wide td:is(:empty, :nth-child(n + 8):not(:nth-last-child(2))) { display: none }
+  .panel:not(#figures, #plan) .wide {
+    thead { display: none }
+    tr { display: block; padding: 10px 0; border-bottom: 1px solid var(--line) }
+    td { display: inline-block; padding: 2px 14px 2px 0; border: 0 }
+    td:is(:empty, :nth-child(n + 8):not(:nth-last-child(2))) { display: none }
+  }
+  :is(#figures, #plan) table { table-layout: fixed; overflow-wrap: anywhere }
+  :is(#figures, #plan) td .badge { padding: 0 6px; font-size: 10px; letter-spacing: 0 }
+  #figures th:last-child { width: 52px; padding-right: 0 }
 }
 `
 
