@@ -1,8 +1,11 @@
 import { spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { commandOf } from '../local/fixtures/processes.ts'
 import { nodeVariable, processTree } from '../processes/process-tree.ts'
 import type { Link, LinkWeather } from '../system.ts'
 import type { ProxyCommand, ProxyLine } from './links.ts'
@@ -20,8 +23,14 @@ let proxyPort: number
 let node: Server
 let nodePort: number
 let reached: Socket[]
+/** All sockets of this process. Those of the proxy show what it has received. */
+let sockets: Socket[]
+const socketChannels = ['net.server.socket', 'net.client.socket']
+const addSocket = (message: unknown): void => void sockets.push((message as { socket: Socket }).socket)
 
 beforeEach(async () => {
+  sockets = []
+  for (const channel of socketChannels) subscribe(channel, addSocket)
   lines = []
   reached = []
   proxies = new Proxies((line) => lines.push(line))
@@ -30,6 +39,7 @@ beforeEach(async () => {
   await open()
 })
 afterEach(() => {
+  for (const channel of socketChannels) unsubscribe(channel, addSocket)
   proxies.close()
   node.close()
   for (const socket of reached) socket.destroy()
@@ -68,6 +78,29 @@ async function connectionAtNode(): Promise<Socket> {
   return reached[0]!
 }
 
+/** The socket of the proxy at the other end of a connection. */
+async function peerOf(socket: Socket): Promise<Socket> {
+  const isPeer = ({ localPort, remotePort }: Socket) =>
+    !socket.connecting && localPort === socket.remotePort && remotePort === socket.localPort
+  await expect.poll(() => sockets.some(isPeer)).toBe(true)
+  return sockets.find(isPeer)!
+}
+
+/** Resolves when the proxy has read the text. */
+async function send(client: Socket, text: string): Promise<void> {
+  const peer = await peerOf(client)
+  const read = once(peer, 'data')
+  client.write(text)
+  await read
+}
+
+/** Resolves when the proxy has noticed the reset. */
+async function reset(socket: Socket): Promise<void> {
+  const peer = await peerOf(socket)
+  socket.resetAndDestroy()
+  await new Promise((resolve) => peer.on('close', resolve))
+}
+
 test('bytes and the end of a connection pass in both directions independently', async () => {
   const client = dial()
   client.end('question')
@@ -99,9 +132,10 @@ test('a cut link holds the bytes and the end of a connection; a heal passes both
   client.write('before ')
   const upstream = await connectionAtNode()
   const text = textOf(upstream)
-  await sleep(20)
+  await once(upstream, 'data')
   expect(run({ do: 'cut', links: [link] })).toEqual([{ type: 'link-cut', link }])
-  client.end('after')
+  await send(client, 'after')
+  client.end()
   await sleep(50)
   expect(upstream.bytesRead).toBe('before '.length)
   expect(run({ do: 'heal', links: [link] })).toEqual([{ type: 'link-healed', link, held: 1, destroyed: 0 }])
@@ -112,7 +146,7 @@ test('a cut link holds limited bytes and blocks the sender; a heal delivers all 
   const client = dial()
   const upstream = await connectionAtNode()
   run({ do: 'cut', links: [link] })
-  const sent = Buffer.from(Array.from({ length: 3_000_000 }, (_, i) => `${i % 10_000_000}`.padStart(8)).join(''))
+  const sent = randomBytes(24_000_000)
   client.end(sent)
   for (let before = -1; client.writableLength !== before; await sleep(200)) before = client.writableLength
   expect(client.writableLength).toBeGreaterThan(0)
@@ -128,10 +162,8 @@ test('bytes sent before a connection broke during the cut still arrive after the
   const upstream = await connectionAtNode()
   const text = textOf(upstream)
   run({ do: 'cut', links: [link] })
-  client.write('last words')
-  await sleep(30)
-  client.resetAndDestroy()
-  await sleep(30)
+  await send(client, 'last words')
+  await reset(client)
   run({ do: 'heal', links: [link] })
   expect(await text).toBe('last words')
 })
@@ -139,7 +171,7 @@ test('bytes sent before a connection broke during the cut still arrive after the
 test('a connection made during the cut does not reach the node, and the heal resets it', async () => {
   run({ do: 'cut', links: [link] })
   const client = dial()
-  client.write('x')
+  await send(client, 'x')
   await sleep(30)
   expect(reached).toEqual([])
   expect(run({ do: 'heal', links: [link] })).toEqual([{ type: 'link-healed', link, held: 1, destroyed: 1 }])
@@ -152,7 +184,7 @@ test('weather delays bytes and keeps their order; a cut during it holds them, an
   const sent = Array.from({ length: 20 }, (_, at) => `${at} `)
   const text = connectionAtNode().then(textOf)
   for (const word of sent) {
-    client.write(word)
+    await send(client, word)
     await sleep(5)
   }
   run({ do: 'cut', links: [link] })
@@ -188,23 +220,22 @@ test('a connection to a node that is dead is reset', async () => {
   expect(await errorOf(dial())).toBe('ECONNRESET')
 })
 
-test('the death of a node closes its connections at once, but not across a cut', async () => {
-  for (const isCut of [false, true]) {
-    reached = []
-    const client = dial()
-    client.resume()
-    let heard = false
-    client.on('close', () => {
-      heard = true
-    })
-    client.on('end', () => client.destroy())
-    const upstream = await connectionAtNode()
-    if (isCut) run({ do: 'cut', links: [back] })
-    upstream.resetAndDestroy()
-    await sleep(50)
-    expect(heard).toBe(!isCut)
-  }
+test('the death of a node closes its connections', async () => {
+  const closed = errorOf(dial())
+  await reset(await connectionAtNode())
+  expect(await closed).toBe('ECONNRESET')
+})
+
+test('across a cut, the death of a node closes its connections only after the heal', async () => {
+  const client = dial()
+  const closed = errorOf(client)
+  const upstream = await connectionAtNode()
+  run({ do: 'cut', links: [back] })
+  await reset(upstream)
+  await sleep(50)
+  expect([client.destroyed, client.readableEnded]).toEqual([false, false])
   run({ do: 'heal', links: [back] })
+  expect(await closed).toBe('ECONNRESET')
 })
 
 function errorOf(socket: Socket): Promise<string | undefined> {
@@ -218,8 +249,9 @@ test('after the death of the controller, the proxies also kill the daemons of a 
   const directory = `/nodes/${process.pid}`
   const env = { ...process.env, [nodeVariable]: directory }
   await once(spawn('sh', ['-c', 'setsid sleep 1000 &'], { env, stdio: 'ignore' }), 'exit')
-  expect(processTree([], directory)).toHaveLength(1)
+  await expect.poll(() => processTree([], directory).map(commandOf)).toEqual([expect.stringMatching(/^sleep 1000/)])
   proxies.run({ do: 'processes', node: 'n2', pids: [], directory })
   proxies.killNodes()
-  expect(processTree([], directory)).toEqual([])
+  // A killed process exits only when it is next scheduled.
+  await expect.poll(() => processTree([], directory)).toEqual([])
 })
