@@ -1,9 +1,11 @@
-/** A user's log needs two operations, in each form of a definition. */
+/** Logs and watches in each form of a definition. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
-import { readSmallFiles } from '../../results/store/load.ts'
+import { afterAll, describe, expect, test } from 'vitest'
+import { isInstalled } from '../../cluster/definitions/check-definition.ts'
+import { readRun } from '../../results/store/load.ts'
+import type { LoadedRun } from '../../results/store/run.ts'
 import { launch } from '../fixtures/launch.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'faultline-log-'))
@@ -23,6 +25,11 @@ const definitions = {
   send: { command: 'python3 client.py {address} send {key} {value}' }
   poll: { command: 'python3 client.py {address} poll {key} {value}' }`),
   'program.yaml': yaml('client: python3 client.py\noperations: [send, poll]'),
+  'watch-requests.yaml': yaml(`operations:
+  put: { request: 'POST /topics/{key}', body: '{value}', value: offset }
+  delete: { request: 'DELETE /topics/{key}', value: offset }
+  watch: { request: 'GET /topics/{key}?follow&from={value}', stream: true, value: 'messages.[offset,body]' }`),
+  'watch-program.yaml': yaml('client: python3 client.py\noperations: [put, delete, watch]'),
   'functions.ts': `import { defineSystem, http } from '${join(import.meta.dirname, '../../index.ts')}'
 export default defineSystem({
   nodes: 1,
@@ -42,14 +49,17 @@ export default defineSystem({
 /** With an operation as its arguments it is a command, and otherwise a client program. */
 const client = `import json, os, socket, sys
 
-def call(f, key, value):
+def call(f, key, value=None):
     host, port = sys.argv[1].split(":")
-    body = str(value) if f == "send" else ""
-    head = f"{'POST' if body else 'GET'} /topics/{key}?from={value} HTTP/1.0\\r\\nContent-Length: {len(body)}"
+    method = {"send": "POST", "put": "POST", "delete": "DELETE"}.get(f, "GET")
+    body = str(value) if method == "POST" else ""
+    head = f"{method} /topics/{key}?from={value} HTTP/1.0\\r\\nContent-Length: {len(body)}"
     with socket.create_connection((host, int(port))) as node:
         node.sendall(f"{head}\\r\\n\\r\\n{body}".encode())
         response = json.loads(node.makefile().read().split("\\n\\n")[1])
-    return response["offset"] if body else [[each["offset"], each["body"]] for each in response.get("messages", [])]
+    if method != "GET":
+        return response["offset"]
+    return [[each["offset"], each["body"]] for each in response.get("messages", [])]
 
 if len(sys.argv) > 2:
     print(json.dumps(call(*sys.argv[2:])))
@@ -67,22 +77,38 @@ else:
 
 for (const [name, text] of Object.entries({ ...definitions, 'client.py': client })) writeFileSync(join(cwd, name), text)
 
-test.concurrent.for(Object.keys(definitions))('a correct log in %s is valid', { tags: ['slow'] }, async (name) => {
-  // With this seed, the first op is a send. So the final polls find an entry, however slow the machine is.
-  const options = '--time 1 --clients 1 --faults none --seed 1 --op-timeout 30000 --recovery 60000 --quiet'
-  const root = join(cwd, `runs-${name}`)
-  const { stderr, stdout } = await launch(['run', '--system', `./${name}`, '--root', root, ...options.split(' ')], {
-    cwd,
-  })
-  expect(stdout, stderr).toContain('workload log')
-  expect(readSmallFiles(join(root, 'latest')).outcome, stdout).toMatchObject({
-    verdict: 'valid',
-    counts: { fail: 0, info: 0 },
-  })
-})
+const hasPython = isInstalled('python3')
 
-test.concurrent('check-system refuses a client that repeats a send', { tags: ['slow'] }, async () => {
-  writeFileSync(join(cwd, 'retries.yaml'), yaml('client: env RETRIES=1 python3 client.py\noperations: [send, poll]'))
-  const { stdout } = await launch(['check-system', './retries.yaml'], { cwd })
-  expect(stdout).toContain('the client sent send 2 times after its answer was lost')
+/** Runs without faults, and expects a valid history in which `read` has returned an entry. */
+async function validRun(given: string, read: 'poll' | 'watch'): Promise<LoadedRun> {
+  // With this seed, the first op is a write. So the final reads find an entry, however slow the machine is.
+  const options = `${given} --time 1 --faults none --seed 1 --recovery 60000 --quiet`
+  const root = mkdtempSync(join(cwd, 'runs-'))
+  const { stderr, stdout } = await launch(['run', ...options.split(' '), '--root', root], { cwd })
+  expect(stdout, stderr).toContain(`workload ${read === 'poll' ? 'log' : 'watch'}`)
+  const run = readRun(join(root, 'latest'))
+  expect(run.outcome?.verdict, stdout).toBe('valid')
+  const output = { value: expect.arrayContaining([[expect.any(Number), expect.any(Number)]]) }
+  expect(run.history).toContainEqual(expect.objectContaining({ type: 'ok', f: read, output }))
+  return run
+}
+
+describe.concurrent('on real processes', { tags: ['slow'] }, () => {
+  test.for(Object.entries(definitions))('the correct server is valid with $0', async ([name, text], { skip }) => {
+    skip(text.includes('python3') && !hasPython, 'python3 is not installed')
+    const read = name.startsWith('watch') ? 'watch' : 'poll'
+    const { outcome } = await validRun(`--system ./${name} --clients 1 --op-timeout 30000`, read)
+    expect(outcome?.counts).toMatchObject({ fail: 0, info: 0 })
+  })
+
+  test.skipIf(!isInstalled('etcd'))('the watches of etcd are valid without compactions (needs etcd)', async () => {
+    // A watch that gets no event waits for the whole timeout.
+    await validRun('--system etcd --workload watch --clients 3 --with keys=2 --op-timeout 3000', 'watch')
+  })
+
+  test.skipIf(!hasPython)('check-system refuses a client that repeats a send (needs python3)', async () => {
+    writeFileSync(join(cwd, 'retries.yaml'), yaml('client: env RETRIES=1 python3 client.py\noperations: [send, poll]'))
+    const { stdout } = await launch(['check-system', './retries.yaml'], { cwd })
+    expect(stdout).toContain('the client sent send 2 times after its answer was lost')
+  })
 })
