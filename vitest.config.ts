@@ -2,16 +2,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { isComplete } from './scripts/case-count.ts'
 import { summaryReporter } from './scripts/summary-reporter.ts'
 
-/** Tests that start nodes as processes. These need prompt answers, so they run after all other tests. */
-const clusters = [
-  'calibration/*.real.test.ts',
-  'cluster/{external,real,running,systems}/**/*.real.test.ts',
-  'controller/{campaign,library,run}/*.real.test.ts',
-  'controller/commands/replay.real.test.ts',
+/**
+ * The real tests that start no nodes. They use the processor heavily, so they run with the tests in memory. All other
+ * real tests need prompt responses from their nodes, and run afterwards.
+ */
+const withoutNodes = [
+  '{checker,results,scripts}/**/*.real.test.ts',
+  'controller/{batch,simulate}/*.real.test.ts',
+  'controller/commands/{cli,released,runs}.real.test.ts',
 ]
+
+const ignored = ['**/node_modules/**', 'results/runs/**', 'examples/**']
 
 /** Without a cache of durations, vitest starts the smallest file last. That is the calibration, which takes longest. */
 class CalibrationFirst extends BaseSequencer {
@@ -27,13 +30,7 @@ const common = {
     { find: /^faultline$/, replacement: join(import.meta.dirname, 'index.ts') },
     { find: /^faultline\/(\w+)$/, replacement: join(import.meta.dirname, 'controller/library/$1.ts') },
   ],
-  tags: [
-    {
-      name: 'slow',
-      description: 'Its parts have quicker tests, so only `npm run check` runs it.',
-      ...(!isComplete && { skip: true }),
-    },
-  ],
+  tags: [{ name: 'slow', description: 'Its parts have quicker tests, so `npm test` skips it.' }],
   testTimeout: 120_000,
   // Some hooks start a browser.
   hookTimeout: 120_000,
@@ -49,7 +46,7 @@ const common = {
 
 export default defineConfig({
   test: {
-    reporters: ['default', summaryReporter],
+    reporters: [summaryReporter, 'default'],
     sequence: { sequencer: CalibrationFirst },
     projects: [
       {
@@ -57,8 +54,8 @@ export default defineConfig({
           ...common,
           name: 'others',
           sequence: { groupOrder: 0 },
-          include: ['**/*.test.ts'],
-          exclude: ['**/node_modules/**', 'results/runs/**', 'examples/**', ...clusters],
+          include: ['**/!(*.real).test.ts', ...withoutNodes],
+          exclude: ignored,
         },
       },
       {
@@ -70,7 +67,8 @@ export default defineConfig({
           maxWorkers: process.env.CI ? 2 : 3,
           maxConcurrency: 3,
           sequence: { groupOrder: 1 },
-          include: clusters,
+          include: ['**/*.real.test.ts'],
+          exclude: [...ignored, ...withoutNodes],
         },
       },
     ],

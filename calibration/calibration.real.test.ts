@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { faults, restartFaults } from '../nemesis/registry.ts'
-import { isComplete } from '../scripts/case-count.ts'
 import { cases } from './cases.ts'
 import { runCase } from './run-case.ts'
 
@@ -26,8 +25,7 @@ function withPlan(options: string): string {
 
 for (const each of cases.filter(({ isShort }) => isShort)) {
   const expected = each.isCorrect ? 'valid' : 'illegal'
-  test.concurrent(`run ${each.options} is ${expected}`, async ({ skip }) => {
-    skip(!isComplete, 'slow; npm run check runs it')
+  test.concurrent(`run ${each.options} is ${expected}`, { tags: ['slow'] }, async ({ skip }) => {
     const { cause, mistake, outcome } = await runCase(each, 1, directory)
     skip(outcome === 'skipped', cause)
     expect({ outcome, mistake }, cause).toEqual({ outcome: expected, mistake: undefined })

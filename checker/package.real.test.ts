@@ -10,7 +10,6 @@ import { delimiter, join, normalize } from 'node:path'
 import { execa } from 'execa'
 import { chromium } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { isComplete } from '../scripts/case-count.ts'
 import { olderNode } from '../scripts/older-node.ts'
 import { packChecker } from '../scripts/pack-checker.ts'
 
@@ -195,7 +194,7 @@ const talkative = `export const model = {
 }
 `
 
-test.runIf(isComplete && existsSync('/dev/full'))(
+test.runIf(existsSync('/dev/full'))(
   'output that cannot be written is reported, and changes every exit code except that of an illegal history (needs /dev/full)',
   async () => {
     writeFileSync(join(project, 'valid.edn'), '[0 :invoke :write 3]\n[0 :ok :write 3]\n')
@@ -223,31 +222,28 @@ const browser = (process.env.PATH ?? '')
   .flatMap((folder) => ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(folder, name)))
   .find((path) => existsSync(path))
 
-describe.skipIf(!isComplete || browser === undefined)(
-  'in a browser (skipped where there is no Chromium on the PATH)',
-  () => {
-    test('the examples that need no thread run too', async () => {
-      const server = createServer((request, response) => serve(request.url ?? '/', response))
-      await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-      const chrome = await chromium.launch({ executablePath: browser ?? '', args: ['--no-sandbox', '--disable-gpu'] })
-      try {
-        const page = await chrome.newPage()
-        const printed: string[] = []
-        page.on('console', (message) => printed.push(message.text()))
-        page.on('pageerror', (error) => printed.push(String(error)))
-        await page.goto(`http://127.0.0.1:${portOf(server)}/`)
-        await page.waitForFunction('globalThis.isDone === true')
-        expect(printed.filter((line) => /[Ee]rror|Failed/.test(line))).toEqual([])
-        const promised = examples.filter(needsNoThread).flatMap(promises)
-        expect(promised.length).toBeGreaterThan(3)
-        expect(printed.filter((line) => promised.includes(line))).toEqual(promised)
-      } finally {
-        await chrome.close()
-        await new Promise((resolve) => server.close(resolve))
-      }
-    }, 60_000)
-  },
-)
+describe.skipIf(browser === undefined)('in a browser (skipped where there is no Chromium on the PATH)', () => {
+  test('the examples that need no thread run too', async () => {
+    const server = createServer((request, response) => serve(request.url ?? '/', response))
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+    const chrome = await chromium.launch({ executablePath: browser ?? '', args: ['--no-sandbox', '--disable-gpu'] })
+    try {
+      const page = await chrome.newPage()
+      const printed: string[] = []
+      page.on('console', (message) => printed.push(message.text()))
+      page.on('pageerror', (error) => printed.push(String(error)))
+      await page.goto(`http://127.0.0.1:${portOf(server)}/`)
+      await page.waitForFunction('globalThis.isDone === true')
+      expect(printed.filter((line) => /[Ee]rror|Failed/.test(line))).toEqual([])
+      const promised = examples.filter(needsNoThread).flatMap(promises)
+      expect(promised.length).toBeGreaterThan(3)
+      expect(printed.filter((line) => promised.includes(line))).toEqual(promised)
+    } finally {
+      await chrome.close()
+      await new Promise((resolve) => server.close(resolve))
+    }
+  }, 60_000)
+})
 
 function needsNoThread(example: string): boolean {
   return !example.includes("'porcupine-ts/worker'")

@@ -4,8 +4,5 @@
  * property. They pass this minimum through `caseCount` too.
  */
 export function caseCount(all: number): number {
-  return isComplete ? all : Math.ceil(all / 8)
+  return process.env.FAULTLINE_CASES === 'all' ? all : Math.ceil(all / 8)
 }
-
-/** Whether to run the slow tests whose parts have quicker tests. `npm test` skips them. */
-export const isComplete = process.env.FAULTLINE_CASES === 'all'

@@ -1,10 +1,11 @@
 /**
- * Writes the result of `npm test` to a file, which `npm run summary` prints: the skipped tests by reason and file, and in
- * the last line how many passed and failed.
+ * Prints the skipped tests by reason and file. Also writes them to a file, which `npm run summary` prints. The last line
+ * of that file says how many tests passed and failed.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import type { Reporter, TestCase } from 'vitest/node'
-import { isComplete } from './case-count.ts'
+
+const slow = 'slow; npm run check runs them'
 
 export const summaryReporter: Reporter = {
   onTestRunEnd(modules) {
@@ -13,15 +14,11 @@ export const summaryReporter: Reporter = {
     // A test file that could not be loaded contains no failed test, but counts as a failure.
     const broken = modules.filter((module) => module.errors().length > 0)
     const skipped = testsThat('skipped')
+    const listed = skippedLines(skipped)
+    if (skipped.length > 0) console.log(`\n${listed.join('\n')}`)
     const lines = [
       ...broken.map((module) => `failed to load ${module.moduleId}: ${module.errors()[0]?.message}`),
-      `${skipped.length} tests were skipped${skipped.length > 0 ? ':' : ''}`,
-      ...[...Map.groupBy(skipped, reasonOf)].flatMap(([reason, tests]) => [
-        `  ${tests.length}: ${reason}`,
-        ...[...Map.groupBy(tests, ({ module }) => module.relativeModuleId)].map(
-          ([file, { length }]) => `    ${length} in ${file}`,
-        ),
-      ]),
+      ...listed,
       `${testsThat('passed').length} passed, ${testsThat('failed').length + broken.length} failed`,
     ]
     mkdirSync('.cache', { recursive: true })
@@ -29,10 +26,27 @@ export const summaryReporter: Reporter = {
   },
 }
 
-/** The reason is the argument of `skip`, the tag `slow`, or is in parentheses in the title. */
+/** The slow tests come first, so that the reasons that a reader can act on stay on the screen. */
+function skippedLines(skipped: readonly TestCase[]): string[] {
+  const groups = [...Map.groupBy(skipped, reasonOf)].sort(([a], [b]) => Number(b === slow) - Number(a === slow))
+  return [
+    `${skipped.length} ${skipped.length === 1 ? 'test was' : 'tests were'} skipped${skipped.length > 0 ? ':' : ''}`,
+    ...groups.flatMap(([reason, tests]) => [
+      `  ${tests.length}: ${reason}`,
+      ...[...Map.groupBy(tests, ({ module }) => module.relativeModuleId)]
+        .sort(([a], [b]) => a.localeCompare(b))
+        .map(([file, { length }]) => `    ${length} in ${file}`),
+    ]),
+  ]
+}
+
+/** The reason is a filter, the argument of `skip`, or is in parentheses in the title. */
 function reasonOf(test: TestCase): string {
+  const { tagsFilter, testNamePattern } = test.project.config
+  if (tagsFilter?.includes('!slow') && test.tags.includes('slow')) return slow
+  if (testNamePattern?.test(test.fullName.replaceAll(' > ', ' ')) === false)
+    return 'the title does not match the filter'
   const result = test.result()
   const note = result.state === 'skipped' ? result.note : undefined
-  if (!isComplete && test.tags.includes('slow')) return 'slow; npm run check runs it'
   return note ?? /\(((?:skipped|needs)\b[^)]*)\)/.exec(test.fullName)?.[1] ?? 'no reason given'
 }

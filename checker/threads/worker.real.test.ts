@@ -54,7 +54,7 @@ test('an abort signal ends the check at once', async () => {
   await expect(checkInWorker({ name: 'register' }, [], { signal: controller.signal })).rejects.toThrow('enough')
 })
 
-test('a check that runs out of memory ends only its thread', async () => {
+test('a check that runs out of memory ends only its thread', { tags: ['slow'] }, async () => {
   const limits = { maxOldGenerationSizeMb: 32 }
   const { verdict, partitions } = await checkInWorker({ module, export: 'greedy' }, one, limits)
   expect([verdict, partitions[0]?.reason]).toEqual(['unknown', 'the thread ran out of memory'])

@@ -147,7 +147,9 @@ test('the next start ends the faults of a tester that died, but not those of one
   forget()
 })
 
-test('a fault that cannot be ended keeps its file, and the command that deletes it is printed', async () => {
+test('a fault that cannot be ended keeps its file, and the command that deletes it is printed', {
+  tags: ['slow'],
+}, async () => {
   leave({ what: 'the cut', end: ['false'], directory })
   const [name] = openFaults()
   let told = ''

@@ -35,7 +35,7 @@ test('two threads give the same results as one', async () => {
   expect(new Set(seen.map(({ run }) => run.seconds)).size).toBe(5)
 })
 
-test('runs that have begun are finished after a stop', async () => {
+test('runs that have begun are finished after a stop', { tags: ['slow'] }, async () => {
   const given: string[] = []
   const seen: string[] = []
   await doRuns({

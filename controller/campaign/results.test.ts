@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/usage.ts'
 import { type CampaignRun, findingsOf } from '../../results/findings/findings.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
+import { caseCount } from '../../scripts/case-count.ts'
 import { simulate } from '../batch/finished-run.ts'
 import { planCampaign, readDefinition, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
 import { CampaignResults, exitCodeOfRuns, type ResultsOptions } from './results.ts'
@@ -238,7 +239,7 @@ describe('a simulated campaign', () => {
         first ??= files
         expect(files).toEqual(first)
       }),
-      { numRuns: 60 },
+      { numRuns: caseCount(60) },
     )
   })
 

@@ -68,7 +68,7 @@ test('a node is removed, wiped and added as a new generation, and a list without
   expect(readFileSync(join(directory, 'n1/config'), 'utf8')).toBe('false 0 n1,n2,n3')
 })
 
-test('a removal that fails is shown with its responses, and the node keeps its data', async () => {
+test('a removal that fails is shown with its responses, and the node keeps its data', { tags: ['slow'] }, async () => {
   const refuse = () => Promise.reject(new Error('forbidden'))
   const { directory, lines } = await tried({ list: () => listOf(founders()), add: refuse, remove: refuse }, 1)
   expect(lines).toEqual([expect.stringMatching(/members.remove did not remove n3 .*remove at n1: forbidden/s)])

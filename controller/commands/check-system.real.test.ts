@@ -14,7 +14,9 @@ afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 const store = join(import.meta.dirname, '../../cluster/third-party/fixtures/store.ts')
 
-test('connections are found although the nodes use them only after a write, and why a node does not come back', async () => {
+test('connections are found although the nodes use them only after a write, and why a node does not come back', {
+  tags: ['slow'],
+}, async () => {
   writeFileSync(
     join(root, 'quiet.yaml'),
     `nodes: 2
@@ -48,7 +50,7 @@ operations:
   expect(stdout).toContain('npx faultline run --system ./single.yaml')
 })
 
-test('a node of a running cluster that completes no operation is named', async () => {
+test('a node of a running cluster that completes no operation is named', { tags: ['slow'] }, async () => {
   vi.stubEnv('XDG_STATE_HOME', root)
   const other = createServer((_request, response) => response.writeHead(400).end('another protocol'))
   await once(other.listen(0, '127.0.0.1'), 'listening')
@@ -75,7 +77,7 @@ operations:
   }
 })
 
-test('a system on which a run without faults would be stuck does not pass', async () => {
+test('a system on which a run without faults would be stuck does not pass', { tags: ['slow'] }, async () => {
   writeFileSync(
     join(root, 'hanging.mjs'),
     `const elements = []

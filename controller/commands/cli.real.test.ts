@@ -82,7 +82,7 @@ describe('--help', () => {
   })
 })
 
-test('a closed output pipe does not change the exit code', async () => {
+test('a closed output pipe does not change the exit code', { tags: ['slow'] }, async () => {
   const launcher = join(import.meta.dirname, '..', 'launch.js')
   for (const [command, code] of [
     ['list', 0],
@@ -101,6 +101,7 @@ test('a closed output pipe does not change the exit code', async () => {
 
 test.skipIf(!existsSync('/dev/full'))(
   'a valid history does not exit with 0 if the output cannot be written (needs /dev/full)',
+  { tags: ['slow'] },
   async () => {
     const launcher = join(import.meta.dirname, '..', 'launch.js')
     for (const [command, code] of [

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, describe, expect, test } from 'vitest'
 import { signatureOf } from '../../results/findings/findings.ts'
 import { exampleEnvironment, validRun } from '../../results/store/examples.fixture.ts'
 import type { Anomaly, Outcome } from '../../results/store/outcome.ts'
@@ -27,18 +27,15 @@ const planOptions: PlanOptions = {
   durationMs: 12_000,
   workloadOptions: { rate: 80, keys: 2, previousReads: 0.5, anyReads: 0.4 },
 }
-let real: LoadedRun
 
-beforeAll(async () => {
-  await typed(...'run --bug leader-local-read --time 4 --seed 1 --root runs --quiet'.split(' '))
-  real = latest('runs')
-}, 60_000)
 afterAll(() => {
   killAll(cwd)
   rmSync(cwd, { recursive: true })
 })
 
-test('a real run is repeated several times, and the rate of failures is printed', async () => {
+test('a real run is repeated several times, and the rate of failures is printed', { tags: ['slow'] }, async () => {
+  await typed(...'run --bug leader-local-read --time 4 --seed 1 --root runs --quiet'.split(' '))
+  const real = latest('runs')
   const times = caseCount(2)
   const wanted = signatureOf('raft-kv', real.outcome!)
   const { exitCode, stdout } = await typed('replay', real.dir, '--times', `${times}`, '--root', 'again')
@@ -62,7 +59,7 @@ test('a real run is repeated several times, and the rate of failures is printed'
 })
 
 describe('with --simulate, the failure of a real run', () => {
-  test('is reproduced with some world seed, and the printed command repeats it', async () => {
+  test('is reproduced with some world seed, and the printed command repeats it', { tags: ['slow'] }, async () => {
     const wanted = 'raft-kv/illegal/stale-read'
     const dir = asIf('found', { outcome: 'illegal', anomaly: staleRead })
     const { exitCode, stdout } = await typed('replay', dir, '--simulate', '--root', 'found')

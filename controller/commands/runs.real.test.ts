@@ -39,7 +39,9 @@ test('faultline serve prints its address, serves until Ctrl-C, and exits with 0'
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' })
 })
 
-test('faultline serve shows the campaigns next to its root, not those of the current directory', async () => {
+test('faultline serve shows the campaigns next to its root, not those of the current directory', {
+  tags: ['slow'],
+}, async () => {
   makeDirectory(join(cwd, 'results', 'campaigns'), 'near', { 'campaign.json': '{}' })
   makeDirectory(join(cwd, 'far', 'campaigns'), 'away', { 'campaign.json': '{}' })
   const child = launch(['serve', '--port', '0', '--root', join('far', 'runs')], { cwd })

@@ -56,7 +56,7 @@ test.concurrent('a program does several runs, prints nothing, and exits by itsel
   }
 })
 
-test.concurrent('commands load the file of a workload, and a report needs no code', async () => {
+test.concurrent('commands load the file of a workload, and a report needs no code', { tags: ['slow'] }, async () => {
   const cwd = newFolder()
   const typed = (line: string, ...words: string[]) => launch([...line.split(' '), ...words], { cwd })
   const file = './my notes.ts'

@@ -163,7 +163,9 @@ test('the plans of a black box do not depend on its bug', () => {
   }
 })
 
-test('a finding of scenarios repeats exactly from its stored plan, and shrinks to one scenario', async () => {
+test('a finding of scenarios repeats exactly from its stored plan, and shrinks to one scenario', {
+  tags: ['slow'],
+}, async () => {
   const drawn = blind('leader-local-read', 3)
   const [single, sleeper] = ['single', 'sleeper'].map(
     (name) => drawn.scenarios!.list.find((each) => each.name === name)!,

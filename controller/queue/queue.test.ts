@@ -21,7 +21,9 @@ describe.skipIf(postgresPrograms === undefined)('on PostgreSQL (needs the server
     await server.stop()
   })
 
-  test('every seed is counted once, although a worker freezes and the database restarts', async () => {
+  test('every seed is counted once, although a worker freezes and the database restarts', {
+    tags: ['slow'],
+  }, async () => {
     const { boss, name } = queue
     const seen: string[] = []
     let seed = 0

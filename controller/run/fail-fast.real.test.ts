@@ -16,7 +16,7 @@ afterEach(() => {
 
 const latest = () => readRun(realpathSync(join(cwd, 'runs', 'latest')))
 
-test('a run of nodes with a bug ends at the first violation, with all nodes frozen', async () => {
+test('a run of nodes with a bug ends at the first violation, with all nodes frozen', { tags: ['slow'] }, async () => {
   const timeS = 60
   const args = ['run', '--bug', 'leader-local-read', '--seed', '1', '--time', `${timeS}`, '--root', 'runs', '--quiet']
   const { exitCode, stdout } = await launch([...args, '--fail-fast', '--keep-running'], { cwd })

@@ -41,15 +41,21 @@ test('a history that cannot be written ends the run early, with the outcome harn
 test.each([
   ['run', ['run', ...args, '--quiet']],
   ['simulated run', ['simulate', '--plain', '--time', '5', ...args]],
-])('a %s that cannot write its plan reports that, and exits with the code of harness', async (kind, args) => {
-  const { exitCode, stderr } = await typed(0, ...args, '--root', kind)
-  expect([exitCode, stderr]).toEqual([
-    3,
-    expect.stringMatching(/^harness: could not write \/.+\/plan\.json: EFBIG: file too large, write$/),
-  ])
-})
+])(
+  'a %s that cannot write its plan reports that, and exits with the code of harness',
+  { tags: ['slow'] },
+  async (kind, args) => {
+    const { exitCode, stderr } = await typed(0, ...args, '--root', kind)
+    expect([exitCode, stderr]).toEqual([
+      3,
+      expect.stringMatching(/^harness: could not write \/.+\/plan\.json: EFBIG: file too large, write$/),
+    ])
+  },
+)
 
-test('a simulated campaign that cannot store a failure still reports it, and how to repeat it', async () => {
+test('a simulated campaign that cannot store a failure still reports it, and how to repeat it', {
+  tags: ['slow'],
+}, async () => {
   const { exitCode, stdout } = await typed(
     20,
     ...'simulate --plain --bug leader-local-read --time 10 --runs 2 --jobs 1 --root campaign'.split(' '),

@@ -16,7 +16,9 @@ test.each([
   expect(limitReached(size, historyLimits)).toBe(reason)
 })
 
-test('the anomaly of a long run is found in a later batch, and its page keeps all ops near it and a sample of the others', () => {
+test('the anomaly of a long run is found in a later batch, and its page keeps all ops near it and a sample of the others', {
+  tags: ['slow'],
+}, () => {
   const [length, wrongOp] = [opsAtMost + 1000, 120_050]
   // Each key is written once, and then read 99 times.
   const history = Array.from({ length: 2 * length }, (_, index): HistoryEvent => {

@@ -18,13 +18,13 @@ const title = 'workload %s, program %s, faults: %s, anomaly: %s'
 
 test.concurrent.each<Case>([
   ['lin-kv', 'proxy.js lin-kv', 'none', undefined],
-  ['broadcast', 'eventual.js', 'partition', undefined],
-  ['g-set', 'eventual.js bug', 'none', 'a lost element'],
-  ['pn-counter', 'eventual.js counter bug', 'none', 'showed'],
   ['echo', 'eventual.js bug', 'none', 'but the answer was'],
 ])(title, runs)
 
 test.concurrent.each<Case>([
+  ['broadcast', 'eventual.js', 'partition', undefined],
+  ['g-set', 'eventual.js bug', 'none', 'a lost element'],
+  ['pn-counter', 'eventual.js counter bug', 'none', 'showed'],
   ['register', 'lin-kv.js', 'partition', undefined],
   ['register', 'proxy.js lww-kv', 'none', 'k'],
   ['g-set', 'eventual.js', 'partition', undefined],
@@ -94,7 +94,9 @@ test.concurrent('a partition of nodes that send each other nothing is no reason 
   expect(outcome.notes).toContain('the nodes sent each other no message, so the fault partition could not affect them')
 })
 
-test('check-system tries a program for Maelstrom, and prints the command that runs it', async () => {
+test('check-system tries a program for Maelstrom, and prints the command that runs it', {
+  tags: ['slow'],
+}, async () => {
   const command = `command=node ${programs}/eventual.js`
   const options = ['--workload', 'g-set', '--set', command]
   const { stdout } = await launch(['check-system', 'maelstrom', ...options], { cwd: root })

@@ -104,7 +104,9 @@ describe.each(['raft-kv', 'single-copy'])('%s', (program) => {
   })
 })
 
-test('a directory in use by a node is refused to others, and free again after the node was killed', async () => {
+test('a directory in use by a node is refused to others, and free again after the node was killed', {
+  tags: ['slow'],
+}, async () => {
   const first = await started()
   const second = await launch(['node', ...anyPort, '--id', 'n2'], { cwd })
   expect([second.exitCode, second.stderr.trim()]).toEqual([

@@ -57,7 +57,7 @@ faults:
   expect(existsSync(join(root, 'ended-n1'))).toBe(true)
 })
 
-test.concurrent('an own fault of a running cluster ends after the tester has died', async () => {
+test.concurrent('an own fault of a running cluster ends after the tester has died', { tags: ['slow'] }, async () => {
   vi.stubEnv('XDG_STATE_HOME', root)
   const [port = 0] = freePorts(1)
   const child = spawn(process.execPath, [store, `127.0.0.1:${port}`])

@@ -14,7 +14,6 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { commandOf } from '../../cluster/local/fixtures/processes.ts'
 import { readRun } from '../../results/store/load.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
-import { isComplete } from '../../scripts/case-count.ts'
 import { olderNode } from '../../scripts/older-node.ts'
 import { eventually, killAll, launch, processesOf } from '../fixtures/launch.ts'
 
@@ -30,9 +29,6 @@ afterEach(() => {
 
 const small = ['--clients', '4', '--nodes', '3', '--seed', '1']
 const bigRun = ['run', '--time', '20', '--root', 'runs', '--faults', 'pause', ...small]
-
-/** npm test runs only the most common way of each end. */
-const onlyInCheck = 'slow; npm run check runs it'
 
 /** Waits until clients send ops and a node is frozen. */
 async function underWay(): Promise<void> {
@@ -59,20 +55,15 @@ function census(): string[] {
 const nodesAndProxies = ['child.ts n1', 'child.ts n2', 'child.ts n3', 'proxy-child.ts']
 
 describe('Ctrl-C in the middle of a run', () => {
-  test.for<[string, boolean, (pid: number) => void]>([
-    [
-      'typed in a terminal, which sends it to the whole process group',
-      true,
-      (pid) => void process.kill(-pid, 'SIGINT'),
-    ],
-    ['sent only to the process that was started', false, (pid) => void process.kill(pid, 'SIGINT')],
-  ])(
-    '%s: heals the faults, stops the nodes, checks the history and writes the report',
-    async ([, ownGroup, ctrlC], { skip }) => {
-      if (!ownGroup && !isComplete) skip(onlyInCheck)
+  for (const { how, ownGroup } of [
+    { how: 'typed in a terminal, which sends it to the whole process group', ownGroup: true },
+    { how: 'sent only to the process that was started', ownGroup: false },
+  ]) {
+    const title = `${how}: heals the faults, stops the nodes, checks the history and writes the report`
+    test(title, { tags: ownGroup ? [] : ['slow'] }, async () => {
       const child = launch(bigRun, { cwd, ownGroup, node: olderNode() ?? process.execPath })
       await underWay()
-      ctrlC(child.pid!)
+      process.kill(ownGroup ? -child.pid! : child.pid!, 'SIGINT')
       const { exitCode, stdout } = await child
       expect(processesOf(cwd)).toEqual([])
       const run = latest()
@@ -90,10 +81,10 @@ describe('Ctrl-C in the middle of a run', () => {
       expect(run.evidence[0]).toMatchObject({ effect: expect.any(String), endedUs: expect.any(Number) })
       expect(run.events.some(({ type }) => type === 'node-resumed')).toBe(true)
       expect(readFileSync(join(run.dir, 'report.html'), 'utf8')).toContain('interrupted')
-    },
-  )
+    })
+  }
 
-  test('while the nodes start: ends at once and leaves no process', async () => {
+  test('while the nodes start: ends at once and leaves no process', { tags: ['slow'] }, async () => {
     const child = launch(bigRun, { cwd })
     await eventually('a node', () => census().some((name) => name.startsWith('child.ts')))
     child.kill('SIGINT')
@@ -112,27 +103,30 @@ describe('a controller that is killed', () => {
       (pid) => processesOf(cwd).find((each) => each !== pid && commandOf(each).includes('launch.js')),
     ],
     ['because its launcher is killed', true, (pid) => pid],
-  ])('%s leaves no processes, and its history can still be checked', async ([, isLaunched, victim], { skip }) => {
-    if (isLaunched && !isComplete) skip(onlyInCheck)
-    const older = olderNode()
-    if (isLaunched && older === undefined)
-      skip('the PATH has no Node.js older than 24, so the launcher starts no other')
-    const child = launch(bigRun, { cwd, node: isLaunched && older !== undefined ? older : process.execPath })
-    await underWay()
-    process.kill(victim(child.pid!)!, 'SIGKILL')
-    const { exitCode, signal } = await child
-    expect(exitCode ?? signal).not.toBe(0)
-    await eventually('no orphan', () => processesOf(cwd).length === 0, 6_000)
-    const { dir } = latest()
-    // A process that is killed while it writes can leave an incomplete last line.
-    appendFileSync(join(dir, 'history.jsonl'), '{"index":99999,"timeUs":')
-    const checked = await launch(['check', dir], { cwd })
-    expect([checked.exitCode, checked.stdout]).toEqual([0, expect.stringContaining(`${dir}: valid as cas-register`)])
-    expect(checked.stdout).toContain('incomplete')
-    const reported = await launch(['report', dir], { cwd })
-    expect(reported.exitCode).toBe(2)
-    expect(existsSync(join(dir, 'report.html'))).toBe(true)
-  })
+  ])(
+    '%s leaves no processes, and its history can still be checked',
+    { tags: ['slow'] },
+    async ([, isLaunched, victim], { skip }) => {
+      const older = olderNode()
+      if (isLaunched && older === undefined)
+        skip('the PATH has no Node.js older than 24, so the launcher starts no other')
+      const child = launch(bigRun, { cwd, node: isLaunched && older !== undefined ? older : process.execPath })
+      await underWay()
+      process.kill(victim(child.pid!)!, 'SIGKILL')
+      const { exitCode, signal } = await child
+      expect(exitCode ?? signal).not.toBe(0)
+      await eventually('no orphan', () => processesOf(cwd).length === 0, 6_000)
+      const { dir } = latest()
+      // A process that is killed while it writes can leave an incomplete last line.
+      appendFileSync(join(dir, 'history.jsonl'), '{"index":99999,"timeUs":')
+      const checked = await launch(['check', dir], { cwd })
+      expect([checked.exitCode, checked.stdout]).toEqual([0, expect.stringContaining(`${dir}: valid as cas-register`)])
+      expect(checked.stdout).toContain('incomplete')
+      const reported = await launch(['report', dir], { cwd })
+      expect(reported.exitCode).toBe(2)
+      expect(existsSync(join(dir, 'report.html'))).toBe(true)
+    },
+  )
 })
 
 test('with --keep-running the nodes can be used by HTTP until Ctrl-C', async () => {
@@ -197,7 +191,7 @@ test('with --keep-running the nodes can be used by HTTP until Ctrl-C', async () 
   expect(latest().outcome).toMatchObject({ outcome: 'valid' })
 })
 
-test('a report that cannot be written does not change the outcome', async () => {
+test('a report that cannot be written does not change the outcome', { tags: ['slow'] }, async () => {
   const child = launch(
     ['run', '--system', 'single-copy', '--faults', 'none', '--time', '2', '--root', 'runs', '--quiet'],
     { cwd },

@@ -70,7 +70,7 @@ start: "'${process.execPath}' '${store}' {address} '${directory}' ${secrets}"${c
   const latest = (place: string, file: string) =>
     readFileSync(join(directory, place, 'results/runs/latest', file), 'utf8')
 
-  test('a campaign stores and prints none, and its run can be replayed', async () => {
+  test('a campaign stores and prints none, and its run can be replayed', { tags: ['slow'] }, async () => {
     const system = ['--system', '../started.yaml', ...settings]
     const runs = ['--faults', 'none', '--seeds', '1', '--time', '1', '--with', 'rate=100']
     const campaign = await faultline('campaign', ['campaign', ...system, ...runs])
@@ -95,7 +95,9 @@ start: "'${process.execPath}' '${store}' {address} '${directory}' ${secrets}"${c
     await expect.poll(() => unfitFiles('killed')).toEqual([])
   })
 
-  test('commands of a running cluster get them, and `heal` asks for those that it lacks', async () => {
+  test('commands of a running cluster get them, and `heal` asks for those that it lacks', {
+    tags: ['slow'],
+  }, async () => {
     const address = `127.0.0.9:${freePorts(1)[0]}`
     const node = spawn(process.execPath, [store, address, directory, token.TOKEN], { cwd: directory })
     try {

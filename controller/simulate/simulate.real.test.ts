@@ -44,7 +44,9 @@ test('a campaign runs its seeds on two threads, and ends with a report', async (
   expect(code).toBe(0)
 })
 
-test('a campaign writes the same summaries with one thread and with two, and refuses an existing name', async () => {
+test('a campaign writes the same summaries with one thread and with two, and refuses an existing name', {
+  tags: ['slow'],
+}, async () => {
   const summaries = ['summary.json', 'junit.xml', 'summary.md']
   const left = async (jobs: string, name: string) => {
     const campaign = ['--runs', '3', '--first-seed', '11', '--jobs', jobs, '--name', name]
@@ -90,7 +92,7 @@ describe('a campaign with a known bug', () => {
     expect(realpathSync(join(dir, findings[0].dir))).toBe(realpathSync(join(cwd, root, 'latest')))
   })
 
-  test('prints a command that repeats the failure', async () => {
+  test('prints a command that repeats the failure', { tags: ['slow'] }, async () => {
     const { out } = await campaign
     const [, command = ''] = /^ {2}repeat {3}(.+)$/m.exec(out) ?? []
     expect(command).toMatch(/^npx faultline simulate --plain --bug leader-local-read --time 10 --seed \d+$/)
@@ -99,7 +101,9 @@ describe('a campaign with a known bug', () => {
     expect(out).toContain(`\n  ${outcomeIn('pasted').cause} n`)
   })
 
-  test('with --keep-going collects equal failures in one finding, which is gone without the bug, and back with it', async () => {
+  test('with --keep-going collects equal failures in one finding, which is gone without the bug, and back with it', {
+    tags: ['slow'],
+  }, async () => {
     const night = async (name: string, ...more: readonly string[]) => {
       const args = 'simulate --plain --time 10 --first-seed 2 --runs 2 --jobs 1 --root nights'.split(' ')
       const { code, out } = await typed(...args, ...more, '--name', name)
@@ -120,7 +124,9 @@ test('with --for, a campaign begins no run after that time', async () => {
   expect([code, out]).toEqual([0, expect.stringMatching(/^runs from seed 1 on; .*\n(.*\n)*\d+ runs?: \d+ valid/)])
 })
 
-test('after Ctrl-C a campaign finishes its current runs and prints its report, but has not passed', async () => {
+test('after Ctrl-C a campaign finishes its current runs and prints its report, but has not passed', {
+  tags: ['slow'],
+}, async () => {
   const child = launch(['simulate', '--for', '10m', ...calm], { cwd })
   let out = ''
   child.stdout.on('data', (text) => {
@@ -270,7 +276,9 @@ function tampered(from: string, file: string, change: (text: string) => string):
   return dir
 }
 
-test('a failed run is shrunk, and its finding printed as the text of an issue that repeats it', async () => {
+test('a failed run is shrunk, and its finding printed as the text of an issue that repeats it', {
+  tags: ['slow'],
+}, async () => {
   const bugged = 'simulate --plain --bug leader-local-read --time 10 --first-seed 2 --runs 1 --jobs 1 --name shrunk'
   expect((await typed(...bugged.split(' '), '--root', 'shrunk')).code).toBe(1)
   const { code, out, err } = await typed('shrink', '--for', '30s', '--root', 'shrunk')

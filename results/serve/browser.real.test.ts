@@ -1,4 +1,5 @@
 /** The web interface in Chromium. */
+// @module-tag slow
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'

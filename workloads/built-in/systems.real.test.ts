@@ -158,10 +158,12 @@ test('each built-in system has a smoke test', () => {
   expect(Object.keys(smokeTests).sort()).toEqual(Object.keys(systems).sort())
 })
 
-test.for(Object.keys(smokeTests) as (keyof typeof systems)[])(
-  '%s starts, returns what was written, and stops',
-  { timeout: 240_000 },
-  async (name, { skip }) => {
+/** The systems that start quickly. */
+const quick = ['raft-kv', 'raft-kv-blind', 'single-copy', 'stale-replica', 'etcd', 'maelstrom', 'redis-sentinel']
+
+for (const name of Object.keys(smokeTests) as (keyof typeof systems)[]) {
+  const options = { tags: quick.includes(name) ? [] : ['slow'], timeout: 240_000 }
+  test(`${name} starts, returns what was written, and stops`, options, async ({ skip }) => {
     const { setup, exchanges } = smokeTests[name]
     const { system, leader } = await started(name, skip, setup)
     const connection = system.connect(leader)
@@ -174,29 +176,35 @@ test.for(Object.keys(smokeTests) as (keyof typeof systems)[])(
       }
       expect(reply).toMatchObject({ output })
     }
+  })
+}
+
+// The trial of the workload compares the positions of sends with those of polls, and looks for retries.
+test.for(['nats', 'redis-sentinel'] as const)(
+  'each node of %s serves polls of a log',
+  { tags: ['slow'] },
+  async (name, { skip }) => {
+    const { system, leader } = await started(name, skip, { workload: 'log' })
+    const ask = async (node: NodeId, request: Request): Promise<Reply> => {
+      const connection = system.connect(node)
+      return call(connection, request, 30_000).finally(() => connection.close())
+    }
+    for (let value = 1; value <= 2; value++) await ask(leader, { f: 'send', key: 'topic', value })
+    const entries = [1, 2].map((value) => [expect.any(Number), value])
+    for (const node of system.nodes)
+      await expect
+        .poll(() => ask(node, { f: 'poll', key: 'topic', value: 0 }))
+        .toMatchObject({ output: { value: entries } })
   },
 )
 
-// The trial of the workload compares the positions of sends with those of polls, and looks for retries.
-test.for(['nats', 'redis-sentinel'] as const)('each node of %s serves polls of a log', async (name, { skip }) => {
-  const { system, leader } = await started(name, skip, { workload: 'log' })
-  const ask = async (node: NodeId, request: Request): Promise<Reply> => {
-    const connection = system.connect(node)
-    return call(connection, request, 30_000).finally(() => connection.close())
-  }
-  for (let value = 1; value <= 2; value++) await ask(leader, { f: 'send', key: 'topic', value })
-  const entries = [1, 2].map((value) => [expect.any(Number), value])
-  for (const node of system.nodes)
-    await expect
-      .poll(() => ask(node, { f: 'poll', key: 'topic', value: 0 }))
-      .toMatchObject({ output: { value: entries } })
-})
-
-test('the nodes of NATS without a replica of the bucket do not lead it', async ({ skip }) => {
+test('the nodes of NATS without a replica of the bucket do not lead it', { tags: ['slow'] }, async ({ skip }) => {
   await started('nats', skip, { nodes: 6 })
 })
 
-test('a master of Redis that refuses writes still answers reads, and a replica never does', async ({ skip }) => {
+test('a master of Redis that refuses writes still answers reads, and a replica never does', { tags: ['slow'] }, async ({
+  skip,
+}) => {
   const options = { 'min-replicas-to-write': 1, 'min-replicas-max-lag': 1 }
   const { system, leader } = await started('redis-sentinel', skip, options)
   const replicas = system.nodes.filter((node) => node !== leader)

@@ -102,7 +102,7 @@ assert call(setup, 1, ctypes.byref(context)) == 0
 assert call(submit, context, ctypes.c_long(1), ctypes.byref(ctypes.pointer(sync))) == 1`,
       'log (written with asynchronous I/O)',
     ],
-  ])('spares a file that %s may have synced, and says so', async (_, code, spared) => {
+  ])('spares a file that %s may have synced, and says so', { tags: ['slow'] }, async (_, code, spared) => {
     const { begin, disk, read, run } = newDisk()
     await begin(['log'])
     await run(`name = "log"; ${write()}\n${code}`)

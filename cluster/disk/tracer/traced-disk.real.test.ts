@@ -42,6 +42,7 @@ test('a slow disk delays the writes of its node until it is healed', async () =>
 
 test.each(['eio', 'enospc'] as const)(
   'a node that stops because of %s did not crash by itself, and runs again after the heal',
+  { tags: ['slow'] },
   async (kind) => {
     const { system } = run
     const { crash, disk } = system.controls
