@@ -42,6 +42,7 @@ h3 { font-size: 15px; font-weight: 600; margin: 20px 0 2px }
 .row .what { padding: 5px 18px 5px 0 }
 :is(.core, .operation) .says { font-family: var(--mono); font-size: 12.5px }
 .says { margin-right: 4px }
+.fault b::after { content: " ·" }
 .copy .says { color: var(--soft) }
 .row small { display: inline-block; color: var(--soft); font-size: 12px }
 .row strong { color: var(--bad); font-weight: 620; display: block }

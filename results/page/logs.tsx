@@ -27,7 +27,11 @@ export function Logs({ data }: { data: PageData }) {
   const [search, setSearch] = useState('')
   const found = useMemo(() => matching(lines, nodes, search), [lines, nodes, search])
   const timed = found.filter((line) => line.timeUs !== undefined)
-  const untimed = Map.groupBy(found.slice(timed.length), ({ node }) => node)
+  const untimed = Map.groupBy(found.slice(timed.length), ({ node }) =>
+    files.find((file) => file.node === node)?.hasTimes
+      ? 'The run did not record when its workload began, so these are the last lines.'
+      : `The log of ${node} has no timestamps, so these are its last lines.`,
+  )
   const later = timed.findIndex((line) => (line.timeUs ?? 0) > timeUs)
   const marks = data.bands.flatMap(({ id, fault, target, fromUs, toUs }): Mark[] => [
     { timeUs: fromUs, kind: 'fault', text: `fault ${id} began: ${fault} ${target}` },
@@ -80,15 +84,15 @@ export function Logs({ data }: { data: PageData }) {
           tintOf={tintOf}
         />
       )}
-      {[...untimed].map(([node, own]) => (
-        <div key={`${view} ${node}`}>
-          <p class="note">The log of {node} cannot be placed on the time axis. These are its last lines.</p>
+      {[...untimed].map(([note, own]) => (
+        <div key={`${view} ${note}`}>
+          <p class="note">{note}</p>
           <List lines={own} split={own.length} marks={[]} tintOf={tintOf} />
         </div>
       ))}
       {cut.length > 0 && (
         <p class="note">
-          This page has only the lines around {(data.broke.timeUs / 1e6).toFixed(3)} s. The whole logs are in
+          This page has only a part of long logs. All lines are in
           {cut.map(({ node }) => (
             <span key={node}>
               {' '}

@@ -58,6 +58,11 @@ test('the picture shows the cut, then the new leader, then the write, and leaves
   expect(failurePicture(run, 30e6)?.markup).not.toContain('term')
 })
 
+test('the picture begins with the fault that led to the election, also if it had ended long before the write', () => {
+  const run = lostWrite([leads('n1', 0, 1), leads('n2', 4, 2)], [partition(1, 3)])
+  expect(textsOf(run).slice(0, 2)).toEqual(['1.000 s partition n1 from all', '4.000 s n2 became leader'])
+})
+
 test.each([
   ['leads another shard', [leads('n1', 0, 1, 'a'), leads('n2', 7.5, 2, 'b')]],
   ['has an older term', [leads('n1', 0, 2), leads('n2', 7.5, 1)]],

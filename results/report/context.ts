@@ -26,6 +26,8 @@ export interface Story {
 const rowsAtMost = 3
 /** A fault that has just ended still has effects, and a fault or election soon after a write may have undone it. */
 const nearUs = 1_000_000
+/** An election is related to a fault that ended at most this long before it. */
+const electionUs = 2_000_000
 
 /** All rows in the order of their beginnings, and the time of the first one. */
 export function withContext(
@@ -40,51 +42,80 @@ export function withContext(
       .filter((each) => each.fromUs <= lastUs && away(each) <= nearUs)
       .toSorted((a, b) => away(a) - away(b) || b.fromUs - a.fromUs)
       .slice(0, rowsAtMost)
-  const faults = nearest(bandsOf(evidence, endUs))
-  const near = nearest(leaderships(events, endUs))
-  // Without faults, a single leader that served all operations explains nothing.
-  const isQuiet = faults.length === 0 && near.length === 1 && steps.every(({ node }) => node === near[0]?.node)
-  const leaders = isQuiet ? [] : near
-  const groups = groupsOf(events)
-  const isRival = (a: Leadership, b: Leadership) => a.node !== b.node && groups.get(a.node) === groups.get(b.node)
-  // A former leader may come back from a restart with its old term.
-  const replaces = (later: Leadership, earlier: Leadership) =>
-    isRival(later, earlier) && later.fromUs > earlier.fromUs && (later.term === 0 || later.term >= earlier.term)
+  const bands = bandsOf(evidence, endUs)
+  const near = nearest(bands)
+  const shards = shardsOf(events)
+  const leaders = nearest(leaderships(events, endUs).map((each): Leader => ({ ...each, shard: shards.get(each.node) })))
   const successors = leaders.filter((leader) => leaders.some((other) => replaces(leader, other)))
+  // The fault that led to an election may have ended long before the failure.
+  const causes = successors.flatMap(
+    ({ fromUs }) => bands.findLast((band) => band.fromUs <= fromUs && band.toUs >= fromUs - electionUs) ?? [],
+  )
+  const faults = [...new Set([...causes, ...near])]
   const from = Math.min(...[...steps, ...faults, ...successors].map(({ fromUs }) => fromUs))
-  const leaderStep = (leader: Leadership): Step => {
-    const { node, fromUs, toUs } = leader
-    const row = leaderRow(leader, endUs, hasTerms(events))
-    const isOutdated = leaders.some(
-      (other) => other.fromUs < fromUs && isRival(leader, other) && !replaces(leader, other),
-    )
-    const text = isOutdated ? 'began to act as leader in an old term' : 'became leader'
-    if (fromUs >= from) return { fromUs, toUs, row: { ...row, when: at(fromUs), text } }
-    // A leader from before the picture stands above the first operation that it served.
-    const served = steps.find((step) => step.node === node && step.fromUs < toUs && step.toUs >= Math.min(...focus))
-    const isStale =
-      served && successors.some((other) => replaces(other, leader) && other.fromUs < Math.min(served.toUs, toUs))
-    const bars = row.bars.map((bar) => ({ ...bar, text: `old leader ${node}`, ground: 'var(--stale)' }))
-    const shown = isStale ? { ...row, bars, text: 'still acted as leader' } : { ...row, text: 'was the leader' }
-    return { fromUs: served?.fromUs ?? from, toUs, row: shown }
-  }
-  const all = [...faults.map((fault) => faultStep(fault, endUs, at)), ...leaders.map(leaderStep), ...steps]
+  // Without faults, a single leader that served all operations explains nothing, unless it was just elected.
+  const isQuiet = ({ node, fromUs }: Leader) =>
+    faults.length === 0 &&
+    leaders.length === 1 &&
+    fromUs < Math.max(0, from - nearUs) &&
+    steps.every((step) => step.node === node)
+  const scene = { steps, leaders, from, endUs, hasTerms: hasTerms(events), at }
+  const all = [
+    ...faults.map((fault) => faultStep(fault, scene)),
+    ...leaders.filter((leader) => !isQuiet(leader)).map((leader) => leaderStep(leader, scene)),
+    ...steps,
+  ]
   return { rows: all.toSorted((a, b) => a.fromUs - b.fromUs).map(({ row }) => row), from }
+}
+
+interface Leader extends Leadership {
+  readonly shard: string | undefined
+}
+
+interface Scene extends Omit<Story, 'focus'> {
+  readonly leaders: readonly Leader[]
+  /** Where the picture begins. */
+  readonly from: number
+  readonly endUs: number
+  readonly hasTerms: boolean
 }
 
 type Period = Pick<Step, 'fromUs' | 'toUs'>
 
-function faultStep({ id, fault, target, effect, fromUs, toUs }: Band, endUs: number, at: Story['at']): Step {
+function faultStep({ id, fault, target, effect, fromUs, toUs }: Band, { endUs, at }: Scene): Step {
   const facts = [`fault ${id}`, toUs > fromUs && until(toUs, endUs), effect === undefined && 'no effect observed']
   const bars = [{ start: fromUs, end: toUs, text: fault, title: `${fault}: ${target}` }]
   const detail = facts.filter(Boolean).join(', ')
   return { fromUs, toUs, row: { kind: 'fault', when: at(fromUs), name: fault, text: target, detail, bars } }
 }
 
-function leaderRow({ node, term, fromUs, toUs }: Leadership, endUs: number, hasTerm: boolean): Omit<Row, 'text'> {
+/** A leader from before the picture stands above the first operation that it served, or served after it was replaced. */
+function leaderStep(leader: Leader, { steps, leaders, from, endUs, hasTerms, at }: Scene): Step {
+  const { node, term, fromUs, toUs } = leader
+  const served = steps.filter((step) => step.node === node && step.fromUs < toUs && step.toUs > fromUs)
+  const late = served.find((step) =>
+    leaders.some((other) => replaces(other, leader) && other.fromUs < Math.min(step.toUs, toUs)),
+  )
   const title = `${node} acted as leader from ${moment(fromUs)} ${until(toUs, endUs)}`
-  const bars = [{ start: fromUs, end: toUs, text: `leader ${node}`, title }]
-  return { kind: 'leader', name: node, detail: `${hasTerm ? `term ${term}, ` : ''}${until(toUs, endUs)}`, bars }
+  const look = late === undefined ? { text: `leader ${node}` } : { text: `old leader ${node}`, ground: 'var(--stale)' }
+  const detail = `${hasTerms ? `term ${term}, ` : ''}${until(toUs, endUs)}`
+  const row = { kind: 'leader', name: node, detail, bars: [{ start: fromUs, end: toUs, title, ...look }] } as const
+  if (fromUs < from) {
+    const text = late === undefined ? 'was the leader' : 'still acted as leader'
+    return { fromUs: (late ?? served[0])?.fromUs ?? from, toUs, row: { ...row, text } }
+  }
+  const isOutdated = leaders.some((other) => follows(leader, other) && !replaces(leader, other))
+  const text = isOutdated ? 'began to act as leader in an old term' : 'became leader'
+  return { fromUs, toUs, row: { ...row, when: at(fromUs), text } }
+}
+
+function follows(later: Leader, earlier: Leader): boolean {
+  return later.node !== earlier.node && later.shard === earlier.shard && later.fromUs > earlier.fromUs
+}
+
+/** A former leader may come back from a restart with its old term. Term 0 is unknown. */
+function replaces(later: Leader, earlier: Leader): boolean {
+  return follows(later, earlier) && (later.term === 0 || later.term >= earlier.term)
 }
 
 function until(toUs: number, endUs: number): string {
@@ -92,7 +123,7 @@ function until(toUs: number, endUs: number): string {
 }
 
 /** The shard of each node that has reported a role. */
-function groupsOf(events: readonly SystemEvent[]): ReadonlyMap<string, string | undefined> {
+function shardsOf(events: readonly SystemEvent[]): ReadonlyMap<string, string | undefined> {
   return new Map(
     events.flatMap((each) =>
       each.type === 'trace' && each.event.type === 'role' ? [[each.node, each.event.group]] : [],

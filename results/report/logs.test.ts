@@ -12,13 +12,14 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(dir, { recursive: true, force: true }))
 
+const environment = { ...validRun({ ops: 10 }).environment, startedAt: '2026-12-23T00:54:15.000Z' }
 const outcome = { ...validRun({ ops: 10 }).outcome!, clientsBeganAt: '2026-12-23T00:54:20.000Z' }
 const log = (node: string, ...lines: string[]): string => {
   writeFileSync(join(dir, 'logs', `${node}.log`), lines.map((line) => `${line}\n`).join(''))
   return `logs/${node}.log`
 }
 
-const read = (files: string[], aroundUs = 0) => readLogs({ dir, files, outcome }, aroundUs)
+const read = (files: string[], aroundUs = 0) => readLogs({ dir, environment, files, outcome }, aroundUs)
 const timesOf = (...lines: string[]) => read([log('n1', ...lines)]).lines.map(({ timeUs }) => timeUs)
 const unixS = Date.parse('2026-12-23T00:54:24Z') / 1000
 
@@ -86,12 +87,12 @@ test('a long stack trace keeps its start, its end and the lines before it', () =
     undefined,
     [...trace.slice(0, 60), '… 4,900 lines omitted', ...trace.slice(-40)],
   ])
-  expect(files).toEqual([{ node: 'n1', isCut: true }])
+  expect(files).toEqual([{ node: 'n1', isCut: true, hasTimes: true }])
 })
 
 test('a log may cross midnight', () => {
   const late = { ...outcome, clientsBeganAt: '2026-12-23T23:59:58.000Z' }
-  const { lines } = readLogs({ dir, files: [log('n1', '23:59:59.0 a', '00:00:01.0 b')], outcome: late }, 0)
+  const { lines } = readLogs({ dir, environment, files: [log('n1', '23:59:59.0 a', '00:00:01.0 b')], outcome: late }, 0)
   expect(lines.map(({ timeUs }) => timeUs)).toEqual([1e6, 3e6])
 })
 
@@ -99,16 +100,22 @@ test('of a long log, the lines around the moment are kept, and long lines are cu
   const all = Array.from({ length: 9000 }, (_, at) => `00:54:${20 + Math.floor(at / 300)}.000 ${at}`)
   const { files, lines } = read([log('n1', ...all), log('n2', 'x'.repeat(100_000))], 14_500_000)
   expect(files).toEqual([
-    { node: 'n1', isCut: true },
-    { node: 'n2', isCut: false },
+    { node: 'n1', isCut: true, hasTimes: true },
+    { node: 'n2', isCut: false, hasTimes: false },
   ])
   expect(lines.map(({ text }) => text)).toEqual([...all.slice(3500, 5000), `${'x'.repeat(999)}…`])
 })
 
-test('empty logs and links are left out, and without the time of the history, lines keep only their text', () => {
-  const files = [log('n1'), log('n2', '2026-12-23T00:54:24.500Z ready'), 'logs/n3.log', 'plan.json']
+test('empty logs and links are left out', () => {
+  const files = [log('n1'), log('n2', 'ready'), 'logs/n3.log', 'plan.json']
   symlinkSync('n2.log', join(dir, 'logs', 'n3.log'))
-  expect(readLogs({ dir, files, outcome: validRun({ ops: 10 }).outcome! }, 0).lines).toEqual([
-    { node: 'n2', text: '2026-12-23T00:54:24.500Z ready' },
+  expect(read(files).lines).toEqual([{ node: 'n2', text: 'ready' }])
+})
+
+test('the logs of an unfinished run are merged, but get no times of the history', () => {
+  const files = [log('n1', '00:54:22.0 b'), log('n2', '00:54:21.0 a')]
+  expect(readLogs({ dir, environment, files }, 0).lines).toEqual([
+    { node: 'n2', text: '00:54:21.0 a' },
+    { node: 'n1', text: '00:54:22.0 b' },
   ])
 })

@@ -23,7 +23,7 @@ export interface LogLine {
 
 export interface Logs {
   /** The files that have lines. `isCut`: the file has lines that are not in `lines`. */
-  readonly files: readonly { readonly node: string; readonly isCut: boolean }[]
+  readonly files: readonly { readonly node: string; readonly isCut: boolean; readonly hasTimes: boolean }[]
   /** In order of time, followed by the files without times. Lines of one file with the same time keep their order. */
   readonly lines: readonly LogLine[]
 }
@@ -35,20 +35,23 @@ const [moreFirst, moreLast] = [60, 40]
 
 /** Returns the lines of each node around a moment, or the last ones if they have no times. */
 export function readLogs(
-  { dir, files, outcome }: Pick<LoadedRun, 'dir' | 'files' | 'outcome'>,
+  { dir, files, outcome, environment }: Pick<LoadedRun, 'dir' | 'files' | 'outcome' | 'environment'>,
   aroundUs: number,
 ): Logs {
-  const zeroMs = Date.parse(outcome?.clientsBeganAt ?? '')
+  // An unfinished run has not recorded when its history began. Its logs can still be merged with each other.
+  const isAligned = outcome?.clientsBeganAt !== undefined
+  const zeroMs = Date.parse(outcome?.clientsBeganAt ?? environment.startedAt)
   const logs = files
     .filter((file) => file.startsWith('logs/') && file.endsWith('.log'))
     // A run may come from elsewhere: a link could lead outside of its directory, and reading a pipe could block.
     .filter((file) => lstatSync(join(dir, file), { throwIfNoEntry: false })?.isFile())
-    .map((file) => readLog(join(dir, file), zeroMs, aroundUs))
+    .map((file) => readLog(join(dir, file), zeroMs, isAligned ? aroundUs : Number.POSITIVE_INFINITY))
     .filter(({ lines }) => lines.length > 0)
   const placeOf = ({ timeUs = Number.MAX_SAFE_INTEGER }: LogLine) => timeUs
+  const lines = logs.flatMap((log) => log.lines).sort((a, b) => placeOf(a) - placeOf(b))
   return {
-    files: logs.map(({ node, isCut }) => ({ node, isCut })),
-    lines: logs.flatMap(({ lines }) => lines).sort((a, b) => placeOf(a) - placeOf(b)),
+    files: logs.map(({ node, isCut, lines: [first] }) => ({ node, isCut, hasTimes: first?.timeUs !== undefined })),
+    lines: isAligned ? lines : lines.map(({ timeUs: _time, stamp: _stamp, ...line }) => line),
   }
 }
 

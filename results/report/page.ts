@@ -72,7 +72,7 @@ function verdictPanel(run: LoadedRun, endUs: number): Html {
   // Another outcome can outrank an anomaly, whose picture then needs its own sentence.
   const further = outcome?.outcome === 'illegal' ? undefined : outcome?.anomaly
   return html`<section class="panel verdict tone-${tone}" id="outcome">
-<p><span class="badge"><span aria-hidden="true">${sign}</span>${outcome?.outcome ?? 'no outcome'}</span> <span class="class">${plan.system.name} · workload ${plan.workload.name} · seed ${plan.seed}</span></p>
+<p><span class="badge"><span aria-hidden="true">${sign}</span>${outcome?.outcome ?? 'no outcome'}</span> <span class="class">${plan.system.name}${plan.system.bug && ` with the bug ${plan.system.bug}`} · workload ${plan.workload.name} · seed ${plan.seed}</span></p>
 <h1>${title}</h1>
 <p class="lead">${example}</p>
 ${output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`}
