@@ -69,7 +69,10 @@ export function additionalWorkloadsFor(operations: readonly string[]): string[] 
 /** A workload does without some operations, so a misspelled name would otherwise go unnoticed. */
 export function misspellingNotes(workload: Workload, operations: readonly string[]): string[] {
   const missing = Object.keys(workload.operations).filter((f) => !operations.includes(f))
-  const known = [workload, ...Object.values<Workload>(workloads)].flatMap((each) => Object.keys(each.operations))
+  // Only workloads that suit the system count. Without `watch`, a `put` is more likely meant as `write`.
+  const known = [workload, ...workloadsFor(operations).map(workloadNamed)].flatMap((each) =>
+    Object.keys(each.operations),
+  )
   const unknown = operations.filter((f) => !known.includes(f))
   if (missing.length === 0 || unknown.length === 0) return []
   return [

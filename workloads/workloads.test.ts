@@ -154,6 +154,7 @@ test('an unknown operation is pointed out only if the workload lacks one', () =>
     'register runs without write, which the system lacks. Is its put misspelled?',
   ])
   expect(misspellingNotes(workloads.register, ['read', 'write', 'append'])).toEqual([])
+  expect(misspellingNotes(workloads.register, ['read', 'write', 'put', 'watch'])).toEqual([])
   expect(misspellingNotes(workloads.append, ['read', 'append', 'transfer'])).toEqual([])
 })
 
