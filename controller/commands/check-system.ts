@@ -119,9 +119,12 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     if (!tellBaseline(await new Promise((done) => measureBaseline({ ...probes, done }))))
       return outcomes.harness.exitCode
     if (kind.warning !== undefined && (read ?? change)) await askEach(system, read ? [read, ...known] : known)
+    let isNodeLost = false
     if (system.commands === undefined) {
       const areCut = await cutLinks(system, events, known)
-      works = (await restart(system, events, nodes[0] ?? '')) && areCut
+      const isBack = await restart(system, events, nodes[0] ?? '')
+      isNodeLost = !isBack && system.controls.crash !== undefined
+      works = isBack && areCut
     } else if (await tryCommands(system, system.commands, { events, clock })) {
       works = (system.nodes.length === 1 || system.controls.links !== undefined) && system.controls.crash !== undefined
     } else {
@@ -132,7 +135,10 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     const restarts = supportedRestarts({ kind, known: allFaults, system: plan.system }).flatMap(
       (each) => allFaults[each] ?? [],
     )
-    works = (await tryFaults([...(kind.faults ?? []), ...restarts], system, clock)) && works
+    const faults = [...(kind.faults ?? []), ...restarts]
+    if (!isNodeLost) works = (await tryFaults(faults, system, clock)) && works
+    else if (faults.length > 0)
+      say(false, `these faults were not tried, as a node is down: ${faults.map((fault) => fault.name).join(', ')}`)
     if (kind.hasMembers && !system.absentNodes?.().length) {
       await untilRecovered(system)
       works = (await tryMembers(system, say)) && works
