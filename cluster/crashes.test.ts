@@ -28,6 +28,6 @@ test('repeated exits of a joining node are one note', () => {
   const exit = { timeUs: 1, type: 'node-dead', node: 'n1', wanted: true, how: 'exit 2 before it had joined' } as const
   const joining = { ...exit, wasJoining: true }
   expect(joinNotes([{ ...exit, node: 'n2' }, joining, joining])).toEqual([
-    'n1: exit 2 before it had joined. This counts as no crash; its log has the reason',
+    'n1: exit 2 before it had joined. This does not count as a crash. See its log for the reason',
   ])
 })

@@ -33,7 +33,9 @@ export function crashesIn(events: readonly SystemEvent[], { mayExitIfRemoved = t
 /** Notes for the outcome of a run. The tester cannot tell whether a joining node gave up on purpose, or failed. */
 export function joinNotes(events: readonly SystemEvent[]): string[] {
   const exits = events.flatMap((event) => (event.type === 'node-dead' && event.wasJoining ? event : []))
-  const notes = exits.map(({ how, node }) => `${node}: ${how}. This counts as no crash; its log has the reason`)
+  const notes = exits.map(
+    ({ how, node }) => `${node}: ${how}. This does not count as a crash. See its log for the reason`,
+  )
   return [...new Set(notes)]
 }
 

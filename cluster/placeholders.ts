@@ -60,7 +60,7 @@ function lookUp(placeholder: string, context: object): unknown {
     const names = [...namesIn(context), 'env.NAME']
     const inside = names.filter((name) => name.startsWith(`${path}.`))
     const similar = nearest(path, inside.length > 0 ? inside : names)
-    throw new DefinitionError(`{${placeholder}} is not known; did you mean {${similar}}?`)
+    throw new DefinitionError(`{${placeholder}} is unknown; did you mean {${similar}}?`)
   }
   return applyFilters(Array.isArray(found) ? found.join(',') : found, names)
 }

@@ -128,7 +128,7 @@ export function changedOptions(
     const { summary, default: usual } = specs[name] ?? { default: value }
     return usual === value || usual === ''
       ? []
-      : [{ name, meaning: `(usually ${usual})${summary ? `: ${summary}` : ''}` }]
+      : [{ name, meaning: `(default: ${usual})${summary ? `: ${summary}` : ''}` }]
   })
 }
 

@@ -104,7 +104,10 @@ export function unservedNote(node: NodeId, errors: readonly string[]): string {
 export function baselineNotes({ behind, hasOneLeader, refusals }: Baseline): string[] {
   const notes = refusals
     .filter((refusal) => !isSilent(refusal) && refusal.error !== 'not_leader')
-    .map(({ error, node }) => `${node} refused reads before any fault (${error}), so not every node had to serve them`)
+    .map(
+      ({ error, node }) =>
+        `${node} refused reads before any fault (${error}), so reads were not required from every node`,
+    )
   if (!hasOneLeader) {
     notes.push(
       'the nodes did not agree on one leader before any fault, so recovery was checked by requests alone. ' +

@@ -41,7 +41,8 @@ const skewedLeader: Composite = {
 
 /** A node whose term rose while it was isolated returns while the others elect a leader. */
 const returningTerm: Composite = {
-  summary: 'isolate a node until its term has risen, freeze it, heal the links, kill the leader, and resume the node',
+  summary:
+    'isolate a node until its term has increased, pause it, heal the links, kill the leader, and resume the node',
   uses: ['partition', 'pause', 'kill'],
   plan(random, fromMs) {
     const draw = random.uint32()
@@ -106,7 +107,7 @@ const cutAfterWrite: Composite = {
 
 /** A node forgets the votes and terms that it did not write to disk in time. */
 const flap: Composite = {
-  summary: 'kill a node and start it again within 5 to 60 ms, several times',
+  summary: 'kill a node and restart it within 5 to 60 ms, several times',
   uses: ['kill'],
   plan(random, fromMs) {
     const draw = random.uint32()

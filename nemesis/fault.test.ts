@@ -191,8 +191,8 @@ describe('the links that `weather` disturbs', () => {
   test.each([
     ['all of five nodes', peers(5, 'n2'), 'all', 20, 'all links between nodes'],
     ['the leader of five nodes', peers(5, 'n2'), 'leader', 8, 'links between nodes of n2 (the leader)'],
-    ['all of three copies', copies(3, 'n2'), 'all', 6, 'all links of the clients'],
-    ['the leader of three copies', copies(3, 'n2'), 'leader', 2, 'links of the clients of n2 (the leader)'],
+    ['all of three copies', copies(3, 'n2'), 'all', 6, 'all client links'],
+    ['the leader of three copies', copies(3, 'n2'), 'leader', 2, 'client links of n2 (the leader)'],
     ['a node without links', peers(1, 'n1'), 'all', 0, 'no link to disturb'],
   ] as const)('of %s', (_title, view, whose, count, text) => {
     const resolved = resolveLinks({ pick: '', at: whose, draw: 1 }, view)

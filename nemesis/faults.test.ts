@@ -85,7 +85,7 @@ describe('the evidence', () => {
       'partition',
       'both links held frames',
       [healed({ from: 'n1', to: 'n2' }, 5), healed({ from: 'n1', to: 'n3' }, 1, 2)],
-      '2 of 2 cut links stopped 6 frames and destroyed 2 connections',
+      'on 2 of 2 cut links, 6 frames were blocked',
     ],
     ['power', 'a target died', [died('n1', 'power cut')], 'n1 died'],
     ['power', 'another node died', [died('n3', 'power cut')], undefined],
@@ -100,7 +100,7 @@ describe('the evidence', () => {
       'weather',
       'frames were disturbed on a link',
       [cleared('n1', 'n2', 1, 2, 3), cleared('n1', 'n3', 0, 0, 1)],
-      'on 2 of 2 links 1 frames were lost, 2 were duplicated, 4 were delayed or reordered',
+      'on 2 of 2 links, 1 frame was lost, 2 frames were duplicated, 4 frames were delayed or reordered',
     ],
     ['weather', 'nothing was sent', [cleared('n1', 'n2', 0, 0, 0)], undefined],
     ['weather', 'frames were disturbed on another link', [cleared('n3', 'n2', 1, 2, 3)], undefined],
@@ -221,7 +221,7 @@ describe('the words for power cuts', () => {
     [[evidence('power')], '1 took effect'],
     [
       [evidence('power', { lostBytes: 0, spared })],
-      '1 power cut that found no unsynced data (in 1 power cut, the tester could not tell for all files what was synced)',
+      '1 power cut that found no unsynced data (in 1 power cut, it is unknown for some files what was synced)',
     ],
   ])('count cuts without a loss apart (%#)', (all, expected) => {
     expect(effectsText(all, (count) => `${count} took effect`)).toBe(expected)

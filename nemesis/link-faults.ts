@@ -35,7 +35,8 @@ export const partition = defineFault({
     if (healed.length === 0) return undefined
     const held = healed.reduce((sum, event) => sum + event.held, 0)
     const destroyed = healed.reduce((sum, event) => sum + event.destroyed, 0)
-    return `${countLinks(healed)} of ${links.length} cut links stopped ${held} frames and destroyed ${destroyed} connections`
+    const effects = counted(held > 0 ? [held, 'frame', 'blocked'] : [destroyed, 'connection', 'reset'])
+    return `on ${countLinks(healed)} of ${links.length} cut links, ${effects}`
   },
 })
 
@@ -65,10 +66,14 @@ export const weather = defineFault({
     if (cleared.length === 0) return undefined
     const sum = (of: 'dropped' | 'duplicated' | 'delayed' | 'resets'): number =>
       cleared.reduce((sum, each) => sum + (each[of] ?? 0), 0)
-    const hit = `on ${countLinks(cleared)} of ${links.length} links`
-    return cleared.some(({ resets }) => resets !== undefined)
-      ? `${hit} ${sum('delayed')} bytes were delayed, and ${sum('resets')} connections were reset`
-      : `${hit} ${sum('dropped')} frames were lost, ${sum('duplicated')} were duplicated, ${sum('delayed')} were delayed or reordered`
+    const effects = cleared.some(({ resets }) => resets !== undefined)
+      ? counted([sum('delayed'), 'byte', 'delayed'], [sum('resets'), 'connection', 'reset'])
+      : counted(
+          [sum('dropped'), 'frame', 'lost'],
+          [sum('duplicated'), 'frame', 'duplicated'],
+          [sum('delayed'), 'frame', 'delayed or reordered'],
+        )
+    return `on ${countLinks(cleared)} of ${links.length} links, ${effects}`
   },
 })
 
@@ -140,7 +145,7 @@ function linksOf(view: ClusterView): { readonly links: readonly Link[]; readonly
 /** Returns all links, or only those of the leader. */
 export function resolveLinks(target: Target, view: ClusterView): ResolvedTarget {
   const { links, hasPeers } = linksOf(view)
-  const kind = hasPeers ? 'links between nodes' : 'links of the clients'
+  const kind = hasPeers ? 'links between nodes' : 'client links'
   if (links.length === 0) return { nodes: [], links: [], text: 'no link to disturb' }
   if (placeOf(target, weatherPlaces) !== 'leader') return { nodes: view.nodes, links, text: `all ${kind}` }
   const { node, text } = leaderOf(target, view)
@@ -253,4 +258,15 @@ function bridge(order: readonly NodeId[], nodes: readonly NodeId[]): Cut {
     text: `${names(side)} | ${names(other)}, with ${between} as the bridge`,
     isCut: ({ from, to }) => (side.includes(from) && other.includes(to)) || (other.includes(from) && side.includes(to)),
   }
+}
+
+/** `12 frames were blocked, 1 connection was reset`. Counts of zero are left out. */
+function counted(...effects: readonly (readonly [count: number, noun: string, participle: string])[]): string {
+  return effects
+    .filter(([count]) => count > 0)
+    .map(
+      ([count, noun, participle]) =>
+        `${count.toLocaleString('en-US')} ${noun}${count === 1 ? ' was' : 's were'} ${participle}`,
+    )
+    .join(', ')
 }

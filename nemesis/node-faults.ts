@@ -20,7 +20,7 @@ export const kill = defineFault({
 /** A frozen node keeps its connections and still believes that it leads, but runs no code. */
 export const pause = defineFault({
   name: 'pause',
-  summary: 'freeze nodes with SIGSTOP, then let them continue',
+  summary: 'pause nodes with SIGSTOP, then resume them',
   picks: { leader: 55, one: 20, minority: 15, majority: 5, all: 5, follower: 0 },
   takesNodes: true,
   resolve: resolveNodes,
@@ -65,8 +65,7 @@ export function effectsText(evidence: readonly FaultEvidence[], wording: (count:
   const cuts = proven.filter(({ planned }) => planned.fault === 'power')
   const count = ({ length }: readonly unknown[]): string => `${length} power ${length === 1 ? 'cut' : 'cuts'}`
   const blind = cuts.filter(({ effect }) => effect?.includes(keptAnyway))
-  const doubt =
-    blind.length === 0 ? '' : ` (in ${count(blind)}, the tester could not tell for all files what was synced)`
+  const doubt = blind.length === 0 ? '' : ` (in ${count(blind)}, it is unknown for some files what was synced)`
   const empty = cuts.filter(({ effect }) => effect?.includes(nothingFound))
   const hasLoss = cuts.some(({ effect }) => effect?.includes(' unsynced bytes'))
   if (empty.length === 0 || hasLoss) return wording(proven.length) + doubt
@@ -187,7 +186,7 @@ export const disk = defineFault({
       full: 'no space left',
       error: 'every operation fails',
       flip: 'one bit flipped',
-      truncate: 'one file cut off',
+      truncate: 'one file truncated',
     }[knownPick(diskPicks, target.pick)]
     return { nodes, links, text: `the ${nodes.length === 1 ? 'disk' : 'disks'} of ${text}: ${what}` }
   },
@@ -232,7 +231,7 @@ function proofOfDamage(node: NodeId, events: readonly SystemEvent[], pick: 'flip
   const at = events.findIndex((event) => event.type === 'disk-broken' && event.how === pick)
   const damage = events[at]
   if (damage?.type !== 'disk-broken') return undefined
-  const what = `${pick === 'flip' ? 'a flipped bit at' : 'a file cut off at'} ${damage.where ?? 'an unknown place'}`
+  const what = `${pick === 'flip' ? 'a flipped bit at' : 'a file truncated at'} ${damage.where ?? 'an unknown position'}`
   if (hasDiedOfDisk(events)) return `${node} refused to start because of ${what}`
   return events.slice(at).some(({ type }) => type === 'node-ready') ? `${node} started with ${what}` : undefined
 }

@@ -128,7 +128,7 @@ test('code that has reached its limit is told so, and can no longer touch the no
 
 test.each([
   [40_000, []],
-  [Number.POSITIVE_INFINITY, [expect.stringContaining('could not be ended: the node is down')]],
+  [Number.POSITIVE_INFINITY, [expect.stringContaining('could not be healed: the node is down')]],
 ])('end is repeated while its attempt fails (for %d ms), with a limit after the heal', async (downMs, expected) => {
   let isDown = true
   const { at, mistakes, schedule } = run({
@@ -206,7 +206,7 @@ test('an own fault never overlaps itself', async () => {
 test.each<[object, string]>([
   [{ name: 'a:b' }, `a fault has the name "a:b"; expected a word such as 'step-down'`],
   [{ begin: undefined }, 'the fault own: begin is missing; expected a function or a command'],
-  [{ end: 'true' }, 'the fault own: end is "true"; expected a function, as begin is'],
+  [{ end: 'true' }, 'the fault own: end is "true"; expected a function, like begin'],
   [{ targets: [] }, 'the fault own: targets is an empty list; expected a list of one, minority'],
   [{ timeoutMs: 0 }, 'the fault own: timeoutMs is 0; expected a number above 0'],
   [{ target: 'one' }, "the fault own: it has no field 'target'; did you mean 'targets'?"],

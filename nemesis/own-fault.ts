@@ -114,7 +114,7 @@ export class Occurrence {
       if ('returned' in called) return true
       if ('mistake' in called || this.#isEndLate) {
         if ('mistake' in called) this.#report(called.mistake)
-        else this.#report(`could not be ended: ${called.failure}`, false)
+        else this.#report(`could not be healed: ${called.failure}`, false)
         break
       }
       await this.#sleep(retryUs)
@@ -262,7 +262,7 @@ export class Occurrence {
 
   async #stop(node: DefinedNode, signal: AbortSignal): Promise<string | undefined> {
     const { shared, system } = this.#options
-    if (!shared.supports({ control: 'stop' })) throw new DefinitionError('stop: the tester has not started these nodes')
+    if (!shared.supports({ control: 'stop' })) throw new DefinitionError('stop: faultline did not start these nodes')
     let evidence: string | undefined
     const unsubscribe = system.subscribe((event) => {
       if (event.type !== 'node-dead' || event.node !== node.id || event.stop === undefined) return

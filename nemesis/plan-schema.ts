@@ -145,7 +145,7 @@ function* wrongNames({ id, steps }: PlannedScenario): Generator<string> {
       yield `${place}: no earlier step has begun a fault as '${step.fault}'`
     }
     if (step.step !== 'begin') continue
-    if (begun.has(step.as)) yield `${place}: an earlier step has begun a fault as '${step.as}' too`
+    if (begun.has(step.as)) yield `${place}: an earlier step has already begun a fault as '${step.as}'`
     begun.add(step.as)
   }
 }

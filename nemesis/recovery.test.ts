@@ -96,7 +96,7 @@ test('nodes that do not catch up are listed with their status', () => {
   at(4999)
   expect(results).toEqual([])
   at(10_000)
-  expect(results).toEqual([{ servedMs: 23, behind: ['n1: no answer', 'n2: applied 10 of 40'], boundMs: 5000 }])
+  expect(results).toEqual([{ servedMs: 23, behind: ['n1: no response', 'n2: applied 10 of 40'], boundMs: 5000 }])
 })
 
 test('the commit index of a leader that was replaced is ignored', () => {
@@ -121,7 +121,7 @@ test('a system gets more time to recover if the tester itself runs late', () => 
     at(10_000)
     return results[0]
   })
-  expect(punctual).toEqual({ behind: [expect.stringContaining('no node answered')], boundMs: 5000 })
+  expect(punctual).toEqual({ behind: [expect.stringContaining('no node served a request')], boundMs: 5000 })
   expect(late).toEqual({ servedMs: expect.any(Number), behind: [], boundMs: 5000 })
 })
 
@@ -132,7 +132,7 @@ test('a system that answers writes but no reads has not recovered', () => {
   at(10_000)
   expect(results).toEqual([
     {
-      behind: [expect.stringMatching(/^no node answered; last error: n\d: time-out$/)],
+      behind: [expect.stringMatching(/^no node served a request \(last error: n\d: time-out\)$/)],
       boundMs: 5000,
     },
   ])

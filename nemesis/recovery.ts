@@ -48,7 +48,7 @@ class Check {
   #isOver = false
   #attempt = 0
   #node = 0
-  #lastError = 'no answer yet'
+  #lastError = 'no response yet'
   #servedMs: number | undefined
   /** The commit index of each group when the system first served again. Its nodes must apply the log up to there. */
   readonly #targets = new Map<string | undefined, number>()
@@ -90,7 +90,7 @@ class Check {
       this.#awaitOneLeader()
       return
     }
-    this.#behind = this.#nodes.map((node) => `${node}: no answer`)
+    this.#behind = this.#nodes.map((node) => `${node}: no response`)
     this.#poll()
   }
 
@@ -158,7 +158,7 @@ class Check {
   #compare(asked: readonly NodeId[], statuses: readonly (NodeStatus | undefined)[]): void {
     this.#behind = this.#nodes.flatMap((node) => {
       const status = statuses[asked.indexOf(node)]
-      if (status === undefined) return [`${node}: no answer`]
+      if (status === undefined) return [`${node}: no response`]
       const { group } = status
       const target = this.#targets.get(group) ?? committed(statuses, group, this.#options.isStrict)
       this.#targets.set(group, target)
@@ -174,7 +174,9 @@ class Check {
 
   #finish(caughtUpMs?: number): void {
     const { awaitOp, boundMs, done } = this.#options
-    const unserved = awaitOp ? 'no op of the clients succeeded' : `no node answered; last error: ${this.#lastError}`
+    const unserved = awaitOp
+      ? 'no client operation succeeded'
+      : `no node served a request (last error: ${this.#lastError})`
     const servedMs = this.#servedMs
     this.cancel()
     done({

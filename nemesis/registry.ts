@@ -48,9 +48,8 @@ export function faultsWith(system: SystemKind, more: readonly Fault[] = []): Rea
       throw new UsageError({ given, expected: 'a name that no other fault of the definition has' })
     if (system.warning === undefined || code.commands !== undefined) continue
     throw new UsageError({
-      given: `${given} for a cluster that already runs`,
-      expected:
-        'only commands in begin, end and evidence, so that `faultline heal` can end it after the tester has died',
+      given: `${given} for a running cluster`,
+      expected: 'only commands in begin, end and evidence, so that `faultline heal` can undo it if faultline is killed',
     })
   }
   return { ...builtInFaults, ...Object.fromEntries(own.map((fault) => [fault.name, fault])) }

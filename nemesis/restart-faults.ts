@@ -11,7 +11,7 @@ const timeoutMs = longestMs
 
 export const restart = defineFault({
   name: 'restart',
-  summary: 'stop a node with SIGTERM and start it again; several nodes restart one after the other',
+  summary: 'stop a node with SIGTERM and restart it; with several nodes, a rolling restart',
   targets: ['leader', 'leader', 'one', 'all'],
   timeoutMs,
   begin(context) {
@@ -23,7 +23,7 @@ export const restart = defineFault({
 
 export const upgrade = defineFault({
   name: 'upgrade',
-  summary: 'restart the nodes one after the other into a second version; see --set upgrade.NAME=VALUE',
+  summary: 'upgrade the nodes to a second version in a rolling restart; see --set upgrade.NAME=VALUE',
   targets: ['all'],
   isOnce: true,
   timeoutMs,

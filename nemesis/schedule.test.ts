@@ -371,7 +371,7 @@ describe('healing', () => {
     expect(schedule.active()).toEqual([])
     expect(schedule.evidence().map(({ endedUs, skipped }) => skipped ?? endedUs)).toEqual([
       200_000,
-      'the main phase ended before the time at which it was to begin',
+      'the main phase ended before its start time',
       'the main phase ended before it could begin',
     ])
     expect(system.listeners).toBe(0)
@@ -384,7 +384,7 @@ describe('healing', () => {
     at(100)
     expect(schedule.evidence()[0]).not.toHaveProperty('effect')
     schedule.heal()
-    expect(schedule.evidence()[0]?.effect).toBe('4 of 4 cut links stopped 8 frames and destroyed 4 connections')
+    expect(schedule.evidence()[0]?.effect).toBe('on 4 of 4 cut links, 8 frames were blocked')
   })
 })
 
@@ -394,7 +394,7 @@ describe('evidence', () => {
     const faults = [planned('f1', 'partition', 0, 100, target), planned('f2', 'partition', 50, 5000, target)]
     const { schedule, at } = run(faults, { nodes: ['n1', 'n2', 'n3'] })
     at(6000)
-    const effect = '4 of 4 cut links stopped 8 frames and destroyed 4 connections'
+    const effect = 'on 4 of 4 cut links, 8 frames were blocked'
     expect(schedule.evidence()).toMatchObject([{ effect }, { effect }])
   })
 

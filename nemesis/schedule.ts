@@ -212,7 +212,7 @@ export class Schedule {
       if (this.#options.system.access !== undefined) return entry
       throw new UsageError({
         given: `the fault ${planned.fault} in a simulation`,
-        expected: 'built-in faults; own faults run only on real processes',
+        expected: 'built-in faults; your own faults run only on real processes',
         type: 'npx faultline run',
       })
     }
@@ -364,7 +364,7 @@ function skip(entry: Entry, why: string): void {
 
 /** Why a fault never began, for the report. */
 function whyNever(begin: Trigger, counted: number): string {
-  if ('atMs' in begin) return 'the main phase ended before the time at which it was to begin'
+  if ('atMs' in begin) return 'the main phase ended before its start time'
   const since = `after the first ${begin.notBeforeMs} ms of the main phase`
   return counted === 0
     ? `there was no event '${begin.on}' ${since}`

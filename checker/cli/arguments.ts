@@ -38,7 +38,7 @@ export function readArguments(given: readonly string[]): Arguments | 'help' | 'v
     if (positionals.length > 1) throw new UsageError('--convert takes one file at a time')
     const other = checkOnly.find((name) => values[name] !== undefined)
     if (other !== undefined)
-      throw new UsageError(`--${other} has no effect with --convert, which only converts; leave out one of them`)
+      throw new UsageError(`--${other} has no effect with --convert, which only converts; omit one of them`)
   }
   return {
     files: positionals,
@@ -183,24 +183,24 @@ export function helpFor(command: string): string {
   return `${command} FILE…: checks whether recorded histories are linearizable. FILE can be "-" for the standard input,
 or the folder of a run of faultline, Jepsen or Maelstrom.
 
-How to read the file
-  --format NAME       ${Object.keys(formats).join(', ')} (default: guessed)
+Input
+  --format NAME       ${Object.keys(formats).join(', ')} (default: detected)
   --key-field NAME    the field that holds the key of an operation (default: key)
   --fields ROLE=NAME,… the field for each role, such as client=worker,begin=t0,end=+took (+: a duration);
-                      begin_ms=t0 also says the unit of a time: s, ms, us or ns. The roles are
+                      begin_ms=t0 also gives the time unit: s, ms, us or ns. The roles are
                       ${roles.join(', ')}
   --ignore-field NAME a field that does not change the verdict; can be repeated
-  --independent       values are [key value]; --no-independent: they are not (default: guessed)
-  --adds-return-sums  an add returns the counter's sum; --no-adds-return-sums: it does not (default: guessed)
+  --independent       values are [key value]; --no-independent: they are not (default: detected)
+  --adds-return-sums  an add returns the counter's sum; --no-adds-return-sums: it does not (default: detected)
   --nil-reads-match-anything   a read of nil matches any value, as in Knossos (default: the key was absent)
   --failed-cas-observes        a failed compare-and-set proves that the value was not the expected one
                                (default: it proves only that nothing was written)
 
-What to check
+Checks
   --model NAME|FILE   ${[...Object.keys(models), ...Object.keys(objects)].join(', ')},
                       or a module that exports model (default: chosen by the operations)
   --initial JSON      the initial value of every key, such as 0 or '""' (default: absent)
-  --isolation LEVEL   the isolation level that transactions were promised (default: strict-serializable):
+  --isolation LEVEL   the isolation level to check transactions against (default: strict-serializable):
                       ${isolationLevels.slice(0, 4).join(', ')},
                       ${isolationLevels.slice(4).join(', ')}
   --real-time-order   a log gives a higher position to a write that begins after another was acknowledged
@@ -218,6 +218,6 @@ Output
   --help, --version
 
 Exit codes: 0 valid, 1 illegal, 2 unknown, 254 an error in the arguments or the file, 255 a crash of ${command};
-for several files, the first that applies of 1, 254, 2, 0.
+with several files, the worst code wins, in the order 1, 254, 2, 0.
 `
 }

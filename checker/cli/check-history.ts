@@ -156,7 +156,7 @@ function decided<S, I, O, Op extends Operation<I, O>>(
   const nothing =
     operations.length === 0
       ? 'the history has no operations that can be checked'
-      : 'no operation was answered, so this proves nothing'
+      : 'no operation completed, so this proves nothing'
   const remark = verdict === 'valid' && !isBrief ? input.remark?.(partitions) : undefined
   const allNotes = [...notes, ...(isAnswered ? [] : [nothing]), ...(remark === undefined ? [] : [remark])]
   return {

@@ -280,7 +280,7 @@ test('a converted history keeps its verdict, with the options of the note, or is
     const expected = name.startsWith('valid') ? 0 : 1
     for (const format of ['jepsen', 'porcupine']) {
       const { code, out, err } = await run('--convert', format, source)
-      const options = /^note: .* type (.*)\n$/.exec(err)?.[1]?.split(' ') ?? []
+      const options = /^note: .* add (.*)\n$/.exec(err)?.[1]?.split(' ') ?? []
       if (code === 254) refused.add(name.replace(/^\w+ |:.*/g, ''))
       else expect([name, (await run('--brief', ...options, file('converted', out))).code]).toEqual([name, expected])
     }

@@ -129,11 +129,11 @@ function convert({ files, format, reading }: Arguments, convertTo: WriterName, o
     const reread = () => readHistory(text, convertTo, { nilReadsMatchAnything })
     const options = optionsFor(history, reread)
     if (options === undefined) {
-      const reason = `${convertTo} cannot express all answers, so the verdict could change`
+      const reason = `${convertTo} cannot express all responses, so the verdict could change`
       output.err(`${file}: not converted: ${reason}; try --convert faultline\n`)
       return usage
     }
-    if (options.length > 0) output.err(`note: to check the converted history, type ${options.join(' ')}\n`)
+    if (options.length > 0) output.err(`note: to check the converted history, add ${options.join(' ')}\n`)
     if (history.model === 'transactions') {
       for (const loss of readable(() => lossesOf(history, reread())) ?? []) output.err(`note: ${loss}\n`)
     }

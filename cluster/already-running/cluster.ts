@@ -8,7 +8,7 @@ import { programVersion } from '../third-party/external-system.ts'
 import { type ClusterDefinition, clusterNodes, commandNames } from './definition.ts'
 import { shown } from './run-command.ts'
 
-const notStarted = 'the tester has not started the nodes, so it has no access to this'
+const notStarted = 'faultline did not start the nodes, so it cannot control this'
 
 export function runningCluster(definition: ClusterDefinition): SystemKind {
   const { defaults, leads, options = {}, retries = false, summary = '' } = definition
@@ -39,7 +39,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
       pause: missing('pause', 'resume'),
       partition: count === 1 ? 'a single node has no links to other nodes' : missing('cut', 'heal'),
       ...{ power: notStarted, disk: notStarted, clock: notStarted, weather: notStarted, 'crash-point': notStarted },
-      membership: 'the tester has not started the nodes, so it cannot wipe one and start it as a new member',
+      membership: 'faultline did not start the nodes, so it cannot wipe one and start it as a new member',
     }),
     prepare: (_count, given) => programVersion(definition, given),
     async real(setup) {

@@ -89,7 +89,8 @@ export class CommandControls {
   /** Ends the faults that earlier runs have left. Must be called before the first fault. `correctedOwn` knows the own faults. */
   async endEarlierFaults(correctedOwn: (fault: OpenFault) => OpenFault | undefined): Promise<void> {
     const left = await endLeftFaults(this.#options.log, (fault) => this.#corrected(fault, correctedOwn))
-    if (left > 0) throw new Error('faults of an earlier run could not be ended; `npx faultline heal` says why')
+    if (left > 0)
+      throw new Error('faults from an earlier run could not be healed. Run `npx faultline heal` for details')
     watchForEnd()
   }
 
@@ -103,7 +104,7 @@ export class CommandControls {
     }
     for (const { outage } of this.#open.values()) this.#repair(outage)
     await finished()
-    for (const name of this.#open.keys()) warn(`${name} has not ended. Try again: npx faultline heal`)
+    for (const name of this.#open.keys()) warn(`${name} is still active. Run: npx faultline heal`)
   }
 
   whenFinished(done: () => void): void {
@@ -187,7 +188,7 @@ export class CommandControls {
     damage.outage.repairUs ??= clock.monotonicUs()
     const { isOk, text } = await endFault(damage.record)
     log(text)
-    if (!isOk) return emit({ type: 'harness', what: `${nameOf(target)} could not be ended: ${text}` })
+    if (!isOk) return emit({ type: 'harness', what: `${nameOf(target)} could not be healed: ${text}` })
     this.#close(damage)
     const wasBroken = damage.outage.brokenUs !== undefined
     if (control === 'crash') {

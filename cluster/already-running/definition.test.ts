@@ -7,11 +7,11 @@ import { checkCluster, clusterTemplate } from './definition.ts'
 afterEach(() => vi.unstubAllEnvs())
 
 test.each([
-  ['kill: docker kill {idd}', '{idd} is not known; did you mean {id}?'],
-  ['kill: docker kill {other.id}', '{other.id} is not known'],
-  ['kill: docker kill {options.x}', '{options.x} is not known'],
+  ['kill: docker kill {idd}', '{idd} is unknown; did you mean {id}?'],
+  ['kill: docker kill {other.id}', '{other.id} is unknown'],
+  ['kill: docker kill {options.x}', '{options.x} is unknown'],
   ['kill: docker kill {env.UNSET_IN_TEST}', 'UNSET_IN_TEST is not set'],
-  ['cut: ssh {host} block {other.hots}', '{other.hots} is not known; did you mean {other.host}?'],
+  ['cut: ssh {host} block {other.hots}', '{other.hots} is unknown; did you mean {other.host}?'],
 ])('`%s` is refused before a node breaks', (command, message) => {
   const text = `
 nodes: { a: '127.0.0.1:7001', b: '127.0.0.1:7002' }
@@ -68,8 +68,6 @@ test.each([
 
 test('a running cluster refuses members and their fault, and says why', () => {
   const text = "nodes: { a: '127.0.0.1:1' }\noperations: { read: { request: 'GET /{key}' } }\n"
-  expect(() => clusterTemplate(`${text}members: {}`, '/')).toThrow(
-    'cannot wipe the nodes of a cluster that already runs',
-  )
+  expect(() => clusterTemplate(`${text}members: {}`, '/')).toThrow('cannot wipe the nodes of a running cluster')
   expect(runningCluster(clusterTemplate(text, '/')!).withoutFaults?.({}, 1).membership).toContain('cannot wipe')
 })

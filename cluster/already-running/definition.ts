@@ -81,7 +81,7 @@ export function clusterTemplate(text: string, directory: string, file?: string):
   const given = parseText(text)
   if (!describesCluster(given)) return undefined
   if (isObject(given) && 'members' in given) {
-    throw new DefinitionError('members needs `start`: the tester cannot wipe the nodes of a cluster that already runs')
+    throw new DefinitionError('members needs `start`, because faultline cannot wipe the nodes of a running cluster')
   }
   const fields = readFields(clusterFile, given)
   const definition = {

@@ -131,8 +131,8 @@ function observeCut(fault: CommandedFault, own: readonly Outage[], observed: Obs
   if (effects.length > 0) return { result: 'confirmed', text: `${cut}, and ${effects.slice(0, 3).join(', ')}` }
   const isCovered = othersThan('links', fault, observed).some((other) => overlaps(periodOf(other), fault))
   const what = isCovered
-    ? 'no effect could be told from that of another fault'
-    : 'nothing stopped that had worked before'
+    ? 'its effect could not be distinguished from that of another fault'
+    : 'everything kept working'
   return { result: 'unconfirmed', text: `${cut}, but ${what}` }
 }
 

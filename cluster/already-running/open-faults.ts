@@ -108,8 +108,8 @@ export async function endLeftFaults(
       else renameSync(path, stored)
       tell(
         isOk
-          ? `ended ${fault.what}, which an earlier run had left`
-          : `${fault.what} could not be ended: ${text}. If it is over, type: ${shown(['rm', stored])}`,
+          ? `healed ${fault.what} from an earlier run`
+          : `${fault.what} could not be healed: ${text}. If it is no longer active, run: ${shown(['rm', stored])}`,
       )
       return isOk
     }),

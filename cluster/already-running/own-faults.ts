@@ -35,7 +35,7 @@ export class OwnFaultRecords {
       const { isOk, text } = await endFault(record)
       this.#log(text)
       if (isOk) this.#erase(record)
-      else console.error(`${record.what} has not ended. Try again: npx faultline heal`)
+      else console.error(`${record.what} is still active. Run: npx faultline heal`)
     }
   }
 

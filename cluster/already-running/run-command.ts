@@ -57,8 +57,9 @@ export async function runCommand(
     clearTimeout(timer)
     abort?.removeEventListener('abort', kill)
     const text = masked(readFileSync(path, 'utf8'))
-    const ended = signal ?? (exitCode === undefined ? `an error: ${originalMessage}` : `exit ${exitCode}`)
-    const how = isLate ? `did not end within ${limitMs / 1000} s` : `ended with ${ended}`
+    const exited = exitCode === undefined ? `could not be run: ${originalMessage}` : `exited with code ${exitCode}`
+    const ended = signal === undefined ? exited : `was killed by ${signal}`
+    const how = isLate ? `did not exit within ${limitMs / 1000} s` : ended
     const why = failed && text.trim() !== '' ? `: ${text.trim().slice(-500)}` : ''
     return { isOk: !failed, text: readable(`${shown(command)} ${how}${why}`), output: text }
   } finally {

@@ -100,7 +100,7 @@ operations:
     events.length = 0
     system.controls.pause?.pause('a')
     await expect.poll(seen).toEqual(['command-failed a'])
-    expect(events[0]).toMatchObject({ what: expect.stringMatching(/ended with exit 1: no such container/) })
+    expect(events[0]).toMatchObject({ what: expect.stringMatching(/exited with code 1: no such container/) })
     await expect.poll(openFaults).toEqual([])
     expect(existsSync(join(directory, 'paused'))).toBe(false) // It was undone, in case that it had done something.
     system.controls.pause?.resume('a')
@@ -141,7 +141,7 @@ test('the next start ends the faults of a tester that died, but not those of one
   const forget = writeDown(fault('own'))
   const told: string[] = []
   expect(await endLeftFaults((text) => told.push(text))).toBe(0)
-  expect(told).toEqual(['ended the cut left, which an earlier run had left'])
+  expect(told).toEqual(['healed the cut left from an earlier run'])
   expect(readdirSync(directory).filter((name) => name.endsWith('-ended'))).toEqual(['left-ended'])
   expect(openFaults()).toHaveLength(1)
   forget()
@@ -155,7 +155,7 @@ test('a fault that cannot be ended keeps its file, and the command that deletes 
   let told = ''
   expect(await endLeftFaults((text) => (told = text))).toBe(1)
   expect(openFaults()).toEqual([name])
-  spawnSync('sh', ['-c', /If it is over, type: (.*)/.exec(told)?.[1] ?? ''])
+  spawnSync('sh', ['-c', /If it is no longer active, run: (.*)/.exec(told)?.[1] ?? ''])
   expect(openFaults()).toEqual([])
 })
 
@@ -197,24 +197,24 @@ test('a command that is aborted is killed', async () => {
   const abort = new AbortController()
   const ended = runCommand(['sleep', '1000'], directory, 1_000_000, abort.signal)
   abort.abort()
-  expect((await ended).text).toBe('sleep 1000 ended with SIGKILL')
+  expect((await ended).text).toBe('sleep 1000 was killed by SIGKILL')
 })
 
 test('a command that hangs is killed with all that it has started', async () => {
   const { isOk, text } = await runCommand(['sh', '-c', 'echo begun; sleep 1000 & wait'], directory, 300)
   expect(isOk).toBe(false)
-  expect(text).toBe("sh -c 'echo begun; sleep 1000 & wait' did not end within 0.3 s: begun")
+  expect(text).toBe("sh -c 'echo begun; sleep 1000 & wait' did not exit within 0.3 s: begun")
 })
 
 test.for([
-  ['succeeds', ['true'], true, 'true ended with exit 0'],
-  ['fails', ['sh', '-c', 'echo why >&2; exit 3'], false, "sh -c 'echo why >&2; exit 3' ended with exit 3: why"],
-  ['is killed', ['sh', '-c', 'kill $$'], false, "sh -c 'kill $$' ended with SIGTERM"],
+  ['succeeds', ['true'], true, 'true exited with code 0'],
+  ['fails', ['sh', '-c', 'echo why >&2; exit 3'], false, "sh -c 'echo why >&2; exit 3' exited with code 3: why"],
+  ['is killed', ['sh', '-c', 'kill $$'], false, "sh -c 'kill $$' was killed by SIGTERM"],
 ] as const)('a command that %s is described', async ([, command, isOk, text]) => {
   expect(await runCommand(command, directory)).toMatchObject({ isOk, text })
 })
 
 test('a command whose directory is missing fails', async () => {
   const { isOk, text } = await runCommand(['true'], join(directory, 'missing'))
-  expect([isOk, text]).toEqual([false, expect.stringMatching(/^true ended with an error: .*ENOENT/s)])
+  expect([isOk, text]).toEqual([false, expect.stringMatching(/^true could not be run: .*ENOENT/s)])
 })

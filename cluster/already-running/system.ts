@@ -129,7 +129,7 @@ export class RunningSystem implements System {
       workload: this.#options.workload,
       node: this.#node(id),
       clock: this.#options.clock,
-      onMistake: (what) => this.#emit({ type: 'harness', what: `the definition of the system is wrong: ${what}` }),
+      onMistake: (what) => this.#emit({ type: 'harness', what: `the system definition is wrong: ${what}` }),
     })
     this.#connections.add(connection)
     return this.#probes.watched(id, connection)

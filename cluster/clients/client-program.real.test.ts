@@ -65,9 +65,9 @@ test('a line after an answer is a mistake in the definition, although the answer
 })
 
 test.each([
-  ['echo no leader >&2; exit 3', 'the client ended with exit 3: no leader'],
+  ['echo no leader >&2; exit 3', 'the client exited (exit 3): no leader'],
   ['read -r line; echo hello; read -r line', 'the client printed hello; expected one line for each operation'],
-  [`read -r line; echo '{"type":"info"}'; read -r line`, 'the client answered info'],
+  [`read -r line; echo '{"type":"info"}'; read -r line`, 'the client responded with info'],
 ])('after `%s` an operation may have taken effect', async (script, message) => {
   const client = program(['sh', '-c', script])
   const write = client.call({ f: 'write', key: 'a', value: 1 })

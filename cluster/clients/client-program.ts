@@ -87,7 +87,7 @@ class RunningProgram {
     })
     this.#child.on('error', ({ message }) => this.#stop(`could not be started: ${message}`, DefinitionError))
     this.#child.on('close', (code, signal) => {
-      this.#stop(`ended with ${signal ?? `exit ${code}`}: ${this.#errors}`, code === notFound ? DefinitionError : Error)
+      this.#stop(`exited (${signal ?? `exit ${code}`}): ${this.#errors}`, code === notFound ? DefinitionError : Error)
     })
   }
 
@@ -113,7 +113,7 @@ class RunningProgram {
     if (answer instanceof Error) throw answer
     const { error, type, value } = answer
     if (type === 'ok') return value
-    const text = error === undefined ? `the client answered ${type}` : String(error)
+    const text = error === undefined ? `the client responded with ${type}` : String(error)
     throw type === 'fail' ? new SurelyFailed(text) : new Error(text)
   }
 

@@ -119,5 +119,5 @@ test('in YAML, each line of a response is a batch, and the connection is closed 
 
 test('in YAML, each line of a command is a batch, and its failure follows them', async () => {
   const command = `sh -c 'printf "$0\\n" "$@"; echo gone >&2; exit 3' '{"batch":[%s]}' {value} 9`
-  expect(await followed({ command }, 3)).toEqual([[5], [9], 'fail: sh ended with exit 3: gone'])
+  expect(await followed({ command }, 3)).toEqual([[5], [9], 'fail: sh exited with code 3: gone'])
 })

@@ -61,7 +61,8 @@ export function membersIn(listed: unknown, nodes: readonly DefinedNode[]): Membe
     if (node === undefined) {
       throw wrong(`node to be one of ${nodes.map((each) => each.id).join(', ')}, or an address of one of them`)
     }
-    if (typeof id === 'number' && !Number.isSafeInteger(id)) throw wrong('id as a string, as a number loses its digits')
+    if (typeof id === 'number' && !Number.isSafeInteger(id))
+      throw wrong('id as a string, because such a large number loses digits')
     if (typeof id !== 'number' && (typeof id !== 'string' || id === '')) throw wrong('id to be a string or a number')
     return { id: String(id), node: node.id, ...(isLearner === true && { isLearner }) }
   })

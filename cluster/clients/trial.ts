@@ -43,7 +43,7 @@ export async function prepareSystem(subject: Subject, nodes: readonly DefinedNod
  */
 async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<DefinedNode> {
   const endMs = performance.now() + limitMs
-  let lastError = 'no answer'
+  let lastError = 'no response'
   /** Nodes that ignored a value that was written before. If all nodes do, more attempts would not help. */
   const missing = new Set<DefinedNode>()
   for (let attempt = 0; performance.now() < endMs && missing.size < nodes.length; attempt++) {
@@ -90,14 +90,14 @@ async function attemptAt(
         return (
           otherwise ??
           `${JSON.stringify(expected?.[0])} was written, but ${visibleMs / 1000} s later a read still finds nothing. ` +
-            'Does `read` look at the right place of the answer?'
+            'Check that `read` uses the right path to the value in the response'
         )
       }
       const result = resultOf(reply.output)
       results.push(result ?? null)
       if (isRefused()) {
         onMissing()
-        return `${request.f} returned ${JSON.stringify(result)}. ${otherwise ?? 'The workload expects another result'}`
+        return `${request.f} returned ${JSON.stringify(result)}. ${otherwise ?? 'The workload expects a different result'}`
       }
       // A set may contain other elements.
       const found = [result, ...(Array.isArray(result) ? result : [])]
@@ -162,14 +162,14 @@ function changedValue(read: unknown, written: unknown): string {
   if (written === null) {
     return (
       `read returned ${JSON.stringify(read)} for a key that was never written. It must return null (in YAML: status 404 ` +
-      'or an answer without a value), and each run must begin with an empty store'
+      'or a response without a value), and each run must begin with an empty store'
     )
   }
   const isOtherType = String(read) === String(written)
   const shown = (value: unknown): string => `${JSON.stringify(value)}${isOtherType ? ` (a ${typeof value})` : ''}`
   const advice = isOtherType
     ? 'Store JSON.stringify(value) and return JSON.parse(text); in YAML, write {value|json}, and read value|unjson'
-    : 'A read must return exactly what was written, or the checker would report an error of the system'
+    : 'A read must return exactly what was written, or the checker would report a false anomaly'
   return `read returned ${shown(read)} after ${shown(written)} was written. ${advice}`
 }
 
@@ -213,8 +213,8 @@ async function refuseRetries({ definition, workload }: Subject, node: DefinedNod
     const { repetitions } = proxy
     if (repetitions > 0 || reply.type === 'ok') {
       throw new DefinitionError(
-        `the client sent ${change.f === 'write' ? 'a write' : change.f} ${Math.max(repetitions, 1) + 1} times after its answer was lost` +
-          `${reply.type === 'ok' ? ', and reported success' : ''}. Switch off its retries, reconnections and offline queue, or write \`retries: true\` to test them as well`,
+        `the client sent ${change.f === 'write' ? 'a write' : change.f} ${Math.max(repetitions, 1) + 1} times after its response was lost` +
+          `${reply.type === 'ok' ? ', and reported success' : ''}. Disable its retries, reconnections and offline queue, or write \`retries: true\` to test them as well`,
       )
     }
   } finally {

@@ -38,7 +38,7 @@ test.each([
   [{ ready: { a: { say: 'http', send: '', expect: 'ok' } } }, 'ready.a.expect is "ok"; expected a regular expression'],
   [{ logEvents: { elected: /x/ } }, 'logEvents.elected is unknown; expected one of leader-elected'],
   [{ defaults: { faults: 'kill' } }, 'defaults.faults is "kill"; expected a list of names'],
-  [{ faults: ['kill'] }, 'faults[0] is "kill"; expected a fault that defineFault has made'],
+  [{ faults: ['kill'] }, 'faults[0] is "kill"; expected a fault created with defineFault'],
   [{ vary: { timeLimitS: [5, 0] } }, 'vary.timeLimitS[1] is 0; expected seconds above 0'],
   [{ vary: { options: { level: [1] } } }, 'vary.options.level is not in options'],
   [{ protocol: 'http' }, `protocol is "http"; expected 'maelstrom', or no protocol`],

@@ -139,7 +139,7 @@ export function checkCommands(
       if (!isInstalled(String(file))) {
         const { install } = definition
         const advice = /^\w+=/.test(String(file))
-          ? '. No shell runs it: write `env` before variables'
+          ? '. It runs without a shell, so put `env` before variables'
           : install && `. Install it: ${install}`
         throw new DefinitionError(`the command '${file}' is not installed${advice ?? ''}`)
       }

@@ -30,5 +30,5 @@ test.each<[string, string[]]>([
 })
 
 test.each(["a 'b c", 'a --b="c'])('the open quote in %s is refused', (command) => {
-  expect(() => words(command)).toThrow(`a quote is not closed in: ${command}`)
+  expect(() => words(command)).toThrow(`unclosed quote in: ${command}`)
 })

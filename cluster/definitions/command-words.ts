@@ -12,7 +12,7 @@ export function words(command: string): string[] {
   try {
     return split(command.replace(parts, protect))
   } catch (cause) {
-    throw new DefinitionError(`a quote is not closed in: ${command}`, { cause })
+    throw new DefinitionError(`unclosed quote in: ${command}`, { cause })
   }
 }
 

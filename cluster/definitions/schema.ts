@@ -37,7 +37,7 @@ const seconds = v.pipe(v.number('seconds above 0'), v.gtValue(0, 'seconds above 
 export const vary = object({
   nodes: described('Numbers of nodes.', v.optional(choices(wholeAbove0))),
   workloads: described('Names of workloads.', v.optional(choices(v.string()))),
-  timeLimitS: described('Lengths of a run, in seconds.', v.optional(choices(seconds))),
+  timeLimitS: described('Durations of a run, in seconds.', v.optional(choices(seconds))),
   options: described('Values for each option of the system.', v.optional(record(choices(scalar)))),
   workloadOptions: described('Values for each option of the workload.', v.optional(record(choices(scalar)))),
   faults: described('Each run uses some of these faults, given as NAME or NAME:TARGET.', v.optional(names)),
@@ -76,7 +76,7 @@ const readyCheck = v.lazy((check) => {
   if (!isObject(check)) return v.function("a function, or an object such as { http: 'client', path: '/health' }")
   if ('http' in check) return object({ http: v.string(), path: v.string() })
   if ('say' in check) return object({ say: v.string(), send: v.string(), expect: regularExpression })
-  return object({ port: v.string('the name of a port, or the field http or say in its place') })
+  return object({ port: v.string('the name of a port, or the field http or say instead') })
 })
 
 /** A node of several processes has one check for each. */
@@ -92,7 +92,7 @@ const members = object({
   remove: v.function(),
 } satisfies FieldsOf<Members<unknown>>)
 
-const aFault = 'a fault that defineFault has made'
+const aFault = 'a fault created with defineFault'
 
 const generalFields = {
   summary: v.nullish(v.string()),
@@ -137,7 +137,7 @@ const clientFields = {
 export const stopFields = {
   stopSignal: described('The signal that asks a node to shut down. Default: SIGTERM.', v.optional(oneOf(stopSignals))),
   stopTimeoutMs: described(
-    'The time after that signal at which the node is killed. Default: 10000.',
+    'Milliseconds to wait after that signal before the node is killed. Default: 10000.',
     v.optional(v.pipe(wholeAbove0, v.maxValue(3_600_000, 'at most 3600000'))),
   ),
 }
@@ -202,9 +202,9 @@ function command(description: string) {
 export const commandFields = {
   kill: command('A command that kills the node {id} at {host}.'),
   restart: command('A command that starts the killed node again.'),
-  pause: command('A command that freezes the node.'),
-  resume: command('A command that lets the frozen node continue.'),
-  cut: command('A command that drops what {other.host} sends to the node.'),
+  pause: command('A command that pauses the node.'),
+  resume: command('A command that resumes the paused node.'),
+  cut: command('A command that drops the packets from {other.host} to the node.'),
   heal: command('A command that undoes cut.'),
   logs: command('A command that prints the log of the node since {start}.'),
 }

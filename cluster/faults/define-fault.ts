@@ -105,12 +105,12 @@ const namedFields = {
 const functionFault = object({
   ...namedFields,
   begin: v.function('a function or a command'),
-  end: v.optional(v.function('a function, as begin is')),
+  end: v.optional(v.function('a function, like begin')),
 })
 const commandFault = object({
   ...namedFields,
   begin: v.string(),
-  end: v.optional(v.string('a command, as begin is')),
+  end: v.optional(v.string('a command, like begin')),
   evidence: v.optional(v.looseObject({ command: v.optional(v.string()) })),
 })
 

@@ -87,7 +87,7 @@ async function perform(step: Step, node: DefinedNode, context: FaultContext<Clie
   const { isOk, output, text } = await runCommand(command, dirname(steps.file), steps.timeoutMs, context.signal)
   if (isOk) return output
   // The program does not exist or cannot be executed, which no other fault causes.
-  if (/ ended with (exit 12[67]\b|an error: )/.test(text)) throw new DefinitionError(text)
+  if (/ (exited with code 12[67]\b|could not be run: )/.test(text)) throw new DefinitionError(text)
   throw new AttemptFailed(`${node.id}: ${text}`)
 }
 
@@ -95,7 +95,7 @@ function evidenceIn(output: string, { pattern, value }: EvidenceRule, { id }: De
   const text = (value === undefined ? output : textOf(extract(parsed(output), value))).trim()
   const found = pattern === undefined ? text : pattern.exec(text)?.[0]
   if (found) return `${id}: ${value === undefined ? '' : `${value} is `}${found}`
-  if (output.trim() === '') throw new AttemptFailed(`${id}: there was no output that could serve as evidence`)
+  if (output.trim() === '') throw new AttemptFailed(`${id}: there was no output to use as evidence`)
   const wanted = [value && `a value at ${value}`, pattern && `a match for ${pattern}`].filter(Boolean).join(' with ')
   throw new AttemptFailed(`${id}: expected ${wanted}, but the output was ${output.trim()}`)
 }

@@ -195,7 +195,7 @@ export class NodeChild {
   damage(how: 'flip' | 'truncate'): void {
     this.#onceDead(() => {
       if (this.#damage === 'new') {
-        const what = 'the node has not become ready since its files were damaged before'
+        const what = 'the node has not become ready since its files were last damaged'
         return this.#options.emit({ type: 'command-failed', what })
       }
       const where = this.#files?.damage(how)

@@ -73,7 +73,7 @@ describe('start and stop', () => {
     const run = makeRun({ options: { refuse: 'n2' } })
     try {
       await expect(start(run.system)).rejects.toThrow(
-        /^n2 ended with exit 1; .*n2\.log:\n.*refuses to run: told to refuse/,
+        /^n2 exited during startup \(exit 1\)\. .*n2\.log ends with:\n.*refuses to run: told to refuse/,
       )
     } finally {
       await run.end()

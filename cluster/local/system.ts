@@ -355,7 +355,7 @@ class ProcessSystem implements System {
     const voters = this.nodes.filter((each) => this.memberState(each) === 'member')
     const isMinority = this.#damaged.size < Math.floor((voters.length - 1) / 2)
     if (this.#options.files && !isMinority && !this.#damaged.has(node)) {
-      const what = 'a run damages files only on a minority of the nodes, always the same ones'
+      const what = 'a run damages files only on a fixed minority of the nodes'
       return this.#emit({ type: 'command-failed', node, what })
     }
     if (this.#options.files && !this.#wiped.has(node)) this.#damaged.add(node)
@@ -366,17 +366,18 @@ class ProcessSystem implements System {
     this.#emit(event.type === 'harness' ? event : { ...event, node })
     if (event.type !== 'node-dead' || event.wanted) return
     const advice = event.how.startsWith('exit 0') ? ', but its command must stay in the foreground' : ''
-    this.#failStart(this.#whyNotReady(node, `ended with ${event.how}${advice}`))
+    this.#failStart(this.#whyNotReady(node, `exited during startup (${event.how})${advice}`))
   }
 
   #whyNotReady(
     node = this.nodes.find((each) => !this.#child(each).takesRequests),
     what = 'was not ready in time',
   ): Error {
-    if (node === undefined) return new Error('all nodes were ready, but the preparation of the run did not end in time')
+    if (node === undefined)
+      return new Error('all nodes were ready, but the preparation of the run did not finish in time')
     const { startAdvice = '' } = this.#options
     const log = this.#log(node)
-    return new Error(`${node} ${what}; the end of its log, ${log}:\n${tailOf(log)}\n${startAdvice}`.trimEnd())
+    return new Error(`${node} ${what}. Its log ${log} ends with:\n${tailOf(log)}\n${startAdvice}`.trimEnd())
   }
 
   #child(node: NodeId): NodeChild {

@@ -15,12 +15,12 @@ interface Trials {
   readonly power: () => string | undefined
 }
 
-const onlyFiles = 'the tester sees only the writes, syncs and renames of a third-party program'
+const onlyFiles = 'faultline sees only the writes, syncs and renames of a third-party program'
 const noFiles = 'most of these programs keep nothing on disk'
 
 const none: Trials = {
-  clock: () => 'many programs read the clock without a system call, so the tester cannot change it',
-  power: () => 'the tester does not follow what these programs sync',
+  clock: () => 'many programs read the clock without a system call, so faultline cannot change it',
+  power: () => 'faultline does not track what these programs sync',
 }
 
 /** `more`: faults that do not work with this system. */

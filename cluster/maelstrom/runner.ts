@@ -47,7 +47,7 @@ export function maelstromRunner(
     const init = { type: 'init', node_id: node.id, node_ids: nodes }
     for (const request of workload.name === 'broadcast' ? [init, { type: 'topology', topology }] : [init]) {
       const { type, text } = await client.request(request)
-      if (type !== `${request.type}_ok`) throw new Error(`the node answered ${request.type} with ${type}: ${text}`)
+      if (type !== `${request.type}_ok`) throw new Error(`the node replied to ${request.type} with ${type}: ${text}`)
     }
     client.close()
     return true

@@ -68,9 +68,9 @@ export class ServedRequests {
     const [type, refusals] = [...this.#refusals].find(([each]) => !this.#served.has(each)) ?? []
     if (refusals === undefined) return undefined
     const [refusal] = refusals
-    if (refusal === undefined) return `but the program never answered its request '${type}': ${error.message}`
+    if (refusal === undefined) return `but the program never replied to the request '${type}': ${error.message}`
     const [node, { code, text = 'no text' }] = refusal
     const name = code === notSupported ? ', not supported' : ''
-    return `but ${node} answered its request '${type}' with error ${code}${name}: ${readable(String(text))}`
+    return `but ${node} replied to the request '${type}' with error ${code}${name}: ${readable(String(text))}`
   }
 }

@@ -19,7 +19,7 @@ const startTimeoutMs = 60_000
 const maxNodes = 25
 
 const networkOptions = {
-  latencyMs: { summary: 'the time that each message between nodes or services takes', default: 0, max: 60_000 },
+  latencyMs: { summary: 'latency of each message between nodes or services', default: 0, max: 60_000 },
   topology: { summary: 'the neighbours that broadcast suggests: total, grid, line, tree2 to tree4', default: 'total' },
 }
 
@@ -81,7 +81,7 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
 export const maelstromPrograms = maelstromSystem({
   protocol: 'maelstrom',
   summary: "any program for Maelstrom, e.g. --set command='python3 raft.py'",
-  options: { command: { summary: 'starts one node; quotes keep words together', default: '' } },
+  options: { command: { summary: 'command that starts one node; quote arguments that contain spaces', default: '' } },
   start({ options }) {
     const command = words(String(options.command))
     if (command.length === 0) throw new DefinitionError("it needs a command, such as --set command='python3 raft.py'")

@@ -59,7 +59,7 @@ export function realNetwork({ id, listen, log, peers }: NetworkOptions): RealNet
       if (socket.destroyed) return
       const message = parse(line)
       if (message?.to === id && isFromPeer(message)) return target.message(message.from, message)
-      log(`a connection was closed, as it carried something else than messages of peers: ${line.slice(0, 200)}`)
+      log(`a connection was closed, because it carried data that is not a peer message: ${line.slice(0, 200)}`)
       socket.resetAndDestroy()
     }
     socket.on('data', lineSplitter(onLine, maxMessageLength))

@@ -17,7 +17,7 @@ const { read, write, delete: remove } = etcd.operations
  */
 export const antietcdSystem = externalSystem(
   defineSystem({
-    summary: 'antietcd, a small store like etcd that npm installs on every machine',
+    summary: 'antietcd, a small etcd-like store that is installed from npm',
     options: {
       election_timeout: { summary: 'ms without a leader before an election', default: 150 },
       heartbeat_timeout: { summary: 'ms between the heartbeats of a leader', default: 30 },

@@ -10,11 +10,11 @@ import { changesOf, type Lease, type Transfer } from './requests.ts'
 export const etcd = defineSystem({
   summary: 'etcd 3 (the package etcd-server of Debian and Ubuntu)',
   options: {
-    reads: { summary: 'linearizable, or serializable: answered by any node alone', default: 'linearizable' },
+    reads: { summary: 'linearizable, or serializable for local reads on any node', default: 'linearizable' },
     // A running node keeps 5,000 entries before its snapshot, but a restarted one keeps none. So a short run transfers a
     // snapshot only if a follower misses about this many entries, and a node that has restarted meanwhile then leads.
-    'snapshot-count': { summary: 'entries between snapshots (0: the default of etcd)', default: 0 },
-    'strict-reconfig-check': { summary: 'refuse changes of members until 5 s after a fault', default: true },
+    'snapshot-count': { summary: 'entries between snapshots (0: etcd default)', default: 0 },
+    'strict-reconfig-check': { summary: 'refuse membership changes until 5 s after a fault', default: true },
     program: { summary: 'the name or absolute path of the server', default: 'etcd' },
   },
   ports: { client: 'clients', peer: 'peers' },

@@ -40,7 +40,7 @@ export const raftKvSystem = builtInSystem('raft-kv', 'peers', {
 
 /** One node, trivially correct. It has no peers, so faults cut it off from its clients. */
 export const singleCopySystem = builtInSystem('single-copy', 'clients', {
-  summary: 'one node with a log: trivially correct',
+  summary: 'a single node with a log; trivially correct',
   nodes: { default: 1, min: 1, max: 1 },
   options: {},
   supportsBugs: false,
@@ -54,7 +54,7 @@ export const singleCopySystem = builtInSystem('single-copy', 'clients', {
 
 /** Asynchronous replication, wrong on purpose. */
 export const staleReplicaSystem = builtInSystem('stale-replica', 'peers', {
-  summary: 'asynchronous replication with reads from every node: wrong on purpose',
+  summary: 'asynchronous replication with reads from every node; deliberately incorrect',
   nodes: { default: 3, min: 2, max: 9 },
   options: staleReplicaOptions,
   supportsBugs: false,
@@ -76,7 +76,7 @@ function builtInSystem(
 ): SystemKind {
   return {
     withoutFaults: (_options, nodes) => ({
-      'disk:truncate': 'these nodes take a shorter log for one that a crash has cut off',
+      'disk:truncate': 'these nodes cannot distinguish a truncated log from one that a crash left incomplete',
       ...tracedPoints,
       ...(nodes === 1 ? withoutPeers : {}),
     }),

@@ -111,7 +111,7 @@ export class Session {
     const answer = await this.#send(int(1), int(type), ...payload)
     const code = answer.readInt32BE(12)
     if (refusals.includes(code)) return undefined
-    if (code !== 0) throw new Error(`ZooKeeper answered with error ${code}`)
+    if (code !== 0) throw new Error(`ZooKeeper responded with error ${code}`)
     return answer.subarray(16)
   }
 

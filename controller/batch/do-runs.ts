@@ -33,7 +33,9 @@ export class RunError extends Error {
   readonly planned: Pick<PlannedRun, 'id' | 'repeat'>
 
   constructor(planned: Pick<PlannedRun, 'id' | 'repeat'>, cause: unknown) {
-    super(`the simulation of ${planned.id} failed; again: ${planned.repeat ?? 'the same command'}`, { cause })
+    super(`the simulation of ${planned.id} failed; to repeat it, run ${planned.repeat ?? 'the same command'}`, {
+      cause,
+    })
     this.planned = planned
   }
 }

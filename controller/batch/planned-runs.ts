@@ -192,7 +192,7 @@ export function readDefinition(dir: string): CampaignDefinition {
   } catch (cause) {
     throw wrong(cause instanceof Error ? cause.message : String(cause), cause)
   }
-  if (!isDefinition(definition)) throw wrong('it is damaged or has another version')
+  if (!isDefinition(definition)) throw wrong('it is damaged or has a different version')
   return definition
 }
 

@@ -54,8 +54,8 @@ export function campaignDirectory(root: string, name = timeName()): string {
   if (!/^[A-Za-z0-9_][A-Za-z0-9._-]{0,119}$/.test(name)) {
     throw new UsageError({
       given: `--name ${name}`,
-      expected: 'letters, digits, dots, dashes and underscores, with no dot or dash at the beginning',
-      type: '--name night-1',
+      expected: 'letters, digits, dots, dashes and underscores, not starting with a dot or dash',
+      type: '--name nightly-1',
     })
   }
   return join(campaignsRootOf(root), name)
@@ -68,7 +68,7 @@ function createCampaignDirectory(root: string, name: string | undefined): string
   if (name === undefined || !existsSync(dir)) return createUniqueDirectory(dirname(dir), basename(dir))
   throw new UsageError({
     given: `the name of an existing campaign: ${dir}`,
-    expected: 'a new name; only `campaign` can continue an old one',
+    expected: 'a new name; only `campaign` can resume an existing one',
     type: `--name ${name}-2, or npx faultline campaign --resume ${dir}`,
   })
 }
@@ -79,7 +79,7 @@ function lockCampaign(dir: string): () => void {
   if (unlock !== undefined) return unlock
   throw new UsageError({
     given: `the campaign ${dir}, which another process is running`,
-    expected: 'a campaign that has ended, or a new one',
+    expected: 'a finished campaign, or a new one',
     type: 'npx faultline serve, to watch it',
   })
 }

@@ -70,7 +70,7 @@ export class Campaign {
     if (mode === 'real') this.#list(this.results.runs(), writeFileSync)
     const { left } = this.results
     const first = `from ${planned.idAt(0)}`
-    const what = Number.isFinite(left) ? `${left} of ${planned.count} runs to do, ${first}` : `runs ${first} on`
+    const what = Number.isFinite(left) ? `${left} of ${planned.count} runs left, ${first}` : `starting ${first}`
     console.log(`${what}; the campaign is in ${this.#options.dir}`)
     this.#write()
     let failed = 0
@@ -144,7 +144,7 @@ export class Campaign {
     const summary = this.#write({ isOver: true })
     const counts = Object.entries(summary?.outcomes ?? {}).map(([outcome, times]) => `${times} ${outcome}`)
     if (summary !== undefined)
-      console.log(`${plural(summary.finished, 'run')}: ${counts.join(', ') || 'none ended'}; summaries in ${dir}`)
+      console.log(`${plural(summary.finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}`)
     printSituations(this.results.situations())
     printFindings(this.results.findings().map((finding) => rowOf(finding, root)))
     for (const problem of this.#examples.problems) console.log(pc.red(problem))

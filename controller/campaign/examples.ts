@@ -99,7 +99,7 @@ export class Examples {
     const trials = { mode, root, signal, isKept }
     const search = { trials, forMs: shrinkMs }
     const exampleOf = async ({ signature, example }: Finding): Promise<Example> => {
-      work = `looking for a smaller example of ${signature}`
+      work = `shrinking the reproducer of ${signature}`
       const before = this.#results.known.find((finding) => finding.signature === signature)?.sightings.at(-1)
       // An earlier part of this campaign has already shrunk it.
       if (before?.campaign === basename(dir) && example.rate !== undefined) return example
@@ -112,14 +112,14 @@ export class Examples {
       try {
         const found = await simulatedExample({ plan, repeat }, signature, search)
         if (found !== undefined) return found
-        this.problems.push(`a second run had another result than ${signature}; again: ${repeat}`)
+        this.problems.push(`a second run did not reproduce ${signature}; to repeat it, run ${repeat}`)
       } catch (error) {
         this.report(error)
       }
       return example
     }
     const onLook = (signature: string): void => {
-      work = `looking whether ${signature} is gone`
+      work = `retesting ${signature}`
     }
     const options = { trials, exampleOf, onLook, bug, forMs: lookMs }
     const reviewed = await reviewFindings(findings, options).finally(progress.stop)

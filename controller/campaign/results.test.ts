@@ -207,9 +207,9 @@ describe('a usage error is thrown for', () => {
 
   test.each([
     ['that is not JSON', '{"campaign":1', 'JSON'],
-    ['of another version', '{"campaign":2,"runs":[]}', 'is damaged or has another version'],
-    ['without runs', '{"campaign":1}', 'is damaged or has another version'],
-    ['that is empty', 'null', 'is damaged or has another version'],
+    ['of another version', '{"campaign":2,"runs":[]}', 'is damaged or has a different version'],
+    ['without runs', '{"campaign":1}', 'is damaged or has a different version'],
+    ['that is empty', 'null', 'is damaged or has a different version'],
   ])('a definition %s', (_title, text, problem) => {
     writeFileSync(join(dir, 'campaign.json'), text)
     expect(problemOf()).toContain(problem)

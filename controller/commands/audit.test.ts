@@ -51,13 +51,13 @@ test('reads the logs of a run of etcd, by its name or as latest', () => {
 })
 
 test('exits with 0 if no invariant broke', () => {
-  expect(outputOf(join(dir, 'n1.trace.jsonl'))).toContain('No invariant of Raft broke.')
+  expect(outputOf(join(dir, 'n1.trace.jsonl'))).toContain('No Raft invariant was violated.')
   expect(process.exitCode).toBe(0)
 })
 
 test('patterns find the events in the log of another program', () => {
   const opened = ['--log-event', 'node-started=sshd.(?<term>\\d+).: session opened']
-  expect(outputOf(...opened, join(dir, 'n3.log'))).toContain('Read 1 events of n3.')
+  expect(outputOf(...opened, join(dir, 'n3.log'))).toContain('Read 1 event from n3.')
 })
 
 test.each(['n3.log', 'n4.log'])('refuses %s, which has no events of Raft or does not exist', (file) => {

@@ -79,7 +79,7 @@ function read(files: readonly string[], { logEvent: logEvents, root }: AuditOpti
     if (isUsers) throw new UsageError({ given: reasonOf(error), ...usage })
     throw error
   }
-  if (events.length === 0) throw new UsageError({ given: `${files.join(' ')}, without any event of Raft`, ...usage })
+  if (events.length === 0) throw new UsageError({ given: `${files.join(' ')}, with no Raft events`, ...usage })
   return events
 }
 
@@ -96,12 +96,12 @@ function textOf(events: readonly TracedEvent[], result: AuditResult): string {
   const nodes = new Set(events.map(({ node }) => node))
   const hasEntries = events.some(({ event }) => event.type === 'append')
   return [
-    result.invariant ? pc.red('INVARIANT') : 'No invariant of Raft broke.',
+    result.invariant ? pc.red('INVARIANT') : 'No Raft invariant was violated.',
     ...auditLines(result).map(visible),
     '',
-    visible(`Read ${events.length} events of ${[...nodes].sort().join(', ')}.`),
+    visible(`Read ${events.length} ${events.length === 1 ? 'event' : 'events'} from ${[...nodes].sort().join(', ')}.`),
     ...(hasEntries
       ? []
-      : ['These files do not tell which entries the nodes have, so only terms, votes and elections were checked.']),
+      : ['These files do not show which entries the nodes have, so only terms, votes and elections were checked.']),
   ].join('\n')
 }

@@ -125,9 +125,9 @@ function definitionIn(dir: string): CampaignDefinition {
   const summary = join(dir, summaryFiles.json)
   if (!existsSync(summary) || !('canary' in JSON.parse(readFileSync(summary, 'utf8')))) return definition
   throw new UsageError({
-    given: `--resume ${dir}, which is a night`,
+    given: `--resume ${dir}, which is a nightly campaign`,
     expected: 'a campaign that `campaign` has started',
-    type: 'npx faultline nightly, for a new night',
+    type: 'npx faultline nightly, to start a new one',
   })
 }
 

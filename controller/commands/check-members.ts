@@ -21,7 +21,7 @@ export async function tryMembers(system: System, say: Say, limitMs = 30_000): Pr
   if (control === undefined) return true
   const node = system.nodes.findLast((each) => each !== system.leader?.())
   if (node === undefined || system.nodes.length < 3) {
-    say(false, 'no member was removed, as that needs at least 3 nodes')
+    say(false, 'cannot remove a member: that needs at least 3 nodes')
     return true
   }
   const trial = new Trial(system, control, limitMs)
@@ -30,7 +30,7 @@ export async function tryMembers(system: System, say: Say, limitMs = 30_000): Pr
     say(true, `${node} was removed after ${await secondsOf(trial.remove(member))}`)
     say(true, `${node} was wiped, added again, and was ready after ${await secondsOf(trial.add(node))}`)
     if ((await trial.find(node)).id === member.id)
-      say(false, `${node} has the id ${member.id} again, so a late request to remove it can hit its successor`)
+      say(false, `${node} reuses the id ${member.id}, so a delayed removal request can remove the new member`)
     const stale = await trial.listsWithoutQuorum()
     if (stale.length === 0) return true
     const advice = 'A stale list can make a run wipe a member. Make a linearizable read first (in YAML: beforeList)'
@@ -91,10 +91,12 @@ class Trial {
     const seen = this.#events.length
     const isReady = () => this.#events.slice(seen).find((event) => event.type === 'node-ready' && event.node === node)
     this.#system.controls.crash?.restart(node)
-    await this.#repeat(`${node} was added, but was not ready`, [node], async () => isReady()).catch((error: Error) => {
-      const log = tailOf(this.#system.logs()[node] ?? '')
-      throw new StepFailed(`${error.message}. Does \`start\` make it join? The end of its log:\n${log}`)
-    })
+    await this.#repeat(`${node} was added, but did not become ready`, [node], async () => isReady()).catch(
+      (error: Error) => {
+        const log = tailOf(this.#system.logs()[node] ?? '')
+        throw new StepFailed(`${error.message}. Check that \`start\` makes it join. Its log ends with:\n${log}`)
+      },
+    )
     control.mark(node, 'member', 'check-system')
   }
 

@@ -31,8 +31,8 @@ operations:
   )
   const { stdout } = await launch(['check-system', './quiet.yaml'], { cwd: root })
   expect(stdout).toContain('connections can be cut: n1 and n2')
-  expect(stdout).toMatch(/n1 was killed, and ended with exit 3 when it was started again.*I cannot read my files/s)
   expect(stdout).toContain('these faults were not tried, as a node is down: restart')
+  expect(stdout).toMatch(/n1 was killed, and exited during its restart \(exit 3\).*I cannot read my files/s)
 })
 
 test('a system of one node passes, although it has no connections to cut', { tags: ['slow'] }, async () => {

@@ -114,7 +114,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     if (workload.trial) say(true, `${plural(count, 'node')} started, and ${tried.join(', ')} worked, after ${took}`)
     else say(true, `${plural(count, 'node')} started after ${took}; ${tried.join(', ')} will be tried by the first run`)
     for (const note of misspellingNotes(workload, kind.operations)) say(false, note)
-    if (!kind.retries && scratch(0).change) say(true, 'a request whose answer was lost was not sent again')
+    if (!kind.retries && scratch(0).change) say(true, 'the client does not retry a request whose response was lost')
     const probes = { system, clock, ...probesOf(plan, workload, kind.operations) }
     if (!tellBaseline(await new Promise((done) => measureBaseline({ ...probes, done }))))
       return outcomes.harness.exitCode
@@ -128,7 +128,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     } else if (await tryCommands(system, system.commands, { events, clock })) {
       works = (system.nodes.length === 1 || system.controls.links !== undefined) && system.controls.crash !== undefined
     } else {
-      console.log('\nA run would prove nothing about these faults. Correct their commands, or leave them out.')
+      console.log('\nA run would prove nothing about these faults. Fix or remove their commands.')
       return outcomes.harness.exitCode
     }
     const pace = paceFor(events)
@@ -143,13 +143,15 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       await untilRecovered(system)
       works = (await tryMembers(system, say)) && works
     }
-    console.log(`\n${works ? 'Now break it' : 'The rest works'}: ${repeatCommand({ ...given, ...pace })}`)
+    console.log(
+      `\n${works ? 'Run a test' : 'Everything else works. Run a test'}: ${repeatCommand({ ...given, ...pace })}`,
+    )
     return 0
   } finally {
     await new Promise<void>((resolve) => system.stop(resolve))
     rmSync(works ? logDirectory : directory, { recursive: true, force: true })
     cleanDirectory(logDirectory)
-    if (!works) console.log(`The logs of the nodes are in ${logDirectory}`)
+    if (!works) console.log(`The node logs are in ${logDirectory}`)
   }
 }
 
@@ -171,13 +173,13 @@ async function tryFaults(faults: readonly Fault[], system: System, clock: Clock)
 function tellBaseline(baseline: Baseline): boolean {
   const { refusals, unserved } = baseline
   for (const note of baselineNotes(baseline)) say(false, note)
-  const advice = 'A run would be stuck. If requests take longer than a second, give it --op-timeout'
+  const advice = 'A run would be stuck. If requests take longer than a second, raise --op-timeout'
   if (unserved !== undefined) return say(false, `without any fault, ${unserved}. ${advice}`)
   const silent = refusals.filter(isSilent).map(({ node }) => node)
   if (silent.length === 0) return true
   return say(
     false,
-    `${silent.join(', ')} did not respond to reads. ${advice}; leave an arbiter out with \`servesClients\``,
+    `${silent.join(', ')} did not respond to reads. ${advice}. Exclude an arbiter with \`servesClients\``,
   )
 }
 
@@ -299,8 +301,8 @@ async function cutLinks(
   if (used.length > 0) return say(true, `connections can be cut: ${[...new Set(used)].join(', ')}`)
   return say(
     false,
-    `no data passed between nodes in ${cutMs / 1000} s. Unless they communicate less often, they bypass the tester: ` +
-      'give each node the addresses `shown` of the others, not `listen`. Until then, partitions have no effect',
+    `no data passed between nodes in ${cutMs / 1000} s. Unless they communicate less often, they bypass faultline's proxies, and partitions have no effect. ` +
+      'Give each node the `shown` addresses of the others, not their `listen` addresses',
   )
 }
 
@@ -318,9 +320,9 @@ async function restart(system: System, events: readonly SystemEvent[], node: str
   const end = events.slice(seen).find(isEnd)
   if (end?.type === 'node-ready') return say(true, `${node} was killed, and was ready again after ${took}`)
   if (end?.type === 'harness') return say(false, end.what)
-  const what = end?.type === 'node-dead' ? `ended with ${end.how} when it was started again` : 'was not ready again'
+  const what = end?.type === 'node-dead' ? `exited during its restart (${end.how})` : 'did not become ready again'
   const log = system.logs()[node] ?? ''
-  return say(false, `${node} was killed, and ${what}, after ${took}; the end of its log:\n${tailOf(log)}`)
+  return say(false, `${node} was killed, and ${what} after ${took}. Its log ends with:\n${tailOf(log)}`)
 }
 
 async function untilRecovered(system: System): Promise<void> {

@@ -14,11 +14,9 @@ export function healCommand(): Command {
         isAny = true
         console.log(text)
       })
-      if (!isAny) console.log('no run has left a fault')
+      if (!isAny) console.log('no faults to heal')
       if (left === 0) return
-      console.log(
-        'If a command is wrong, correct it in the definition, and type: npx faultline check-system DEFINITION',
-      )
+      console.log('If a command is wrong, fix it in the definition, and run: npx faultline check-system DEFINITION')
       process.exitCode = outcomes.harness.exitCode
     })
 }

@@ -15,7 +15,7 @@ test.each(['my-store.yaml'])('%s can be loaded, and is never overwritten', async
   expect(log.mock.lastCall?.[0]).toContain(`\n  npx faultline check-system ${file}`)
   expect(systemNamed(file).operations).toEqual(['read', 'write', 'cas', 'delete'])
   const before = readFileSync(file, 'utf8')
-  await expect(initCommand().parseAsync([file], { from: 'user' })).rejects.toThrow('which exists already')
+  await expect(initCommand().parseAsync([file], { from: 'user' })).rejects.toThrow('which already exists')
   expect(readFileSync(file, 'utf8')).toBe(before)
 })
 

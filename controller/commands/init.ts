@@ -14,14 +14,14 @@ export function initCommand(): Command {
       const template = templates[extname(file)]
       if (template === undefined || existsSync(file)) {
         throw new UsageError({
-          given: template === undefined ? `the file ${file}` : `${file}, which exists already`,
+          given: template === undefined ? `the file ${file}` : `${file}, which already exists`,
           expected: 'a new file that ends in .ts, .js, .yaml or .yml',
           type: 'npx faultline init my-other-store.ts',
         })
       }
       writeFileSync(file, template === yaml ? `# yaml-language-server: $schema=${schemaFor(file)}\n${yaml}` : template)
       const path = quoted(isAbsolute(file) ? file : `./${file}`)
-      console.log(`${file} was written. Adapt it to your system, then type:\n  npx faultline check-system ${path}`)
+      console.log(`Created ${file}. Adapt it to your system, then run:\n  npx faultline check-system ${path}`)
     })
 }
 
@@ -54,9 +54,9 @@ export default defineSystem({
   // The ports of each node, and who connects to them: 'clients', 'peers' (the other nodes) or 'both'.
   ports: { http: 'both' },
 
-  // The command of one node. It must stay in the foreground. Its working directory is empty and is kept over restarts.
-  // Also: \`all\` (all nodes), and for each node \`id\`, \`index\`, \`dir\`, \`port\`, \`listen\` and \`shown\` (with the host).
-  // A node listens on \`port\` or \`listen\`. Give the others its \`shown\` address, so that faultline can cut the network.
+  // The command that starts one node. It must stay in the foreground. Its working directory starts empty and survives restarts.
+  // Each node has \`id\`, \`index\`, \`dir\`, \`port\`, and the addresses \`listen\` and \`shown\`. \`all\` and \`others\` list the nodes.
+  // A node listens on \`port\` or \`listen\`. Give the others its \`shown\` address, so that faultline can partition them.
   start: ({ id, port, others }) => [
     'my-store', '--name', id, '--port', port.http, '--peers', others.map((node) => node.shown.http).join(','),
   ],
@@ -64,14 +64,14 @@ export default defineSystem({
   // Configuration files, which are written into the node's directory before its first start.
   // files: ({ id, listen }) => ({ 'node.json': JSON.stringify({ name: id, listen: listen.http }) }),
 
-  // When a node is ready. Without this line: when all its ports accept connections.
+  // The readiness check. By default, a node is ready when all its ports accept connections.
   ready: { http: 'http', path: '/health' },
 
-  // One client of one node. \`http\` sends each request once; switch off the retries of other client libraries.
-  // These statuses say that a request surely had no effect. After any other error, it may have had one.
+  // Creates a client for one node. \`http\` never retries. If you use another library, disable its retries.
+  // \`surelyFailed\` lists the statuses that prove a request had no effect. Any other error is indeterminate.
   connect: ({ listen }) => http(listen.http, { surelyFailed: [409] }),
 
-  // Leave out what your system cannot do. Your own workload can use operations with other names.
+  // Omit the operations that your system lacks. Your own workload can use operations with other names.
   operations: {
     read: async (client, key) => (await client.call('GET', \`/kv/\${key}\`))?.value ?? null,
     write: (client, key, value) => client.call('PUT', \`/kv/\${key}\`, { value }),
@@ -88,18 +88,18 @@ nodes: 3
 # The ports of each node, and who connects to them: clients, peers (the other nodes) or both.
 ports: { http: both }
 
-# The command of one node. It must stay in the foreground. Its working directory is empty and is kept over restarts.
-# A node listens on {port.http} or {listen.http}. Give the others its {shown.http}, so that faultline can cut the network.
+# The command that starts one node. It must stay in the foreground. Its working directory starts empty and survives restarts.
+# A node listens on {port.http} or {listen.http}. Give the others its {shown.http}, so that faultline can partition them.
 start: my-store --name {id} --port {port.http} --peers {others.shown.http}
-# If the list of peers has another form, describe one of them, and write {all.members} or {others.members} above:
+# For another format of the peer list, describe one entry, and use {all.members} or {others.members} above:
 # lists: { members: '{id}={shown.http}' }
 # If your program reads a configuration file, this writes one into the node's directory:
 # files: { node.json: '{"name": "{id}", "listen": "{listen.http}"}' }
 
-# When a node is ready. Without this line: when all its ports accept connections.
+# The readiness check. By default, a node is ready when all its ports accept connections.
 ready: { http: http, path: /health }
 
-# Leave out what your system cannot do. Your own workload can use operations with other names.
+# Omit the operations that your system lacks. Your own workload can use operations with other names.
 # \`value\` is the path to the result in the response.
 # With a command-line client, write \`command: my-client --server {listen.http} get {key}\` instead of the request. To use
 # a client library of any language, see "A client in any language" in docs/definitions.md.
@@ -117,7 +117,7 @@ operations:
   delete:
     request: DELETE /kv/{key}
 
-# These statuses, or exit codes of a command, say that a request surely had no effect.
+# The HTTP statuses or exit codes that prove a request had no effect. Any other error is indeterminate.
 surelyFailed: [409]
 
 # For TLS and tokens; see docs/secrets.md. The value of an environment variable is never stored.

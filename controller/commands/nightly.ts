@@ -54,7 +54,7 @@ async function nightly(options: NightlyOptions): Promise<number> {
   const definition = campaignFrom({ ...options, firstSeed: seedOfNow() })
   return inCampaign(options, async (place) => {
     const { dir, signal } = place
-    console.log(`the night is in ${dir}; npx faultline serve shows it`)
+    console.log(`the nightly campaign is in ${dir}; watch it with npx faultline serve`)
     const leftMs = (): number => Math.max(0, endMs - performance.now())
     const modes: Mode[] = isSimulated ? ['sim', 'real'] : ['real']
     const night = new Campaign({ ...place, system, bug, modes, keepsValid: false, canary: untried })

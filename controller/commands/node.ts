@@ -70,7 +70,7 @@ function startNode(options: NodeCommandOptions): void {
   if (options.join && program !== 'raft-kv') {
     throw new UsageError({
       given: `--join with --program ${program}`,
-      expected: 'a program whose members can change',
+      expected: 'a program that supports membership changes',
       type: '--program raft-kv',
     })
   }

@@ -24,18 +24,14 @@ describe('a run differs', () => {
     ['in an op', { history: history.with(4, { ...history[4]!, process: 99 }) }, ['op 4']],
     ['in a missing op', { history: history.slice(0, -1) }, [`op ${history.length - 1}`]],
     ['in an additional op', { history: [...history, history[0]!] }, [`op ${history.length}`]],
-    ['in the time of an event', { events: events.with(7, { ...events[7]!, timeUs: 1 }) }, ['event of the system 7']],
+    ['in the time of an event', { events: events.with(7, { ...events[7]!, timeUs: 1 }) }, ['system event 7']],
     [
       'in the evidence of a fault',
       { evidence: evidence.with(0, { planned: evidence[0]!.planned, skipped: 'it rained' }) },
       ['evidence of fault 0'],
     ],
     ['in the outcome', { outcome: { ...outcome!, outcome: 'stuck' } }, ['outcome']],
-    [
-      'in everything',
-      { history: [], events: [], evidence: [] },
-      ['op 0', 'event of the system 0', 'evidence of fault 0'],
-    ],
+    ['in everything', { history: [], events: [], evidence: [] }, ['op 0', 'system event 0', 'evidence of fault 0']],
   ])('%s', (_title, changed, expected) => {
     expect(differences({ ...recorded(), ...changed }, run).map(({ what }) => what)).toEqual(expected)
   })

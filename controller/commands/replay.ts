@@ -69,7 +69,7 @@ function refuseUnusedOptions(
     given: `${typed.join(', ')} with ${run.name}, ${kind}`,
     expected: isReal
       ? '--times without --simulate, or --runs and --jobs with --simulate'
-      : 'a run on real processes, as a simulated run repeats exactly',
+      : 'a run on real processes, because a simulated run replays exactly',
     type: `npx faultline replay ${run.name}${isReal && simulate ? ' --simulate' : ''}`,
   })
 }
@@ -88,7 +88,7 @@ function replaySimulated(run: LoadedRun): number {
   const { outcome, cause } = again.outcome
   const { history, events, evidence } = run
   console.log(
-    `${pc.green('identical')}: ${history.length} events of ops, ${events.length} of the system, the evidence of ${evidence.length} faults, ${run.outcome ? 'and the outcome' : 'but no outcome was recorded'}`,
+    `${pc.green('identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${evidence.length} faults, ${run.outcome ? 'and the outcome' : 'but no outcome was recorded'}`,
   )
   console.log(`${outcome}: ${cause}`)
   return outcomes[outcome].exitCode
@@ -113,7 +113,7 @@ async function replayReal(run: RunWithoutHistory, { times, root }: ReplayOptions
   })
   const isCutShort = tries < times
   console.log(
-    `${wanted}: ${rateText({ hits: hits.length, tries })}${isCutShort ? `, interrupted before all ${times}` : ''}`,
+    `${wanted}: ${rateText({ hits: hits.length, tries })}${isCutShort ? `, interrupted before all ${times} had run` : ''}`,
   )
   return exitCodeOf(isCutShort ? [...seen, 'vacuous'] : seen)
 }
@@ -151,7 +151,7 @@ async function searchSimulation(run: RunWithoutHistory, { runs, jobs, root }: Re
   if (first === undefined) {
     const isCutShort = seen.length < runs
     console.log(
-      `not reproduced in simulation in ${plural(seen.length, 'run')}${isCutShort ? `, interrupted before all ${count(runs)}` : ''}: ${wanted}. It may depend on real time, sockets or disks, or need more runs (--runs).`,
+      `not reproduced in simulation in ${plural(seen.length, 'run')}${isCutShort ? `, interrupted before all ${count(runs)} had run` : ''}: ${wanted}. It may depend on real time, sockets or disks, or need more runs (--runs).`,
     )
     return worstOf([exitCodeOfRuns('drawn', seen), ...(isCutShort ? [outcomes.vacuous.exitCode] : [])])
   }
@@ -211,7 +211,7 @@ export function differences(recorded: Simulated, again: Simulated): Difference[]
         ]
   return [
     firstOf('op', recorded.history, again.history),
-    firstOf('event of the system', recorded.events, again.events),
+    firstOf('system event', recorded.events, again.events),
     ...judged,
   ].filter((difference) => difference !== undefined)
 }

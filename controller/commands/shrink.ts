@@ -76,7 +76,7 @@ async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): 
   }
   if (example?.plan === undefined) {
     throw new UsageError({
-      given: `${run.name}, which does not fail again`,
+      given: `${run.name}, which no longer fails`,
       expected: 'a run of this version of faultline',
       type: `npx faultline replay ${run.name}`,
     })
@@ -87,8 +87,8 @@ async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): 
   // Without sightings, as this is no campaign: only the example changes.
   if (known !== undefined && isSmaller) storeFindings(root, [{ ...known, sightings: [], example }])
   console.log(`${signature}: ${example.cause}
-  before   ${size(plan)}
-  now      ${size(example.plan)}${!example.rate?.tries ? '' : `; it fails in ${rateText(example.rate)}`}
-  example  ${join(root, example.run ?? '')}
-  repeat   ${example.repeat}`)
+  before      ${size(plan)}
+  after       ${size(example.plan)}${!example.rate?.tries ? '' : `; it fails in ${rateText(example.rate)}`}
+  reproducer  ${join(root, example.run ?? '')}
+  repeat      ${example.repeat}`)
 }

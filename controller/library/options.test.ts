@@ -30,7 +30,7 @@ test.each<[unknown, string]>([
   [{ faults: [faultNamed('kill')] }, 'expected a name that no other fault has'],
   [{ faults: [faultNamed('x'), faultNamed('x')] }, "given faults[1], named 'x'"],
   [{ faults: ['kill'], durationMs: 500 }, 'Try: durationMs: 5000, or faults: []'],
-  [{ nodes: 99 }, 'given nodes: 99; expected raft-kv has 1 to 9 nodes. Try: nodes: 5'],
+  [{ nodes: 99 }, 'given nodes: 99; expected 1 to 9 nodes for raft-kv. Try: nodes: 5'],
   [{ workloadOptions: { rat: 1 } }, 'Try: workloadOptions: { rate: '],
   [{ system: { ...etcd, start: 1 } }, 'start'],
   [{ system: './absent.ts' }, 'there is no file'],

@@ -99,12 +99,18 @@ function leavesFaultsOpen(names: Named, { bug, calmMs, faultLengthMs, seed }: Se
 function read(stored: string | Plan, names: Named, settings: Settings): Planned {
   const [setting] = Object.keys(settings)
   if (setting !== undefined)
-    throw new UsageError({ given: `plan with ${setting}`, expected: 'either a plan or settings, as a plan has all' })
+    throw new UsageError({
+      given: `plan with ${setting}`,
+      expected: 'either a plan or settings, because a plan contains all settings',
+    })
   const plan = typeof stored === 'string' ? readPlan(stored, names.inline) : checkedPlan(stored, names.inline)
   for (const part of ['system', 'workload'] as const) {
     const [given, planned] = [names[part], plan[part].name]
     if (given !== undefined && given !== planned)
-      throw new UsageError({ given: `the ${part} '${given}' with a plan`, expected: `that of the plan, '${planned}'` })
+      throw new UsageError({
+        given: `the ${part} '${given}' with a plan`,
+        expected: `the plan's ${part}, '${planned}'`,
+      })
   }
   return { plan, repeat: typeof stored === 'string' ? repeatPlan('real', stored) : undefined }
 }

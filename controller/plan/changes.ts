@@ -30,10 +30,10 @@ export function drawnChanges(setting: ChangeSetting): readonly string[] {
 function unsupportedChanges({ kind, known, nodes }: ChangeSetting): UnsupportedFaults {
   const reasons = {
     membership: !kind.hasMembers
-      ? 'it cannot add and remove nodes; a definition says how in `members`'
+      ? 'it cannot add and remove nodes without `members` in its definition'
       : nodes < fewestForMembership && `it needs at least ${fewestForMembership} nodes`,
     'move-leader': !kind.movesLeader
-      ? 'the tester does not know how to transfer its leadership'
+      ? 'faultline does not know how to transfer its leadership'
       : nodes < 2 && 'a single node has no successor',
   }
   return Object.fromEntries(

@@ -139,17 +139,17 @@ describe('invalid options cause a usage error that says what was given, what was
     [
       'more nodes than the system has',
       { system: 'single-copy', nodes: 3 },
-      { given: '--nodes 3', expected: 'single-copy has 1 to 1 nodes', type: '--nodes 1' },
+      { given: '--nodes 3', expected: '1 node for single-copy', type: '--nodes 1' },
     ],
     [
       'a single node of NATS',
       { system: 'nats', nodes: 1 },
-      { given: '--nodes 1', expected: 'nats has 2 to 9 nodes', type: '--nodes 3' },
+      { given: '--nodes 1', expected: '2 to 9 nodes for nats', type: '--nodes 3' },
     ],
     [
       'two Sentinels',
       { system: 'redis-sentinel', nodes: 2 },
-      { given: '--nodes 2', expected: 'redis-sentinel has 3 to 9 nodes', type: '--nodes 3' },
+      { given: '--nodes 2', expected: '3 to 9 nodes for redis-sentinel', type: '--nodes 3' },
     ],
     [
       'a fault with two targets',

@@ -98,7 +98,7 @@ export function drawPlan(options: PlanOptions): Plan {
   if (!Number.isInteger(nodes) || nodes < min || nodes > max) {
     throw new UsageError({
       given: `--nodes ${nodes}`,
-      expected: `${systemName} has ${min} to ${max} nodes`,
+      expected: `${min === max ? min : `${min} to ${max}`} ${max === 1 ? 'node' : 'nodes'} for ${systemName}`,
       type: `--nodes ${system.nodes.default}`,
     })
   }

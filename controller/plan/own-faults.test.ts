@@ -123,7 +123,7 @@ test.each([
 
 test.each([
   ['{ request: POST /x }', 'expected only commands in begin, end and evidence'],
-  ["'x {hots}'", '{hots} is not known; did you mean {host}?'],
+  ["'x {hots}'", '{hots} is unknown; did you mean {host}?'],
 ])('a running cluster refuses a fault that begins with %s', (begin, text) => {
   expect(() => drawPlan({ seed: '1', system: yaml(`faults: { a: { begin: ${begin} } }`, running) })).toThrow(text)
 })

@@ -58,7 +58,7 @@ export function requireObjects({ inline: needed = [] }: Plan, inline: Inline = {
   const missing = needed.filter((part) => inline[part] === undefined)
   if (missing.length === 0) return
   throw new UsageError({
-    given: `a plan that a program made from objects, without its ${missing.join(' and ')}`,
+    given: `a plan that was created from objects, without its ${missing.join(' and ')}`,
     expected: 'the same objects in a call of `run`. Commands can repeat a run only if it was given names and files',
     type: `await run({ plan: ${JSON.stringify(file)}, ${needed.join(', ')} })`,
   })
@@ -151,7 +151,7 @@ export function asWorkloadUsage<Result>(name: string, read: () => Result): Resul
     return read()
   } catch (cause) {
     if (!(cause instanceof DefinitionError)) throw cause
-    const expected = 'a workload as docs/your-workload.md describes it'
+    const expected = 'a workload as described in docs/your-workload.md'
     throw new UsageError({ given: `the workload ${name}: ${cause.message}`, expected }, { cause })
   }
 }
@@ -170,7 +170,7 @@ export function requireSimulated(name: string): 'peers' | 'clients' {
   if (simulatedLinks !== undefined) return simulatedLinks
   throw new UsageError({
     given: `a simulation of ${name}`,
-    expected: 'a system whose nodes are programs of faultline; all others run only as real processes',
+    expected: 'a system that is implemented in faultline; third-party systems run only on real processes',
     type: `npx faultline run --system ${name}`,
   })
 }
@@ -194,7 +194,7 @@ export function asUsage<Result>(name: string, run: () => Result): Result {
     const given = `the system ${name}: ${cause.message}`
     const usage =
       isDefinitionFile(name) || name === inlineSystem
-        ? { given, expected: 'a definition as docs/definitions.md describes it' }
+        ? { given, expected: 'a definition as described in docs/definitions.md' }
         : { given, expected: 'a system that can be started on this machine', type: 'npx faultline list' }
     throw new UsageError(usage, { cause })
   }

@@ -70,7 +70,7 @@ test.each<[string, unknown]>([
   ['system.bug is 1; expected a string', { ...plan, system: { ...plan.system, bug: 1 } }],
   ["system 'raft'; expected one of raft-kv, single-copy", { ...plan, system: { ...plan.system, name: 'raft' } }],
   ["bug 'none'; expected one of stepdown", { ...plan, system: { ...plan.system, bug: 'none' } }],
-  ['raft-kv has 1 to 9 nodes', { ...plan, system: { ...plan.system, nodes: 99 } }],
+  ['1 to 9 nodes for raft-kv', { ...plan, system: { ...plan.system, nodes: 99 } }],
   ["option 'tick' of system 'raft-kv'", { ...plan, system: { ...plan.system, options: { tick: 1 } } }],
   ['workload.options is missing; expected an object', { ...plan, workload: { name: 'register' } }],
   ["workload 'set'; expected one of register, append", { ...plan, workload: { ...plan.workload, name: 'set' } }],

@@ -39,7 +39,7 @@ function refusalOf(name: string, { isSimulated, kind, system: { nodes, options }
       type: `npx faultline run --faults ${name}`,
     }
   }
-  const why = kind.warning ? 'the tester has not started the nodes' : kind.withoutFaults?.(options, nodes).kill
+  const why = kind.warning ? 'faultline did not start the nodes' : kind.withoutFaults?.(options, nodes).kill
   if (why !== undefined) {
     const given = `the fault ${name}, which this system does not support: ${why}`
     return { given, expected: 'faults that the system supports' }

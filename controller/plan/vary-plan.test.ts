@@ -193,7 +193,10 @@ test.each([
   [{ step: 'begin', as: 'a', fault: 'kill', target: { pick: 'these', draw: 0 } }, "target 'these' of kill"],
   [{ step: 'begin', as: 'a', fault: 'sharks', target: { pick: 'all', draw: 0 } }, 'sharks'],
   [{ step: 'end', fault: 'cut' }, "no earlier step has begun a fault as 'cut'"],
-  [Array(2).fill({ step: 'begin', as: 'a', fault: 'kill', target: { pick: 'all', draw: 0 } }), "a fault as 'a' too"],
+  [
+    Array(2).fill({ step: 'begin', as: 'a', fault: 'kill', target: { pick: 'all', draw: 0 } }),
+    "has already begun a fault as 'a'",
+  ],
 ])('a plan with the steps %j is refused', (step, message) => {
   const plan = {
     ...blind('', 1),

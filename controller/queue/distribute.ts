@@ -62,7 +62,7 @@ export async function distribute(queue: Queue, options: RunsOptions): Promise<vo
     const failed = jobs.find(({ state }) => state === 'failed')
     if (failed !== undefined) {
       const why = 'packed' in failed.output ? unpack(outputOf(failed)) : failed.output // After 20 dead workers.
-      throw new Error(`no worker could do this: ${JSON.stringify(why)}`)
+      throw new Error(`no worker could execute this run: ${JSON.stringify(why)}`)
     }
     const done = jobs.filter(({ state }) => state === 'completed')
     if (await remove(done.map(({ id }) => id))) for (const job of done) onResult(unpack<Result>(outputOf(job)))

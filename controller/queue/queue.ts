@@ -65,7 +65,7 @@ export async function openQueue(database: string): Promise<Queue> {
     throw new UsageError(
       {
         given: '--database, which needs a package that is not installed',
-        expected: 'pg-boss, version 10; a campaign on one machine needs neither',
+        expected: 'pg-boss, version 10; a campaign on one machine needs no database',
         type: 'npm install pg-boss@10',
       },
       { cause },
@@ -83,7 +83,7 @@ export async function openQueue(database: string): Promise<Queue> {
     const isNew = !isLost
     isLost ||= isOutage(error)
     if (!isLost) console.error(`the queue: ${reasonOf(error)}`)
-    else if (isNew) console.error(`waiting for the database, which cannot be reached: ${reasonOf(error)}`)
+    else if (isNew) console.error(`waiting for the unreachable database: ${reasonOf(error)}`)
   }
   boss.on('error', report)
   await boss.start().catch((cause: Error) => {

@@ -23,14 +23,14 @@ export async function requireConsent(name: string, warning: string | undefined, 
   if (consent.mayAsk) console.error(warning)
   else if (!consent.isGiven)
     throw new UsageError({
-      given: `a cluster that already runs:\n${warning}\n`,
+      given: `a running cluster:\n${warning}\n`,
       expected: 'your consent',
       type: '--yes',
     })
   if (!consent.isGiven && !(await saysYes())) {
     throw new UsageError({
-      given: 'no answer yet to whether faultline may do this',
-      expected: 'y at the question, or --yes',
+      given: 'no confirmation that faultline may test this cluster',
+      expected: 'y at the prompt, or --yes',
       type: `npx faultline check-system ${quoted(name)} --yes`,
     })
   }
@@ -48,7 +48,7 @@ function fingerprintOf(warning: string): string {
 async function saysYes(): Promise<boolean> {
   if (!process.stdin.isTTY) return false
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  const answer = await terminal.question('May it? [y/N] ')
+  const answer = await terminal.question('Continue? [y/N] ')
   terminal.close()
   return /^y(es)?$/i.test(answer.trim())
 }

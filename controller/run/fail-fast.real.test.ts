@@ -29,7 +29,7 @@ test('a run of nodes with a bug ends at the first violation, with all nodes froz
   expect(outcome?.anomaly).toMatchObject({ class: kind, confirmed: true })
   expect(stdout).not.toContain('still running')
   const [, violatedS = '', frozenS = ''] =
-    /illegal on key k\d+ at (\d+\.\d{3}) s, and all nodes were frozen at (\d+\.\d{3}) s; what they had on disk is in nodes\/, their logs are in logs\/$/.exec(
+    /illegal on key k\d+ at (\d+\.\d{3}) s, and all nodes were frozen at (\d+\.\d{3}) s; their files are in nodes\/ and their logs in logs\/$/.exec(
       outcome?.notes[0] ?? '',
     ) ?? []
   expect(Number(frozenS) - Number(violatedS)).toBeLessThan(1)

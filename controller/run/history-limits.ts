@@ -24,7 +24,7 @@ export function limitReached({ bytes, keys, opsOnKey }: HistorySize, limits: His
   const maxBytes = keys === 1 ? Math.min(limits.bytes, halfBytes) : limits.bytes
   if (bytes >= maxBytes) return reached(`${count(maxBytes / 1e6)} MB`)
   if (keys >= limits.keys) return reached(`${count(limits.keys)} keys`)
-  return opsOnKey >= limits.opsOnKey ? reached(`${count(limits.opsOnKey)} ops on one key`) : undefined
+  return opsOnKey >= limits.opsOnKey ? reached(`${count(limits.opsOnKey)} operations on one key`) : undefined
 }
 
 /** With a smaller history, the heap is far from the limit, and frequent collections would only cost time. */

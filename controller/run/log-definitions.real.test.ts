@@ -109,6 +109,6 @@ describe.concurrent('on real processes', { tags: ['slow'] }, () => {
   test.skipIf(!hasPython)('check-system refuses a client that repeats a send (needs python3)', async () => {
     writeFileSync(join(cwd, 'retries.yaml'), yaml('client: env RETRIES=1 python3 client.py\noperations: [send, poll]'))
     const { stdout } = await launch(['check-system', './retries.yaml'], { cwd })
-    expect(stdout).toContain('the client sent send 2 times after its answer was lost')
+    expect(stdout).toContain('the client sent send 2 times after its response was lost')
   })
 })

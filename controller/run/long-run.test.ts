@@ -11,7 +11,7 @@ test.each([
   [{ bytes: 550_000_000, keys: 1, opsOnKey: 1 }, 'the history had reached its limit of 550 MB'],
   [{ bytes: 1_100_000_000, keys: 2, opsOnKey: 1 }, 'the history had reached its limit of 1,100 MB'],
   [{ bytes: 1, keys: 100_000, opsOnKey: 1 }, 'the history had reached its limit of 100,000 keys'],
-  [{ bytes: 1, keys: 1, opsOnKey: 250_000 }, 'the history had reached its limit of 250,000 ops on one key'],
+  [{ bytes: 1, keys: 1, opsOnKey: 250_000 }, 'the history had reached its limit of 250,000 operations on one key'],
 ])('the limit that a history of %o has reached', (size, reason) => {
   expect(limitReached(size, historyLimits)).toBe(reason)
 })

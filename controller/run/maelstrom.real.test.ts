@@ -18,7 +18,7 @@ const title = 'workload %s, program %s, faults: %s, anomaly: %s'
 
 test.concurrent.each<Case>([
   ['lin-kv', 'proxy.js lin-kv', 'none', undefined],
-  ['echo', 'eventual.js bug', 'none', 'but the answer was'],
+  ['echo', 'eventual.js bug', 'none', 'but the response was'],
 ])(title, runs)
 
 test.concurrent.each<Case>([
@@ -62,9 +62,13 @@ function runProgram(program: string, options: Partial<PlanOptions>) {
 }
 
 test.concurrent.each([
-  ['unique-ids', 'proxy.js lin-kv', "n1 answered its request 'generate' with error 10, not supported"],
-  ['broadcast', 'proxy.js lin-kv', "answered its request 'topology' with error 10, not supported"],
-  ['unique-ids', 'eventual.js', /never answered its request 'generate': n1 ended with exit 1.*is not a function/s],
+  ['unique-ids', 'proxy.js lin-kv', "n1 replied to the request 'generate' with error 10, not supported"],
+  ['broadcast', 'proxy.js lin-kv', "replied to the request 'topology' with error 10, not supported"],
+  [
+    'unique-ids',
+    'eventual.js',
+    /never replied to the request 'generate': n1 exited during startup \(exit 1\).*is not a function/s,
+  ],
   ['g-set', 'eventual.js counter', 'read returned 0 in the workload g-set'],
   ['register', 'eventual.js counter', 'read returned 0 for a key that was never written'],
 ])('the workload %s for the program %s is a usage error', async (workload, program, message) => {

@@ -176,5 +176,5 @@ test('nodes that join find each other through the configuration, and outlive the
   await ask([again.url], ['GET', '/kv/a'], new RegExp(`"leader":"n2","address":"http://${c2}"`))
   await ask([n2.url, again.url], ['GET', '/kv/a'], /"value":"kept"/)
   const founder = await launch(['node', ...anyPort, ...argsOf('n1', p1), '--peers', `n2=${p2}`, '--join'], { cwd })
-  expect([founder.exitCode, founder.stderr]).toEqual([1, expect.stringContaining('has the data of a founder')])
+  expect([founder.exitCode, founder.stderr]).toEqual([1, expect.stringContaining('bootstrapped a cluster')])
 })

@@ -75,8 +75,8 @@ describe('Ctrl-C in the middle of a run', () => {
       expect(exitCode).toBe(2)
       expect(stdout).toContain('interrupted')
       expect(stdout).toContain('› stop the nodes')
-      expect(stdout).not.toContain('› final ops') // This phase was skipped.
-      expect(stdout).toMatch(/ ops\/s · ok \d+ · fail \d+ · info \d+ · n\d leads term \d+ · /)
+      expect(stdout).not.toContain('› final reads') // This phase was skipped.
+      expect(stdout).toMatch(/ ops\/s · ok \d+ · fail \d+ · info \d+ · leader n\d, term \d+ · /)
       expect(run.notes).toEqual([])
       expect(run.evidence[0]).toMatchObject({ effect: expect.any(String), endedUs: expect.any(Number) })
       expect(run.events.some(({ type }) => type === 'node-resumed')).toBe(true)
@@ -150,7 +150,7 @@ test('with --keep-running the nodes can be used by HTTP until Ctrl-C', async () 
     out += text
   })
   await eventually('the addresses', () => out.includes('# n3'), 30_000)
-  expect(out).toContain('The cluster is still running; Ctrl-C stops it.')
+  expect(out).toContain('The cluster is still running. Press Ctrl-C to stop it.')
   const addresses = [...out.matchAll(/curl (\S+)\/status +# (n\d)/g)].map(([, address = '']) => address)
   expect(addresses).toHaveLength(3)
 
@@ -213,7 +213,7 @@ operations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}', b
   const { exitCode, stdout } = await launch([...args, '--keep-running'], { cwd })
   expect(exitCode).toBe(3)
   expect(stdout).toMatch(
-    /HARNESS: the system did not start: n\d ended with exit 1; the end of its log[\s\S]*\ncannot open my data/,
+    /HARNESS: the system did not start: n\d exited during startup \(exit 1\)\. Its log[\s\S]*\ncannot open my data/,
   )
   expect(stdout).not.toContain('still running')
   expect(processesOf(cwd)).toEqual([])

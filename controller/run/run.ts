@@ -193,7 +193,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     const judgement = judge(plan, workload, result, {
       lagMs,
       audited: system.audited?.(startUs) ?? {},
-      kept: `; what they had on disk is in ${basename(stored.nodes)}/, their logs are in ${basename(stored.logs)}/`,
+      kept: `; their files are in ${basename(stored.nodes)}/ and their logs in ${basename(stored.logs)}/`,
     })
     const notes = [
       ...(kind.definitionWarnings?.() ?? []),
@@ -270,7 +270,7 @@ function settingNotes({ system, workload }: Plan, { options }: SystemKind): stri
   return [
     ...(isAboutLevel
       ? [
-          `--set isolation=LEVEL sets another isolation level of ${system.name}, and --with isolation=LEVEL expects another one`,
+          `--set isolation=LEVEL changes the isolation level of ${system.name}; --with isolation=LEVEL changes the level that is checked`,
         ]
       : []),
     ...changed.map(({ name, meaning }) => `perhaps because of the setting ${name}=${system.options[name]} ${meaning}`),
@@ -303,7 +303,7 @@ function storeErrors(write: () => void): string[] {
 function withStoreErrors(result: SessionResult, errors: readonly string[]): SessionResult {
   if (errors.length === 0) return result
   const { harness, crashes } = result
-  const deaths = crashes.map((crash) => `a node died too, without being killed by a fault (${crash})`)
+  const deaths = crashes.map((crash) => `a node also exited unexpectedly (${crash})`)
   return { ...result, harness: [...new Set([...harness, ...errors, ...deaths])], crashes: [] }
 }
 
@@ -355,7 +355,7 @@ function titlesOf(plan: Plan): Record<RunPhase, string> {
     start: `start ${system.nodes} ${system.nodes === 1 ? 'node' : 'nodes'} of ${system.name}${bug}`,
     main: `run ${clients} clients for ${durationMs / 1000} s (${workload.name}) under faults: ${kinds || 'none'}`,
     recover: 'heal all faults, and wait until the system has recovered',
-    final: 'final ops: read all keys',
+    final: 'final reads of all keys',
     sweep: 'kill each leader in turn, and read all keys again',
     stop: 'stop the nodes',
     check: 'check the history',
@@ -373,7 +373,7 @@ function describeWork(session: Session, reportsLeaders: boolean): () => string {
     const rate = ((now.ops - last.ops) * 1000) / Math.max(1, now.ms - last.ms)
     last = now
     const { newest, term } = session.leaders
-    const leader = newest === undefined ? 'no leader yet' : `${newest} leads term ${term}`
+    const leader = newest === undefined ? 'no leader yet' : `leader ${newest}${term ? `, term ${term}` : ''}`
     const faults = session.activeFaults().map((planned) => `${planned.fault} ${planned.target.pick}`)
     return [
       `${((now.ms - startMs) / 1000).toFixed(1)} s`,

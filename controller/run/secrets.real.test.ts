@@ -125,7 +125,7 @@ logs: echo ${secrets}${clientFields}`,
         '1',
       ]
       const run = await faultline('running', ['run', '--system', '../running.yaml', '--yes', ...plan, ...settings])
-      expect(run.all).toContain('ended with exit 1: {env.TOKEN} {env.FAULTLINE_SET_PASSWORD}')
+      expect(run.all).toContain('exited with code 1: {env.TOKEN} {env.FAULTLINE_SET_PASSWORD}')
       const unset = await faultline('running', ['heal'])
       expect([unset.exitCode, unset.all]).toEqual([3, expect.stringContaining('export FAULTLINE_SET_PASSWORD')])
       expect(unfitFiles('running')).toEqual([])

@@ -157,7 +157,11 @@ describe('the run ends as harness, with its history, if', () => {
       /sent take, but its value is not JSON/,
     ],
     ['a key is missing', afterOneOp(({ send }) => send.take!(undefined as never)), /its key is undefined/],
-    ['the clients sleep through the recovery', afterOneOp(({ sleep }) => sleep(1e9)), /sent no op after the faults/],
+    [
+      'the clients sleep through the recovery',
+      afterOneOp(({ sleep }) => sleep(1e9)),
+      /sent no operation after the faults/,
+    ],
     ['a named model throws', { model: { name: 'cas-register', adapt: fails } }, /threw RangeError: oops/],
     ['the final ops throw', { final: fails }, /threw RangeError: oops/],
     ['the check throws', { check: fails }, /check of the workload tickets.ts threw RangeError: oops/],

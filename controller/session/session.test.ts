@@ -183,7 +183,10 @@ describe('a cluster that does not recover is stuck', () => {
     )
     const result = run.end()
     expect(run.phases).toEqual(['start', 'main', 'recover', 'final', 'over'])
-    expect(result.recovery).toMatchObject({ boundMs: 4_000, behind: [expect.stringContaining('no node answered')] })
+    expect(result.recovery).toMatchObject({
+      boundMs: 4_000,
+      behind: [expect.stringContaining('no node served a request')],
+    })
     expect(result.recovery?.servedMs).toBeUndefined()
     expect(result.nodes).toHaveLength(2)
     expect(judgeOf(run.plan, result)).toBe('stuck')
@@ -216,7 +219,7 @@ test('a system is not stuck while commands have yet to end the faults; if they f
   )
   run.until(() => run.clock.monotonicUs() >= 60_000_000)
   expect(run.phases).toEqual(['start', 'main', 'recover'])
-  run.emit({ timeUs: 0, type: 'harness', what: 'the death of n1 could not be ended' })
+  run.emit({ timeUs: 0, type: 'harness', what: 'the death of n1 could not be healed' })
   expect(judgeOf(run.plan, run.end())).toBe('harness')
 })
 

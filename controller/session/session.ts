@@ -71,7 +71,7 @@ const statusTimeoutMs = 2_000
 /** Interval of the checks that run while all clients are silent, or while commands still end the faults. */
 const watchMs = 100
 const untestedRecovery =
-  'the clients sent no op after the faults, so it is unknown whether the system has recovered. Give the workload a `probe`'
+  'recovery could not be checked, because the clients sent no operation after the faults. Give the workload a `probe`'
 
 export class Session {
   readonly leaders = new LeaderTracker()

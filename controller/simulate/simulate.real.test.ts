@@ -39,7 +39,7 @@ function outcomeIn(root: string) {
 
 test('a campaign runs its seeds on two threads, and ends with a report', async () => {
   const { code, out } = await typed('simulate', ...calm, '--runs', '6', '--jobs', '2', '--root', 'six')
-  expect(out).toMatch(/^6 of 6 runs to do, from seed 1; the campaign is in /)
+  expect(out).toMatch(/^6 of 6 runs left, from seed 1; the campaign is in /)
   expect(out).toMatch(/^6 runs: 6 valid; summaries in /m)
   expect(code).toBe(0)
 })
@@ -121,7 +121,7 @@ test('with --for, a campaign begins no run after that time', async () => {
   const startMs = performance.now()
   const { code, out } = await typed('simulate', '--for', '1s', '--jobs', '1', ...calm)
   expect(performance.now() - startMs).toBeLessThan(20_000)
-  expect([code, out]).toEqual([0, expect.stringMatching(/^runs from seed 1 on; .*\n(.*\n)*\d+ runs?: \d+ valid/)])
+  expect([code, out]).toEqual([0, expect.stringMatching(/^starting from seed 1; .*\n(.*\n)*\d+ runs?: \d+ valid/)])
 })
 
 test('after Ctrl-C a campaign finishes its current runs and prints its report, but has not passed', {
@@ -200,7 +200,7 @@ describe('replay of a simulated run', () => {
     const { code, out } = await typed('replay', dir)
     expect(out).toMatch(
       new RegExp(
-        `^identical: ${history.length} events of ops, \\d+ of the system, the evidence of \\d+ faults, and the outcome\n`,
+        `^identical: ${history.length} history events, \\d+ system events, the evidence of \\d+ faults, and the outcome\n`,
       ),
     )
     expect(out).toContain(`valid: ${outcome?.cause}`)
@@ -218,7 +218,7 @@ describe('replay of a simulated run', () => {
       'an event of the system that was changed',
       'events.jsonl',
       (text) => text.replace('"role":"leader"', '"role":"follower"'),
-      /^not the same: event of the system \d+ differs\n {2}recorded: .*"follower".*\n {2}now: {6}.*"leader"/,
+      /^not the same: system event \d+ differs\n {2}recorded: .*"follower".*\n {2}now: {6}.*"leader"/,
     ],
     [
       'changed evidence of a fault',
@@ -283,9 +283,11 @@ test('a failed run is shrunk, and its finding printed as the text of an issue th
   expect((await typed(...bugged.split(' '), '--root', 'shrunk')).code).toBe(1)
   const { code, out, err } = await typed('shrink', '--for', '30s', '--root', 'shrunk')
   expect([code, err]).toEqual([0, ''])
-  expect(out).toMatch(/^raft-kv\/illegal\/stale-read: .+\n {2}before .+\n {2}now .+\n {2}example .+\n {2}repeat .+$/m)
+  expect(out).toMatch(
+    /^raft-kv\/illegal\/stale-read: .+\n {2}before .+\n {2}after .+\n {2}reproducer .+\n {2}repeat .+$/m,
+  )
   const again = await typed('shrink', '--for', '30s', '--root', 'shrunk')
-  const [, example] = /^ {2}example {2}(.+)$/m.exec(again.out) ?? []
+  const [, example] = /^ {2}reproducer {2}(.+)$/m.exec(again.out) ?? []
   expect(again.out).toMatch(new RegExp(`repeat .* ${example}/plan\\.json$`))
   const issue = await typed('issue', 'raft-kv/illegal/stale-read', '--root', 'shrunk')
   const [, plan = ''] =

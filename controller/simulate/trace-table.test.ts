@@ -67,7 +67,7 @@ test('a lost message is listed at its sender, with the reason', () => {
   } as const
   const table = traceTable({ ...plan, faults: [kill], system: { ...plan.system, nodes: 3 } }, { fromS: 0.6, untilS: 1 })
   expect(table).toMatch(
-    / n\d {4}✕ n\d {6}pre-vote for me\? last \S+ · term \d · lost \(refused\), sent [\d.]+ (ms|µs) before\n/,
+    / n\d {4}✕ n\d {6}pre-vote for me\? last \S+ · term \d · lost \(refused\), sent [\d.]+ (ms|µs) earlier\n/,
   )
 })
 

@@ -75,7 +75,7 @@ function messageRow({ from, to, message, sentUs, lost }: Delivery, timeUs: numbe
   const ago = duration(timeUs + startUs - sentUs)
   return lost === undefined
     ? { timeUs, node: to, peer: `← ${from}`, what: `${text} · took ${ago}` }
-    : { timeUs, node: from, peer: `✕ ${to}`, what: `${text} · lost (${lost}), sent ${ago} before` }
+    : { timeUs, node: from, peer: `✕ ${to}`, what: `${text} · lost (${lost}), sent ${ago} earlier` }
 }
 
 /** Whether `onTrace` or `onMessage` reports this event too. */

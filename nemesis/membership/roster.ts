@@ -84,7 +84,7 @@ export class Roster {
   remove(receiver: NodeId, node: NodeId, done: (reply: ChangeReply) => void): void {
     const seat = this.#seat(node)
     const { id } = seat
-    if (id === undefined) return done({ type: 'fail', error: `no list of members has shown ${node}` })
+    if (id === undefined) return done({ type: 'fail', error: `${node} never appeared in a member list` })
     this.#request(node, 'leaving', `${receiver} was asked to remove it`)
     this.#options.control.remove(via(receiver), { id, node }, (reply) => {
       if (this.#isStopped) return

@@ -129,7 +129,12 @@ export const broadcast = convergent({
   name: 'broadcast',
   summary: 'broadcast unique messages, which must reach every node',
   options: {
-    readShare: { summary: 'share of reads among the ops; Maelstrom has 0.5', default: 0, max: 0.9, whole: false },
+    readShare: {
+      summary: 'share of operations that are reads; Maelstrom uses 0.5',
+      default: 0,
+      max: 0.9,
+      whole: false,
+    },
   },
   durations: (operations) => ({ 'stable latency': stableLatencies(operations) }),
 })
@@ -150,7 +155,7 @@ const counter = {
 export const pnCounter = convergent({
   ...counter,
   name: 'pn-counter',
-  summary: 'add amounts to a counter, of which every node must show the sum',
+  summary: 'add amounts to a counter; every node must show their sum',
   // With a mean of 0, lost amounts would cancel out, and indeterminate adds would explain what is left.
   draw: (_op, random) => random.between(-3, 7),
 })

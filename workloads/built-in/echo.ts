@@ -6,19 +6,19 @@ const probe = { f: 'echo', key: 'echo', value: 'Are you there?' }
 
 export const echo = defineWorkload({
   name: 'echo',
-  summary: 'send texts to any node, which must answer with the same text',
+  summary: 'send strings to any node, which must echo them',
   operations: { echo: { takes: String, returns: stored } },
   generator: (options, random) =>
     steadyOps(options, random, (stream, op) => ({
       request: { f: 'echo', key: 'echo', value: `Please echo ${uniqueValue(op)}` },
       destination: { at: 'any', draw: stream.uint32() },
     })),
-  guarantee: 'each answer repeats the text of its request',
+  guarantee: 'each response echoed its request',
   check(operations) {
     const wrong = operations.find(({ result, type, value }) => type === 'ok' && result !== value)
     if (wrong === undefined) return undefined
     const { client, node, result, startUs, value } = wrong
-    const text = `c${client} sent ${JSON.stringify(value)} to ${node} at ${seconds(startUs)}, but the answer was ${JSON.stringify(result)}.`
+    const text = `c${client} sent ${JSON.stringify(value)} to ${node} at ${seconds(startUs)}, but the response was ${JSON.stringify(result)}.`
     return { kind: 'wrong echo', text, operations: [wrong] }
   },
   faults: ['pause'], // The nodes need not talk to each other, so a partition has no effect.

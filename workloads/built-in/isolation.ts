@@ -17,18 +17,18 @@ export const maxLength = 16
 const levels = Object.fromEntries(isolationLevels.map((level) => [level, level]))
 
 export const transactionOptions = {
-  length: { summary: 'most parts of a transaction', default: 4, min: 1, max: maxLength },
-  reads: { summary: 'share of parts that read', default: 0.5, max: 1, whole: false },
+  length: { summary: 'maximum number of reads and writes in a transaction', default: 4, min: 1, max: maxLength },
+  reads: { summary: 'share of reads within transactions', default: 0.5, max: 1, whole: false },
   isolation: {
-    summary: `the expected level, if not the one that the system promises: ${isolationLevels.join(', ')}`,
+    summary: `the level to check, instead of the one that the system promises: ${isolationLevels.join(', ')}`,
     default: 'strict-serializable',
   },
 } as const
 
 /** The options of `drawTransactions`, with Maelstrom's defaults. */
 export const maelstromOptions = {
-  keys: { summary: 'number of keys in use; each is drawn twice as often as the next', default: 10, min: 1, max: 1000 },
-  writesPerKey: { summary: 'changes of a key before a new key replaces it', default: 16, min: 1 },
+  keys: { summary: 'number of keys in use; each is chosen twice as often as the next', default: 10, min: 1, max: 1000 },
+  writesPerKey: { summary: 'writes to a key before a new key replaces it', default: 16, min: 1 },
   ...transactionOptions,
 } as const
 

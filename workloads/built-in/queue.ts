@@ -26,11 +26,11 @@ const emptyUs = 2_000_000
 
 export const queue = defineWorkload({
   name: 'queue',
-  summary: 'put unique items into a queue and take them out; each must come out once',
+  summary: 'enqueue and dequeue unique items; each must be delivered exactly once',
   operations: { enqueue: { takes: Number }, dequeue: { returns: stored } },
   options: {
     enqueues: weightOf('enqueues', 50),
-    dequeues: weightOf('dequeues, few because one without an answer may hide a loss', 15),
+    dequeues: weightOf('dequeues; keep it low, because a dequeue that times out may hide a loss', 15),
     ordered: { summary: 'the queue promises first in, first out', default: false },
     repeats: { summary: 'the queue may deliver an item again (at least once)', default: false },
   },
@@ -50,7 +50,7 @@ export const queue = defineWorkload({
     return untilEmpty(dequeues, rate(20, random.fork('rate'), dequeues))
   },
   guarantee: ({ ordered, repeats }) =>
-    `each acknowledged item came out ${repeats ? 'at least ' : ''}once${ordered ? ', in order' : ''}`,
+    `each acknowledged item was dequeued ${repeats ? 'at least ' : ''}once${ordered ? ', in order' : ''}`,
   check: violationOf,
   modelName: 'unordered-queue',
   probe: { f: 'enqueue', key, value: trialItem },

@@ -1,15 +1,15 @@
-/** Clients ask for ids, and no id may be given out twice. Ids need not increase, and may have gaps. */
+/** Clients ask for ids, and all ids must be unique. Ids need not increase, and may have gaps. */
 import { defineWorkload, type Json, type Op, seconds } from '../definition/api.ts'
 
 export const uniqueIds = defineWorkload({
   name: 'unique-ids',
-  summary: 'ask any node for new ids; no id may be given out twice',
+  summary: 'ask any node for new ids; all ids must be unique',
   operations: { generate: { returns: exactId } },
   *client({ random, send }) {
     yield* send.generate('ids', undefined, { at: random.pick(['leader', 'any']) })
   },
   finalRead: 'generate',
-  guarantee: 'no id was given out twice',
+  guarantee: 'all ids were unique',
   check(operations) {
     const given = operations.filter((op) => op.type === 'ok').sort((a, b) => a.endIndex - b.endIndex)
     const firstById = new Map<string, Op>()
@@ -20,7 +20,7 @@ export const uniqueIds = defineWorkload({
       if (first === undefined) firstById.set(id, op)
       else earliest ??= [first, op]
     }
-    if (earliest === undefined) return given.length < 2 ? 'undecided: fewer than two ids were given out' : undefined
+    if (earliest === undefined) return given.length < 2 ? 'undecided: fewer than two ids were generated' : undefined
     const [first, second] = earliest
     const text =
       `${first.node} gave the id ${JSON.stringify(first.result)} to c${first.client} at ${seconds(first.endUs)}, and ` +

@@ -35,7 +35,7 @@ export function optionsFor(
     const fix =
       workload.source === undefined
         ? `--workload ${others[0] ?? './your-workload.ts'}`
-        : `${names} under \`operations\` in the definition of the system`
+        : `${names} under \`operations\` in the system definition`
     throw new UsageError({
       given: `the workload '${workload.name}'${asked ? ` with ${asked}=${given[asked]}` : ''}, for a system without ${names}`,
       expected: `operations that the system has: ${operations.join(', ')}`,
@@ -60,7 +60,11 @@ export function workloadOptions(workload: Workload, given: Given = {}): Workload
   } catch (cause) {
     if (!(cause instanceof RangeError)) throw cause
     throw new UsageError(
-      { given: JSON.stringify(given), expected: 'options that allow at least one op', type: `--workload ${name}` },
+      {
+        given: JSON.stringify(given),
+        expected: 'options that allow at least one operation',
+        type: `--workload ${name}`,
+      },
       { cause },
     )
   }

@@ -7,9 +7,9 @@ import type { Destination, OpId } from './generator.ts'
 
 /** Options that all workloads over keys have in common. */
 export const keyOptions = {
-  rate: { summary: 'maximum ops per second of each client; 0 for no limit', default: 20, whole: false },
+  rate: { summary: 'maximum operations per second per client; 0 for no limit', default: 20, whole: false },
   keys: { summary: 'number of keys in use at the same time', default: 4, min: 1, max: 1000 },
-  opsPerKey: { summary: 'ops of each client on a key before a new key replaces it', default: 15, min: 1 },
+  opsPerKey: { summary: 'operations per client on a key before a new key replaces it', default: 15, min: 1 },
   previousReads: { summary: 'share of reads sent to the previous leader', default: 0.3, max: 1, whole: false },
   anyReads: { summary: 'share of reads sent to any node', default: 0.2, max: 1, whole: false },
 } as const satisfies Record<string, OptionSpec>

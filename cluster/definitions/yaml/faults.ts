@@ -19,26 +19,29 @@ const step = v.union([v.string(), object(stepFields)], 'a command, or an object 
 const fault = object({
   summary: text('One line about the fault, for faultline list.'),
   targets: described(
-    'What plans draw from: leader, follower, one, minority, majority, all, or names of nodes. Default: one.',
+    'The nodes that the fault can target: leader, follower, one, minority, majority, all, or names of nodes. Default: one.',
     v.optional(v.pipe(v.array(v.string(), 'a list of targets'), v.minLength(1, 'at least one target'))),
   ),
-  begin: described('The command or request that causes the fault. It runs once for each node that is hit.', step),
+  begin: described('The command or request that causes the fault. It runs once for each target node.', step),
   end: described('The command or request that undoes the fault.', v.optional(step)),
   evidence: described(
-    'Where the proof is that the fault took effect. Default: the output of begin, which must not be empty.',
+    'The evidence that the fault took effect. Default: the output of begin, which must not be empty.',
     v.optional(
       object({
         ...stepFields,
-        value: text('The path to a value in output that is JSON: header.revision.'),
+        value: text('The path to a value in JSON output, such as header.revision.'),
         pattern: text('A regular expression that the output, or that value, must match.'),
       }),
     ),
   ),
-  timeoutMs: described('The time limit of each command or request. Default: 20000.', v.optional(wholeAbove0)),
+  timeoutMs: described(
+    'The timeout of each command or request, in milliseconds. Default: 20000.',
+    v.optional(wholeAbove0),
+  ),
 })
 
 export const faultsField = described(
-  'Your own faults by name. --faults NAME finds them, and campaigns draw them.',
+  'Your own faults by name. Select them with --faults NAME. Campaigns include them.',
   v.nullish(record(fault)),
 )
 

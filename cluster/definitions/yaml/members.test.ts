@@ -50,7 +50,7 @@ test('commands list, add and remove members', async () => {
 
 test('there is no list if beforeList fails', async () => {
   const definition = templateDefinition(`${base}${members}  beforeList: { command: 'false' }`)
-  await expect(definition.members?.list(await definition.connect(n1), n1)).rejects.toThrow('false ended with exit 1')
+  await expect(definition.members?.list(await definition.connect(n1), n1)).rejects.toThrow('false exited with code 1')
 })
 
 test('the names of these placeholders stay free for lists and for variables of a shell', () => {

@@ -40,8 +40,10 @@ function combined<Entries extends v.ObjectEntries>(entries: Entries, forms: read
 const senderFields = {
   request: text('The method and path of an HTTP request to the node: GET /kv/{key}.'),
   body: described("The body of the request, sent as JSON: { value: '{value}' }.", v.optional(v.unknown())),
-  command: text('A command in place of a request. It runs without a shell, and its output is the response.'),
-  value: text('The path to the result in the response, with filters: item.content|unjson. Default: all of it.'),
+  command: text('A command to run instead of a request. It runs without a shell, and its output is the response.'),
+  value: text(
+    'The path to the result in the response, with filters: item.content|unjson. Default: the whole response.',
+  ),
 }
 const senderForms: (keyof typeof senderFields)[][] = [['request'], ['request', 'body'], ['command']]
 
@@ -98,7 +100,7 @@ const ready = combined(
 
 const logEvents = object({
   'leader-elected': text('The node became leader. A group named term gives the term.'),
-  'leader-deposed': text('The node stopped leading.'),
+  'leader-deposed': text('The node stepped down as leader.'),
   'snapshot-taken': text('The node took a snapshot. A group named index gives its index.'),
   'snapshot-installed': text('The node received a snapshot from another node.'),
 } satisfies Record<LogEventName, v.GenericSchema>)
@@ -128,12 +130,12 @@ const generalFields = {
     'The default of each option. --set NAME=VALUE changes it, and {options.NAME} is its value.',
     v.nullish(record(scalar)),
   ),
-  workload: text('The workload of runs without --workload.'),
+  workload: text('The default workload.'),
   isolation: described(
-    'The isolation level that transactions are promised. Default: strict serializability.',
+    'The isolation level that the system promises. Default: strict serializability.',
     v.optional(isolation),
   ),
-  vary: described('The values that campaigns try. Each run draws one of each list.', v.optional(vary)),
+  vary: described('The values that campaigns try. Each run picks one value from each list.', v.optional(vary)),
   install: text('How to install the program. It is shown if a command is missing.'),
   $schema: text('The path to this JSON Schema, for editors.'),
 }
@@ -143,19 +145,21 @@ const clientFields = {
     'The request or command of each operation, with {key} and {value}. With client: the names of the operations.',
     operations,
   ),
-  client: text('A program that executes the operations. It gets the address of a node, and speaks lines of JSON.'),
+  client: text(
+    'A program that executes the operations. It gets the address of a node, and exchanges JSON lines on standard input and output.',
+  ),
   workloads: described(
     'The files of your own workloads, relative to this one. --workload finds them by name.',
     v.optional(v.array(v.string(), 'a list of paths')),
   ),
   faults: faultsField,
   surelyFailed: described(
-    'The HTTP statuses and exit codes which prove that an operation had no effect.',
+    'The HTTP statuses and exit codes that prove that an operation had no effect.',
     v.nullish(v.array(v.number(), 'a list of numbers')),
   ),
-  retries: described('Whether the client may repeat a request by itself. Default: false.', v.nullish(v.boolean())),
-  servesClients: described('The nodes that get requests. Default: all.', v.optional(names)),
-  leads: described('Asks a node whether it leads. Faults can then choose the leader.', v.optional(sender)),
+  retries: described('Whether the client may retry requests. Default: false.', v.nullish(v.boolean())),
+  servesClients: described('The nodes that serve clients. Default: all.', v.optional(names)),
+  leads: described('Asks a node whether it is the leader, so that faults can target the leader.', v.optional(sender)),
   group: described('Asks a node for its shard, if each shard has its own leader.', v.optional(sender)),
   applied: described('Asks a node how many changes it has applied, such as an index in its log.', v.optional(sender)),
   url: text("The scheme and user of requests: 'https://USER:PASSWORD@{address}'. Default: 'http://{address}'."),
@@ -180,10 +184,13 @@ const startFields = {
 export const systemFile = object({
   ...startFields,
   ports: described(
-    'The ports of each node by name: who connects to each (clients, peers or both), or their numbers, the first for clients.',
+    'The ports of each node by name. Each value says who connects (clients, peers or both), or is a fixed port number. With numbers, the first port serves clients.',
     ports,
   ),
-  ready: described('When a node is ready. Default: when all its ports accept connections.', v.optional(ready)),
+  ready: described(
+    'The readiness check. By default, a node is ready when all its ports accept connections.',
+    v.optional(ready),
+  ),
   startsInOrder: described(
     'Whether each node starts only when the one before it is ready. Default: false.',
     v.nullish(v.boolean()),
@@ -208,7 +215,7 @@ export const systemFile = object({
 /** A cluster that already runs. */
 export const clusterFile = object({
   nodes: described(
-    "The address of each node of a cluster that already runs: { a: '10.0.0.1:2379' }.",
+    "The address of each node of a running cluster: { a: '10.0.0.1:2379' }.",
     addresses(/^(https?:\/\/)?[^\s/@{]+:\d+\/?$/),
   ),
   ...commandFields,

@@ -265,7 +265,7 @@ function senderOf(
       const ending = { cancelSignal: closing.signal, killSignal: 'SIGKILL', cleanup: false } as const
       const requireExit0 = ({ exitCode, failed, stderr }: Exit): void => {
         if (!failed) return
-        const why = `${file} ended with exit ${exitCode}: ${masked(stderr).slice(0, 200)}`
+        const why = `${file} exited with code ${exitCode}: ${masked(stderr).slice(0, 200)}`
         throw exitCode !== undefined && surelyFailed.includes(exitCode) ? new SurelyFailed(why) : new Error(why)
       }
       if (fields.stream) {

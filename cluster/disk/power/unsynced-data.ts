@@ -112,7 +112,7 @@ export class UnsyncedData {
       const lost = withFile(this.#directory, file, 'write', (fd) => rollBack(fd, baseline, this.#random))
       lostBytes += lost ?? 0
       if (stats.mtimeMs === baseline.modifiedMs) continue
-      if (lost === undefined) spared.push({ name, why: 'the tester cannot write to it' })
+      if (lost === undefined) spared.push({ name, why: 'faultline cannot write to it' })
       else if (baseline.isTooLarge) spared.push({ name, why: 'too large to copy, so only appended data can be lost' })
     }
     if (this.#ledger.hasMappingSyncs) spared.push({ name: 'all writes before an msync', why: 'it names no file' })

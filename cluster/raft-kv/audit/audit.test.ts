@@ -47,7 +47,7 @@ const cases: Record<InvariantName, readonly { breaks: string; steps: readonly St
   'configuration-in-force': [
     {
       breaks:
-        'n2 obeys the voters n2, n3 of index 3, although the newest configuration on its disk has the founding voters',
+        'n2 uses the voters n2, n3 of index 3, although the newest configuration on its disk has the initial voters',
       steps: [
         ...n1Leaves,
         append('n2', 3, [[2, 1]]),
@@ -57,7 +57,7 @@ const cases: Record<InvariantName, readonly { breaks: string; steps: readonly St
     },
     {
       breaks:
-        'n1 stored the voters n2, n3 of index 3 in its snapshot of index 2, where the cluster had the founding voters',
+        'n1 stored the voters n2, n3 of index 3 in its snapshot of index 2, where the cluster had the initial voters',
       steps: [...n1Leaves, ['n1', { type: 'snapshot', index: 2, configuration: withoutN1 }]],
       near: [...n1Leaves, ['n1', { type: 'snapshot', index: 2 }]],
     },
@@ -138,7 +138,7 @@ const cases: Record<InvariantName, readonly { breaks: string; steps: readonly St
       near: [vote('n3', 1, 'n1'), append('n3', 1, [[1, 2]]), ['n3', { type: 'reveal', term: 1, index: 2, last: 2 }]],
     },
     {
-      breaks: 'n3 has another command at index 2 of term 1 than the other nodes',
+      breaks: 'n3 differs from the other nodes in the command at index 2 of term 1',
       steps: [append('n3', 1, [[1, 2]], [7, 9])],
       near: [append('n3', 1, [[1, 2]], [7, 8])],
     },

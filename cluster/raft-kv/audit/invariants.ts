@@ -56,7 +56,7 @@ export const invariants = {
     return {
       term,
       index,
-      sentence: `${node.id} has another command at index ${index} of term ${term} than the other nodes`,
+      sentence: `${node.id} differs from the other nodes in the command at index ${index} of term ${term}`,
     }
   },
 

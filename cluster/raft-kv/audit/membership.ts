@@ -17,7 +17,7 @@ export function votersAt({ configurations }: AuditedNode, index = Number.POSITIV
 export function obeysAnother(node: AuditedNode, { configuration }: InForce): string | undefined {
   const newest = votersAt(node)
   if (describe(configuration) === describe(newest)) return undefined
-  return `${node.id} obeys ${describe(configuration)}, although the newest configuration on its disk has ${describe(newest)}`
+  return `${node.id} uses ${describe(configuration)}, although the newest configuration on its disk has ${describe(newest)}`
 }
 
 /** A snapshot stores the configuration as of its last entry. Raft 7. */
@@ -56,6 +56,6 @@ export function committedByTooFew(cluster: AuditedCluster, node: AuditedNode, { 
 }
 
 function describe(configuration: Voters | undefined): string {
-  if (configuration === undefined) return 'the founding voters'
+  if (configuration === undefined) return 'the initial voters'
   return `the voters ${configuration.voters.join(', ') || '(none)'} of index ${configuration.index}`
 }

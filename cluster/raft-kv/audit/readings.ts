@@ -143,7 +143,7 @@ function divergedFollower(refusals: readonly Refusal[]): Reading {
       `to index ${last?.index}, where it has term ${last?.ownTerm}`,
     lookAt:
       'where the leader lowers nextIndex after a refusal. For a follower that is so far behind, it should send ' +
-      `InstallSnapshot there (Raft 7). Then find out why ${follower} has entries that the leader never had: it was cut off ` +
+      `InstallSnapshot there (Raft 7). Then find out why ${follower} has entries that the leader never had. It was partitioned ` +
       'together with an old leader, or runs on an old disk or backup.',
     lines: quoted(refusals.map(({ traced }) => traced)),
   }
@@ -183,8 +183,8 @@ function flappingLeader(elections: readonly TracedEvent[]): Reading {
     name: 'flapping-leader',
     sentence: `${elections[0]?.node} was elected ${elections.length} times within ${flappingUs / 1e6} s`,
     lookAt:
-      'why the leader steps down. The election time-out must be much longer than a round trip, a sync of the disk and ' +
-      'the pauses of the process. PreVote keeps a node that was cut off from deposing the leader.',
+      'why the leader steps down. The election timeout must be much longer than a round trip, a sync of the disk and ' +
+      'the pauses of the process. PreVote keeps a node that was isolated from deposing the leader.',
     lines: quoted(elections),
   }
 }
@@ -206,7 +206,7 @@ function termLost(start: TracedEvent, term: number, savedTerm: number, saved: Tr
     sentence: `${start.node} restarted in term ${term}, although it had been in term ${savedTerm}: it can vote again in a term in which it has voted`,
     lookAt:
       'every place that changes the term or the vote, above all the one where a node sees a higher term and becomes a ' +
-      'follower. Both must be on disk before the node answers.',
+      'follower. Both must be on disk before the node responds.',
     lines: quoted(saved ? [saved, start] : [start]),
   }
 }

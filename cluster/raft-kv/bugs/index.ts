@@ -210,14 +210,14 @@ export const bugs: Readonly<Record<string, Bug>> = {
    * against nodes with fewer, but newer ones.
    */
   'vote-length-only': {
-    summary: 'a vote goes to the longer log, whatever the term of its last entry',
+    summary: 'a vote goes to the longer log, regardless of the term of its last entry',
     rules: { grantsVote: (mine, theirs) => theirs.index >= mine.index },
     reproduction: { faults: ['partition:isolate-leader'], nodes: 3, options: plain },
   },
 
   /** An entry counts as committed with one replica too few, and the next leader need not have it. */
   'commit-minority': {
-    summary: 'an entry is committed with one replica less than a majority',
+    summary: 'an entry is committed with one replica fewer than a majority',
     rules: { commitQuorum: (voters) => Math.max(1, rules.quorum(voters) - 1) },
     reproduction: { faults: ['partition:isolate-leader', 'kill:leader'], nodes: 3, options: { checkQuorum: false } },
   },
@@ -284,7 +284,7 @@ export const bugs: Readonly<Record<string, Bug>> = {
 
   /** Each node answers reads from its own state. Followers are always a little behind. */
   'follower-local-read': {
-    summary: 'every node answers reads from its own state, without asking the leader',
+    summary: 'every node serves reads from its own state, without asking the leader',
     steps: {
       answerFor(request, answer, { store }) {
         if (request.f !== 'read') return answer

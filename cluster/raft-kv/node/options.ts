@@ -7,11 +7,11 @@ export const raftKvOptions = {
   tickMs: { summary: 'length of a tick in ms', default: 25, min: 1 },
   heartbeatTicks: { summary: 'ticks between the heartbeats of a leader', default: 3, min: 1 },
   electionTicks: {
-    summary: 'shortest election time-out in ticks; the longest is almost twice that',
+    summary: 'shortest election timeout in ticks; the longest is almost twice that',
     default: 12,
     min: 2,
   },
-  voteTimeoutTicks: { summary: 'ticks after which an unanswered vote request has failed', default: 4, min: 1 },
+  voteTimeoutTicks: { summary: 'timeout of a vote request in ticks', default: 4, min: 1 },
   preVote: { summary: 'find out whether an election could succeed before raising the term', default: true },
   checkQuorum: { summary: 'a leader that does not hear from a quorum steps down', default: true },
   noopOnElection: { summary: 'a leader starts its term with an empty entry', default: true },
@@ -27,7 +27,7 @@ export const raftKvOptions = {
   },
   snapshotChunk: { summary: 'minimum number of characters in a chunk of a snapshot', default: 500_000, min: 1 },
   keepEntries: { summary: 'entries kept before a snapshot, for followers that lag', default: 50 },
-  requestTimeoutMs: { summary: 'time after which a node gives up a request, in ms', default: 5000, min: 1 },
+  requestTimeoutMs: { summary: 'timeout of a client request on the node, in ms', default: 5000, min: 1 },
 } as const satisfies Record<string, OptionSpec>
 
 export type RaftKvOptions = {
