@@ -211,7 +211,10 @@ export interface SystemDefinition<Client = unknown> {
  * The protocol: https://github.com/jepsen-io/maelstrom/blob/main/doc/protocol.md
  */
 export interface MaelstromDefinition
-  extends Pick<SystemDefinition, 'summary' | 'nodes' | 'options' | 'install' | 'vary'> {
+  extends Pick<
+    SystemDefinition,
+    'summary' | 'nodes' | 'options' | 'install' | 'vary' | 'isolation' | 'isolationLevels'
+  > {
   readonly protocol: 'maelstrom'
   /** The command that runs a node. `dir` of the node is an empty directory for its data. */
   start(node: DefinedNode): CommandLine

@@ -99,6 +99,8 @@ const generalFields = {
   options: v.optional(record(option)),
   install: v.nullish(v.string()),
   vary: v.optional(vary),
+  isolation: v.optional(v.function()),
+  isolationLevels: v.optional(names),
 }
 
 /** The fields that do not depend on who starts the nodes. */
@@ -120,8 +122,6 @@ const clientFields = {
   leads: v.optional(v.function()),
   group: v.optional(v.function()),
   applied: v.optional(v.function()),
-  isolation: v.optional(v.function()),
-  isolationLevels: v.optional(names),
   defaults: v.optional(defaults),
   version: v.nullish(
     v.lazy((given) =>

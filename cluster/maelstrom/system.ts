@@ -46,6 +46,8 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
     reportsLeaders: false,
     operations: [...new Set(Object.values(operationsOf).flatMap((operations) => Object.keys(operations())))],
     workloads,
+    ...(definition.isolation && { isolation: definition.isolation }),
+    ...(definition.isolationLevels && { isolationLevels: definition.isolationLevels }),
     // Maelstrom sends only 5 requests per second in all, and many of its programs write each message to their log.
     defaults: { workload, workloadOptions: { rate: 2 } },
     vary: { ...(definition.nodes === undefined && { nodes: usualSizes }), ...definition.vary },

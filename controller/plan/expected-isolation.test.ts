@@ -87,3 +87,8 @@ test.each([
     await expect(checked).rejects.toThrow("the unknown isolation level 'snapshot'")
   }
 })
+
+test('a program for Maelstrom is held to the level that its definition promises', () => {
+  const system = written('maelstrom.json', { protocol: 'maelstrom', start: 'true', isolation: 'read-committed' })
+  expect(planOf({ system, workload: 'txn-rw-register' }).workload.options.isolation).toBe('read-committed')
+})

@@ -2,10 +2,12 @@
 
 import { DefinitionError } from '../../definition-error.ts'
 import type { SystemDefinition } from '../definition.ts'
-import type { ClientFields } from './schema.ts'
+import type { ClientFields, MaelstromFields } from './schema.ts'
 
 /** The field is a level, or maps the values of one option to levels: `{ option: mode, levels: { fast: read-committed } }`. */
-export function isolationField(fields: ClientFields): Pick<SystemDefinition, 'isolation' | 'isolationLevels'> {
+export function isolationField(
+  fields: ClientFields | MaelstromFields,
+): Pick<SystemDefinition, 'isolation' | 'isolationLevels'> {
   const given = fields.isolation
   if (given === undefined) return {}
   if (typeof given === 'string') return { isolation: () => ({ level: given, why: 'the definition promises it' }) }

@@ -144,6 +144,7 @@ export function maelstromTemplate(text: string): MaelstromDefinition | undefined
     ...generalFields(fields),
     ...(nodes !== undefined && { nodes }),
     ...(workload !== undefined && { workload }),
+    ...isolationField(fields),
     start: (node) => start.map((word) => fill(word, node)),
   }
 }
