@@ -34,7 +34,7 @@ async function readsAndWrites(client: string, build: readonly string[]): Promise
   writeFileSync(path, store.replace(/^operations:.*/ms, `client: ${client}\noperations: [read, write]`))
   const definition = loadDefinition(path) as SystemDefinition
   const nodes = ['n1', 'n2', 'n3']
-  const setup = { options: {}, directory, logDirectory: directory, clock: realClock(), seed: 'a' }
+  const setup = { options: { reads: 'any' }, directory, logDirectory: directory, clock: realClock(), seed: 'a' }
   const system = await externalSystem(definition).real({ workload, ...setup, nodes })
   try {
     // The start tries each operation, and whether the client repeats them.

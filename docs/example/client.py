@@ -11,6 +11,6 @@ for line in sys.stdin:
         node.request("GET", "/" + op["key"])
     else:
         node.request("PUT", "/" + op["key"], json.dumps({"value": op["value"]}))
-    answer = node.getresponse()
-    result = "fail" if answer.status == 409 else "ok"
-    print(json.dumps({"type": result, **json.load(answer)}), flush=True)
+    response = node.getresponse()
+    result = "fail" if response.status == 409 else "ok"
+    print(json.dumps({"type": result, **json.load(response)}), flush=True)

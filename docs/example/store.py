@@ -1,5 +1,5 @@
-"""A small replicated key-value store. The first node takes all writes and sends them to the others in the background.
-Every node answers reads. That is fast, and not linearizable.
+"""A small replicated key-value store in memory. The first node is the primary: it takes all writes, and sends them to
+the others in the background. Every node serves reads, which is not linearizable. `--reads primary` fixes that.
 
 python3 store.py --port 8001 --nodes 127.0.0.1:8001,127.0.0.1:8002 --index 0
 """
@@ -15,6 +15,7 @@ parser = argparse.ArgumentParser()
 parser.add_argument("--port", type=int, required=True)
 parser.add_argument("--nodes", required=True, help="the addresses of all nodes, the primary first")
 parser.add_argument("--index", type=int, required=True, help="which of them this node is")
+parser.add_argument("--reads", choices=["any", "primary"], default="any", help="which nodes serve reads")
 args = parser.parse_args()
 
 data = {}
@@ -48,6 +49,8 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(text)
 
     def do_GET(self):
+        if args.index > 0 and args.reads == "primary":
+            return self.answer(409, {"error": "not the primary"})
         with lock:
             self.answer(200, {"value": data.get(self.path)})
 

@@ -1,7 +1,8 @@
 # How faultline starts store.py, and how its clients read and write.
 nodes: 3
 ports: { http: both }
-start: python3 store.py --port {port.http} --nodes {all.shown.http} --index {index}
+options: { reads: any }
+start: python3 store.py --port {port.http} --nodes {all.shown.http} --index {index} --reads {options.reads}
 operations:
   read:
     request: GET /{key}
