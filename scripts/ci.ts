@@ -25,7 +25,6 @@ await installMongodb()
 rmSync('.cache', { recursive: true, force: true })
 const checked = await sh`npm run check`
 const example = await sh`npm run example`
-const started = await sh`npm start -- --quiet`
 // The correct nodes under all faults, and three known bugs, three runs of each. A run needs about a third of a core.
 const zoo = await Promise.all(
   ['none', 'vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote'].map(
@@ -33,8 +32,7 @@ const zoo = await Promise.all(
   ),
 )
 const summary = await sh`npm run --silent summary`
-// Exit code 2 says that the run proves little, as a fault had no effect; 1 is a finding, and 3 a failure of the tester.
-const steps = [checked, example, ...(started.exitCode === 2 ? [] : [started]), ...zoo, summary]
+const steps = [checked, example, ...zoo, summary]
 process.exitCode = steps.every(({ ok }) => ok) ? 0 : 1
 
 async function installPackages(): Promise<void> {

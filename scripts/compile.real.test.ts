@@ -1,12 +1,13 @@
 /** Tests the npm package of faultline: packed, installed into an empty project, and used there. */
 // It takes long to pack and install.
 // @module-tag slow
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { launch } from '../controller/fixtures/launch.ts'
+import { brokenLinks } from './markdown-links.ts'
 import { olderNode } from './older-node.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -29,7 +30,12 @@ test('the package runs in an empty project, also on a Node.js version that canno
   writeFileSync(join(project, 'package.json'), '{ "name": "user", "type": "commonjs" }')
   const file = `./${tarball.split('\n').at(-1)}`
   await execa('npm', ['install', '--prefer-offline', file], { cwd: project })
-  const launcher = join(project, 'node_modules', 'faultline', 'controller', 'launch.js')
+  const installed = join(project, 'node_modules', 'faultline')
+  const pages = globSync('**/*.md', { cwd: installed, exclude: ['node_modules/**'] })
+  expect(pages).toContain('docs/your-system.md')
+  expect(brokenLinks(installed, pages), 'add the missing files to `files` in package.json').toEqual([])
+
+  const launcher = join(installed, 'controller', 'launch.js')
   const typed = (line: string) =>
     launch(line.split(' '), { cwd: project, node: olderNode() ?? process.execPath, launcher })
   expect(await typed('run --time 2 --faults none --quiet')).toMatchObject({ exitCode: 0 })
