@@ -10,7 +10,7 @@ const drawnAtMost = 2000
 const narrowestUs = 20
 const leastMarginUs = 5000
 /** In a smaller share of the width, only the first letter of a text would fit. */
-const leastTextShare = 0.03
+const leastTextShare = 40 / Math.min(innerWidth, 1200)
 /** With more operations in view, few of them have room for their text. */
 const readableAtMost = 100
 

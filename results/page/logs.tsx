@@ -74,6 +74,7 @@ export function Logs({ data }: { data: PageData }) {
           {plural(lines.length, 'line')}
         </output>
       </div>
+      <p class="note narrow-only">Scroll sideways to read long lines.</p>
       {timed.length > 0 && (
         <List
           key={view}

@@ -31,10 +31,12 @@ export function Moment({ data }: { data: PageData }) {
           <tbody>
             {data.nodes.map((node) => {
               const states = [...data.members.states, ...data.states].filter(
-                (of) => of.node === node && of.fromUs <= timeUs && of.toUs > timeUs,
+                (of) => of.node === node && of.fromUs <= timeUs && (of.toUs > timeUs || of.toUs === data.endUs),
               )
               const version = data.versions.findLast((of) => of.node === node && of.fromUs <= timeUs)?.version
-              const events = data.events.filter((event) => event.node === node && event.timeUs <= timeUs)
+              const events = data.events
+                .filter((event) => event.node === node && event.timeUs <= timeUs)
+                .filter(({ text }, at, all) => text !== all[at - 1]?.text)
               return (
                 <tr key={node}>
                   <th>{node}</th>

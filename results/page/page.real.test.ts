@@ -134,6 +134,12 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
     await expect.poll(() => page.locator('[data-copies]').innerText()).toBe('Copied')
   })
 
+  test('shows a node that is still down when the run ends as down', async () => {
+    const death = { timeUs: 1, type: 'node-dead', node: 'n1', wanted: true, how: 'SIGKILL' } as const
+    await open(written('down.html', reportHtml({ ...bigRun(10), events: [death] })))
+    expect(await page.locator('#moment tbody td').first().innerText()).toBe('down (SIGKILL)')
+  })
+
   test('of 100,000 ops can be searched and zoomed', { tags: ['slow'] }, async () => {
     await open(written('big.html', reportHtml(bigRun(100_000, { stale: true }))))
     await page.getByLabel('whole run').click()

@@ -5,6 +5,7 @@ import type { LoadedRun } from '../store/run.ts'
 import { type Leadership, leaderships } from '../store/statistics.ts'
 import { type Band, bandsOf } from './data.ts'
 import { moment } from './figures.ts'
+import { hasTerms } from './lane-states.ts'
 
 /** An operation or event of the failure. */
 export interface Step {
@@ -129,9 +130,4 @@ function shardsOf(events: readonly SystemEvent[]): ReadonlyMap<string, string | 
       each.type === 'trace' && each.event.type === 'role' ? [[each.node, each.event.group]] : [],
     ),
   )
-}
-
-/** Nodes that report candidates report their own terms. For other systems, a term may only count the leaders. */
-function hasTerms(events: readonly SystemEvent[]): boolean {
-  return events.some((each) => each.type === 'trace' && each.event.type === 'role' && each.event.role === 'candidate')
 }

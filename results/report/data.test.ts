@@ -24,3 +24,11 @@ test('the ops of an anomaly are named by the index of their invocation', () => {
     run.outcome!.anomaly!.core.map(({ text }) => text),
   )
 })
+
+test('a leader has a term only if the nodes report elections', () => {
+  const role = (role: 'candidate' | 'leader') =>
+    ({ timeUs: 0, type: 'trace', node: 'n1', event: { type: 'role', role, term: 1 } }) as const
+  const run = validRun({ ops: 10 })
+  const textOf = (...events: ReturnType<typeof role>[]) => pageData({ ...run, events }, 1e6).states[0]?.text
+  expect([textOf(role('leader')), textOf(role('candidate'), role('leader'))]).toEqual(['leader', 'leader of term 1'])
+})

@@ -9,7 +9,7 @@ import type { ShownOperation } from '../store/operations.ts'
 import { outcomeOf, shownOperation } from '../store/operations.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { leaderships } from '../store/statistics.ts'
-import { type NodeEvent, nodeEvents, type State, statesOf } from './lane-states.ts'
+import { type NodeEvent, nodeEvents, type State, statesOf, withKnownTerms } from './lane-states.ts'
 import { type Logs, readLogs } from './logs.ts'
 import { type MemberHistory, memberHistory } from './members.ts'
 import { type VersionPeriod, versionPeriods } from './versions.ts'
@@ -59,7 +59,8 @@ export const opsAtMost = 200_000
 
 /** The data before it is packed. Reads the nodes' logs from `run.dir`; everything else comes from `run`. */
 export function pageData(run: LoadedRun, endUs: number): PageData {
-  const { outcome, operations, events } = run
+  const { outcome, operations } = run
+  const events = withKnownTerms(run.events)
   const broke = brokeAt(outcome, events, endUs)
   // A process has only one op open at a time, so process and call time identify it.
   const isInCore = ({ invocation }: Matched): boolean =>

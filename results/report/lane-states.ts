@@ -65,3 +65,16 @@ export function nodeEvents(events: readonly SystemEvent[]): NodeEvent[] {
     return [{ timeUs: event.timeUs, node, text: describeEvent(event) }]
   })
 }
+
+/** Nodes that report candidates report their own terms. For other systems, a term may only count the leaders. */
+export function hasTerms(events: readonly SystemEvent[]): boolean {
+  return events.some((each) => each.type === 'trace' && each.event.type === 'role' && each.event.role === 'candidate')
+}
+
+/** The events with term 0, which is never shown, in place of terms that the system may not know. */
+export function withKnownTerms(events: readonly SystemEvent[]): readonly SystemEvent[] {
+  if (hasTerms(events)) return events
+  return events.map((each) =>
+    each.type === 'trace' && each.event.type === 'role' ? { ...each, event: { ...each.event, term: 0 } } : each,
+  )
+}

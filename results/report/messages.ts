@@ -46,6 +46,7 @@ export function messagesPanel(run: LoadedRun, broke: Failure): Html {
   return html`<section class="panel" id="messages">
 <h2>Messages between the nodes</h2>
 <p class="note">Around ${moment(broke.timeUs)}, when ${broke.what}. Time runs down and is not to scale. Each arrow is a message, and ends in a cross if the message was lost. A wide lane is a leader. A dashed lane is a node that is down or paused.</p>
+<p class="note narrow-only">Scroll sideways to see all nodes.</p>
 ${diagram(run, drawn, broke)}
 <p class="note">These are the ${plural(drawn.length, 'message')} nearest to the failure${others.length < fewMessages ? '' : ', without heartbeats'}. messages.jsonl contains all ${count(messages.length)} stored messages.</p>
 </section>`

@@ -114,6 +114,7 @@ function programPanel(program: string, id: string, title: string, hint: string):
 
 /** A run with at most this many faults shows them all at once. */
 const fewFaults = 6
+const faultColumns = ['target', 'began', 'ended', 'took effect?', 'next success after']
 
 /** The faults by kind: when each was active, and the evidence that it took effect. `timeUs` is the moment of the failure. */
 function faultsPanel({ plan, evidence, operations }: LoadedRun, timeUs: number): Html {
@@ -128,12 +129,12 @@ function faultsPanel({ plan, evidence, operations }: LoadedRun, timeUs: number):
   const kinds = Map.groupBy(evidence, ({ planned }) => planned.fault)
   return html`<section class="panel" id="faults">
 <h2>Faults</h2>
-<p>Active at ${moment(timeUs)}: ${names.length === 0 ? 'none' : names.join('; ')}.</p>
+${names.length === 0 ? undefined : html`<p>Active at ${moment(timeUs)}: ${names.join('; ')}.</p>`}
 ${[...kinds].map(([kind, own]) => {
   const effects = effectsText(own, (proven) => `${proven} took effect`)
   const rows = own.map((one) => faultRow(one, served.get(one.planned.id)))
   const summary = html`<summary>${kind}: ${own.length}, of which ${effects}</summary>`
-  const table = html`<div class="wide"><table><thead><tr><th></th><th>target</th><th>began</th><th>ended</th><th>took effect?</th><th>next success after</th></tr></thead><tbody>${rows}</tbody></table></div>`
+  const table = html`<div class="wide"><table><thead><tr><th></th>${faultColumns.map((name) => html`<th>${name}</th>`)}</tr></thead><tbody>${rows}</tbody></table></div>`
   return evidence.length <= fewFaults
     ? html`<details open>${summary}${table}</details>`
     : html`<details>${summary}${table}</details>`
@@ -163,7 +164,7 @@ function faultRow(
     took,
     recovery === undefined ? '–' : next,
   ]
-  return html`<tr><th>${planned.id}</th>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>`
+  return html`<tr><th>${planned.id}</th>${cells.map((cell, at) => html`<td data-name="${faultColumns[at]}">${cell}</td>`)}</tr>`
 }
 
 /** Figures, settings and files of the run. Options that were not changed are folded. */

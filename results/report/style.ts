@@ -35,6 +35,15 @@ svg { display: block; width: 100%; min-width: 760px; height: auto; font: 12px va
 .mark.op circle, .mark.op .label, text.failure { fill: var(--bad) }
 line.failure { stroke: var(--bad); stroke-width: 1.6 }
 text.failure { font-size: 11px; font-weight: 640; paint-order: stroke; stroke: var(--card); stroke-width: 4px }
-@media (max-width: 700px) { th, td { padding-right: 8px; font-size: 12px } }
+#faults details { margin-top: 10px }
+#faults :is(td:nth-child(3), td:nth-child(4), td:last-child) { white-space: nowrap }
+@media (min-width: 701px) { .narrow-only { display: none } }
+@media (max-width: 700px) {
+  th, td { padding-right: 8px; font-size: 12px }
+  .repeat pre { padding: 8px 10px; font-size: 12.5px } .repeat button { min-width: 0 }
+  #faults thead { display: none } #faults tr { display: block; padding: 6px 0; border-bottom: 1px solid var(--line) }
+  #faults :is(th, td) { display: block; padding: 0 10px 0 0; border: 0 } #faults td:is(:nth-child(3), :nth-child(4)) { display: inline-block }
+  #faults td[data-name]::before { content: attr(data-name) " "; color: var(--soft) }
+}
 @media print { svg { min-width: 0 } .repeat button { display: none } }
 `
