@@ -1,4 +1,4 @@
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { execaSync } from 'execa'
@@ -135,8 +135,6 @@ function leaks(folder: string): string[] {
 
 /** All source files in a folder, without tests. */
 function filesIn(folder: string): string[] {
-  const { stdout } = execaSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', folder], { cwd: root })
-  return stdout
-    .split('\n')
-    .filter((file) => file.endsWith('.ts') && !/\.(test|suite)\.ts$/.test(file) && existsSync(join(root, file)))
+  const exclude = ['**/{node_modules,dist,.cache}', 'results/{runs,campaigns}', '**/*.{test,suite}.ts']
+  return globSync(`${folder}/**/*.ts`, { cwd: root, exclude })
 }

@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { isInstalled } from '../definitions/check-definition.ts'
 import { commandOf } from '../local/fixtures/processes.ts'
 import { nodeVariable, processTree } from '../processes/process-tree.ts'
 import type { Link, LinkWeather } from '../system.ts'
@@ -245,7 +246,8 @@ function errorOf(socket: Socket): Promise<string | undefined> {
   })
 }
 
-test('after the death of the controller, the proxies also kill the daemons of a node', async () => {
+test('after the death of the controller, the proxies also kill the daemons of a node', async ({ skip }) => {
+  skip(!isInstalled('setsid'), 'setsid is not installed')
   const directory = `/nodes/${process.pid}`
   const env = { ...process.env, [nodeVariable]: directory }
   await once(spawn('sh', ['-c', 'setsid sleep 1000 &'], { env, stdio: 'ignore' }), 'exit')

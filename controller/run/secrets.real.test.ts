@@ -72,7 +72,8 @@ start: "'${process.execPath}' '${store}' {address} '${directory}' ${secrets}"${c
 
   test('a campaign stores and prints none, and its run can be replayed', { tags: ['slow'] }, async () => {
     const system = ['--system', '../started.yaml', ...settings]
-    const runs = ['--faults', 'none', '--seeds', '1', '--time', '1', '--with', 'rate=100']
+    // A valid run needs 50 responses. Even on a busy machine, each client gets one.
+    const runs = '--faults none --seeds 1 --time 1 --clients 80 --op-timeout 30000 --with rate=10'.split(' ')
     const campaign = await faultline('campaign', ['campaign', ...system, ...runs])
     expect(campaign.exitCode, campaign.all).toBe(0)
     const unset = await faultline('campaign', ['replay', '--times', '1'])
@@ -110,20 +111,8 @@ pause: sh -c 'echo "$@"; kill -STOP ${node.pid}' - ${secrets}
 resume: sh -c 'echo "$@" | tee resumed; kill -CONT ${node.pid}; test -e repaired' - ${secrets}
 logs: echo ${secrets}${clientFields}`,
       )
-      const plan = [
-        '--faults',
-        'pause:all',
-        '--time',
-        '4',
-        '--fault-length',
-        '0.3',
-        '--calm',
-        '1',
-        '--recovery',
-        '500',
-        '--seed',
-        '1',
-      ]
+      const timing = '--time 4 --fault-length 0.3 --calm 1 --recovery 500 --op-timeout 10000'
+      const plan = `--faults pause:all --seed 1 ${timing}`.split(' ')
       const run = await faultline('running', ['run', '--system', '../running.yaml', '--yes', ...plan, ...settings])
       expect(run.all).toContain('exited with code 1: {env.TOKEN} {env.FAULTLINE_SET_PASSWORD}')
       const unset = await faultline('running', ['heal'])

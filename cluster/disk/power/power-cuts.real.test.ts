@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { execa } from 'execa'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { isInstalled } from '../../definitions/check-definition.ts'
 import { startProcess } from '../../processes/children.ts'
 import { realClock } from '../../processes/clock.ts'
 import { processTree, signalTo } from '../../processes/process-tree.ts'
@@ -59,93 +60,98 @@ function newDisk(clock = realClock()) {
   return { disk, directory, outside, path, read, start, run, begin }
 }
 
-describe.skipIf(whyNoPower() !== undefined)('a power cut (needs strace and the right to trace)', () => {
-  const write = (flags = '0'): string => `fd = os.open(name, os.O_RDWR | ${flags}); os.write(fd, b"new")`
-  /** Python statements that leave `new` in the file `name`, which contains `old`. */
-  const durable = {
-    fsync: `${write()}; os.fsync(fd)`,
-    'other-descriptor': `${write()}; os.fdatasync(os.open(name, os.O_RDONLY))`,
-    'o-dsync': write('os.O_DSYNC'),
-    'rwf-dsync': 'os.pwritev(os.open(name, os.O_RDWR), [b"new"], 0, os.RWF_DSYNC)',
-    'o-sync-renamed':
-      'fd = os.open("t1", os.O_RDWR | os.O_CREAT | os.O_SYNC); os.rename("t1", name); os.write(fd, b"new")',
-    renamed: 'fd = create("t2"); os.fsync(fd); os.rename("t2", name); create("t2")',
-    'renamed-folder': 'os.mkdir("d"); os.fsync(create("d/f")); os.rename("d", "e"); os.rename("e/f", name)',
-    linked: 'fd = create("t3"); os.unlink(name); os.link("t3", name); os.unlink("t3"); os.fsync(fd)',
-  }
-  const volatile = {
-    overwritten: write(),
-    mapped: 'mmap.mmap(os.open(name, os.O_RDWR), 3)[:] = b"new"',
-    'sync-file-range': `${write()}; ctypes.CDLL(None).sync_file_range(fd, ctypes.c_int64(0), ctypes.c_int64(0), 7)`,
-  }
-  const create = 'def create(path): fd = os.open(path, os.O_RDWR | os.O_CREAT); os.write(fd, b"new"); return fd'
+const hasPython = isInstalled('python3')
 
-  test('keeps what was synced and loses the rest, also if the node was restarted in between', async () => {
-    const { begin, disk, read, run } = newDisk()
-    const ways = Object.entries({ ...durable, ...volatile })
-    await begin(ways.map(([name]) => name))
-    await run([create, ...ways.map(([name, code]) => `name = "${name}"; ${code}`)].join('\n'))
-    await run('pass')
-    expect((await disk.losePower()).lostBytes).toBeGreaterThanOrEqual(9)
-    expect(Object.keys(durable).filter((name) => read(name) !== 'new')).toEqual([])
-    expect(Object.keys(volatile).filter((name) => read(name) !== 'old')).toEqual([])
-  })
+describe.skipIf(!hasPython || whyNoPower() !== undefined)(
+  'a power cut (needs python3, strace and the right to trace)',
+  () => {
+    const write = (flags = '0'): string => `fd = os.open(name, os.O_RDWR | ${flags}); os.write(fd, b"new")`
+    /** Python statements that leave `new` in the file `name`, which contains `old`. */
+    const durable = {
+      fsync: `${write()}; os.fsync(fd)`,
+      'other-descriptor': `${write()}; os.fdatasync(os.open(name, os.O_RDONLY))`,
+      'o-dsync': write('os.O_DSYNC'),
+      'rwf-dsync': 'os.pwritev(os.open(name, os.O_RDWR), [b"new"], 0, os.RWF_DSYNC)',
+      'o-sync-renamed':
+        'fd = os.open("t1", os.O_RDWR | os.O_CREAT | os.O_SYNC); os.rename("t1", name); os.write(fd, b"new")',
+      renamed: 'fd = create("t2"); os.fsync(fd); os.rename("t2", name); create("t2")',
+      'renamed-folder': 'os.mkdir("d"); os.fsync(create("d/f")); os.rename("d", "e"); os.rename("e/f", name)',
+      linked: 'fd = create("t3"); os.unlink(name); os.link("t3", name); os.unlink("t3"); os.fsync(fd)',
+    }
+    const volatile = {
+      overwritten: write(),
+      mapped: 'mmap.mmap(os.open(name, os.O_RDWR), 3)[:] = b"new"',
+      'sync-file-range': `${write()}; ctypes.CDLL(None).sync_file_range(fd, ctypes.c_int64(0), ctypes.c_int64(0), 7)`,
+    }
+    const create = 'def create(path): fd = os.open(path, os.O_RDWR | os.O_CREAT); os.write(fd, b"new"); return fd'
 
-  test.each([
-    ['msync', 'memory = mmap.mmap(fd, 3); memory.flush()', 'all writes before an msync (it names no file)'],
-    [
-      'asynchronous I/O',
-      `setup, submit = (206, 209) if platform.machine() == "x86_64" else (0, 2)
+    test('keeps what was synced and loses the rest, also if the node was restarted in between', async () => {
+      const { begin, disk, read, run } = newDisk()
+      const ways = Object.entries({ ...durable, ...volatile })
+      await begin(ways.map(([name]) => name))
+      await run([create, ...ways.map(([name, code]) => `name = "${name}"; ${code}`)].join('\n'))
+      await run('pass')
+      expect((await disk.losePower()).lostBytes).toBeGreaterThanOrEqual(9)
+      expect(Object.keys(durable).filter((name) => read(name) !== 'new')).toEqual([])
+      expect(Object.keys(volatile).filter((name) => read(name) !== 'old')).toEqual([])
+    })
+
+    test.each([
+      ['msync', 'memory = mmap.mmap(fd, 3); memory.flush()', 'all writes before an msync (it names no file)'],
+      [
+        'asynchronous I/O',
+        `setup, submit = (206, 209) if platform.machine() == "x86_64" else (0, 2)
 call, context = ctypes.CDLL(None).syscall, ctypes.c_ulong()
 sync = ctypes.create_string_buffer(struct.pack("QIIHhI", 0, 0, 0, 2, 0, fd), 64)
 assert call(setup, 1, ctypes.byref(context)) == 0
 assert call(submit, context, ctypes.c_long(1), ctypes.byref(ctypes.pointer(sync))) == 1`,
-      'log (written with asynchronous I/O)',
-    ],
-  ])('spares a file that %s may have synced, and says so', { tags: ['slow'] }, async (_, code, spared) => {
-    const { begin, disk, read, run } = newDisk()
-    await begin(['log'])
-    await run(`name = "log"; ${write()}\n${code}`)
-    expect(await disk.losePower()).toEqual({ lostBytes: 0, spared })
-    expect(read('log')).toBe('new')
-  })
+        'log (written with asynchronous I/O)',
+      ],
+    ])('spares a file that %s may have synced, and says so', { tags: ['slow'] }, async (_, code, spared) => {
+      const { begin, disk, read, run } = newDisk()
+      await begin(['log'])
+      await run(`name = "log"; ${write()}\n${code}`)
+      expect(await disk.losePower()).toEqual({ lostBytes: 0, spared })
+      expect(read('log')).toBe('new')
+    })
 
-  test('cannot miss a sync through io_uring, which the program does not get', async () => {
-    await newDisk().run(`libc = ctypes.CDLL(None, use_errno=True)
+    test('cannot miss a sync through io_uring, which the program does not get', async () => {
+      await newDisk().run(`libc = ctypes.CDLL(None, use_errno=True)
 assert libc.syscall(425, 8, ctypes.create_string_buffer(120)) == -1 and ctypes.get_errno() == 38`)
-  })
+    })
 
-  test('spares all files if the last lines of a tracer are missing', async () => {
-    const clock = realClock()
-    const { begin, disk, path } = newDisk({ ...clock, after: (_, call) => clock.after(0, call) })
-    await begin(['log'])
-    disk.trace()
-    fs.writeFileSync(path('log'), 'new')
-    expect(await disk.losePower()).toEqual({ lostBytes: 0, spared: 'log (the last lines of strace did not arrive)' })
-  })
+    test('spares all files if the last lines of a tracer are missing', async () => {
+      const clock = realClock()
+      const { begin, disk, path } = newDisk({ ...clock, after: (_, call) => clock.after(0, call) })
+      await begin(['log'])
+      disk.trace()
+      fs.writeFileSync(path('log'), 'new')
+      expect(await disk.losePower()).toEqual({ lostBytes: 0, spared: 'log (the last lines of strace did not arrive)' })
+    })
 
-  test('keeps a synced file if the tracer is killed before it prints the result of a rename', async () => {
-    const { begin, disk, path, read, start } = newDisk()
-    await begin([])
-    await sleep(30) // The file is clearly born after the begin.
-    const script = `fd = os.open("tmp", os.O_RDWR | os.O_CREAT); os.write(fd, b"new"); os.fsync(fd); os.rename("tmp", "log")`
-    const { pid, exited } = start(script, undefined, ['-e', 'inject=?rename,?renameat,renameat2:delay_exit=600s'])
-    await expect.poll(() => fs.existsSync(path('log'))).toBe(true)
-    for (const each of processTree([pid])) signalTo(each, 'SIGKILL')
-    await exited
-    expect(await disk.losePower()).toEqual({ lostBytes: 0 })
-    expect(read('log')).toBe('new')
-  })
+    test('keeps a synced file if the tracer is killed before it prints the result of a rename', async () => {
+      const { begin, disk, path, read, start } = newDisk()
+      await begin([])
+      await sleep(30) // The file is clearly born after the begin.
+      const script = `fd = os.open("tmp", os.O_RDWR | os.O_CREAT); os.write(fd, b"new"); os.fsync(fd); os.rename("tmp", "log")`
+      const { pid, exited } = start(script, undefined, ['-e', 'inject=?rename,?renameat,renameat2:delay_exit=600s'])
+      await expect.poll(() => fs.existsSync(path('log'))).toBe(true)
+      for (const each of processTree([pid])) signalTo(each, 'SIGKILL')
+      await exited
+      expect(await disk.losePower()).toEqual({ lostBytes: 0 })
+      expect(read('log')).toBe('new')
+    })
 
-  test('changes no file outside the directory', async () => {
-    const { begin, directory, disk, outside, run } = newDisk()
-    const untouched = linkToOutside(directory, outside)
-    await begin([])
-    await run('for name in ["symbolic", "hard", "folder/a"]: open(name, "w").write("changed")')
-    expect(await disk.losePower()).toEqual({ lostBytes: 0, spared: 'hard (hard link)' })
-    expect(untouched.map((path) => fs.readFileSync(path, 'utf8'))).toEqual(['changed', 'changed', 'changed'])
-  })
-})
+    test('changes no file outside the directory', async () => {
+      const { begin, directory, disk, outside, run } = newDisk()
+      const untouched = linkToOutside(directory, outside)
+      await begin([])
+      await run('for name in ["symbolic", "hard", "folder/a"]: open(name, "w").write("changed")')
+      expect(await disk.losePower()).toEqual({ lostBytes: 0, spared: 'hard (hard link)' })
+      expect(untouched.map((path) => fs.readFileSync(path, 'utf8'))).toEqual(['changed', 'changed', 'changed'])
+    })
+  },
+)
 
 /** Returns the files to which the links lead. */
 function linkToOutside(directory: string, outside: string): string[] {
@@ -191,7 +197,7 @@ describe.each(['flip', 'truncate'] as const)('%s', (how) => {
   })
 })
 
-test('folders may vanish during a scan', async () => {
+test.skipIf(!hasPython)('folders may vanish during a scan (needs python3)', async () => {
   const { directory, disk } = newDisk()
   const script = 'import os\nprint(flush=True)\nwhile True: os.makedirs("d/e"); os.rmdir("d/e"); os.rmdir("d")'
   const churn = execa('python3', ['-c', script], { cwd: directory, reject: false })
