@@ -1,3 +1,4 @@
+// @module-tag slow
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemSuite } from '../system.suite.ts'
 import { makeRun } from './fixtures/run.ts'

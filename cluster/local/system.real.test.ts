@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { Reply, Request } from '../operation.ts'
+import { orphanGuard } from '../processes/children.ts'
 import { parse } from '../records.ts'
 import { childrenOf, commandOf } from './fixtures/processes.ts'
 import { call, makeRun, start, type TestRun } from './fixtures/run.ts'
@@ -10,6 +11,9 @@ const read: Request = { f: 'read', key: 'a' }
 const timeout: Reply = { type: 'info', error: 'time-out' }
 
 /** Tests beyond `system.suite.ts`, about processes, logs and files. */
+/** On a machine without setpriv, the log of each child process begins with a warning. */
+const logHead = orphanGuard().length > 0 ? '' : '\nsetpriv is missing: a paused node may outlive its controller'
+
 describe('a running system', () => {
   let run: TestRun
 
@@ -33,7 +37,7 @@ describe('a running system', () => {
   test('the death of the link proxies is a failure of the harness', async () => {
     const pid = childrenOf(process.pid).find((child) => commandOf(child).includes('link-proxies'))
     process.kill(pid!, 'SIGKILL')
-    expect(await run.event('harness')).toMatchObject({ what: 'the link proxies died: SIGKILL' })
+    expect(await run.event('harness')).toMatchObject({ what: `the link proxies died: SIGKILL${logHead}` })
   })
 })
 
@@ -73,7 +77,9 @@ describe('start and stop', () => {
     const run = makeRun({ options: { refuse: 'n2' } })
     try {
       await expect(start(run.system)).rejects.toThrow(
-        /^n2 exited during startup \(exit 1\)\. .*n2\.log ends with:\n.*refuses to run: told to refuse/,
+        new RegExp(
+          String.raw`^n2 exited during startup \(exit 1\)\. .*n2\.log ends with:${logHead}\n.*refuses to run: told to refuse`,
+        ),
       )
     } finally {
       await run.end()

@@ -27,7 +27,7 @@ function versionOf(name: keyof typeof systems, given = {}): string | undefined {
 }
 
 test('PostgreSQL is the server on PATH, with the programs beside its real file', () => {
-  for (const path of ['18/postgres', '18/initdb', '18/pg_basebackup', 'links/initdb']) install(path)
+  for (const path of ['18/postgres', '18/initdb', '18/pg_basebackup', 'links/initdb', 'links/unshare']) install(path)
   symlinkSync('../18/postgres', join(root, 'links/postgres'))
   vi.stubEnv('PATH', `${root}/links:${process.env.PATH}`)
   expect(postgresProgram('initdb')).toBe(join(root, '18/initdb'))

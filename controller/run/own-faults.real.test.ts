@@ -7,6 +7,7 @@ import { afterAll, expect, test, vi } from 'vitest'
 import type { HttpClient } from '../../cluster/clients/http.ts'
 import { defineFault } from '../../cluster/faults/define-fault.ts'
 import { freePorts } from '../../cluster/network/free-ports.ts'
+import { orphanGuard } from '../../cluster/processes/children.ts'
 import { eventually, launch } from '../fixtures/launch.ts'
 import { run } from '../library/run.ts'
 
@@ -53,7 +54,8 @@ faults:
   const { stdout } = await launch(['check-system', './store.yaml'], { cwd: root })
   expect(stdout).toContain('✔ the fault mark on n1 took effect: n1: by is n1')
   expect(stdout).toContain('✘ the fault silent on n1 had no effect: n1: there was no output')
-  expect(stdout).toContain(`✘ the fault missing (${join(root, 'store.yaml')}) threw in begin: no-such-program ended`)
+  const how = orphanGuard().length > 0 ? 'ended' : 'could not be run' // setpriv starts, and then fails to find it.
+  expect(stdout).toContain(`✘ the fault missing (${join(root, 'store.yaml')}) threw in begin: no-such-program ${how}`)
   expect(existsSync(join(root, 'ended-n1'))).toBe(true)
 })
 

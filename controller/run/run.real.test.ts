@@ -115,7 +115,7 @@ describe('a controller that is killed', () => {
       process.kill(victim(child.pid!)!, 'SIGKILL')
       const { exitCode, signal } = await child
       expect(exitCode ?? signal).not.toBe(0)
-      await eventually('no orphan', () => processesOf(cwd).length === 0, 6_000)
+      await eventually('no orphan', () => processesOf(cwd).length === 0)
       const { dir } = latest()
       // A process that is killed while it writes can leave an incomplete last line.
       appendFileSync(join(dir, 'history.jsonl'), '{"index":99999,"timeUs":')
@@ -149,7 +149,7 @@ test('with --keep-running the nodes can be used by HTTP until Ctrl-C', async () 
   child.stdout.on('data', (text) => {
     out += text
   })
-  await eventually('the addresses', () => out.includes('# n3'), 30_000)
+  await eventually('the addresses', () => out.includes('# n3'))
   expect(out).toContain('The cluster is still running. Press Ctrl-C to stop it.')
   const addresses = [...out.matchAll(/curl (\S+)\/status +# (n\d)/g)].map(([, address = '']) => address)
   expect(addresses).toHaveLength(3)
