@@ -106,6 +106,8 @@ export interface CoreExplanation<Op> {
   readonly proof?: Proof
   /** The key of the anomaly, if the partition has several. */
   readonly key?: string
+  /** How many entries of a log the anomaly affects, of all entries. */
+  readonly extent?: { readonly count: number; readonly of: number }
   /** One anomaly of each further kind in the partition. */
   readonly others?: readonly CoreExplanation<Op>[]
 }

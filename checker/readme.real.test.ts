@@ -32,7 +32,7 @@ test('the examples of the README run and print what their comments say', async (
   }
   expect(printed).toEqual([
     'illegal',
-    'c3 read the register=2 at event 5, but the register=3 was acknowledged to c1 at event 3, before that read began, and nothing wrote 2 again: a stale read.',
+    'stale read: c1 got the acknowledgement of a write of 3 to the register at event 3. Afterwards c3 read the register=2 at event 5. Nothing wrote 2 again.',
     'valid',
   ])
 })

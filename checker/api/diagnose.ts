@@ -37,6 +37,8 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   readonly weaker: WeakerConsistency | undefined
   /** For a log: the key of the anomaly. */
   readonly key?: string
+  /** For a log: how many entries the anomaly affects, of all entries. */
+  readonly extent?: CoreExplanation<Op>['extent']
   /** For a log: one anomaly of each further kind. */
   readonly others?: readonly CoreExplanation<Op>[]
 }
@@ -56,7 +58,7 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
   const named = namedAnomaly(input, illegal, at)
   const smallest = named?.found ?? reducedCore(input, illegal)
   const explained = named?.explained ?? input.explain?.(smallest.core, illegal, at)
-  const { operations, proof, key, others } = explained ?? {}
+  const { operations, proof, key, extent, others } = explained ?? {}
   const found = proof && operations ? proven(operations, proof) : smallest
   const isIn = (some: readonly Op[] = []) => {
     const ids = new Set(some.map(({ id }) => id))
@@ -72,6 +74,7 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
     mentioned: shown.filter(isIn(operations ?? found.core)),
     weaker: input.weaker?.(illegal.operations),
     ...(key !== undefined && { key }),
+    ...(extent && { extent }),
     ...(others && { others }),
   }
 }
@@ -161,5 +164,5 @@ export function describeCore<S, I, O, Op extends Operation<I, O>>(
 function listOf(core: readonly DescribedOperation[]): string {
   const list = core.slice(0, maxListed).map(({ id, process, text }) => `event ${id}, process ${process}: ${text}`)
   const more = core.length > maxListed ? `; and ${core.length - maxListed} more` : ''
-  return `These operations cannot be put in any order that fits their times and answers: ${list.join('; ')}${more}.`
+  return `These operations cannot be put in any order that fits their times and responses: ${list.join('; ')}${more}.`
 }

@@ -51,14 +51,12 @@ async function run(...args: readonly string[]) {
 test('a verdict is printed with its facts and its cause, and sets the exit code', async () => {
   const ok = await run(file('valid.edn', valid))
   expect(ok.code).toBe(0)
-  expect(ok.out).toMatch(
-    /^.*valid\.edn: valid as cas-register \(jepsen; 2 operations, 1 partition, \d+ configurations, \d+ ms\)\n$/,
-  )
+  expect(ok.out).toMatch(/^.*valid\.edn: valid as cas-register \(jepsen; 2 operations, \d+ ms\)\n$/)
   const bad = await run(file('illegal.edn', illegal))
   expect(bad.code).toBe(1)
   expect(bad.out.split('\n').slice(1)).toEqual([
-    '  c0 read the register=3 at event 1, before any change was acknowledged: this is probably the initial value. Try --initial 3, or run the test on an empty store.',
-    '  confirmed on a core of 1 operation by the unpruned search',
+    '  phantom: c0 read the register=3 at event 1, before any change was acknowledged. This is probably the initial value. Try --initial 3, or run the test on an empty store.',
+    '  confirmed on a core of 1 operation by an exhaustive search',
     '  The key is not even sequentially consistent.',
     '',
   ])
@@ -155,7 +153,7 @@ test('a page that cannot be written does not change the verdict', async () => {
   const page = join(dir, 'page.html')
   const bad = file('bad.edn', illegal)
   expect((await run('--html', page, bad)).code).toBe(1)
-  expect(readFileSync(page, 'utf8')).toContain('this is probably the initial value')
+  expect(readFileSync(page, 'utf8')).toContain('This is probably the initial value')
   const lost = await run('--html', join(dir, 'none/page.html'), bad)
   expect(lost.code).toBe(1)
   expect(lost.out).toContain('the page could not be written: ENOENT')
@@ -250,7 +248,7 @@ describe('options of the check', () => {
     expect((await run('--model', model, file('one.edn', counts))).out).toContain('valid as a model of your own')
     const bad = await run('--model', model, file('two.edn', counts.replace(':value 1', ':value 2')))
     expect(bad.code).toBe(1)
-    expect(bad.out).toContain('These operations cannot be put in any order that fits their times and answers')
+    expect(bad.out).toContain('These operations cannot be put in any order that fits their times and responses')
   })
 })
 

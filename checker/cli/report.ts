@@ -32,13 +32,14 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
   const { file, checked, page, pageError } = report
   const { verdict, model, format, operations, partitions, explored, cause, advice, notes } = checked
   const shown = hasColour ? `\u001b[${colours[verdict]}m${verdict}\u001b[39m` : verdict
-  const searched =
-    model === 'log' ? '' : `${plural(partitions.length, 'partition')}, ${plural(explored, 'configuration')}, `
-  const facts = `${plural(operations, 'operation')}, ${searched}${Math.round(checked.checkMs)} ms`
+  // Many checks take the history as a whole, and most engines need no search.
+  const keys = partitions.length > 1 ? ` on ${plural(partitions.length, 'key')}` : ''
+  const searched = explored > 0 && verdict === 'unknown' ? `${plural(explored, 'search step')}, ` : ''
+  const facts = `${plural(operations, 'operation')}${keys}, ${searched}${Math.round(checked.checkMs)} ms`
   const more = [
     ...notes.map((note) => `  note: ${note}`),
     ...(cause === undefined ? [] : causeLines(cause)),
-    ...(cause?.weaker === undefined ? [] : [`  ${cause.weaker.text}`]),
+    ...(!cause?.weaker?.text ? [] : [`  ${cause.weaker.text}`]),
     ...advice.slice(0, maxAdvice).map((each) => `  ${each}`),
     ...(page === undefined ? [] : [`  page: ${page}`]),
     ...(pageError === undefined ? [] : [`  the page could not be written: ${pageError}`]),
@@ -59,8 +60,8 @@ function causeLines(cause: Cause): readonly string[] {
 function confirmation(cause: Cause): string {
   const size = `a core of ${plural(cause.core.length, 'operation')}`
   return cause.confirmed
-    ? `confirmed on ${size} by the unpruned search`
-    : 'not confirmed by the unpruned search, because the cause depends on other operations, too'
+    ? `confirmed on ${size} by an exhaustive search`
+    : 'not confirmed by an exhaustive search, because the anomaly also depends on other operations'
 }
 
 /** Returns one JSON object for all files. */

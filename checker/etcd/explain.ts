@@ -173,7 +173,7 @@ export function explain(core: readonly EtcdOperation[], at: At): string | undefi
     .map((each) => `${clientRequest(each)}, revision ${each.output?.revision} ${at(each.return)}`)
   const changes = before.length === 0 ? 'there are none' : before.join('; ')
   return (
-    `No order of the requests explains this answer: ${clientRequest(last)} was answered ${at(last.return)} with ` +
+    `No order of the requests explains this response. ${clientRequest(last)} returned ${at(last.return)} with ` +
     `${describeAnswer(last.output)}. The latest acknowledged changes of its keys: ${changes}.`
   )
 }

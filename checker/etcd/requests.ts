@@ -173,7 +173,7 @@ const answerFields = [
  */
 export function answerOf(request: EtcdRequest, output: Json): EtcdAnswer | undefined {
   if (output === null) return undefined
-  const fields = fieldsOf(output, 'an answer', answerFields)
+  const fields = fieldsOf(output, 'a response', answerFields)
   if (textAt(fields, 'Error') !== '') return undefined
   const clientError = textAt(fields, 'ClientError')
   if (clientError !== '') return { revision: undefined, refusal: refusalOf(clientError) }
@@ -182,13 +182,13 @@ export function answerOf(request: EtcdRequest, output: Json): EtcdAnswer | undef
     return revision === 0 ? undefined : { revision }
   }
   const recorded = numberAt(fields, 'Revision')
-  if (recorded === 0) throw new UnreadableOp('an answer has neither a Revision nor an Error')
+  if (recorded === 0) throw new UnreadableOp('a response has neither a Revision nor an Error')
   // -1 marks an answer that may be stale.
   const revision = recorded < 0 ? undefined : recorded
   if (fields.PartialResponse === true) return { revision }
   if (request.type === 'range') return { revision, found: foundOf(fieldsOf(fields.Range, 'a Range', ['KVs', 'Count'])) }
   if (request.type !== 'txn') return { revision }
-  const txn = fieldsOf(fields.Txn, 'the answer of a txn', ['Failure', 'Results'])
+  const txn = fieldsOf(fields.Txn, 'the response of a txn', ['Failure', 'Results'])
   const failed = txn.Failure === true
   const results = listAt(txn, 'Results').map((result) => {
     const each = fieldsOf(result, 'a result', ['KVs', 'Count', 'Deleted'])

@@ -53,7 +53,7 @@ test.each<[string, string, readonly Row[]]>([
   ],
   [
     'a missing key that was not deleted',
-    "No order of the requests explains this answer: c3's get a was answered at 0.009 s with nothing, revision 2. The latest acknowledged changes of its keys: c1's put a=1, revision 2 at 0.002 s.",
+    "No order of the requests explains this response. c3's get a returned at 0.009 s with nothing, revision 2. The latest acknowledged changes of its keys: c1's put a=1, revision 2 at 0.002 s.",
     [
       [1, 1, 2, txn(put('a', '1')), done(2, {})],
       [3, 7, 9, get('a'), nothing(2)],

@@ -4,12 +4,14 @@ import type { RecordedOperation } from '../formats/events/pairs.ts'
 import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,
+  acknowledged,
   actionWithoutVersion,
   type Evidence,
   firstOf,
   hasAppends,
   isReset,
   nameOf,
+  onNode,
   precedes,
   readOfFailed,
   readsIn,
@@ -29,9 +31,9 @@ export const doubleAppend: Anomaly = ({ core, history, key, at }) =>
       const others = history.filter((each) => each !== append && textOf(each).includes(text))
       const times = value.split(text).length - 1
       if (times < 2 || others.length > 0) return undefined
-      const what = `${nameOf(read)} read ${key} with ${JSON.stringify(text)} in it ${times} times ${at(read.return)}`
+      const what = `${nameOf(read)} read ${key}${onNode(read)} ${at(read.return)}, with ${JSON.stringify(text)} in it ${times} times`
       const request = `${nameOf(append)} requested that append only once, ${at(append.call)}`
-      return { kind: 'double apply', text: `${what}, but ${request}: a double apply.`, operations: [append, read] }
+      return { kind: 'double apply', text: `${what}. ${request}.`, operations: [append, read] }
     })
   })
 
@@ -88,14 +90,19 @@ function shownBy({ output }: RecordedOperation): string {
 const longestShown = 40
 
 function missing(
-  { key, at }: Evidence,
+  evidence: Evidence,
   append: RecordedOperation,
   read: RecordedOperation,
   kind: 'lost acknowledged write' | 'stale read',
 ): Explanation {
-  const isShort = shownBy(read).length <= longestShown
-  const action = isShort ? actionWithoutVersion(read, key) : `read ${key}`
-  const what = `${nameOf(read)} ${action} ${at(read.return)}, without ${JSON.stringify(textOf(append))}`
-  const ack = `whose append was acknowledged to ${nameOf(append)} ${at(append.return)}, before that read began`
-  return { kind, text: `${what}, ${ack}: a ${kind}.`, operations: [append, read] }
+  const { at, history, key } = evidence
+  const ack = acknowledged(evidence, append, `an append of ${JSON.stringify(textOf(append))} to ${key}`)
+  const action = shownBy(read).length <= longestShown ? actionWithoutVersion(read, key) : `read ${key}`
+  const lacking = `Afterwards ${nameOf(read)} ${action}${onNode(read)} ${at(read.return)}, without that append.`
+  const operations = [append, read]
+  if (kind === 'stale read') return { kind, text: `${ack}. ${lacking}`, operations }
+  const wasSeen = readsIn(history).some(
+    (each) => each.return >= append.return && shownBy(each).includes(textOf(append)),
+  )
+  return { kind, text: `${ack}. ${wasSeen ? `${lacking} ` : ''}No later read contains it.`, operations }
 }

@@ -8,6 +8,7 @@ import {
   hasAppends,
   isAckedChange,
   nameOf,
+  onNode,
   precedes,
   readOfFailed,
   sawAt,
@@ -30,7 +31,7 @@ export const unexpectedInitialValue: Anomaly = (evidence) => {
     if (history.some((each) => isAckedChange(each) && precedes(each, reader))) return undefined
     const saw = sawAt(evidence, reader, stateOf(key, value))
     const option = `--initial ${JSON.stringify(value)}`
-    const text = `${saw}, before any change was acknowledged: this is probably the initial value. Try ${option}, or run the test on an empty store.`
+    const text = `${saw}, before any change was acknowledged. This is probably the initial value. Try ${option}, or run the test on an empty store.`
     return { kind: 'phantom', text, operations: [reader] }
   })
 }
@@ -47,8 +48,8 @@ export const phantomRead: Anomaly = (evidence) => {
     const alike = history.find((each) => String(writtenValue(each)) === String(value))
     const text =
       alike === undefined
-        ? `${saw}, but no operation ever wrote that value: a phantom read.`
-        : `${saw}, but ${nameOf(alike)} wrote it as a ${typeof writtenValue(alike)}: ${value} was written as a ${typeof writtenValue(alike)} and read as a ${typeof value}.`
+        ? `${saw}. No operation ever wrote that value.`
+        : `${saw}. ${nameOf(alike)} wrote ${value} as a ${typeof writtenValue(alike)}, but it was read as a ${typeof value}.`
     return { kind: 'phantom', text, operations: [reader] }
   })
 }
@@ -74,8 +75,8 @@ export const readFromTheFuture: Anomaly = (evidence) => {
     const writers = writersOf(value, history).filter((writer) => writer !== reader)
     const [first] = writers
     if (first === undefined || !writers.every((writer) => precedes(reader, writer))) return undefined
-    const what = `before ${nameOf(first)} began to ${value === null ? 'delete' : 'write'} it ${at(first.call)}`
-    const text = `${nameOf(reader)} saw ${stateOf(key, value)} ${at(reader.return)}, ${what}: a read from the future.`
+    const what = `${nameOf(first)} began to ${value === null ? 'delete' : 'write'} it only ${at(first.call)}`
+    const text = `${nameOf(reader)} saw ${stateOf(key, value)}${onNode(reader)} ${at(reader.return)}. ${what}.`
     return { kind: 'read from the future', text, operations: [reader, first] }
   })
 }

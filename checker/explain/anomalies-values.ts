@@ -18,6 +18,7 @@ import type { KvValue } from '../register/kv-operations.ts'
 import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,
+  acknowledged,
   type Evidence,
   firstOf,
   firstPair,
@@ -26,7 +27,6 @@ import {
   isAckedChange,
   nameOf,
   precedes,
-  stateOf,
   writersOf,
 } from './evidence.ts'
 
@@ -49,7 +49,7 @@ export const splitBrainCas: Anomaly = ({ core, history, key, initial, did }) => 
     const since = writers.filter((each) => each.call <= last.return && each.return >= (before?.call ?? 0))
     if (since.length + (before === undefined && value === initial ? 1 : 0) !== 1) return undefined
     const was = value === null ? 'was absent' : 'had that value'
-    const text = `${did(a)}, and ${did(b)}, but ${key} ${was} only once${writers.length > 1 ? ' in that time' : ''}: a split-brain CAS.`
+    const text = `${did(a)}. ${did(b)}. But ${key} ${was} only once${writers.length > 1 ? ' in that time' : ''}.`
     return { kind: 'split-brain CAS', text, operations: [a, b] }
   })
 }
@@ -63,7 +63,7 @@ interface Outdated {
   readonly before: RecordedOperation
   /** The operation that saw the outdated value. */
   readonly later: RecordedOperation
-  /** Why no operation can have written the value again, as a part of the sentence. */
+  /** Why no operation can have written the value again, as a sentence without its full stop. */
   readonly reason: string
   /** Further operations that `reason` mentions. */
   readonly mentioned: readonly RecordedOperation[]
@@ -93,7 +93,8 @@ export const lostUpdate: Anomaly = (evidence) =>
  * later operations saw the value of the compare-and-set, and none the newer one. (If only one did, that may be a stale
  * read.)
  */
-export const lostOverlappingUpdate: Anomaly = ({ core, history, key, initial, at, did }) => {
+export const lostOverlappingUpdate: Anomaly = (evidence) => {
+  const { core, history, key, initial, did } = evidence
   if (hasAppends(history)) return undefined
   return firstPair(core.filter(isAckedChange), (cas, newer) => {
     const [expected, written, lost] = [requiredValue(cas), writtenValue(cas), writtenValue(newer)]
@@ -108,8 +109,8 @@ export const lostOverlappingUpdate: Anomaly = ({ core, history, key, initial, at
     const readers = later.filter((each) => observedValue(each) === written)
     if (readers.length < 2 || later.some((each) => observedValue(each) === lost)) return undefined
     const text =
-      `${did(cas)}, although ${changeOf(newer, key)}, acknowledged to ` +
-      `${nameOf(newer)} ${at(newer.return)}, had replaced ${JSON.stringify(expected)}: a lost update.`
+      `${acknowledged(evidence, newer, changeOf(newer, key))}, which replaced ${JSON.stringify(expected)}. ` +
+      `Yet ${did(cas)}, and later reads returned that value.`
     return { kind: 'lost update', text, operations: [newer, cas, ...readers.slice(0, 1)] }
   })
 }
@@ -141,7 +142,7 @@ export const divergingReads: Anomaly = ({ core, history, did }) =>
         return writes && each.call <= end && each.return >= start
       })
       if (values[0] === values[1] || isWrittenAgain) return undefined
-      const text = `${did(a)}, and ${did(b)}, although nothing wrote either value between them: diverging reads.`
+      const text = `${did(a)}. ${did(b)}. Nothing wrote either value between them.`
       return { kind: 'diverging reads', text, operations: [a, b] }
     },
   )
@@ -159,11 +160,11 @@ function outdated(later: RecordedOperation, evidence: Evidence, proof: 'change' 
   const overwritten = overwrittenSources(later, witnesses, evidence)
   if (overwritten === undefined) return undefined
   const effects = overwritten.sources.map(({ writer, observation }) => {
-    const which = `${nameOf(writer)}'s ${writer.output === undefined ? 'unanswered ' : ''}${writer.input.f}`
+    const which = `${nameOf(writer)}'s ${writer.output === undefined ? 'indeterminate ' : ''}${writer.input.f}`
     return `the effect of ${which} had already been seen ${evidence.at(observation.return)}`
   })
   const value = requiredValue(later) ?? null
-  const reason = `${nothingCanHaveWritten(value)}: ${effects.join(', and ')}`
+  const reason = `${nothingCanHaveWritten(value)}, because ${effects.join(', and ')}`
   return {
     before: overwritten.before,
     later,
@@ -175,16 +176,16 @@ function outdated(later: RecordedOperation, evidence: Evidence, proof: 'change' 
 function whyNotWrittenAgain({ before, later }: Pick<Outdated, 'before' | 'later'>, { history }: Evidence): string {
   const value = requiredValue(later)
   // A refused compare-and-set that does not report the value that it found.
-  if (value === undefined) return 'nothing changed it in between'
+  if (value === undefined) return 'Nothing changed it in between'
   // An operation tried to write the value in between, but it cannot have taken effect there.
   const isAttempted = changesBetween(before, later, history).some((each) => writtenValue(each) === value)
   const byThen = writersOf(value, history).some(({ call }) => call > later.return) ? ' by then' : ''
   if (isAttempted) return nothingCanHaveWritten(value)
-  return value === null ? `nothing deleted it${byThen}` : `nothing wrote ${JSON.stringify(value)} again${byThen}`
+  return value === null ? `Nothing deleted it${byThen}` : `Nothing wrote ${JSON.stringify(value)} again${byThen}`
 }
 
 function nothingCanHaveWritten(written: KvValue): string {
-  return written === null ? 'nothing can have deleted it' : `nothing can have written ${JSON.stringify(written)} again`
+  return written === null ? 'Nothing can have deleted it' : `Nothing can have written ${JSON.stringify(written)} again`
 }
 
 /**
@@ -217,19 +218,20 @@ function isLost({ before: change, later }: Outdated, { history, initial }: Evide
   return false
 }
 
-function sentence({ key, at, didPlainly }: Evidence, found: Outdated, kind: NamedKind): Explanation {
+function sentence(evidence: Evidence, found: Outdated, kind: NamedKind): Explanation {
+  const { key, didPlainly } = evidence
   const { before, later, reason, mentioned } = found
-  const proof = isAckedChange(before)
-    ? `${changeOf(before, key)} was acknowledged to ${nameOf(before)} ${at(before.return)}`
-    : didPlainly(before)
-  const began = later.input.f === 'read' ? 'that read' : 'that operation'
-  const text = `${didPlainly(later)}, but ${proof}, before ${began} began, and ${reason}: a ${kind}.`
+  const proof = isAckedChange(before) ? acknowledged(evidence, before, changeOf(before, key)) : didPlainly(before)
+  const text = `${proof}. Afterwards ${didPlainly(later)}. ${reason}.`
   return { kind, text, operations: [...mentioned, before, later] }
 }
 
 function changeOf(change: RecordedOperation, key: string): string {
   const value = writtenValue(change) ?? null
-  return value === null ? `the delete of ${key}` : stateOf(key, value)
+  if (value === null) return `a delete of ${key}`
+  return change.input.f === 'cas'
+    ? `a change of ${key} to ${JSON.stringify(value)}`
+    : `a write of ${JSON.stringify(value)} to ${key}`
 }
 
 type NamedKind = 'lost acknowledged write' | 'lost update' | 'stale read' | 'non-monotonic read'

@@ -6,13 +6,11 @@ import { changes } from '../register/kv-operations.ts'
 import type { Explanation } from './evidence.ts'
 import {
   type Anomaly,
-  actionWithoutVersion,
   type Evidence,
   firstOf,
   firstPairInGroup,
   hasAppends,
   isAckedChange,
-  nameOf,
   precedes,
   versionName,
   versionOf,
@@ -34,7 +32,7 @@ export const tooManyVersions: Anomaly = ({ core, history, failed, key, did }) =>
     )
     if (version <= requested.length) return undefined
     const known = requested.length === 1 ? 'one change' : `${requested.length} changes`
-    const text = `${did(reader)}, but by then clients had requested only ${known} of ${key}: a double apply.`
+    const text = `${did(reader)}. By then, clients had requested only ${known} of ${key}.`
     return { kind: 'double apply', text, operations: [reader] }
   })
 
@@ -60,7 +58,7 @@ export const appliedAgain: Anomaly = ({ core, history, failed, did, didPlainly }
     if (last === undefined || versionIn(last) >= version) return undefined
     const saw = `${didPlainly(reader)}, as version ${version}`
     const again = value === null ? 'deleted it again' : `wrote ${JSON.stringify(value)} again`
-    const text = `${saw}, but ${did(last)}, and nothing ${again}: a double apply.`
+    const text = `${did(last)}. ${saw}. Nothing ${again}.`
     return { kind: 'double apply', text, operations: [last, reader] }
   })
 
@@ -71,18 +69,16 @@ export const tooFewVersions: Anomaly = ({ core, history, key, didPlainly }) =>
     const before = history.filter((each) => isAckedChange(each) && precedes(each, later))
     if (version === undefined || version >= before.length) return undefined
     const what = `${didPlainly(later)}, as version ${version}`
-    const text = `${what}, but ${before.length} changes of ${key} had been acknowledged before that operation began: a lost acknowledged write.`
+    const text = `${what}. But ${before.length} changes of ${key} had been acknowledged before that operation began.`
     return { kind: 'lost acknowledged write', text, operations: [...before, later] }
   })
 
 /** Two acknowledged changes of one key got the same version, so two nodes decided independently of each other. */
-export const twoChangesOfOneVersion: Anomaly = ({ history, key, at }) =>
+export const twoChangesOfOneVersion: Anomaly = ({ history, key, didPlainly }) =>
   firstPairInGroup(history.filter(isAckedChange), versionOf, (a, b) => {
     const version = versionOf(a)
     if (version === undefined || version !== versionOf(b)) return undefined
-    const acks = `${at(a.return)} to ${nameOf(a)}, who ${actionWithoutVersion(a, key)}, and ${at(b.return)} to ${nameOf(b)}, who ${actionWithoutVersion(b, key)}`
-    const name = versionName(a)
-    const text = `${name[0]?.toUpperCase()}${name.slice(1)} of ${key} was acknowledged twice, ${acks}: a ${splitBrainKind(a, b)}.`
+    const text = `${didPlainly(a)}. ${didPlainly(b)}. Both were acknowledged as ${versionName(a)} of ${key}.`
     return { kind: splitBrainKind(a, b), text, operations: [a, b] }
   })
 
@@ -95,7 +91,7 @@ export const twoValuesOfOneVersion: Anomaly = ({ history, didPlainly }) => {
     if (version === undefined || version !== versionOf(b) || valueAt(a) === valueAt(b)) return undefined
     return {
       kind: 'split brain',
-      text: `${didPlainly(a)} and ${didPlainly(b)}, both as ${versionName(a)}: a split brain.`,
+      text: `${didPlainly(a)}. ${didPlainly(b)}. Both responses have ${versionName(a)}.`,
       operations: [a, b],
     }
   })
@@ -114,7 +110,7 @@ export const nonMonotonicVersion: Anomaly = (evidence) =>
   firstOf(evidence.core, (later) => olderThan(evidence, later, 'non-monotonic read'))
 
 function olderThan(
-  { history, at, did, didPlainly }: Evidence,
+  { history, did, didPlainly }: Evidence,
   later: RecordedOperation,
   kind: 'split brain' | 'stale read' | 'non-monotonic read',
 ): Explanation | undefined {
@@ -127,12 +123,10 @@ function olderThan(
     return kind !== 'stale read' || isAckedChange(each)
   })
   if (before === undefined) return undefined
-  const shown = isAckedChange(before) ? 'acknowledged' : 'shown'
   // The value is right, so the sentence has to name the version.
   const isDelete = writtenValue(before) === null && observedValue(later) === null
   const saw = isDelete ? `${didPlainly(later)}, as ${versionName(later)}` : did(later)
-  const known = `${versionName(before)}${isDelete ? ', a delete,' : ''} had been ${shown} to ${nameOf(before)} ${at(before.return)}, before that operation began`
-  return { kind, text: `${saw}, but ${known}: a ${kind}.`, operations: [before, later] }
+  return { kind, text: `${did(before)}. Afterwards ${saw}.`, operations: [before, later] }
 }
 
 function splitBrainKind(...pair: readonly RecordedOperation[]): 'split-brain CAS' | 'split brain' {

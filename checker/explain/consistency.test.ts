@@ -149,12 +149,12 @@ const cases: Record<string, { lines: readonly Line[]; sequential: Answer; text: 
   'a stale read of another client': {
     lines: [...did(1, 1, 'write', 1, {}), ...did(3, 1, 'write', 2, {}), ...did(5, 2, 'read', undefined, { value: 1 })],
     sequential: 'yes',
-    text: 'The key is still sequentially consistent: one order fits all answers and keeps the order of each client, so no client alone can notice the error.',
+    text: 'The key is still sequentially consistent, so no single client can notice the anomaly.',
   },
   'a client that does not see its write': {
     lines: [...did(1, 1, 'write', 1, {}), ...did(3, 1, 'read', undefined, { value: null })],
     sequential: 'no',
-    text: 'The key is not even sequentially consistent: it breaks read your writes; it keeps monotonic reads, monotonic writes and writes follow reads.',
+    text: 'The key is not even sequentially consistent. It breaks read your writes. It keeps monotonic reads, monotonic writes and writes follow reads.',
   },
   'a client that does not see its write, as versions show, although the key was deleted later': {
     lines: [
@@ -163,7 +163,7 @@ const cases: Record<string, { lines: readonly Line[]; sequential: Answer; text: 
       ...did(5, 2, 'delete', undefined, { version: 2 }),
     ],
     sequential: 'no',
-    text: 'The key is not even sequentially consistent: it breaks read your writes; it keeps monotonic reads, monotonic writes and writes follow reads.',
+    text: 'The key is not even sequentially consistent. It breaks read your writes. It keeps monotonic reads, monotonic writes and writes follow reads.',
   },
   'the same without versions, where the client may have seen the delete': {
     lines: [
@@ -172,7 +172,7 @@ const cases: Record<string, { lines: readonly Line[]; sequential: Answer; text: 
       ...did(5, 2, 'delete', undefined, {}),
     ],
     sequential: 'yes',
-    text: 'The key is still sequentially consistent: one order fits all answers and keeps the order of each client, so no client alone can notice the error.',
+    text: 'The key is still sequentially consistent, so no single client can notice the anomaly.',
   },
   'a client that goes back in time': {
     lines: [
@@ -182,7 +182,7 @@ const cases: Record<string, { lines: readonly Line[]; sequential: Answer; text: 
       ...did(7, 2, 'read', undefined, { value: null }),
     ],
     sequential: 'no',
-    text: 'The key is not even sequentially consistent: it breaks monotonic reads; it keeps read your writes, monotonic writes and writes follow reads.',
+    text: 'The key is not even sequentially consistent. It breaks monotonic reads. It keeps read your writes, monotonic writes and writes follow reads.',
   },
   'two clients that see two changes in different orders': {
     lines: [
@@ -194,7 +194,7 @@ const cases: Record<string, { lines: readonly Line[]; sequential: Answer; text: 
       ...did(11, 4, 'read', undefined, { value: 1 }),
     ],
     sequential: 'no',
-    text: 'The key is not even sequentially consistent: it breaks monotonic reads; it keeps read your writes, monotonic writes and writes follow reads.',
+    text: 'The key is not even sequentially consistent. It breaks monotonic reads. It keeps read your writes, monotonic writes and writes follow reads.',
   },
   'two compare-and-sets of one value': {
     lines: [
@@ -203,7 +203,7 @@ const cases: Record<string, { lines: readonly Line[]; sequential: Answer; text: 
       ...did(5, 3, 'cas', [1, 3], { swapped: true }),
     ],
     sequential: 'no',
-    text: 'The key is not even sequentially consistent, but it keeps each of these guarantees alone: read your writes, monotonic reads, monotonic writes and writes follow reads.',
+    text: 'The key is not even sequentially consistent. It keeps read your writes, monotonic reads, monotonic writes and writes follow reads.',
   },
 }
 
@@ -224,7 +224,7 @@ test('without enough budget the answer is unknown', () => {
   ]
   const { sequential, text } = weakerConsistency(casRegister, pairs(script(lines)).operations, { maxConfigurations: 1 })
   expect(sequential).toBe('unknown')
-  expect(text).toMatch(/^It is unknown whether the key is still sequentially consistent/)
+  expect(text).toMatch(/^The key keeps read your writes, /)
 })
 
 test('a value that was never written fits into no order, and the guarantees are unknown', () => {

@@ -85,21 +85,18 @@ const names: Record<keyof Guarantees, string> = {
   writesFollowReads: 'writes follow reads',
 }
 
+/** Empty if nothing is known. */
 function sentence(sequential: Answer, guarantees: Guarantees): string {
-  if (sequential === 'yes') {
-    return 'The key is still sequentially consistent: one order fits all answers and keeps the order of each client, so no client alone can notice the error.'
-  }
+  if (sequential === 'yes')
+    return 'The key is still sequentially consistent, so no single client can notice the anomaly.'
   const broken = namesOf(guarantees, 'no')
   const held = namesOf(guarantees, 'yes')
-  if (broken.length > 0) {
-    const keeps = held.length === 0 ? '' : `; it keeps ${list(held)}`
-    return `The key is not even sequentially consistent: it breaks ${list(broken)}${keeps}.`
-  }
-  const start =
-    sequential === 'no'
-      ? 'The key is not even sequentially consistent'
-      : 'It is unknown whether the key is still sequentially consistent'
-  return held.length === 0 ? `${start}.` : `${start}, but it keeps each of these guarantees alone: ${list(held)}.`
+  const isBroken = sequential === 'no' || broken.length > 0
+  return [
+    ...(isBroken ? ['The key is not even sequentially consistent.'] : []),
+    ...(broken.length === 0 ? [] : [`It breaks ${list(broken)}.`]),
+    ...(held.length === 0 ? [] : [`${isBroken ? 'It' : 'The key'} keeps ${list(held)}.`]),
+  ].join(' ')
 }
 
 function namesOf(guarantees: Guarantees, answer: Answer): readonly string[] {

@@ -23,7 +23,7 @@ export type AnomalyKind =
 
 export interface Explanation {
   readonly kind: AnomalyKind
-  /** The sentence for users. Times are in seconds since the run began. */
+  /** The sentences for users. `explain` puts the kind before them. Times are in seconds since the run began. */
   readonly text: string
   /** The operations that the sentence mentions. */
   readonly operations: readonly RecordedOperation[]
@@ -45,7 +45,7 @@ export interface Evidence {
   readonly isInitialAssumed: boolean
   /** Formats a time as `at 12.481 s`; see `timeFormatOf`. */
   readonly at: (timeUs: number) => string
-  /** What an operation did: `c3 read k7=2 as version 4 at 12.481 s`. */
+  /** What an operation did: `c3 read k7=2 as version 4 on n1 at 12.481 s`. */
   readonly did: (operation: RecordedOperation) => string
   /** Like `did`, but without the version. */
   readonly didPlainly: (operation: RecordedOperation) => string
@@ -72,6 +72,20 @@ export function writersOf(value: KvValue, operations: readonly RecordedOperation
 
 export function nameOf({ client, process }: RecordedOperation): string {
   return `c${client ?? process}`
+}
+
+/** ` on n1`, if the history names the node of an operation. */
+export function onNode({ node }: RecordedOperation): string {
+  return node === undefined ? '' : ` on ${node}`
+}
+
+/** The start of a sentence: `n1 acknowledged a write of 2 to k7 at 12.481 s`. */
+export function acknowledged({ at }: Evidence, change: RecordedOperation, what: string): string {
+  const start =
+    change.node === undefined
+      ? `${nameOf(change)} got the acknowledgement of ${what}`
+      : `${change.node} acknowledged ${what}`
+  return `${start} ${at(change.return)}`
 }
 
 /**
@@ -128,7 +142,7 @@ export function actionWithoutVersion(operation: RecordedOperation, key: string):
 }
 
 export function sawAt({ at }: Evidence, reader: RecordedOperation, what: string): string {
-  return `${nameOf(reader)} ${reader.input.f === 'read' ? 'read' : 'met'} ${what} ${at(reader.return)}`
+  return `${nameOf(reader)} ${reader.input.f === 'read' ? 'read' : 'found'} ${what}${onNode(reader)} ${at(reader.return)}`
 }
 
 export function readOfFailed(
@@ -142,9 +156,9 @@ export function readOfFailed(
   const advice = isTimeout
     ? ' A write that timed out may have taken effect, so its client should record it as :info, not as :fail.'
     : ''
-  const what = `${nameOf(failure)}'s ${failure.input.f} ${how} ${at(failure.return)}, so it must not take effect`
+  const what = `${nameOf(failure)}'s ${failure.input.f} ${how} ${at(failure.return)}, so it must not have taken effect`
   const kind: AnomalyKind = 'value of a failed write'
-  return { kind, text: `${saw}, but ${what}: the value of a failed write.${advice}`, operations: [failure, reader] }
+  return { kind, text: `${saw}. But ${what}.${advice}`, operations: [failure, reader] }
 }
 
 export function readsIn(operations: readonly RecordedOperation[]): readonly RecordedOperation[] {

@@ -25,80 +25,77 @@ function explained(model: KvModel, events: readonly HistoryEvent[]) {
 const sentences: Record<string, [kind: string, text: string]> = {
   'illegal-back-in-time': [
     'non-monotonic read',
-    'c3 read k7=1 at 0.007 s, but c2 read k7=2 at 0.005 s, before that read began, and nothing wrote 1 again: a non-monotonic read.',
+    'non-monotonic read: c2 read k7=2 at 0.005 s. Afterwards c3 read k7=1 at 0.007 s. Nothing wrote 1 again.',
   ],
   'illegal-counted-twice': [
     'double apply',
-    'c2 read k7=1 as version 2 at 0.004 s, but by then clients had requested only one change of k7: a double apply.',
+    'double apply: c2 read k7=1 as version 2 at 0.004 s. By then, clients had requested only one change of k7.',
   ],
   'illegal-double-apply': [
     'double apply',
-    'c1 read k7 with "a;" in it 2 times at 0.006 s, but c1 requested that append only once, at 0.001 s: a double apply.',
+    'double apply: c1 read k7 at 0.006 s, with "a;" in it 2 times. c1 requested that append only once, at 0.001 s.',
   ],
   'illegal-append-lost-after-a-read': [
     'lost acknowledged write',
-    'c2 found k7 absent at 0.006 s, without "a;", whose append was acknowledged to c1 at 0.002 s, before that read began: a lost acknowledged write.',
+    'lost acknowledged write: c1 got the acknowledgement of an append of "a;" to k7 at 0.002 s. Afterwards c2 found k7 absent at 0.006 s, without that append. No later read contains it.',
   ],
   'illegal-lost-append': [
     'lost acknowledged write',
-    'c1 read k7="b;" at 0.007 s, without "a;", whose append was acknowledged to c1 at 0.003 s, before that read began: a lost acknowledged write.',
+    'lost acknowledged write: c1 got the acknowledgement of an append of "a;" to k7 at 0.003 s. No later read contains it.',
   ],
   'illegal-lost-update': [
     'lost update',
-    'c2 changed k7 from 1 to 3 at 0.006 s, but k7=2 was acknowledged to c1 at 0.004 s, before that operation began, and nothing wrote 1 again: a lost update.',
+    'lost update: c1 got the acknowledgement of a write of 2 to k7 at 0.004 s. Afterwards c2 changed k7 from 1 to 3 at 0.006 s. Nothing wrote 1 again.',
   ],
   'illegal-lost-write': [
     'lost acknowledged write',
-    'c2 found k7 absent at 0.004 s, but k7=1 was acknowledged to c1 at 0.002 s, before that read began, and nothing deleted it: a lost acknowledged write.',
+    'lost acknowledged write: c1 got the acknowledgement of a write of 1 to k7 at 0.002 s. Afterwards c2 found k7 absent at 0.004 s. Nothing deleted it.',
   ],
   'illegal-pending-write-seen-twice': [
     'stale read',
-    "c2 read k7=1 at 0.008 s, but k7=2 was acknowledged to c2 at 0.006 s, before that read began, and nothing can have written 1 again: the effect of c1's unanswered write had already been seen at 0.004 s: a stale read.",
+    "stale read: c2 got the acknowledgement of a write of 2 to k7 at 0.006 s. Afterwards c2 read k7=1 at 0.008 s. Nothing can have written 1 again, because the effect of c1's indeterminate write had already been seen at 0.004 s.",
   ],
-  'illegal-phantom-read': [
-    'phantom',
-    'c2 read k7=9 at 0.004 s, but no operation ever wrote that value: a phantom read.',
-  ],
+  'illegal-phantom-read': ['phantom', 'phantom: c2 read k7=9 at 0.004 s. No operation ever wrote that value.'],
   'illegal-read-from-the-future': [
     'read from the future',
-    'c1 saw k7=5 at 0.002 s, before c2 began to write it at 0.003 s: a read from the future.',
+    'read from the future: c1 saw k7=5 at 0.002 s. c2 began to write it only at 0.003 s.',
   ],
   'illegal-read-of-failed-write': [
     'value of a failed write',
-    "c2 read k7=1 at 0.004 s, but c1's write failed (not the leader) at 0.002 s, so it must not take effect: the value of a failed write.",
+    "value of a failed write: c2 read k7=1 at 0.004 s. But c1's write failed (not the leader) at 0.002 s, so it must not have taken effect.",
   ],
   'illegal-refused-cas': [
     'stale read',
-    'c2 tried to change k7 from 1 to 3 and was refused at 0.004 s, but k7=1 was acknowledged to c1 at 0.002 s, before that operation began, and nothing changed it in between: a stale read.',
+    'stale read: c1 got the acknowledgement of a write of 1 to k7 at 0.002 s. Afterwards c2 tried to change k7 from 1 to 3 and was refused at 0.004 s. Nothing changed it in between.',
   ],
   // The later write may have replaced the value 1 before a read could see it, so it need not be lost.
   'illegal-stale-reads-before-a-write': [
     'stale read',
-    'c2 found k7 absent at 0.004 s, but k7=1 was acknowledged to c1 at 0.002 s, before that read began, and nothing deleted it: a stale read.',
+    'stale read: c1 got the acknowledgement of a write of 1 to k7 at 0.002 s. Afterwards c2 found k7 absent at 0.004 s. Nothing deleted it.',
   ],
   'illegal-split-brain-cas': [
     'split-brain CAS',
-    'c2 changed k7 from 1 to 2 at 0.005 s, and c3 changed k7 from 1 to 3 at 0.006 s, but k7 had that value only once: a split-brain CAS.',
+    'split-brain CAS: c2 changed k7 from 1 to 2 at 0.005 s. c3 changed k7 from 1 to 3 at 0.006 s. But k7 had that value only once.',
   ],
   'illegal-split-brain': [
     'split brain',
-    'Version 2 of k7 was acknowledged twice, at 0.005 s to c2, who wrote k7=2, and at 0.006 s to c3, who wrote k7=3: a split brain.',
+    'split brain: c2 wrote k7=2 at 0.005 s. c3 wrote k7=3 at 0.006 s. Both were acknowledged as version 2 of k7.',
   ],
   'illegal-stale-append': [
     'stale read',
-    'c2 read k7="a;" at 0.009 s, without "b;", whose append was acknowledged to c2 at 0.005 s, before that read began: a stale read.',
+    'stale read: c2 got the acknowledgement of an append of "b;" to k7 at 0.005 s. Afterwards c2 read k7="a;" at 0.009 s, without that append.',
   ],
   'illegal-stale-read-of-absence': [
     'stale read',
-    'c2 found k7 absent at 0.004 s, but k7=1 was acknowledged to c1 at 0.002 s, before that read began, and nothing deleted it: a stale read.',
+    'stale read: c1 got the acknowledgement of a write of 1 to k7 at 0.002 s. Afterwards c2 found k7 absent at 0.004 s. Nothing deleted it.',
   ],
   'illegal-stale-read-with-versions': [
     'stale read',
-    'c3 read k7=2 at 0.008 s, but k7=3 was acknowledged to c1 at 0.005 s, before that read began, and nothing wrote 2 again: a stale read.',
+    'stale read: c1 got the acknowledgement of a write of 3 to k7 at 0.005 s. Afterwards c3 read k7=2 at 0.008 s. Nothing wrote 2 again.',
   ],
   'illegal-stale-read': [
     'stale read',
-    'c3 read k7=2 at 0.008 s, but k7=3 was acknowledged to c1 at 0.005 s, before that read began, and nothing wrote 2 again: a stale read.',
+    'stale read: c1 got the acknowledgement of a write of 3 to k7 at 0.005 s. Afterwards c3 read k7=2 at 0.008 s. Nothing wrote 2 again.',
   ],
 }
 
@@ -124,7 +121,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(10, 3, 'ok', 'cas', { swapped: true }),
     ],
     kind: 'split-brain CAS',
-    text: 'c2 changed k7 from null to 2 at 0.009 s, and c3 changed k7 from null to 3 at 0.010 s, but k7 was absent only once in that time: a split-brain CAS.',
+    text: 'split-brain CAS: c2 changed k7 from null to 2 at 0.009 s. c3 changed k7 from null to 3 at 0.010 s. But k7 was absent only once in that time.',
   },
   'a compare-and-set that replaces a newer value than it expected': {
     model: casRegister,
@@ -143,7 +140,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(12, 2, 'ok', 'write', {}),
     ],
     kind: 'lost update',
-    text: 'c1 changed k7 from 1 to 2 at 0.006 s, although k7=3, acknowledged to c2 at 0.005 s, had replaced 1: a lost update.',
+    text: 'lost update: c2 got the acknowledgement of a write of 3 to k7 at 0.005 s, which replaced 1. Yet c1 changed k7 from 1 to 2 at 0.006 s, and later reads returned that value.',
   },
   'a write that reads saw at first and then never again': {
     model: casRegister,
@@ -158,7 +155,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(8, 2, 'ok', 'read', { value: null }),
     ],
     kind: 'lost acknowledged write',
-    text: 'c3 found k7 absent at 0.006 s, but k7=1 was acknowledged to c1 at 0.002 s, before that read began, and nothing deleted it: a lost acknowledged write.',
+    text: 'lost acknowledged write: c1 got the acknowledgement of a write of 1 to k7 at 0.002 s. Afterwards c3 found k7 absent at 0.006 s. Nothing deleted it.',
   },
   'a write that a later read sees again': {
     model: casRegister,
@@ -177,7 +174,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(12, 3, 'ok', 'read', { value: null }),
     ],
     kind: 'stale read',
-    text: 'c3 found k7 absent at 0.006 s, but k7=1 was acknowledged to c1 at 0.002 s, before that read began, and nothing deleted it: a stale read.',
+    text: 'stale read: c1 got the acknowledgement of a write of 1 to k7 at 0.002 s. Afterwards c3 found k7 absent at 0.006 s. Nothing deleted it.',
   },
   'a write that two nodes had shown before two reads miss it': {
     model: casRegister,
@@ -194,7 +191,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(10, 2, 'ok', 'read', { value: null }),
     ],
     kind: 'stale read',
-    text: 'c2 found k7 absent at 0.008 s, but k7=1 was acknowledged to c1 at 0.002 s, before that read began, and nothing deleted it: a stale read.',
+    text: 'stale read: c1 got the acknowledgement of a write of 1 to k7 at 0.002 s. Afterwards c2 found k7 absent on n3 at 0.008 s. Nothing deleted it.',
   },
   'a write that only the last read misses': {
     model: casRegister,
@@ -207,7 +204,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(6, 3, 'ok', 'read', { value: null }),
     ],
     kind: 'stale read',
-    text: 'c3 found k7 absent at 0.006 s, but k7=1 was acknowledged to c1 at 0.002 s, before that read began, and nothing deleted it: a stale read.',
+    text: 'stale read: c1 got the acknowledgement of a write of 1 to k7 at 0.002 s. Afterwards c3 found k7 absent at 0.006 s. Nothing deleted it.',
   },
   'a read of an append that failed': {
     model: appendKv,
@@ -218,7 +215,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(4, 2, 'ok', 'read', { value: 'a;' }),
     ],
     kind: 'value of a failed write',
-    text: `c2 read k7="a;" at 0.004 s, but c1's append failed (refused) at 0.002 s, so it must not take effect: the value of a failed write.`,
+    text: `value of a failed write: c2 read k7="a;" at 0.004 s. But c1's append failed (refused) at 0.002 s, so it must not have taken effect.`,
   },
   'two overlapping reads that disagree after the writes of their values': {
     model: casRegister,
@@ -234,7 +231,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(8, 2, 'ok', 'read', { value: 6 }),
     ],
     kind: 'diverging reads',
-    text: 'c1 read k7=5 at 0.007 s, and c2 read k7=6 at 0.008 s, although nothing wrote either value between them: diverging reads.',
+    text: 'diverging reads: c1 read k7=5 at 0.007 s. c2 read k7=6 at 0.008 s. Nothing wrote either value between them.',
   },
   'a version that counts fewer changes than were acknowledged': {
     model: casRegister,
@@ -247,7 +244,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(6, 2, 'ok', 'read', { value: 6, version: 1 }),
     ],
     kind: 'lost acknowledged write',
-    text: 'c2 read k7=6 at 0.006 s, as version 1, but 2 changes of k7 had been acknowledged before that operation began: a lost acknowledged write.',
+    text: 'lost acknowledged write: c2 read k7=6 at 0.006 s, as version 1. But 2 changes of k7 had been acknowledged before that operation began.',
   },
   'a value with a higher version than its write got, although another change failed': {
     model: casRegister,
@@ -260,7 +257,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(6, 2, 'ok', 'read', { value: 5, version: 2 }),
     ],
     kind: 'double apply',
-    text: 'c2 read k7=5 at 0.006 s, as version 2, but c1 wrote k7=5 as version 1 at 0.002 s, and nothing wrote 5 again: a double apply.',
+    text: 'double apply: c1 wrote k7=5 as version 1 at 0.002 s. c2 read k7=5 at 0.006 s, as version 2. Nothing wrote 5 again.',
   },
   'a version that only a failed change can explain': {
     model: casRegister,
@@ -271,7 +268,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(4, 1, 'ok', 'write', { version: 2 }),
     ],
     kind: 'double apply',
-    text: 'c1 wrote k7=6 as version 2 at 0.004 s, but by then clients had requested only one change of k7: a double apply. (Changes that failed are not counted.)',
+    text: 'double apply: c1 wrote k7=6 as version 2 at 0.004 s. By then, clients had requested only one change of k7. (Changes that failed are not counted.)',
   },
   'a read of another value than was written with that version': {
     model: casRegister,
@@ -283,7 +280,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(5, 3, 'ok', 'read', { value: 6, version: 2 }),
     ],
     kind: 'split brain',
-    text: 'c1 wrote k7=5 at 0.003 s and c3 read k7=6 at 0.005 s, both as version 2: a split brain.',
+    text: 'split brain: c1 wrote k7=5 at 0.003 s. c3 read k7=6 at 0.005 s. Both responses have version 2.',
   },
   'a version that goes back between reads of a value that was written twice': {
     model: casRegister,
@@ -296,7 +293,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(6, 3, 'ok', 'read', { value: 1, version: 1 }),
     ],
     kind: 'non-monotonic read',
-    text: 'c3 read k7=1 as version 1 at 0.006 s, but version 2 had been shown to c3 at 0.004 s, before that operation began: a non-monotonic read.',
+    text: 'non-monotonic read: c3 read k7=1 as version 2 at 0.004 s. Afterwards c3 read k7=1 as version 1 at 0.006 s.',
   },
   'an absent key, although it had a version, and a delete that was never answered': {
     model: casRegister,
@@ -308,7 +305,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(5, 3, 'ok', 'read', { value: null, version: 0 }),
     ],
     kind: 'stale read',
-    text: 'c3 found k7 absent at 0.005 s, but version 1 had been acknowledged to c1 at 0.003 s, before that operation began: a stale read.',
+    text: 'stale read: c1 wrote k7=1 as version 1 at 0.003 s. Afterwards c3 found k7 absent at 0.005 s.',
   },
   'an absent key after a delete, but with the version before it': {
     model: casRegister,
@@ -319,7 +316,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(4, 3, 'ok', 'read', { value: null, version: 0 }),
     ],
     kind: 'stale read',
-    text: 'c3 found k7 absent at 0.004 s, as version 0, but version 1, a delete, had been acknowledged to c1 at 0.002 s, before that operation began: a stale read.',
+    text: 'stale read: c1 deleted k7 as version 1 at 0.002 s. Afterwards c3 found k7 absent at 0.004 s, as version 0.',
   },
   'an acknowledgement with an old version': {
     model: casRegister,
@@ -332,7 +329,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(6, 2, 'ok', 'delete', { version: 2 }),
     ],
     kind: 'split brain',
-    text: 'Version 2 of k7 was acknowledged twice, at 0.004 s to c1, who wrote k7=2, and at 0.006 s to c2, who deleted k7: a split brain.',
+    text: 'split brain: c1 wrote k7=2 at 0.004 s. c2 deleted k7 at 0.006 s. Both were acknowledged as version 2 of k7.',
   },
   'two values of one version': {
     model: casRegister,
@@ -345,7 +342,7 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
       anEvent(6, 4, 'ok', 'read', { value: 2, version: 1 }),
     ],
     kind: 'split brain',
-    text: 'c3 read k7=1 at 0.005 s and c4 read k7=2 at 0.006 s, both as version 1: a split brain.',
+    text: 'split brain: c3 read k7=1 at 0.005 s. c4 read k7=2 at 0.006 s. Both responses have version 1.',
   },
 }
 
@@ -430,7 +427,7 @@ test('the explanation of a history without times refers to its events', () => {
     { index: 3, timeUs: 3, process: 2, type: 'ok', f: 'read', output: { value: null } },
   ])
   expect(explain(operations).text).toBe(
-    'c2 found the register absent at event 3, but the register=1 was acknowledged to c1 at event 1, before that read began, and nothing deleted it: a stale read.',
+    'stale read: c1 got the acknowledgement of a write of 1 to the register at event 1. Afterwards c2 found the register absent at event 3. Nothing deleted it.',
   )
 })
 
@@ -454,11 +451,11 @@ test('the explanation of an anomaly without a name lists the operations', () => 
   expect(check(casRegister, operations).verdict).toBe('illegal')
   expect(explain(operations)).toMatchObject({
     kind: 'no order',
-    text: 'These 6 operations cannot be put in any order that fits their times and answers: c1 wrote the register=1 (0.001 s to 0.011 s); c2 wrote the register=2 (0.002 s to 0.012 s); c3 read the register=1 (0.003 s to 0.005 s); c4 read the register=2 (0.004 s to 0.006 s); c3 read the register=2 (0.007 s to 0.009 s); c4 read the register=1 (0.008 s to 0.010 s).',
+    text: 'These 6 operations cannot be put in any order that fits their times and responses: c1 wrote the register=1 (0.001 s to 0.011 s); c2 wrote the register=2 (0.002 s to 0.012 s); c3 read the register=1 (0.003 s to 0.005 s); c4 read the register=2 (0.004 s to 0.006 s); c3 read the register=2 (0.007 s to 0.009 s); c4 read the register=1 (0.008 s to 0.010 s).',
   })
   // A single operation is described too.
   expect(explain(operations.slice(0, 1)).text).toBe(
-    'This operation cannot be put in any order that fits its time and answer: c1 wrote the register=1 (0.001 s to 0.011 s).',
+    'This operation cannot be put in any order that fits its time and response: c1 wrote the register=1 (0.001 s to 0.011 s).',
   )
 })
 
@@ -470,7 +467,7 @@ test('clients are named by their client number, which does not change with their
     anEvent(4, 12, 'ok', 'read', { value: 7 }),
   ]
   expect(explained(casRegister, script(lines)).text).toBe(
-    'c2 read the register=7 at 0.004 s, but no operation ever wrote that value: a phantom read.',
+    'phantom: c2 read the register=7 at 0.004 s. No operation ever wrote that value.',
   )
 })
 

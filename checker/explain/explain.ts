@@ -1,5 +1,5 @@
 /**
- * Explains an illegal history of one key: names the anomaly and describes it in one sentence.
+ * Explains an illegal history of one key: names the anomaly, and then describes it in short sentences.
  *
  * These are the anomalies with a name, worst first. A history is explained by the first of them that it certainly shows.
  * An operation begins at its call.
@@ -60,6 +60,7 @@ import {
   type Explanation,
   firstOf,
   nameOf,
+  onNode,
   timeFormatOf,
 } from './evidence.ts'
 
@@ -125,15 +126,14 @@ export function explain(minimizedCore: readonly RecordedOperation[], context: Ex
     initial: context.initial ?? null,
     isInitialAssumed: context.isInitialAssumed ?? false,
     at,
-    did: (each) => `${nameOf(each)} ${actionOf(each, name)} ${at(each.return)}`,
-    didPlainly: (each) => `${nameOf(each)} ${actionWithoutVersion(each, name)} ${at(each.return)}`,
+    did: (each) => `${nameOf(each)} ${actionOf(each, name)}${onNode(each)} ${at(each.return)}`,
+    didPlainly: (each) => `${nameOf(each)} ${actionWithoutVersion(each, name)}${onNode(each)} ${at(each.return)}`,
   }
   const whole = history.length > maxHistory ? evidence : { ...evidence, core: history }
-  return (
+  const found =
     firstOf(anomalies, (anomaly) => anomaly(evidence)) ??
-    firstOf([...anomalies, ...miscounts], (anomaly) => anomaly(whole)) ??
-    noOrder(evidence, timeText)
-  )
+    firstOf([...anomalies, ...miscounts], (anomaly) => anomaly(whole))
+  return found === undefined ? noOrder(evidence, timeText) : { ...found, text: `${found.kind}: ${found.text}` }
 }
 
 function noOrder({ core, key }: Evidence, timeText: (time: number) => string): Explanation {
@@ -142,7 +142,7 @@ function noOrder({ core, key }: Evidence, timeText: (time: number) => string): E
   const listed = core.slice(0, maxListed).map((each) => `${nameOf(each)} ${actionOf(each, key)} (${whenOf(each)})`)
   const more = core.length > maxListed ? `, and ${core.length - maxListed} more` : ''
   const they = core.length === 1 ? 'This operation' : `These ${core.length} operations`
-  const theirs = core.length === 1 ? 'its time and answer' : 'their times and answers'
+  const theirs = core.length === 1 ? 'its time and response' : 'their times and responses'
   const text = `${they} cannot be put in any order that fits ${theirs}: ${listed.join('; ')}${more}.`
   return { kind: 'no order', text, operations: core }
 }

@@ -33,7 +33,7 @@ test('the advice says how far the search came, why it is hard, and what to chang
     (operations) => ({ stuck: operations.at(-1), blocked: operations.slice(1, 3), reason: 'the budget ran out' }),
   )
   expect(advice.text).toBe(
-    'Undecided on key k7: the first 2 of 3 completed operations (66 %) fit into an order (the budget ran out). 2 writes without an answer make the search hard: each may have taken effect at any later time, or never. To get a verdict: write each value only once per key (5 was written 2 times); wait longer for answers, or spread the load over more keys (2 of 5 operations got no answer); check it with a larger budget (--budget).',
+    'Undecided on key k7: the first 2 of 3 completed operations (66 %) fit into an order (the budget ran out). 2 writes without a response make the search hard. Each may have taken effect at any later time, or never. To get a verdict: write each value only once per key (5 was written 2 times); use a longer timeout, or spread the load over more keys (2 of 5 operations timed out); check it with a larger budget (--budget).',
   )
   expect(advice.open).toEqual([{ f: 'write', count: 2 }])
 })

@@ -55,7 +55,7 @@ export function adviseUnknown(partition: PartitionResult<AnyOperation>): Unknown
     ...(pending.length === 0
       ? []
       : [
-          `${listOf(open)} without an answer ${pending.length === 1 ? 'makes' : 'make'} the search hard: each may have taken effect at any later time, or never.`,
+          `${listOf(open)} without a response ${pending.length === 1 ? 'makes' : 'make'} the search hard. Each may have taken effect at any later time, or never.`,
         ]),
     `To get a verdict: ${changes.join('; ')}.`,
   ]
@@ -149,5 +149,5 @@ function maxAtOnce(operations: readonly AnyOperation[]): number {
 function unanswered(operations: readonly AnyOperation[]): string | undefined {
   const open = operations.filter((each) => isPending(each)).length
   if (open <= operations.length * maxPendingShare) return undefined
-  return `wait longer for answers, or spread the load over more keys (${open} of ${operations.length} operations got no answer)`
+  return `use a longer timeout, or spread the load over more keys (${open} of ${operations.length} operations timed out)`
 }

@@ -86,11 +86,11 @@ describe('the meaning of ops', () => {
   })
 
   test.each([
-    ['[0 :invoke :drain nil] [0 :info :drain nil]', 'a drain without an answer may have removed any items'],
-    ['[0 :invoke :drain nil] [0 :fail :drain [1]]', 'a drain without an answer may have removed any items'],
+    ['[0 :invoke :drain nil] [0 :info :drain nil]', 'a drain without a response may have removed any items'],
+    ['[0 :invoke :drain nil] [0 :fail :drain [1]]', 'a drain without a response may have removed any items'],
     [
       '[1 :invoke :dequeue nil] [0 :invoke :drain nil] [0 :ok :drain []]',
-      'a dequeue without an answer may have taken it',
+      'a dequeue without a response may have taken it',
     ],
   ])('after an enqueue, %s cannot be judged', (text, message) => {
     expect(() => verdictOf(`[0 :invoke :enqueue 1] [0 :ok :enqueue 1] ${text}`)).toThrow(message)

@@ -36,9 +36,11 @@ function logWith(rules: LogRules): ObjectModel<null, LogInput, LogOutput> {
     explain(_core, at, { operations }) {
       const result = checked(operations)
       const [first, ...others] = result.anomalies.map(({ kind, key, example }) => {
-        return { kind, key, text: sentenceOf(example, key, at), operations: proofOf(example) }
+        return { kind, key, text: `${kind}: ${sentenceOf(example, key, at)}`, operations: proofOf(example) }
       })
-      return first === undefined ? summaryOf(result) : { ...first, text: `${first.text} ${damageOf(result)}`, others }
+      if (first === undefined) return summaryOf(result)
+      const extent = { count: result.anomalies[0]?.count ?? 0, of: result.entries }
+      return { ...first, text: `${first.text} ${damageOf(result)}`, extent, others }
     },
   }
 }

@@ -31,9 +31,9 @@ export function sentenceOf(violation: Violation, key: string, at: At): string {
   if ('pair' in violation) {
     const { kind, read, pair, previous } = violation
     const start = `${readText(read, ofKey)} returned position ${pair[0]}`
-    if (kind === 'duplicate entry') return `${start} twice ${at(read.poll.return)}: a duplicate entry.`
+    if (kind === 'duplicate entry') return `${start} twice ${at(read.poll.return)}.`
     const fault = previous === undefined ? ', which lies before its start,' : ` after position ${previous[0]}`
-    return `${start}${fault} ${at(read.poll.return)}: reordered entries.`
+    return `${start}${fault} ${at(read.poll.return)}.`
   }
   const { entry } = violation
   switch (violation.kind) {
@@ -42,34 +42,33 @@ export function sentenceOf(violation: Violation, key: string, at: At): string {
       const never =
         entry.value === null ? 'no delete that had begun can have made it' : 'no client wrote that value there'
       const why = write === undefined ? never : `c${write.process} began that ${write.input.f} only ${at(write.call)}`
-      return `${shown(entry, entry.poll)}, but ${why}: a phantom entry.`
+      return `${shown(entry, entry.poll)}. But ${why}.`
     }
     case 'aborted read': {
       const { input, process, return: end } = violation.write
-      return `${shown(entry)}, but the ${input.f} by c${process} failed ${at(end)}: an aborted read.`
+      return `${shown(entry)}. But the ${input.f} by c${process} failed ${at(end)}.`
     }
     case 'lost write':
     case 'skipped entry': {
       const { kind, read } = violation
-      const end = kind === 'lost write' ? ', and no final read returned it: a lost write' : ': a skipped entry'
-      return `${shown(entry)}, but ${readText(read, '')} ${insteadOf(entry, read)} ${at(read.poll.return)}${end}.`
+      const end = kind === 'lost write' ? ' No final read returned it.' : ''
+      return `${shown(entry)}. ${readText(read, '')} ${insteadOf(entry, read)} ${at(read.poll.return)}.${end}`
     }
     case 'divergence':
     case 'duplicate entry': {
       const [first, second] = [entry, violation.other].sort((a, b) => sourceOf(a).return - sourceOf(b).return)
-      const both = `${shown(first ?? entry)}, ${violation.kind === 'divergence' ? 'but' : 'and'} ${shown(second ?? entry)}`
-      return `${both}: ${violation.kind === 'divergence' ? 'divergence' : 'a duplicate entry'}.`
+      return `${shown(first ?? entry)}. ${shown(second ?? entry)}.`
     }
     case 'order against real time': {
       const { input, process, call } = sourceOf(entry)
       const later = `the ${input.f} that c${process} began ${at(call)}`
-      return `${shown(violation.other)}, but ${later} got the lower position ${entry.position}: an order against real time.`
+      return `${shown(violation.other)}. But ${later} got the lower position ${entry.position}.`
     }
     case 'unseen tail': {
       const { read, since } = violation
       const waited = `The final reads had waited for it since the one that began ${at(since.poll.call)}`
       const still = `${readText(read, '')} still returned nothing ${at(read.poll.return)}`
-      return `${shown(entry)}, but ${still}: an unseen tail. ${waited}, so it is lost or very late.`
+      return `${shown(entry)}. ${still}. ${waited}, so it is lost or very late.`
     }
   }
 }

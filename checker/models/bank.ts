@@ -44,7 +44,7 @@ const codec: Codec<BankInput, BankOutput> = {
       return balancesIn(output) ?? throwUnexpected('a whole number for each account', 'read', output)
     const { from, to, amount } = output === null || output === true ? input : (transferIn(output) ?? {})
     const isRepeated = from === input.from && to === input.to && amount === input.amount
-    return isRepeated ? null : throwUnexpected('an answer that repeats it', input.f, output)
+    return isRepeated ? null : throwUnexpected('a response that repeats it', input.f, output)
   },
 }
 

@@ -15,7 +15,7 @@ export const codec: Codec<TxnInput, TxnOutput> = {
     const responses = inRequestOrder(parts, listOf(output))
     if (responses === undefined) {
       const asked = parts.map(({ f, key }) => `${f} ${key}`).join(', ')
-      return throwUnexpected(`one answer for each of its parts (${asked}), in their order on each key`, 'txn', output)
+      return throwUnexpected(`one result for each of its parts (${asked}), in their order on each key`, 'txn', output)
     }
     return parts.map((part, place) => {
       const { value } = responses[place] ?? {}
@@ -23,7 +23,7 @@ export const codec: Codec<TxnInput, TxnOutput> = {
       if (part.f === 'r') return isTxnValue(value) ? value : throwUnexpected(reads, 'txn', output)
       // It would be unclear which of two different values was written.
       const isRepeated = value === undefined || value === null || String(value) === String(part.value)
-      const wanted = `an answer that repeats the value ${JSON.stringify(part.value)} for ${part.key}`
+      const wanted = `a response that repeats the value ${JSON.stringify(part.value)} for ${part.key}`
       return isRepeated ? undefined : throwUnexpected(wanted, 'txn', output)
     })
   },

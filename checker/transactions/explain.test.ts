@@ -48,9 +48,9 @@ function explained(history: TxnHistory, promised: IsolationLevel = 'strict-seria
   const found = explainIsolation(transactions, { initial, promised, failed: failed() })
   if (found?.broken === undefined) return found
   const { kind = '', broken, operations, arrows = [] } = found
-  const [text = '', other] = found.text.split(/ Another anomaly breaks [^.]*\. /)
-  if (other !== undefined) checkSentences(history, other, /: ([^:]*)\.$/.exec(other)?.[1] ?? '')
-  checkSentences(history, text.slice(text.indexOf('. ') + 2), kind)
+  const [text = '', otherKind, other] = found.text.split(/ Another anomaly \(([^)]*)\) breaks [^.]*\. /)
+  if (other !== undefined) checkSentences(history, `${otherKind}: ${other}`, otherKind ?? '')
+  checkSentences(history, text.replace(/ (The strongest|This history|[^.]* was expected, but) [^.]*\.$/, ''), kind)
   expect(kind.includes(' by ') ? timed : levelsOf[kind], text).toContain(broken)
   for (const [name] of text.matchAll(/T\d+(?!\d|, which)/g))
     expect(operations.map(({ id }) => `T${id}`)).toContain(name)
@@ -81,7 +81,7 @@ test.each(Object.entries(shapes))('%s: each statement is true', { timeout: 3_600
     const named = verb === 'not even keep' ? [] : names.split(' and ').map((name) => name.replaceAll(' ', '-'))
     const implied = isolationLevels.filter((level) => named.some((each) => implies(each as IsolationLevel, level)))
     expect(implied, text).toEqual(kept)
-    expect(text.includes(' was expected; '), text).toBe(!kept.includes(promised))
+    expect(text.includes(' was expected, but '), text).toBe(!kept.includes(promised))
     if (broken === undefined) continue
     const weaker = isolationLevels.filter((level) => implies(broken, level) && !implies(level, broken))
     expect(kept, text).toEqual(expect.arrayContaining(weaker))
@@ -95,14 +95,14 @@ const longList = Array.from({ length: 12 }, (_, item) => item + 11)
 
 test.each([
   ['x:8', 'T0 read [8] in x, but no transaction wrote 8 to it (if the store was not empty at the start'],
-  ['x:7', 'T0 read [7] in x, but T9, which wrote 7, failed: aborted read.'],
-  ['x+1; x:1,1', 'T1 read [1,1] in x, with 1 more often than it was appended: duplicate item.'],
-  ['x+1 x+2; x:1', 'T1 read [1] in x, although T0 appended 1 and then 2: intermediate read.'],
-  ['x+1 x+2; x:2,1', 'T1 read [2,1] in x, although T0 appended 1 and then 2: reordered appends.'],
-  ['x+1 x+2; x:2', 'T1 read [2] in x, although T0 appended 1 and then 2: lost append.'],
-  ['x+1 x:', 'T0 read [] in x, which does not end with its own appends [1]: internal inconsistency.'],
-  ['x=1 x:2; x=2', 'T0 read 2 in x right after it had written 1: internal inconsistency.'],
-  ['x:1 x=1', 'T0 read 1 in x before it wrote 1 itself: internal inconsistency.'],
+  ['x:7', 'aborted read: T0 read [7] in x, but T9, which wrote 7, failed.'],
+  ['x+1; x:1,1', 'duplicate item: T1 read [1,1] in x, with 1 more often than it was appended.'],
+  ['x+1 x+2; x:1', 'intermediate read: T1 read [1] in x, although T0 appended 1 and then 2.'],
+  ['x+1 x+2; x:2,1', 'reordered appends: T1 read [2,1] in x, although T0 appended 1 and then 2.'],
+  ['x+1 x+2; x:2', 'lost append: T1 read [2] in x, although T0 appended 1 and then 2.'],
+  ['x+1 x:', 'internal inconsistency: T0 read [] in x, which does not end with its own appends [1].'],
+  ['x=1 x:2; x=2', 'internal inconsistency: T0 read 2 in x right after it had written 1.'],
+  ['x:1 x=1', 'internal inconsistency: T0 read 1 in x before it wrote 1 itself.'],
   ['x+1; x+2; x:1; x:2,1', 'T2 read [1] in x, and T3 read [2,1] in x, but neither list begins with the other one'],
   [
     `${longList.map((item) => `x+${item}`).join(' ')}; x:${longList.toSpliced(6, 0, 8)}`,
@@ -110,60 +110,58 @@ test.each([
   ],
   [
     'x+1 y+3; x+2 y+4; x:1,2 y:4,3',
-    'T2 read x with the append of 1 by T0 before the append of 2 by T1, and T2 read y with the append of 4 by T1 before the append of 3 by T0: write cycle.',
+    'write cycle: T2 read x with the append of 1 by T0 before the append of 2 by T1. T2 read y with the append of 4 by T1 before the append of 3 by T0.',
   ],
   [
     'x+1 y:2; y+2 x:1',
-    'T1 read x with the append of 1 by T0, and T0 read y with the append of 2 by T1: circular information flow.',
+    'circular information flow: T1 read x with the append of 1 by T0. T0 read y with the append of 2 by T1.',
   ],
-  [
-    'x: x+1; x: x+2',
-    'T0 read x without the append of 2 by T1, and T1 read x without the append of 1 by T0: lost update.',
-  ],
-  ['x=1; x:1 x=2; x:1 x=3', 'T1 read x with the write of 1 by T0, while T2 read the same and wrote 3, and T2 read x'],
-  ['x=1; x=2; x:1 x:2', 'T2 read 1 in x and then 2, without writing it in between: non-repeatable read.'],
-  ['x+1 y+2; x:1 y:', 'T1 read y without the append of 2 by T0, and T1 read x with the append of 1 by T0: read skew.'],
+  ['x: x+1; x: x+2', 'lost update: T0 read x without the append of 2 by T1. T1 read x without the append of 1 by T0.'],
+  ['x=1; x:1 x=2; x:1 x=3', 'T1 read x with the write of 1 by T0, while T2 read the same and wrote 3. T2 read x'],
+  ['x=1; x=2; x:1 x:2', 'non-repeatable read: T2 read 1 in x and then 2, without writing it in between.'],
+  ['x+1 y+2; x:1 y:', 'read skew: T1 read y without the append of 2 by T0. T1 read x with the append of 1 by T0.'],
   [
     'x=1 y=2; x=3 y=4; x:1 y:4',
     'T0 cannot have written x before T1, because T2 read x with the write of 1 by T0 but without the write of 3 by T1, and T2 read y with the write of 4 by T1. T1 cannot have written x before T0, because',
   ],
-  ['x=1; y=2; x:1 y:; x: y:2', ': long fork.'],
-  ['x: z+1; x+2 w+3; y: w+4; y+5 z+6; z:6,1 w:3,4', ': G-nonadjacent.'],
-  [
-    'x: y+2; y: x+1',
-    'T0 read x without the append of 1 by T1, and T1 read y without the append of 2 by T0: write skew.',
-  ],
-  ['x+1 | x:', 'T1 read x without the append of 1 by T0, although T0 had ended before T1 began: stale read.'],
-  ['@3 x+1 | @3 x:', 'although T0 had ended before T1 began in process 3: stale read.'],
+  ['x=1; y=2; x:1 y:; x: y:2', 'long fork: '],
+  ['x: z+1; x+2 w+3; y: w+4; y+5 z+6; z:6,1 w:3,4', 'G-nonadjacent: '],
+  ['x: y+2; y: x+1', 'write skew: T0 read x without the append of 1 by T1. T1 read y without the append of 2 by T0.'],
+  ['x+1 | x:', 'stale read: T1 read x without the append of 1 by T0. Yet T0 had ended before T1 began.'],
+  ['@3 x+1 | @3 x:', 'Yet T0 had ended before T1 began in process 3.'],
   [
     'x=1 | x=2 | x:1',
-    'T2 read x with the write of 1 by T0 but without the write of 2 by T1 (which must be later, since T0 had ended before T1 began), although T1 had ended before T2 began: stale read.',
+    'stale read: T2 read x with the write of 1 by T0 but without the write of 2 by T1 (which must be later, since T0 had ended before T1 began). Yet T1 had ended before T2 began.',
   ],
-  ['x:1 | x=1', 'T0 read x with the write of 1 by T1, although T0 had ended before T1 began: read from the future.'],
+  ['x:1 | x=1', 'read from the future: T0 read x with the write of 1 by T1. Yet T0 had ended before T1 began.'],
   [
     'x+1 | x+2 | x:2',
-    'T2 read x with the append of 2 by T1 but without the acknowledged append of 1 by T0, although T0 had ended before T1 began: lost append.',
+    'lost append: T2 read x with the append of 2 by T1 but without the acknowledged append of 1 by T0. Yet T0 had ended before T1 began.',
   ],
-  ['x+1 | x+2 | x:2,1', 'before the append of 1 by T0, although T0 had ended before T1 began: reordered appends.'],
+  ['x+1 | x+2 | x:2,1', 'before the append of 1 by T0. Yet T0 had ended before T1 began.'],
   ['y+1; @2 x+2; x: y+3 | @2 y+1 y:1', 'T2 cannot have appended to y before T3, because T3 read y without'],
   [
     'x: x=1 | y: x=2; x:1 y=3',
-    '(which must be later, since T0 read x without the write of 2 by T1 and changed x too): write skew.',
+    '(which must be later, since T0 read x without the write of 2 by T1 and changed x too).',
   ],
   // No read of these missed a transaction that had ended before the reader began.
-  ['x=0 y=0 | x=1; y=1; x:1 y:0; x:0 y:1', ': long fork by real time.'],
-  ['x=1 | x=2 y=3; x:1 y:3', ': read skew by real time.'],
-  ['@0 x=1 | @0 x=2 y=3; x:1 y:3', ': read skew by session order.'],
-  ['x=1; @1 x:1 | @1 x:', 'by T0, and T1 read x with the write of 1 by T0, although T1 had ended before T2 began'],
+  ['x=0 y=0 | x=1; y=1; x:1 y:0; x:0 y:1', '(long fork by real time)'],
+  ['x=1 | x=2 y=3; x:1 y:3', 'read skew by real time: '],
+  ['@0 x=1 | @0 x=2 y=3; x:1 y:3', 'read skew by session order: '],
+  ['x=1; @1 x:1 | @1 x:', 'by T0. T1 read x with the write of 1 by T0. Yet T1 had ended before T2 began'],
   ['x=1; x=1 | x=2 | x:1', 'No order of T0, T1, T2 and T3 explains their reads under strict serializable.'],
 ])('%s is explained as: %s', (history, text) => {
   expect(explained({ transactions: historyOf(history), initial: null, failed: () => failed })?.text).toContain(text)
 })
 
 test.each([
-  ['x+1 x+2; x:1', undefined, 'Serializable was expected; this history keeps only read uncommitted.'],
-  ['x:8', undefined, 'Serializable was expected; this history does not even keep read uncommitted.'],
-  ['@0 z+3 | @0 z:; x: y+2; y: x+1', 'snapshot-isolation', 'keeps only snapshot isolation. T2 read x without'],
+  ['x+1 x+2; x:1', undefined, 'Serializable was expected, but this history keeps only read uncommitted.'],
+  ['x:8', undefined, 'Serializable was expected, but this history does not even keep read uncommitted.'],
+  [
+    '@0 z+3 | @0 z:; x: y+2; y: x+1',
+    'snapshot-isolation',
+    'by T2. Serializable was expected, but this history keeps only snapshot isolation.',
+  ],
   ['x+1 | x:', 'serializable', 'The strongest isolation level that this history keeps is strong session serializable.'],
   ['x: y+2; @0 x+1 | @0 y:', 'serializable', 'keeps are serializable and strong session snapshot isolation.'],
   ['x+1 | x:1', 'strict-serializable', 'The strongest isolation level that this history keeps is strict serializable.'],
@@ -173,9 +171,9 @@ test.each([
 })
 
 test.each([
-  ['T1 read y without the append of 2 by T0, and T1 read x with the append of 1 by T0', 'write skew'],
-  ['T1 read x without the append of 1 by T0, and T1 read y with the append of 2 by T0', 'read skew'],
-  ['T1 read y without the append of 2 by T0, although T0 had ended before T1 began', 'stale read'],
+  ['T1 read y without the append of 2 by T0. T1 read x with the append of 1 by T0', 'write skew'],
+  ['T1 read x without the append of 1 by T0. T1 read y with the append of 2 by T0', 'read skew'],
+  ['T1 read y without the append of 2 by T0. Yet T0 had ended before T1 began', 'stale read'],
   ['T1 read y without the append of 2 by T0', 'read skew'],
   ['T1 read [] in x, although T0 appended 1 and then 2', 'intermediate read'],
   ['T1 read [1] in x, but no transaction wrote 1 to it', 'garbage read'],
@@ -211,7 +209,7 @@ test('one old read in a long history of registers is explained truthfully', () =
     })
     if (found?.broken === undefined) continue
     broken++
-    expect(found.text, 'some anomaly has a name').toMatch(/: [a-zG -]+\.$/)
+    expect(found.text, 'some anomaly has a name').toMatch(/^[a-zG -]+: | Another anomaly \(/)
   }
   expect(broken).toBeGreaterThan(caseCount(40) / 2)
 })
@@ -229,7 +227,7 @@ test('a promised level is kept by a history that breaks only stronger ones, and 
   expect(verdict).toBe('valid')
   expect(notes.join()).toContain('level that this history keeps is strong session snapshot isolation.')
   const broken = checkHistory(history, { isolation: 'serializable' })
-  expect(broken.cause?.text).toContain('Serializable was expected; this history keeps only strong session snapshot')
+  expect(broken.cause?.text).toContain('Serializable was expected, but this history keeps only strong session snapshot')
   const strict = checkHistory(history)
   expect(strict.cause).toMatchObject({ kind: 'write skew', confirmed: true })
   expect(strict.page('').match(/class="edge/g)?.length, 'arrows on the page').toBe(2)

@@ -74,7 +74,11 @@ export function explainIsolation(
   const arrows = reasons?.map(({ from, to, text }) => ({ from: placeOf(from), to: placeOf(to), text }))
   const isTangled = kind === noOrder || operations.length > maxPlain
   const hasOther = isTangled && !kept.includes(promised) && !implies(broken, promised)
-  const sentences = [headline, text, ...(hasOther ? simplerAnomaly(history, arranger, promised) : [])]
+  const sentences = [
+    kind === noOrder ? text : `${kind}: ${text}`,
+    headline,
+    ...(hasOther ? simplerAnomaly(history, arranger, promised) : []),
+  ]
   return { ...levels, kind, text: sentences.join(' '), operations, ...(arrows && { arrows }) }
 }
 
@@ -83,10 +87,10 @@ function simplerAnomaly(history: TxnHistory, arranger: Arranger, level: Isolatio
   const found = arranger.arrange(level, limits)
   if (found.verdict !== 'illegal') return []
   const anomaly = anomalyOf(history, level, found.proof())
-  const { text, reasons } = describe(anomaly, history, level)
+  const { kind, text, reasons } = describe(anomaly, history, level)
   return reasons === undefined || anomaly.members.length > maxPlain
     ? []
-    : [`Another anomaly breaks ${levelName(level)}.`, text]
+    : [`Another anomaly${kind === noOrder ? '' : ` (${kind})`} breaks ${levelName(level)}.`, text]
 }
 
 /** Prefixes each key with the name of its store. */
@@ -132,6 +136,6 @@ function headlineOf(
       : `The strongest isolation levels that this history keeps are ${names}.`
   }
   const expected = `${levelName(promised).replace(/^./, (letter) => letter.toUpperCase())} was expected`
-  if (!isComplete) return `${expected}; this history breaks ${levelName(broken)}.`
-  return `${expected}; this history ${names === '' ? 'does not even keep read uncommitted' : `keeps only ${names}`}.`
+  if (!isComplete) return `${expected}, but this history breaks ${levelName(broken)}.`
+  return `${expected}, but this history ${names === '' ? 'does not even keep read uncommitted' : `keeps only ${names}`}.`
 }

@@ -7,6 +7,7 @@ import { isList, type Transaction, type TxnHistory, type TxnPart } from './spec/
 
 export interface Described {
   readonly kind: string
+  /** Does not name the kind. */
   readonly text: string
   /** For a single cycle: the fact behind each of its steps. */
   readonly reasons?: readonly { readonly from: number; readonly to: number; readonly text: string }[]
@@ -22,7 +23,7 @@ export function describe(anomaly: Anomaly, history: TxnHistory, level: Isolation
   const { transactions, members, read, cases, kind = noOrder } = anomaly
   if (read !== undefined) {
     const [kind, text] = describeRead(history, read, level)
-    return { kind, text: `${text}: ${kind}.` }
+    return { kind, text: `${text}.` }
   }
   const [first] = cases
   if (first === undefined) {
@@ -31,7 +32,7 @@ export function describe(anomaly: Anomaly, history: TxnHistory, level: Isolation
     return { kind, text: `No order of ${listOf(all)} explains their reads under ${levelName(level)}.` }
   }
   const words = new CycleWords(transactions, kind)
-  const text = `${cases.map((each) => words.sentence(each)).join('. ')}${anomaly.kind === undefined ? '' : `: ${kind}`}.`
+  const text = `${cases.map((each) => words.sentence(each)).join('. ')}.`
   if (cases.length > 1) return { kind, text }
   return { kind, text, reasons: first.cycle.map((step) => ({ from: step.from, to: step.to, text: words.fact(step) })) }
 }
@@ -61,8 +62,8 @@ class CycleWords {
     const clauses = cycle.filter((step) => !step.isAssumed).map((step) => this.#clause(step))
     const last = clauses.pop()
     const isContrast = assumed === undefined && cycle.some(isTimed) && clauses.length > 0
-    const facts = isContrast ? `${allOf(clauses)}, although ${last}` : allOf([...clauses, `${last}`])
-    if (assumed?.change === undefined) return facts
+    if (assumed?.change === undefined) return [...clauses, isContrast ? `Yet ${last}` : last].join('. ')
+    const facts = allOf([...clauses, `${last}`])
     const { from, to, change } = assumed
     const verb = change.f === 'w' ? 'written' : 'appended to'
     return `${this.#name(from)} cannot have ${verb} ${keyText(change)} before ${this.#name(to)}, because ${facts}`

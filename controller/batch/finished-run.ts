@@ -1,9 +1,11 @@
 /** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
+
 import type { Plan } from '../../nemesis/plan.ts'
 import { type CampaignRun, signatureOf } from '../../results/findings/findings.ts'
+import { explanationOf, headlineOf } from '../../results/report/headline.ts'
 import { type RunSituations, situationsOf } from '../../results/situations/of-run.ts'
 import { DamagedRunError, readRun } from '../../results/store/load.ts'
-import { explanationOf, isFailure, type Outcome } from '../../results/store/outcome.ts'
+import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import type { PlannedRun } from './planned-runs.ts'
@@ -43,6 +45,7 @@ export function finishedRun(
     mode,
     group,
     outcome: outcome.outcome,
+    ...(outcome.outcome !== 'valid' && { title: headlineOf(outcome).title }),
     cause: explanationOf(outcome),
     ...(isFailure(outcome.outcome) ? { signature: signatureOf(name, outcome) } : {}),
     ...(bug === undefined ? {} : { bug }),

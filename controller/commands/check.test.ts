@@ -205,7 +205,7 @@ test('a set without its final reads is unknown', async () => {
 
 test('a valid history names the outcome of its run, or that its plan is missing', async () => {
   const { dir } = stored('queue', reordered)
-  expect((await checked('latest')).text).toContain('note: the run ended as vacuous')
+  expect((await checked('latest')).text).toContain('note: the outcome of the run was vacuous')
   copyFileSync(join(dir, 'history.jsonl'), join(root, 'copy.jsonl'))
   expect(await checked(join(root, 'copy.jsonl'))).toEqual({
     exitCode: 0,

@@ -272,7 +272,7 @@ describe('check', () => {
     const illegal = await typed(['check', file])
     expect(illegal.code).toBe(1)
     expect(illegal.out).toMatch(
-      /zero\.edn: illegal as cas-register \(jepsen; 1 operation, 1 partition, .*\n {2}c0 read 1=0 .* Try --initial 0, .*\n {2}confirmed on a core of 1 operation by the unpruned search\n {2}The key is not even sequentially consistent\.$/,
+      /zero\.edn: illegal as cas-register \(jepsen; 1 operation, \d+ ms\)\n {2}phantom: c0 read 1=0 .* Try --initial 0, .*\n {2}confirmed on a core of 1 operation by an exhaustive search\n {2}The key is not even sequentially consistent\.$/,
     )
     expect(await typed(['check', '--initial', '0', file])).toMatchObject({ code: 0 })
     expect(await typed(['check', '--failed-cas-observes', '--initial', '2', '--key', '1', file])).toMatchObject({

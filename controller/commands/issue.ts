@@ -1,21 +1,28 @@
-/** `faultline issue FINDING`: prints a finding as the text of an issue. */
+/** `faultline issue FINDING|RUN`: prints a finding or a failed run as the text of an issue. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { Command } from 'commander'
 import { masked, storedOptions } from '../../cluster/secrets.ts'
 import type { SystemKind } from '../../cluster/system-kind.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { findingNamed } from '../../results/findings/causes.ts'
-import { workloadsOf } from '../../results/findings/findings.ts'
+import type { Finding } from '../../results/findings/finding.ts'
+import { signatureOf, workloadsOf } from '../../results/findings/findings.ts'
 import { readFindings, storeIssue } from '../../results/findings/store.ts'
-import { defaultRoot, readRun, resolveRun } from '../../results/store/store.ts'
+import { isRunName } from '../../results/store/load.ts'
+import { isFailure } from '../../results/store/outcome.ts'
+import type { LoadedRun } from '../../results/store/run.ts'
+import { defaultRoot, files, readRun, resolveRun } from '../../results/store/store.ts'
 import { issueText } from '../../results/summaries/issue.ts'
+import { readJudged } from '../judge/judge-interrupted.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { safeJson } from './safe-output.ts'
 
 export function issueCommand(): Command {
   return new Command('issue')
-    .description('print a finding of a campaign as the text of an issue, in Markdown')
-    .argument('<finding>', 'a finding as campaigns print it, such as raft-kv/illegal/stale-read')
+    .description('print a finding or a failed run as the text of an issue, in Markdown')
+    .argument('<finding>', 'a finding such as raft-kv/illegal/stale-read, the directory or name of a run, or latest')
     .option(
       '--known <issue>',
       'do not print it, but remember the number or address of its issue: campaigns no longer fail because of this finding; none undoes that',
@@ -23,34 +30,65 @@ export function issueCommand(): Command {
     .option('--root <dir>', 'where the directories of runs are', defaultRoot)
     .action((given: string, { root, known }: { root: string; known?: string }) => {
       const findings = readFindings(root)
-      const finding = findingNamed(findings, given)
-      if (finding?.example.run === undefined) {
-        const names = findings.flatMap(({ signature, example }) => (example.run === undefined ? [] : [signature]))
-        throw new UsageError({
-          given: `the finding ${JSON.stringify(given)}`,
-          expected: names.length === 0 ? 'a campaign that found something' : `one of ${names.join(', ')}`,
-          type: names.length === 0 ? 'npx faultline campaign' : `npx faultline issue ${names[0]}`,
-        })
+      const named = findingNamed(findings, given)
+      if (named?.example.run !== undefined) {
+        if (known !== undefined) return remember(root, named, known)
+        return print(named, readRun(resolveRun(root, named.example.run)))
       }
-      if (known !== undefined) {
-        const name = known.trim() === 'none' ? undefined : known.trim()
-        if (name === '')
-          throw new UsageError({ given: "--known ''", expected: 'an issue, or none', type: '--known 123' })
-        storeIssue(root, given, name)
-        const workloads = workloadsOf(finding.sightings).join(', ')
-        return console.log(
-          name === undefined
-            ? `${given} is open again: the next campaign that sees it fails`
-            : `${given} is known as ${name}. Campaigns fail because of it only if it comes back after it was gone, in other workloads than ${workloads}, with another known bug, or for another cause`,
-        )
-      }
-      const run = readRun(resolveRun(root, finding.example.run))
-      const { name, options } = run.plan.system
-      const text = issueText(finding, run, optionsOf(name))
-      // Runs of version 0.1.0 have stored their passwords.
-      const hasPasswords = !isDeepStrictEqual(storedOptions(options), options)
-      process.stdout.write(safeJson(hasPasswords ? masked(text) : text))
+      if (!isRun(root, given)) throw unknownName(given, findings)
+      const run = readJudged(resolveRun(root, given))
+      const finding = findingNamed(findings, signatureOfFailed(run))
+      // The figures of a finding are about its own reproducer, not about this run.
+      if (known === undefined) return print(finding?.example.run === run.name ? finding : undefined, run)
+      if (finding !== undefined) return remember(root, finding, known)
+      throw new UsageError({
+        given: `--known for the run ${run.name}, whose failure no campaign has found`,
+        expected: 'a finding of a campaign',
+        type: 'npx faultline campaign',
+      })
     })
+}
+
+function isRun(root: string, given: string): boolean {
+  return isRunName(root, given) || [given, join(root, given)].some((dir) => existsSync(join(dir, files.plan)))
+}
+
+function unknownName(given: string, findings: readonly Finding[]): UsageError {
+  const names = findings.flatMap(({ signature, example }) => (example.run === undefined ? [] : [signature]))
+  const found = names.length === 0 ? 'a finding of a campaign' : `one of ${names.join(', ')}`
+  return new UsageError({
+    given: `the finding ${JSON.stringify(given)}`,
+    expected: `${found}, or a run that failed`,
+    type: `npx faultline issue ${names[0] ?? 'latest'}`,
+  })
+}
+
+function signatureOfFailed({ name, outcome, plan }: LoadedRun): string {
+  if (outcome !== undefined && isFailure(outcome.outcome)) return signatureOf(plan.system.name, outcome)
+  throw new UsageError({
+    given: `the run ${name}, which ${outcome === undefined ? 'has no outcome' : `is ${outcome.outcome}`}`,
+    expected: 'a run that failed',
+    type: 'npx faultline runs',
+  })
+}
+
+function remember(root: string, { signature, sightings }: Finding, known: string): void {
+  const name = known.trim() === 'none' ? undefined : known.trim()
+  if (name === '') throw new UsageError({ given: "--known ''", expected: 'an issue, or none', type: '--known 123' })
+  storeIssue(root, signature, name)
+  console.log(
+    name === undefined
+      ? `${signature} is open again. The next campaign that sees it fails.`
+      : `${signature} is known as ${name}, and no longer fails a campaign. It does so again if it comes back after it was gone, or appears with another cause, another known bug, or a workload other than ${workloadsOf(sightings).join(', ')}.`,
+  )
+}
+
+function print(finding: Finding | undefined, run: LoadedRun): void {
+  const { name, options } = run.plan.system
+  const text = issueText(finding, run, optionsOf(name))
+  // Runs of version 0.1.0 have stored their passwords.
+  const hasPasswords = !isDeepStrictEqual(storedOptions(options), options)
+  process.stdout.write(safeJson(hasPasswords ? masked(text) : text))
 }
 
 /** None if the definition is on another machine. */

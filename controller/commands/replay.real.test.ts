@@ -47,7 +47,9 @@ test('a real run is repeated several times, and the rate of failures is printed'
   expect([tries.length, runs.length]).toEqual([times, times])
   const hits = runs.filter(({ outcome }) => signatureOf('raft-kv', outcome!) === wanted).length
   expect(tries.filter((text) => text.startsWith('hit'))).toHaveLength(hits)
-  expect(stdout).toContain(`\n${wanted}: ${hits} of ${times} ${times === 1 ? 'try' : 'tries'} (95 % interval `)
+  expect(stdout).toContain(
+    `\n${wanted}: ${hits} of ${times} ${times === 1 ? 'try' : 'tries'} (95 % confidence interval `,
+  )
   expect(exitCode === 0).toBe(runs.every(({ outcome }) => outcome?.outcome === 'valid'))
   for (const { dir, plan, environment } of runs) {
     expect(environment).toMatchObject({

@@ -2,6 +2,7 @@
  * `faultline replay RUN`: repeats a stored run. A simulated run repeats exactly. The plan of a real run is run several
  * times, on real processes or in simulation.
  */
+
 import { join } from 'node:path'
 import { Command } from 'commander'
 import pc from 'picocolors'
@@ -9,6 +10,7 @@ import { UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { rateText, signatureOf } from '../../results/findings/findings.ts'
 import { count, plural } from '../../results/report/figures.ts'
+import { explanationOf, headlineOf } from '../../results/report/headline.ts'
 import { exitCodeOf, type Outcome, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import type { LoadedRun, RunWithoutHistory } from '../../results/store/run.ts'
 import { defaultRoot, files, readRun, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
@@ -85,12 +87,12 @@ function replaySimulated(run: LoadedRun): number {
     console.log(`recorded by faultline ${faultline}, ${git?.commit ?? 'no commit'}${git?.dirty ? ' with changes' : ''}`)
     return outcomes.harness.exitCode
   }
-  const { outcome, cause } = again.outcome
+  const { outcome } = again.outcome
   const { history, events, evidence } = run
   console.log(
     `${pc.green('identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${evidence.length} faults, ${run.outcome ? 'and the outcome' : 'but no outcome was recorded'}`,
   )
-  console.log(`${outcome}: ${cause}`)
+  console.log(`${outcome}: ${explanationOf(again.outcome)}`)
   return outcomes[outcome].exitCode
 }
 
@@ -107,7 +109,7 @@ async function replayReal(run: RunWithoutHistory, { times, root }: ReplayOptions
       const signature = signatureOf(system, outcome)
       const isHit = signature === wanted
       seen.push(outcome.outcome)
-      console.log(`${isHit ? pc.red('hit ') : 'miss'} ${signature}: ${outcome.cause}\n     ${run.dir}`)
+      console.log(`${isHit ? pc.red('hit ') : 'miss'} ${signature}: ${headlineOf(outcome).title}\n     ${run.dir}`)
       return isHit
     },
   })

@@ -2,7 +2,9 @@
  * `faultline zoo --blind`: runs the campaign that any user would run against `raft-kv-blind`, and measures how long it
  * takes to find each bug. The planner sees a bug only as the value of an option.
  */
+
 import { plural } from '../../results/report/figures.ts'
+import { headlineOf } from '../../results/report/headline.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { doRuns, doRunsHere } from '../batch/do-runs.ts'
 import { type PlannedRuns, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
@@ -53,7 +55,7 @@ async function search(planned: PlannedRuns, forMs: number, { root, signal }: Bli
     ...{ mode, root, signal },
     next: () => (isOver || signal.aborted ? undefined : planned.planned(planned.idAt(found.runs))),
     onFinished({ outcome, run }) {
-      if (mode === 'real') console.log(`  ${run.id}: ${outcome.outcome}: ${outcome.cause} (${run.dir})`)
+      if (mode === 'real') console.log(`  ${run.id}: ${outcome.outcome}: ${headlineOf(outcome).title} (${run.dir})`)
       const seconds = found.seconds + run.seconds
       const isLate = seconds * 1000 > forMs
       const isFinding = outcomes[outcome.outcome].exitCode === 1

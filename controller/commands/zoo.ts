@@ -1,10 +1,12 @@
 /** `faultline zoo`: measures how often each known bug is found, in simulation and on real processes. */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { Command, Option } from 'commander'
 import type { KnownBug } from '../../cluster/settings.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { plural } from '../../results/report/figures.ts'
+import { headlineOf } from '../../results/report/headline.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/store.ts'
 import { doRuns } from '../batch/do-runs.ts'
@@ -117,7 +119,7 @@ async function outcomesOf(
     next: () => (signal.aborted || given === count ? undefined : planned(idAt(given++))),
     onFinished({ run, outcome }) {
       seen.push(outcome)
-      if (mode === 'real') console.log(`${run.id}: ${outcome.outcome}: ${outcome.cause} (${run.dir})`)
+      if (mode === 'real') console.log(`${run.id}: ${outcome.outcome}: ${headlineOf(outcome).title} (${run.dir})`)
     },
   }).finally(() => progress?.stop())
   if (mode === 'sim' && count > 0) console.log(`${name}: in simulation ${found(seen)}`)

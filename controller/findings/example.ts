@@ -1,9 +1,11 @@
 /** Turns a failed run into the example of a finding: a small plan that fails in the same way, and how often it does. */
+
 import { basename } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Example, Rate } from '../../results/findings/finding.ts'
 import { signatureOf } from '../../results/findings/findings.ts'
-import { explanationOf, type Outcome } from '../../results/store/outcome.ts'
+import { explanationOf, headlineOf } from '../../results/report/headline.ts'
+import type { Outcome } from '../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { type Trials, type Tried, type TryOptions, tryPlans } from '../batch/try-plans.ts'
 import { repeatPlan } from '../run/environment.ts'
@@ -101,7 +103,8 @@ interface Failed {
 }
 
 function exampleOf({ mode, plan, outcome, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) }: Failed): Example {
-  const cause = outcome === undefined ? '' : explanationOf(outcome)
+  const texts =
+    outcome === undefined ? { cause: '' } : { title: headlineOf(outcome).title, cause: explanationOf(outcome) }
   const operations = outcome?.anomaly === undefined ? {} : { operations: outcome.anomaly.core.length }
-  return { mode, plan, run: basename(dir), repeat, cause, ...operations }
+  return { mode, plan, run: basename(dir), repeat, ...texts, ...operations }
 }

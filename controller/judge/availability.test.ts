@@ -58,9 +58,7 @@ test('the report names the first failed requests, their nodes and the fault', ()
   expect(judged(requests, partition).anomaly).toMatchObject({
     class: 'unavailable',
     sentence:
-      'the system was unavailable: 3 of 4 requests failed (75 %), but all had to succeed. The first to fail: ' +
-      'write at n2 at 1.000 s (busy), before any fault; write at n1 at 7.000 s (time-out), during f1 partition (n1); ' +
-      'write at n1 at 12.000 s (busy), after f1 partition (n1).',
+      'all of the requests to running nodes had to succeed. The write on n2 at 1.000 s failed (busy) before any fault. The write on n1 at 7.000 s failed (time-out) during f1 partition (n1). The write on n1 at 12.000 s failed (busy) after f1 partition (n1).',
     core: [{ node: 'n2' }, { node: 'n1' }, { node: 'n1' }],
   })
 })
@@ -135,7 +133,7 @@ test.each([
 })
 
 test('a run proves nothing if an isolated node got no request, or if all requests are excused', () => {
-  expect(judged([request('n1', 1), request('n2', 7)], partition).untested).toContain('not tested at n1:')
+  expect(judged([request('n1', 1), request('n2', 7)], partition).untested).toContain('not tested on n1,')
   expect(judged([request('n1', 7), request('n2', 7)], partition).untested).toBeUndefined()
   expect(judged([request('n1', 7)], { events: [dead] }).untested).toContain('no request went to a running node')
 })

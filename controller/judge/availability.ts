@@ -8,6 +8,7 @@ import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { count, moment, plural, share, shortened } from '../../results/report/figures.ts'
 import { outcomeOf, shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly } from '../../results/store/outcome.ts'
+import { damageOf } from '../../workloads/checking/op.ts'
 import type { SessionResult } from '../session/session.ts'
 
 export interface Availability {
@@ -55,7 +56,9 @@ export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly 
   const notes =
     excused === 0
       ? []
-      : [`availability leaves out ${plural(excused, 'request')} to nodes that the tester had taken away`]
+      : [
+          `availability leaves out ${plural(excused, 'request')} to nodes that were down or unreachable because of a fault`,
+        ]
   if (succeeded / counted.length >= required) {
     const untested = whyUntested(sent, result.events, endUs)
     return {
@@ -67,7 +70,8 @@ export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly 
   const anomaly: Anomaly = {
     key: '',
     class: 'unavailable',
-    sentence: `the system was unavailable: ${figures}, but ${wanted} had to succeed. The first to fail: ${first.join('; ')}.`,
+    sentence: `${wanted} of the requests to running nodes had to succeed. ${first.join(' ')}`,
+    damage: damageOf(failed.length, counted.length, 'requests failed'),
     core: failed.slice(0, maxShown).map(shownOperation),
     guarantee: `${wanted} of the requests to running nodes succeed`,
     confirmed: false,
@@ -162,10 +166,10 @@ function whyUntested(sent: readonly Matched[], events: readonly SystemEvent[], e
     sent.some((op) => op.invocation.node === node && periods.some((period) => overlap(periodOf(op), period)))
   const missed = [...cuts].filter((each) => !isAsked(each)).map(([node]) => node)
   if (missed.length === 0) return undefined
-  return `availability was not tested at ${missed.sort().join(', ')}: no request arrived during a partition. Use more --clients, or a higher --with rate`
+  return `availability was not tested on ${missed.sort().join(', ')}, because no request arrived during a partition. Use more --clients, or a higher --with rate`
 }
 
-/** `write at n2 at 3.120 s (time-out), during f1 partition (n2 from all other nodes)`. */
+/** `The write on n2 at 3.120 s failed (timeout) during f1 partition (n2 from all other nodes).` */
 function describeFailure(op: Matched, evidence: readonly FaultEvidence[]): string {
   const { f, node, timeUs } = op.invocation
   const named = ({ planned, resolved }: FaultEvidence): string =>
@@ -179,7 +183,7 @@ function describeFailure(op: Matched, evidence: readonly FaultEvidence[]): strin
     .toSorted((a, b) => (b.endedUs ?? 0) - (a.endedUs ?? 0))
   const otherwise = ended === undefined ? 'before any fault' : `after ${named(ended)}`
   const when = active.length > 0 ? `during ${active.map(named).join(' and ')}` : otherwise
-  return `${f} at ${node} at ${moment(timeUs)} (${shortened(op.completion?.error ?? 'no response', 60)}), ${when}`
+  return `The ${f} on ${node} at ${moment(timeUs)} failed (${shortened(op.completion?.error ?? 'no response', 60)}) ${when}.`
 }
 
 function activeIn({ beganUs, endedUs = Infinity }: FaultEvidence): Period | undefined {

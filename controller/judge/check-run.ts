@@ -15,7 +15,7 @@ import { workloadNamed, workloads } from '../../workloads/index.ts'
 import { workloadOf } from '../plan/parts.ts'
 import { decide, unfinished } from './decide.ts'
 import { ownModel } from './history-header.ts'
-import { interruptedCause } from './judge.ts'
+import { interruptedCause, namedSentence } from './problems.ts'
 
 /** Histories of other tools, and those for which the user names a model, go to the checker as they are. */
 export function checkRun(path: string, history: History, options: CheckHistoryOptions): CheckedHistory {
@@ -40,7 +40,7 @@ export function checkRun(path: string, history: History, options: CheckHistoryOp
       ? [`no ${files.plan} is beside it, so the default options of ${name} apply`]
       : []),
     ...(checked.verdict === 'valid' && outcome !== 'valid' && verdict !== 'illegal'
-      ? [`the run ended as ${outcome}: ${cause}`]
+      ? [`the outcome of the run was ${outcome}: ${cause}`]
       : []),
   ]
   return { ...checked, ...(history.model === ownModel && { model: workload.name }), notes }
@@ -109,7 +109,7 @@ function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptio
         ? {
             key: ownKey,
             kind: anomaly.class,
-            text: anomaly.sentence,
+            text: namedSentence(anomaly),
             confirmed: anomaly.confirmed,
             core: [],
             weaker: undefined,

@@ -63,7 +63,7 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
 }
 
 function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly Matched[]): Anomaly {
-  const { arrows, confirmed = false, kind, operations } = violation
+  const { arrows, confirmed = false, damage, kind, operations } = violation
   const shown = arrows ? operations : operations.slice(0, maxShown)
   const wanted = new Set(shown.map(({ index }) => index))
   const byIndex = new Map(
@@ -77,6 +77,7 @@ function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly
     key: violation.key ?? core[0]?.key ?? '',
     sentence: violation.text,
     class: kind,
+    ...(damage && { damage }),
     core,
     guarantee: text,
     ...(arrows && { arrows }),

@@ -10,7 +10,6 @@ import { type Conditions, judge } from './judge.ts'
 
 const plan = drawPlan({ seed: '1', nodes: 3 })
 const calm: Conditions = { lagMs: 4.4 }
-const lagNote = expect.stringContaining("the tester's event loop ran up to 4 ms late")
 
 const events = served(60)
 const back: Recovery = { servedMs: 40, caughtUpMs: 90, behind: [], boundMs: 15_000 }
@@ -45,12 +44,12 @@ test('a run without problems is valid, and its cause describes what was proved',
     outcome: 'valid',
     verdict: 'valid',
     cause:
-      '60 answered ops on 6 keys of raft-kv (3 nodes), under 1 fault that took effect: each key behaved as a single copy, in an order that respects real time',
+      '60 operations succeeded on 6 keys of raft-kv (3 nodes), under 1 fault that took effect. The history shows that each key behaved as a single copy, in an order that respects real time',
     counts: { ok: 60, fail: 0, info: 0, keys: 6 },
     recovery: back,
     nodes: [status],
     faults: { planned: 1, begun: 1, tookEffect: 1 },
-    notes: [lagNote],
+    notes: [],
   })
   expect(checker.partitions).toBe(6)
 })
@@ -89,7 +88,7 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
     { recovery: notCaughtUp },
   ],
   ['a broken invariant', 'invariant', 'n1 and n2 both became leader of term 1', {}, { audited: brokenInvariant }],
-  ['a node that crashed', 'node-crash', 'that the tester had not killed (n3: exit 70)', { crashes: ['n3: exit 70'] }],
+  ['a node that crashed', 'node-crash', 'n3 exited unexpectedly (exit 70)', { crashes: ['n3: exit 70'] }],
   [
     'link proxies that died',
     'harness',
@@ -105,7 +104,7 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
   [
     'a checker without a budget',
     'unknown',
-    'gave up after',
+    'reached its limit after',
     { history: served(60, 10) },
     { limits: { maxConfigurations: 0 } },
   ],
@@ -126,17 +125,17 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
     },
   ],
   ['keys that could not be read', 'stuck', '2 keys could not be read (k1, k2)', { unread: ['k1', 'k2'] }],
-  ['a run with only 49 ops', 'vacuous', 'only 49 of 49 ops were answered', { history: served(49) }],
+  ['a run with only 49 ops', 'vacuous', 'only 49 of 49 operations succeeded', { history: served(49) }],
   [
     'a run with one answer in 25 ops',
     'vacuous',
-    'only 60 of 1500 ops were answered',
+    'only 60 of 1,500 operations succeeded',
     { history: [...served(60), ...refused(1440)] },
   ],
   [
     'a system that was down under faults',
     'vacuous',
-    'it answered in only 1 of 20 seconds',
+    'it served requests in only 1 of 20 seconds',
     { evidence: [evidence('kill', { beganUs: 500_000, endedUs: 19_900_000, effect: 'n1 died' })] },
   ],
   [
@@ -145,11 +144,11 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
     'interrupted before the recovery',
     { isInterrupted: true, recovery: undefined },
   ],
-  ['Ctrl-C in the final phase', 'vacuous', 'interrupted before its last reads', { isInterrupted: true }],
+  ['Ctrl-C in the final phase', 'vacuous', 'interrupted before its final reads', { isInterrupted: true }],
 ])('%s: %s', (_title, outcome, cause, result, conditions = {}) => {
   const judged = judge(plan, workloads.register, left(result), { ...calm, ...conditions })
   expect([judged.outcome, judged.cause]).toEqual([outcome, expect.stringContaining(cause)])
-  expect(judged.notes).toHaveLength(1)
+  expect(judged.notes).toEqual([])
 })
 
 test.each<[OutcomeName, Partial<SessionResult>]>([
@@ -161,13 +160,28 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
   expect([judged.cause, ...judged.notes].join()).toContain('n1 and n2 both became leader of term 1')
 })
 
-test.each<[OutcomeName, Partial<SessionResult>]>([
-  ['valid', {}],
-  ['illegal', { history: stale() }],
-])('if the tester ran late, the outcome has a note and stays %s', (outcome, result) => {
-  const judged = judge(plan, workloads.register, left(result), { lagMs: 1250 })
-  expect(judged.outcome).toBe(outcome)
-  expect(judged.notes).toEqual([expect.stringContaining('1250 ms late')])
+test('a late tester gets a note only if it may have hidden an anomaly', () => {
+  const notes = (lagMs: number, result = {}) => judge(plan, workloads.register, left(result), { lagMs }).notes
+  expect(notes(1250)).toEqual([expect.stringContaining('1250 ms late')])
+  expect(notes(80)).toEqual([])
+  expect(notes(1250, { history: stale() })).toEqual([])
+})
+
+test('crashes of one kind are reported once, and the title counts them', () => {
+  const crashes = ['n3: exit 2 at 1001', 'n1: exit 2 at 2002', 'n3: exit 2 at 3003', 'n2: SIGSEGV']
+  expect(judge(plan, workloads.register, left({ crashes }))).toMatchObject({
+    title: 'Node crash: n1, n2, n3 (4 crashes)',
+    cause: 'n1, n3 exited unexpectedly, 3 times in all (exit 2 at 1001)',
+    notes: ['also node-crash: n2 exited unexpectedly (SIGSEGV)'],
+  })
+})
+
+test('a refused change of members is not called a fault without effect', () => {
+  const refusedChange = evidence('membership', { beganUs: 1, unconfirmed: 'not removed n2: unhealthy cluster' })
+  const changes = [evidence('membership', { beganUs: 1, effect: 'removed n3' }), refusedChange]
+  expect(judge(plan, workloads.register, left({ evidence: changes })).notes).toEqual([
+    '1 membership change did not complete (not removed n2: unhealthy cluster)',
+  ])
 })
 
 test('a node without a successful operation is named, and its address is doubted only if it never responded', () => {
@@ -175,11 +189,11 @@ test('a node without a successful operation is named, and its address is doubted
   const refusal = { ...history.at(-1)!, error: 'status 404' }
   const notes = (last: HistoryEvent) =>
     judge(plan, workloads.register, left({ history: [...history.slice(0, -1), last] }), calm).notes
-  expect(notes(refusal)).toEqual(['no operation succeeded at n3 (status 404)', lagNote])
+  expect(notes(refusal)).toEqual(['no operation succeeded at n3 (status 404)'])
   for (const error of ['time-out', 'connect ECONNREFUSED 127.0.0.1:1', 'getaddrinfo ENOTFOUND n3.test']) {
     expect(notes({ ...refusal, error })[0]).toBe(`n3 never responded (${error}). Check its address in the definition`)
   }
-  expect(notes({ ...refusal, error: 'not_leader' })).toEqual([lagNote])
+  expect(notes({ ...refusal, error: 'not_leader' })).toEqual([])
 })
 
 describe('a node that never came back is not valid', () => {
@@ -213,7 +227,7 @@ test('one refuted fault makes a run vacuous, and unconfirmed ones do if they are
   expect(judged(unconfirmed, evidence('partition', { effect: 'writes stopped' }))).toMatchObject({
     outcome: 'valid',
     cause: expect.stringContaining('under 1 fault that took effect'),
-    notes: ['1 fault had no observable effect, and may not have happened'],
+    notes: ['1 partition fault could not be confirmed (nothing changed)'],
   })
 })
 
@@ -224,8 +238,8 @@ test('if a fault was left out, the outcome has a note and stays valid', () => {
 
 test('the outcome says so if the same node led all the time under faults', () => {
   const { notes, outcome } = judge(plan, workloads.register, left({ onlyLeader: 'n2' }), calm)
-  expect([outcome, notes[0]]).toEqual(['valid', expect.stringContaining('no other node than n2 ever led')])
-  expect(judge(plan, workloads.register, left({ onlyLeader: 'n2', evidence: [] }), calm).notes).toHaveLength(1)
+  expect([outcome, notes[0]]).toEqual(['valid', expect.stringContaining('only n2 was ever leader')])
+  expect(judge(plan, workloads.register, left({ onlyLeader: 'n2', evidence: [] }), calm).notes).toEqual([])
 })
 
 test('a run is valid if each kind of fault took effect at least once', () => {
@@ -250,7 +264,7 @@ describe('if a run has several problems', () => {
 
   test('a mistake that several clients have met is named once', () => {
     const judged = judge(plan, workloads.register, left({ harness: ['wrong result', 'wrong result'] }), calm)
-    expect(judged).toMatchObject({ cause: 'wrong result', notes: [lagNote] })
+    expect(judged).toMatchObject({ cause: 'wrong result', notes: [] })
   })
 
   test.each(wrongs.slice(0, -1).map(([name], at) => [name, at] as const))(
@@ -261,9 +275,8 @@ describe('if a run has several problems', () => {
       const result = Object.assign({}, ...below.map(([, wrong]) => wrong))
       const conditions = Object.assign({}, calm, ...below.map(([, , condition]) => condition))
       const judged = judge(plan, workloads.register, left(result), conditions)
-      const lesser = judged.notes.slice(0, -1).map((note) => /^also (\S+): /.exec(note)?.[1] ?? 'vacuous')
+      const lesser = judged.notes.map((note) => /^also (\S+): /.exec(note)?.[1] ?? 'vacuous')
       expect([judged.outcome, ...lesser]).toEqual(below.map(([other]) => other))
-      expect(judged.notes.at(-1)).toEqual(lagNote)
     },
   )
 })
@@ -285,11 +298,11 @@ test('an anomaly has a class, a sentence, a core, and the weaker models that the
   expect(anomaly).toMatchObject({
     class: 'stale read',
     sentence:
-      'c0 read k0=1 at 0.121 s, but k0=9 was acknowledged to c0 at 0.019 s, before that read began, and nothing wrote 1 again: a stale read.',
+      'stale read: c0 got the acknowledgement of a write of 9 to k0 at 0.019 s. Afterwards c0 read k0=1 at 0.121 s. Nothing wrote 1 again.',
     confirmed: true,
     weaker: {
       sequential: 'no',
-      text: 'The key is not even sequentially consistent: it breaks read your writes; it keeps monotonic reads, monotonic writes and writes follow reads.',
+      text: 'The key is not even sequentially consistent. It breaks read your writes. It keeps monotonic reads, monotonic writes and writes follow reads.',
     },
   })
   expect(cause).toBe(anomaly?.sentence)
@@ -344,7 +357,9 @@ test('a key that lost an append is named rather than one with a stale read, afte
   })
   const { anomaly, cause } = judge(plan, workloads.append, left({ history: stamped(history) }), calm)
   expect(anomaly).toMatchObject({ key: 'k1', class: 'lost acknowledged write', confirmed: true })
-  expect(cause).toBe(`25 % of the acknowledged appends (1 of 4) are missing in the final reads: ${anomaly?.sentence}`)
+  expect(cause).toBe(
+    'lost acknowledged write, 1 of 4 acknowledged appends (25 %): c0 got the acknowledgement of an append of "1 " to k1 at 0.001 s. No later read contains it.',
+  )
 })
 
 test.each([{ maxConfigurations: 0 }, { timeLimitMs: 0 }])(

@@ -12,6 +12,7 @@ import {
 import { HistoryError, type HistoryEvent, type Matched, type RecordedOperation } from 'porcupine-ts/formats'
 import { proofOf } from 'porcupine-ts/visualize'
 import { resultOf } from '../../cluster/operation.ts'
+import { exampleOf } from '../../results/report/headline.ts'
 import type { ShownOperation } from '../../results/store/operations.ts'
 import { describeValue, operationsOf, shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly, Outcome } from '../../results/store/outcome.ts'
@@ -132,7 +133,7 @@ function differing(run: RecordedRun): Anomaly | undefined {
     const answers = nodes.map(({ text }) => text).sort()
     const sentence =
       `the replicas of ${key} differed for the last ${Math.floor(lastedUs / 1e6)} s, without any write: ` +
-      `${answers.join(', ')}. ${anomaly.sentence}`
+      `${answers.join(', ')}. ${exampleOf(anomaly)}`
     return { ...anomaly, class: 'replicas that differ', sentence }
   }
   return undefined
@@ -146,7 +147,7 @@ function lastAnswer(reads: readonly Matched[]) {
   const last = reads.at(-1)
   return {
     answer,
-    text: `${last?.invocation.node} says ${describeValue(resultOf(last?.completion?.output))}`,
+    text: `${last?.invocation.node} returned ${describeValue(resultOf(last?.completion?.output))}`,
     fromUs: first?.invocation.timeUs ?? 0,
     toUs: last?.invocation.timeUs ?? 0,
   }
@@ -176,9 +177,12 @@ function anomalyOf({ input, illegal }: IllegalKey, events: readonly HistoryEvent
   const { kind, text, shown, mentioned, core, confirmed, weaker } = diagnose(input, illegal)
   const show = (operation: RecordedOperation): ShownOperation => shownAs(operation, events)
   const proof = confirmed ? proofOf(input.model, core, shown) : undefined
+  // `illegal` may lack the early reads of its key, and one of those may have shown a write before it was lost.
+  const operations = input.operations.filter((each) => each.input.key === illegal.key)
+  const ofWhole = operations.length > illegal.operations.length && input.explain(mentioned, { ...illegal, operations })
   return {
     key: illegal.key ?? '',
-    sentence: text,
+    sentence: ofWhole && ofWhole.kind === kind ? ofWhole.text : text,
     ...(kind === undefined ? {} : { class: kind }),
     core: shown.map(show),
     mentioned: mentioned.map((operation) => shown.indexOf(operation)),

@@ -33,8 +33,8 @@ test.each<[string, Json, boolean, string, string]>([
   ['polled nothing', [], false, 'vacuous', 'no poll returned an entry'],
   ['did not wait for its tail', pairs.slice(0, 50), false, 'unknown', '10 entries were acknowledged and never polled'],
   ['was interrupted', pairs.slice(0, 50), true, 'vacuous', 'interrupted'],
-  ['has a hole in its final poll', withHole, false, 'illegal', 'a lost write. Of 60 entries, 1 is lost.'],
-  ['has a hole, but no final polls', withHole, true, 'illegal', 'a skipped entry'],
+  ['has a hole in its final poll', withHole, false, 'illegal', 'lost write, 1 of 60 entries (2 %): n1 ack'],
+  ['has a hole, but no final polls', withHole, true, 'illegal', 'skipped entry, 1 of 60'],
   ['has a malformed result', [[0.5, 100]], false, 'harness', 'poll needs entries of a position'],
 ])('a run of a log that %s has its outcome', (_, polled, isInterrupted, outcome, cause) => {
   expect(judged(polled, isInterrupted)).toMatchObject({ outcome, cause: expect.stringContaining(cause) })
@@ -47,7 +47,7 @@ test('the outcome has the two operations of its anomaly, and a note about each f
     'send k 107 -> position 7',
     'poll k from 0 -> [59,159] [58,158] [57,157] … [1,101] [0,100] (59 entries)',
   ])
-  expect(notes).toEqual([expect.stringMatching(/^also illegal: .*reordered entries\.$/)])
+  expect(notes).toEqual([expect.stringMatching(/^also illegal: reordered entries: /)])
 })
 
 test.each<[string, Json, unknown]>([

@@ -1,6 +1,8 @@
 /** Shows the progress of long work: one line that is updated in a terminal, or new lines in a log. */
+
 import pc from 'picocolors'
-import { lookOf, type Outcome, type OutcomeName } from '../../results/store/outcome.ts'
+import { explanationOf, type Judged } from '../../results/report/headline.ts'
+import { lookOf, type OutcomeName } from '../../results/store/outcome.ts'
 
 export type RunPhase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'stop' | 'check' | 'report'
 
@@ -94,7 +96,8 @@ function toneOf(outcome: OutcomeName): (text: string) => string {
 
 /** Breaks long lines between words. Drawings, and commands that are copied, stay whole. */
 export function wrapped(text: string, width = process.stdout.columns ?? Number.POSITIVE_INFINITY): string {
-  const isWhole = (line: string): boolean => line.length <= width || /│|^\s*(repeat|report|example|npx) /.test(line)
+  const isWhole = (line: string): boolean =>
+    line.length <= width || /│|^\s*(repeat|report|reproducer|shrink|npx) /.test(line)
   const wrap = (line: string): string => {
     // The text goes on below its begin, after a label or a sign.
     const [start = ''] = /^ *(\w+ {2,}|\W )?/.exec(line) ?? []
@@ -121,7 +124,8 @@ export function annotate(level: 'error' | 'warning' | 'notice', title: string, m
 }
 
 /** Marks the build if the run did not pass. */
-export function annotateRun({ outcome, cause }: Pick<Outcome, 'outcome' | 'cause'>): void {
+export function annotateRun(judged: Judged): void {
+  const { outcome } = judged
   const { tone } = lookOf(outcome)
-  if (tone !== 'good') annotate(tone === 'bad' ? 'error' : 'warning', outcome, cause)
+  if (tone !== 'good') annotate(tone === 'bad' ? 'error' : 'warning', outcome, explanationOf(judged))
 }

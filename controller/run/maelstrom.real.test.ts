@@ -23,7 +23,7 @@ test.concurrent.each<Case>([
 
 test.concurrent.each<Case>([
   ['broadcast', 'eventual.js', 'partition', undefined],
-  ['g-set', 'eventual.js bug', 'none', 'a lost element'],
+  ['g-set', 'eventual.js bug', 'none', 'lost element'],
   ['pn-counter', 'eventual.js counter bug', 'none', 'showed'],
   ['register', 'lin-kv.js', 'partition', undefined],
   ['register', 'proxy.js lww-kv', 'none', 'k'],

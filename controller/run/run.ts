@@ -282,7 +282,13 @@ function withoutRecord(judged: Outcome, why: string): Outcome {
   const { outcome, cause, notes } = judged
   const isKept = outcomes[outcome].exitCode === 1 || outcome === 'harness'
   if (isKept) return { ...judged, notes: [...notes, why] }
-  return { ...judged, outcome: 'harness', cause: why, notes: [`also ${outcome}: ${cause}`, ...notes] }
+  return {
+    ...judged,
+    outcome: 'harness',
+    title: 'The results could not be stored',
+    cause: why,
+    notes: [`also ${outcome}: ${cause}`, ...notes],
+  }
 }
 
 /** Calls `write` and returns the messages of its storage errors. */

@@ -70,7 +70,7 @@ test('a system that forgets is illegal, and the sentence says what the model ret
     server(({ number }, counts) => void (number === 40 && counts.clear())),
   )
   expect(outcome).toBe('illegal')
-  expect(anomaly?.sentence).toMatch(/^n\d returned \d+ to c\d for \w+ .*which no order .* the model returns \d+\.$/)
+  expect(anomaly?.sentence).toMatch(/^n\d returned \d+ to c\d for \w+ .*\. No order .* the model returns \d+\.$/)
   expect(anomaly?.core.length).toBeGreaterThan(1)
 })
 

@@ -283,7 +283,8 @@ describe('after the faults, every key is read at every node', () => {
     )
     const judged = judge(run.plan, workloads.register, run.end())
     expect([judged.outcome, judged.anomaly?.class]).toEqual([outcome, kind])
-    if (kind === 'replicas that differ') expect(judged.cause).toMatch(/k1 .*n1 says \d+, n2 says \d+, n3 says absent/)
+    if (kind === 'replicas that differ')
+      expect(judged.cause).toMatch(/k1 .*n1 returned \d+, n2 returned \d+, n3 returned absent/)
   })
 })
 

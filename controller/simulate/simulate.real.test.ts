@@ -76,7 +76,7 @@ describe('a campaign with a known bug', () => {
   test('stops at the first failure, prints its seed and cause, and stores it', async () => {
     const { code, out } = await campaign
     expect(code).toBe(1)
-    expect(out).toMatch(/^ {2}c\d .+: a stale read\. n\d answered this read: .+\.$/m)
+    expect(out).toMatch(/^ {2}Stale read on key k\d+\n {2}.+\. Afterwards c\d .+\. .*n\d.* had been .+\.$/m)
     const [, runs = '', seed = ''] = first.exec(out) ?? []
     expect(Number(runs)).toBe(Number(seed) - 6) // No run began after it.
     expect(readdirSync(join(cwd, root)).sort()).toEqual([expect.stringMatching(/^\d/), 'findings.json', 'latest'])
@@ -94,11 +94,11 @@ describe('a campaign with a known bug', () => {
 
   test('prints a command that repeats the failure', { tags: ['slow'] }, async () => {
     const { out } = await campaign
-    const [, command = ''] = /^ {2}repeat {3}(.+)$/m.exec(out) ?? []
+    const [, command = ''] = /^ {2}repeat {6}(.+)$/m.exec(out) ?? []
     expect(command).toMatch(/^npx faultline simulate --plain --bug leader-local-read --time 10 --seed \d+$/)
     const again = await pasted(command)
     expect([again.code, outcomeIn('pasted')]).toEqual([1, outcomeIn(root)])
-    expect(out).toContain(`\n  ${outcomeIn('pasted').cause} n`)
+    expect(out).toContain(`\n  ${outcomeIn('pasted').cause?.replace('stale read: ', '')} `)
   })
 
   test('with --keep-going collects equal failures in one finding, which is gone without the bug, and back with it', {
@@ -203,7 +203,7 @@ describe('replay of a simulated run', () => {
         `^identical: ${history.length} history events, \\d+ system events, the evidence of \\d+ faults, and the outcome\n`,
       ),
     )
-    expect(out).toContain(`valid: ${outcome?.cause}`)
+    expect(out).toContain(`valid: No anomaly found. ${outcome?.cause}`)
     expect(code).toBe(0)
   })
 

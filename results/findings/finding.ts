@@ -32,8 +32,8 @@ export interface KnownIssue {
 }
 
 /**
- * `not seen`: no run of the campaign had it. `gone`: also, its example passed so often that its old rate of failures is
- * excluded at 95 %. `back`: it was gone before.
+ * `not seen`: no run of the campaign had it. `gone`: also, its reproducer passed often enough to rule out its earlier
+ * failure rate (p < 0.05). `back`: it was gone before.
  */
 export type FindingStatus = 'new' | 'back' | 'known' | 'not seen' | 'gone'
 
@@ -60,7 +60,9 @@ export interface Sighting {
 /** The run that shows a finding best. */
 export interface Example {
   readonly mode: 'real' | 'sim'
-  /** The cause of the failure in one sentence. */
+  /** Absent if an older version has stored the finding. */
+  readonly title?: string
+  /** The whole headline of the run as one paragraph. */
   readonly cause: string
   /** The command that repeats the run. */
   readonly repeat?: string

@@ -60,6 +60,8 @@ export interface CampaignRun {
   /** Workload and faults. Runs of one group differ only in their seeds. */
   readonly group: string
   readonly outcome: OutcomeName
+  /** Absent if the run is valid, and in summaries of older versions. */
+  readonly title?: string
   readonly cause: string
   /** Names the finding that the run belongs to; absent if the run is valid or vacuous. */
   readonly signature?: string
@@ -111,11 +113,11 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
       const [first] = runs
       if (first === undefined) return []
       const worst = runs.reduce((worst, run) => (isWorse(run, worst) ? run : worst))
-      const { signature = '', outcome, cause, repeat, mode = 'real' } = worst
+      const { signature = '', outcome, title, cause, repeat, mode = 'real' } = worst
       const before = findingNamed(known, signature)
       const last = before && statusBefore(before, name)
       const common = commonIn(runs.map((run) => run.cause))
-      const example: Example = { mode, cause, ...(repeat === undefined ? {} : { repeat }) }
+      const example: Example = { mode, ...(title && { title }), cause, ...(repeat === undefined ? {} : { repeat }) }
       const own = { signature, outcome, example }
       const isRenamed = before && (last === 'gone' ? outcome !== before.outcome : isWorse(worst, before))
       const { issue, ...finding }: Finding = isRenamed ? { ...before, ...own } : (before ?? { ...own, sightings: [] })
@@ -207,12 +209,12 @@ export function wilson({ hits, tries }: Rate): { low: number; high: number } {
   return { low: Math.max(0, (centre - spread) / scale), high: Math.min(1, (centre + spread) / scale) }
 }
 
-/** `3 of 10 tries (95 % interval 11 % to 60 %)`. */
+/** `3 of 10 tries (95 % confidence interval 11 % to 60 %)`. */
 export function rateText(rate: Rate): string {
   const { low, high } = wilson(rate)
   const percent = (share: number): string => `${Math.round(share * 100)} %`
   const { hits, tries } = rate
-  return `${hits} of ${tries} ${tries === 1 ? 'try' : 'tries'} (95 % interval ${percent(low)} to ${percent(high)})`
+  return `${hits} of ${tries} ${tries === 1 ? 'try' : 'tries'} (95 % confidence interval ${percent(low)} to ${percent(high)})`
 }
 
 /**

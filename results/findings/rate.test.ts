@@ -17,9 +17,9 @@ test.each([
 })
 
 test.each([
-  [3, 10, '3 of 10 tries (95 % interval 11 % to 60 %)'],
-  [1, 1, '1 of 1 try (95 % interval 21 % to 100 %)'],
-  [0, 0, '0 of 0 tries (95 % interval 0 % to 100 %)'],
+  [3, 10, '3 of 10 tries (95 % confidence interval 11 % to 60 %)'],
+  [1, 1, '1 of 1 try (95 % confidence interval 21 % to 100 %)'],
+  [0, 0, '0 of 0 tries (95 % confidence interval 0 % to 100 %)'],
 ])('%d of %d is printed with its confidence interval', (hits, tries, text) => {
   expect(rateText({ hits, tries })).toBe(text)
 })

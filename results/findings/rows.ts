@@ -3,7 +3,9 @@
 import { join } from 'node:path'
 import { faultsOf } from '../../nemesis/plan.ts'
 import { count, plural } from '../report/figures.ts'
+import { headlineOf, nameOf } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
+import { damageIn, reworded } from '../report/older-wording.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Finding, FindingStatus, Rate, Sighting } from './finding.ts'
 import { unexplainedBy } from './findings.ts'
@@ -14,6 +16,8 @@ export interface FindingRow extends Sighting {
   readonly outcome: OutcomeName
   /** The first campaign that saw it. */
   readonly since: string
+  /** Absent in summaries of older versions. `titleOf` always gives one. */
+  readonly title?: string
   readonly cause: string
   readonly repeat?: string
   /** Directory of the example; absent if it was not stored. */
@@ -34,13 +38,14 @@ export function isOpen({ hits, issue, unexplained = [] }: FindingRow): boolean {
 export function rowOf({ signature, outcome, sightings, example, issue }: Finding, root: string): FindingRow {
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
-  const { cause, repeat, run, plan, operations, rate } = example
+  const { title, cause, repeat, run, plan, operations, rate } = example
   const unexplained = issue === undefined ? [] : unexplainedBy(issue, last)
   return {
     signature,
     outcome,
     ...last,
     since: first.campaign,
+    title: titleOf({ signature, outcome, cause, ...(title && { title }) }),
     cause,
     ...(repeat === undefined ? {} : { repeat }),
     ...(run === undefined ? {} : { dir: join(root, run) }),
@@ -52,6 +57,23 @@ export function rowOf({ signature, outcome, sightings, example, issue }: Finding
   }
 }
 
+type Titled = Pick<FindingRow, 'outcome' | 'title' | 'cause'> & { readonly signature?: string }
+
+/** The title of a finding or a run of a campaign. Older versions stored none, so the signature names their anomaly. */
+export function titleOf({ cause, outcome, signature = '', title }: Titled): string {
+  if (title !== undefined) return title
+  const [, , kind] = signature.split('/')
+  if (kind === undefined) return headlineOf({ outcome, cause }).title
+  const [name, damage] = [nameOf(kind.replaceAll('-', ' ')), damageIn(cause)]
+  return damage === undefined ? name : `${name}: ${damage}`
+}
+
+/** The example and the cause, which follow the title. */
+export function detailsOf(row: Titled): string {
+  const start = `${titleOf(row)}. `
+  return row.cause.startsWith(start) ? row.cause.slice(start.length) : reworded(row.cause)
+}
+
 /** `new`, `known, first seen in 20260131T142503`, `known, issue 123`. */
 export function statusText(row: FindingRow): string {
   const { status, campaign, since } = row
@@ -61,7 +83,7 @@ export function statusText(row: FindingRow): string {
 function issueText({ issue, unexplained = [] }: FindingRow): string {
   if (issue === undefined) return ''
   const name = /^\d+(, \d+)*$/.test(issue) ? `issue ${issue}` : issue
-  return `, ${name}${unexplained.length === 0 ? '' : `, which does not explain it in ${unexplained.join(', ')}`}`
+  return `, ${name}${unexplained.length === 0 ? '' : `, which does not explain it in ${reworded(unexplained.join(', '))}`}`
 }
 
 /** `31 of 600 runs, first in seed 7: register 20, append 11; bug commit-old-term 31`. */
@@ -72,15 +94,15 @@ export function seenText({ hits, runs, first, groups, bugs, common, outcome, out
       .join(', ')
   const planted = Object.keys(bugs).length === 0 ? '' : `; bug ${list(bugs)}`
   const mixed = Object.keys(outcomes).some((name) => name !== outcome) ? `; outcome ${list(outcomes)}` : ''
-  return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first in ${first}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${common}`}`
+  return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first in ${first}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${reworded(common)}`}`
 }
 
-/** `2 faults, 3 operations, fails in 9 of 10 tries with other timings`; empty if there is no example. */
+/** `2 faults, 3 operations, fails in 9 of 10 tries`; empty if there is no reproducer. */
 export function exampleText({ faults, operations, rate }: FindingRow): string {
   return [
     ...(faults === undefined ? [] : [plural(faults, 'fault')]),
     ...(operations === undefined ? [] : [plural(operations, 'operation')]),
-    ...(!rate?.tries ? [] : [`fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')} with other timings`]),
+    ...(!rate?.tries ? [] : [`fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}`]),
   ].join(', ')
 }
 
@@ -94,9 +116,12 @@ export function findingsText(rows: readonly FindingRow[]): string {
     .map((row) =>
       [
         `${row.status.padEnd(statusWidth)}  ${row.signature}${issueText(row)}  ${seenText(row)}`,
-        `  ${row.cause}`,
-        ...(row.dir === undefined ? [] : [`  example  ${row.dir}: ${exampleText(row)}`]),
-        ...(row.repeat === undefined ? [] : [`  repeat   ${row.repeat}`]),
+        `  ${titleOf(row)}`,
+        ...detailsOf(row)
+          .split('\n')
+          .map((line) => `  ${line}`),
+        ...(row.dir === undefined ? [] : [`  reproducer  ${row.dir}: ${exampleText(row)}`]),
+        ...(row.repeat === undefined ? [] : [`  repeat      ${row.repeat}`]),
       ]
         .map(visible)
         .join('\n'),

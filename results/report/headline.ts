@@ -3,7 +3,7 @@
  * the terminal, the pages and all summaries agree.
  */
 import type { Anomaly, Outcome, OutcomeName } from '../store/outcome.ts'
-import { count, duration, plural, shortened } from './figures.ts'
+import { moment, plural, shortened } from './figures.ts'
 import { damageIn, reworded, withoutName } from './older-wording.ts'
 
 export interface Headline {
@@ -19,16 +19,16 @@ export interface Headline {
 
 /** The fields of an outcome that a headline needs. */
 export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
-  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'recovery' | 'counts'>>
+  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'counts'>>
 
 export function headlineOf(judged: Judged | undefined): Headline {
   if (judged === undefined)
     return { title: 'Unfinished run', example: 'The run ended before its history was checked.', output: [], cause: '' }
-  const { anomaly, cause, outcome, why = '' } = judged
+  const { anomaly, outcome, why = '' } = judged
   const isAboutAnomaly = anomaly !== undefined && outcome === 'illegal'
-  const [first = '', ...output] = (isAboutAnomaly ? exampleOf(anomaly) : reworded(cause)).split('\n')
+  const [first = '', ...output] = (isAboutAnomaly ? exampleOf(anomaly) : reasonOf(judged)).split('\n')
   return {
-    title: isAboutAnomaly ? anomalyTitle(anomaly, cause) : (judged.title ?? outcomeTitle(judged)),
+    title: isAboutAnomaly ? anomalyTitle(anomaly, judged) : (judged.title ?? outcomeTitle(judged)),
     example: asSentence(first),
     output,
     cause: reworded(why),
@@ -47,13 +47,14 @@ export function explanationOf(judged: Judged): string {
 }
 
 /** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in 2 transactions`. */
-export function anomalyTitle(anomaly: Anomaly, cause = ''): string {
+export function anomalyTitle(anomaly: Anomaly, { cause = '', counts }: Partial<Judged> = {}): string {
   const { class: kind = 'anomaly', core, damage = damageIn(cause), key } = anomaly
   if (damage !== undefined) return `${plurals.get(kind) ?? nameOf(kind)}: ${damage}`
   const transactions = core.filter(({ text }) => /^T\d+: /.test(text)).length
   // The key of a transaction is that of its whole store.
   if (transactions > 0) return `${nameOf(kind)} in ${plural(transactions, 'transaction')}`
-  return key === '' || key === wholeStore ? nameOf(kind) : `${nameOf(kind)} on key ${shortened(key, 40)}`
+  // Workloads about one object, such as a bank, give all their operations one key.
+  return key === '' || counts?.keys === 1 ? nameOf(kind) : `${nameOf(kind)} on key ${shortened(key, 40)}`
 }
 
 /** The sentences of an anomaly without its name, which the title has. */
@@ -76,9 +77,6 @@ export function asSentence(text: string): string {
 
 const firstWords =
   /^(an?|after|all|at|availability|before|clients?|each|every|faults?|from|in|it|its|no|nodes?|none|not|nothing|one|only|removed|some|the|there|these|this|transactions?|two|when|while|with|without) /
-
-/** The key of operations that concern all keys at once. */
-const wholeStore = 'store'
 
 /** Kinds whose own name would be a poor title. */
 const names = new Map([
@@ -111,15 +109,27 @@ export const outcomeTitles: Readonly<Record<OutcomeName, string>> = {
   stuck: 'No recovery',
   invariant: 'Broken Raft invariant',
   'node-crash': 'Node crash',
-  unknown: 'History not decided',
-  vacuous: 'Inconclusive run',
-  harness: 'The test could not run',
+  unknown: 'No verdict',
+  vacuous: 'Inconclusive',
+  harness: 'The test could not be completed',
 }
 
-function outcomeTitle({ outcome, counts, invariant, recovery }: Judged): string {
+/** Errors of the setup, by the start of their cause. The title names the part that the user has to fix. */
+const setupErrors = [
+  [/^the system did not start/, 'The system did not start'],
+  [/^[^:]*\bdefinition\b/, 'Error in the system definition'],
+  [/^the (\w+ of the )?workload\b|^the model cannot read/, 'Error in the workload'],
+  [/^the fault \S+ \(/, 'Error in a custom fault'],
+] as const
+
+function outcomeTitle({ outcome, cause, invariant }: Judged): string {
   const name = outcomeTitles[outcome]
-  if (outcome === 'valid' && counts) return `${name} in ${count(counts.ok)} successful operations`
   if (outcome === 'invariant' && invariant) return `${name}: ${invariant.name.replaceAll('-', ' ')}`
-  if (outcome === 'stuck' && recovery) return `${name} within ${duration(recovery.boundMs * 1000)}`
+  if (outcome === 'harness') return setupErrors.find(([start]) => start.test(cause))?.[1] ?? name
   return name
+}
+
+function reasonOf({ outcome, cause, invariant }: Judged): string {
+  const when = outcome === 'invariant' && invariant ? ` The invariant broke at ${moment(invariant.timeUs)}.` : ''
+  return when === '' ? reworded(cause) : `${asSentence(cause)}${when}`
 }

@@ -98,7 +98,7 @@ test('a lane shows the states and events of its node, including states that had 
     'log truncated from 12',
     'snapshot installed up to 30',
     'leader of term 4',
-    'the last answer of the anomaly arrived',
+    'the last response of the anomaly arrived',
   ])
     expect(said).toContain(`\n${text}\n`)
   expect(said).toMatch(/\nop 3 of c3: read: 9001/)

@@ -128,8 +128,8 @@ test('an anomaly without a core is still explained', () => {
 test('the page of a stuck run says that no client was served after the last heal', () => {
   const text = textOf(reportHtml(stuckRun()))
   expect(text).toContain('■ stuck')
-  expect(text).toContain('After the last heal no client was served within 10 s.')
-  expect(text).toContain('No op succeeded after the end of f6 pause.')
+  expect(text).toContain('After the last heal, no client was served within 10 s.')
+  expect(text).toContain('No operation succeeded after the end of f6 pause.')
 })
 
 test('the table of faults distinguishes those that took effect, had none, or were skipped', () => {

@@ -17,9 +17,10 @@ import { count, duration, moment, plural, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf } from './headline.ts'
 import { type Html, html, trusted } from './html.ts'
 import { messagesPanel } from './messages.ts'
+import { notesOf } from './notes.ts'
 import { pageProgram, policyFor } from './program.ts'
 import { style } from './style.ts'
-import { auditLines, factsOf, hasFailed, notesOf } from './text.ts'
+import { auditLines, factsOf, hasFailed } from './text.ts'
 
 /** The whole page. The same run and program always give the same bytes. */
 export function reportHtml(run: LoadedRun, program: string = pageProgram()): string {

@@ -6,27 +6,26 @@ import { coreLanes, reportText } from './text.ts'
 test('the text of an illegal run shows outcome, anomaly, statistics and the command that repeats it', () => {
   expect(`\n${reportText(illegalRun())}`).toMatchInlineSnapshot(`
     "
-    ILLEGAL: c3 read a value of k2 that had been overwritten, and acknowledged, before the read began.
-    That means: clients saw what a correct system never shows.
+    ILLEGAL  Stale read on key k2
+    c3 read k2 = 9001 at 9.253 s, but k2 = 9002 was acknowledged to c4 at 9.246 s, before that read began, and nothing wrote 9001 again.
 
-    stale read on key k2 (confirmed by an exhaustive search)
-    c3 read k2 = 9001 at 9.253 s, but k2 = 9002 was acknowledged to c4 at 9.246 s, before that read began, and nothing wrote 9001 again: a stale read.
+      c1 → n3  write 9001: ok (version 901)       │├──────┤                                │ 9.231 s, took 4.1 ms
+      c4 → n3  write 9002: ok (version 902)       │               ├────────┤               │ 9.241 s, took 5.7 ms
+      c3 → n2  read: 9001 (version 901)           │                                   ├───┤│ 9.253 s, took 2.3 ms
+                                                   9.231 s                          9.255 s
 
-      c1  write 9001: ok (version 901)       │├──────┤                                │ 9.231 s, took 4.1 ms
-      c4  write 9002: ok (version 902)       │               ├────────┤               │ 9.241 s, took 5.7 ms
-      c3  read: 9001 (version 901)           │                                   ├───┤│ 9.253 s, took 2.3 ms
-                                              9.231 s                          9.255 s
+    An exhaustive search of all orders confirms the anomaly.
 
     system    raft-kv with the bug read-without-quorum, 3 nodes, workload register, seed 1729
-    ops       2,926 answered, 27 failed, 42 without an answer, on 6 keys
-    outage    longest 417 ms without a successful op, from 23.599 s on
+    ops       2,926 ok, 27 failed, 42 indeterminate, on 6 keys
+    outage    at most 417 ms without a successful operation, starting at 23.599 s
     faults    6 planned, 5 begun, 4 took effect; had no effect: f4 pause; skipped: f5 (raft-kv has no control over the delay of links)
-    recovery  After the last heal, requests were served within 312 ms, and every node had caught up after 1.24 s. After the end of a fault, the next op succeeded within 118 ms.
-    checker   illegal: 6 partitions, 18,204 configurations, 41 ms
+    recovery  After the last heal, requests were served within 312 ms, and every node had caught up after 1.24 s. After the end of a fault, the next operation succeeded within 118 ms.
+    checker   illegal, in 41 ms
 
     report  /runs/20260131-142503-register-raft-kv-1729/report.html
     repeat  faultline run --system raft-kv --workload register --clients 8 --duration 20 --seed 1729
-    smaller npx faultline shrink /runs/20260131-142503-register-raft-kv-1729
+    shrink  npx faultline shrink /runs/20260131-142503-register-raft-kv-1729
     "
   `)
 })
@@ -34,15 +33,15 @@ test('the text of an illegal run shows outcome, anomaly, statistics and the comm
 test('the text of a valid run says what was proved and which faults took effect', () => {
   expect(`\n${reportText(validRun())}`).toMatchInlineSnapshot(`
     "
-    VALID: Every answer fits into one order of all ops that respects real time.
-    That means: clients saw only what a correct system can show.
+    VALID  No anomaly found
+    Every answer fits into one order of all ops that respects real time.
 
     system    raft-kv, 3 nodes, workload register, seed 1729
-    ops       2,931 answered, 27 failed, 42 without an answer, on 6 keys
-    outage    longest 417 ms without a successful op, from 23.599 s on
+    ops       2,931 ok, 27 failed, 42 indeterminate, on 6 keys
+    outage    at most 417 ms without a successful operation, starting at 23.599 s
     faults    6 planned, 5 begun, 4 took effect; had no effect: f4 pause; skipped: f5 (raft-kv has no control over the delay of links)
-    recovery  After the last heal, requests were served within 312 ms, and every node had caught up after 1.24 s. After the end of a fault, the next op succeeded within 118 ms.
-    checker   valid: 6 partitions, 18,204 configurations, 41 ms
+    recovery  After the last heal, requests were served within 312 ms, and every node had caught up after 1.24 s. After the end of a fault, the next operation succeeded within 118 ms.
+    checker   valid, in 41 ms
 
     report  /runs/20260131-142503-register-raft-kv-1729/report.html
     repeat  faultline run --system raft-kv --workload register --clients 8 --duration 20 --seed 1729
@@ -52,22 +51,22 @@ test('the text of a valid run says what was proved and which faults took effect'
 
 test('the text of a stuck run names the fault after which no op succeeded', () => {
   const text = reportText(stuckRun())
-  expect(text).toContain('STUCK: No client was served within 10 s after everything was healed.')
-  expect(text).toContain('No op succeeded after the end of f6 pause.')
+  expect(text).toContain('STUCK  No recovery\nNo client was served within 10 s after everything was healed.')
+  expect(text).toContain('No operation succeeded after the end of f6 pause.')
 })
 
 test('log lines in a cause stay lines, in the text and on the page', () => {
   const run = stuckRun()
   const cause = 'n1 ended with exit 3; the end of its log:\nport 2379\nis taken'
   const changed = { ...run, outcome: { ...run.outcome, cause } } as typeof run
-  expect(reportText(changed)).toContain(`: ${cause}\n`)
   expect(reportHtml(changed)).toContain('<pre class="output">port 2379\nis taken\n</pre>')
+  expect(reportText(changed)).toContain(`\n${cause}\n`)
 })
 
 test('the text of an interrupted run reports the interruption and no outcome', () => {
   const { outcome: _, ...run } = validRun()
   const text = reportText({ ...run, notes: ['There is no outcome: the run was interrupted.'] })
-  expect(text).toMatch(/^NO OUTCOME: the run ended before its history was checked\n/)
+  expect(text).toMatch(/^NO OUTCOME {2}Unfinished run\nThe run ended before its history was checked\.\n/)
   expect(text).toContain('note: There is no outcome: the run was interrupted.')
 })
 
@@ -88,7 +87,7 @@ test('lanes are drawn to scale, and an op without an answer has an open end', ()
   expect(`\n${lanes.join('\n')}\n`).toMatchInlineSnapshot(`
     "
       c1   write 1: ok                        │├───────────────────┤                   │ 0.000 s, took 50 ms
-      c2   write 2: no answer                 │        ├───────────────┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄?│ 0.020 s, never answered
+      c2   write 2: no answer                 │        ├───────────────┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄?│ 0.020 s, no response
       c12  read: absent                       │                           ├───────────┤│ 0.070 s, took 30 ms
                                                0.000 s                          0.100 s
     "

@@ -9,7 +9,10 @@ import { type Anomaly, type Durations, type Outcome, outcomes, type Traffic } fr
 import type { LoadedRun } from '../store/run.ts'
 import { countsOf, longestUnavailability, lostAppends, recoveries } from '../store/statistics.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
+import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from './headline.ts'
 import { visible } from './html.ts'
+import { notesOf } from './notes.ts'
+import { reworded } from './older-wording.ts'
 import { upgradeOf, upgradeText } from './versions.ts'
 
 const barWidth = 40
@@ -18,21 +21,17 @@ const textWidth = 34
 /** The whole report. Control characters in texts of the run are made visible, so that the terminal ignores them. */
 export function reportText(run: LoadedRun): string {
   const { outcome } = run
-  const word = (outcome?.outcome ?? 'no outcome').toUpperCase()
+  const headline = headlineOf(outcome)
   const paragraphs = [
-    [
-      ...`${word}: ${outcome?.cause ?? 'the run ended before its history was checked'}`.split('\n'),
-      ...(outcome?.why === undefined ? [] : [outcome.why]),
-      ...meaning(run),
-    ],
-    ...(outcome?.anomaly === undefined ? [] : anomalyParagraphs(outcome.anomaly, outcome.cause)),
+    [`${(outcome?.outcome ?? 'no outcome').toUpperCase()}  ${headline.title}`, ...linesBelowTitle(headline)],
+    ...(outcome?.anomaly === undefined ? [] : anomalyParagraphs(outcome.anomaly, outcome)),
     auditLines(outcome ?? {}),
     factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
     notesOf(run).map((note) => `note: ${note}`),
     [
       `report  ${join(run.dir, 'report.html')}`,
       `repeat  ${run.environment.repeat}`,
-      ...(hasFailed(run) && !run.plan.inline ? [`smaller npx faultline shrink ${run.dir}`] : []),
+      ...(hasFailed(run) && !run.plan.inline ? [`shrink  npx faultline shrink ${run.dir}`] : []),
     ],
   ]
   return `${paragraphs
@@ -46,38 +45,16 @@ export function hasFailed({ outcome }: LoadedRun): boolean {
   return outcome !== undefined && outcomes[outcome.outcome].exitCode === 1
 }
 
-/** The notes of a run, and what earlier versions had found out about its failure. */
-export function notesOf({ outcome, notes }: LoadedRun): string[] {
-  const rewinds = outcome?.rewinds ?? []
-  const last = rewinds.findLastIndex(({ hits, tries }) => hits < tries)
-  const inevitable = rewinds
-    .slice(last + 1, last + 2)
-    .map(({ atUs, tries }) =>
-      last < 0
-        ? 'The operations and faults of this plan always lead to this failure.'
-        : `At ${moment(atUs)}, the failure had become inevitable: all of ${tries} runs that were equal up to then failed again.`,
-    )
-  return [...(outcome?.notes ?? []), ...notes, ...inevitable]
-}
-
-function meaning({ outcome }: LoadedRun): string[] {
-  return outcome === undefined ? [] : [`That means: ${outcomes[outcome.outcome].meaning}.`]
-}
-
-/** The anomaly's class, sentence, ops and proof. The sentence is left out if the cause already contains it. */
-function anomalyParagraphs(anomaly: Anomaly, cause: string): string[][] {
-  const name = anomaly.class ?? 'anomaly'
-  const confirmed = anomaly.confirmed ? ' (confirmed by an exhaustive search)' : ''
-  const weak = anomaly.weaker === undefined ? [] : [`Consistency: ${anomaly.weaker.text}`]
-  return [
-    [
-      `${name}${anomaly.key === '' ? '' : ` on key ${anomaly.key}`}${confirmed}`,
-      ...(cause.includes(anomaly.sentence) ? [] : [anomaly.sentence]),
-      ...weak,
-    ],
-    coreLanes(anomaly.core),
-    proofLines(anomaly),
+/** The operations of the anomaly, what confirms it, and which weaker guarantees still hold. */
+function anomalyParagraphs(anomaly: Anomaly, outcome: Outcome): string[][] {
+  const { confirmed, core, weaker } = anomaly
+  const remarks = [
+    confirmed ? 'An exhaustive search of all orders confirms the anomaly.' : '',
+    reworded(weaker?.text ?? ''),
   ]
+  // After an error of the setup, the headline is not about the anomaly.
+  const own = outcome.outcome === 'illegal' ? [] : [anomalyTitle(anomaly, outcome), asSentence(exampleOf(anomaly))]
+  return [own, coreLanes(core), [...proofLines(anomaly), ...remarks.filter((remark) => remark !== '')]]
 }
 
 /** The steps of the proof, as on the page. */
@@ -99,7 +76,7 @@ export function coreLanes(core: readonly ShownOperation[]): string[] {
   const to = Math.max(from + 1, ...inOrder.map(({ callUs, returnUs }) => returnUs ?? callUs))
   const column = (us: number) => Math.round(((us - from) / (to - from)) * (barWidth - 1))
   const at = momentsOf(core)
-  const names = inOrder.map(actorOf)
+  const names = inOrder.map((op) => (op.node === undefined ? actorOf(op) : `${actorOf(op)} → ${op.node}`))
   const nameWidth = Math.max(...names.map((name) => name.length))
   const lines = inOrder.map((operation, place) => {
     const name = (names[place] ?? '').padEnd(nameWidth)
@@ -131,7 +108,7 @@ function bar({ callUs, returnUs }: ShownOperation, column: (us: number) => numbe
 }
 
 function timesOf({ callUs, returnUs }: ShownOperation, at: (us: number) => string): string {
-  return returnUs === undefined ? `${at(callUs)}, never answered` : `${at(callUs)}, took ${duration(returnUs - callUs)}`
+  return returnUs === undefined ? `${at(callUs)}, no response` : `${at(callUs)}, took ${duration(returnUs - callUs)}`
 }
 
 /** The figures of a run, each with its name. */
@@ -145,10 +122,12 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
       'system',
       `${plan.system.name}${version}${bug}, ${plural(plan.system.nodes, 'node')}, workload ${plan.workload.name}, seed ${plan.seed}`,
     ],
-    ...(environment.network === undefined ? [] : [['network', environment.network] satisfies [string, string]]),
+    ...(environment.network === undefined
+      ? []
+      : [['network', reworded(environment.network)] satisfies [string, string]]),
     [
       'ops',
-      `${count(counts.ok)} answered, ${count(counts.fail)} failed, ${count(counts.info)} without an answer, on ${plural(counts.keys, 'key')}`,
+      `${count(counts.ok)} ok, ${count(counts.fail)} failed, ${count(counts.info)} indeterminate${counts.keys > 1 ? `, on ${plural(counts.keys, 'key')}` : ''}`,
     ],
   ]
   if (outcome?.messages !== undefined) facts.push(['messages', trafficText(outcome.messages)])
@@ -156,32 +135,33 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
   const upgrade = upgradeOf(run.events)
   if (upgrade !== undefined) facts.push(['upgrade', upgradeText(upgrade)])
   const { lost, acknowledged } = lostAppends(operations)
-  if (lost > 0) {
+  if (lost > 0 && !headlineOf(outcome).title.includes('acknowledged appends')) {
     const all = `${count(lost)} of ${count(acknowledged)} acknowledged appends (${share(lost, acknowledged)})`
     facts.push(['lost', `${all} are missing in the final reads`])
   }
   const gap = longestUnavailability(operations)
   if (gap !== undefined && gap.toUs > gap.fromUs) {
     const long = duration(gap.toUs - gap.fromUs)
-    facts.push(['outage', `longest ${long} without a successful op, from ${moment(gap.fromUs)} on`])
+    facts.push(['outage', `at most ${long} without a successful operation, starting at ${moment(gap.fromUs)}`])
   }
   if (outcome === undefined) return facts
-  const { configurations, ms, partitions } = outcome.checker
-  // The check of a workload does not count its steps.
-  const steps = configurations === 0 ? [] : [plural(partitions, 'partition'), plural(configurations, 'configuration')]
-  const searched = [...steps, duration(ms * 1000)].join(', ')
   const recovery = recoveryText(run)
   return [
     ...facts,
     ['faults', faultLine(run, outcome.faults)],
     ...(recovery === '' ? [] : [['recovery', recovery] satisfies [string, string]]),
-    ['checker', `${outcome.verdict}: ${searched}`],
+    [
+      'checker',
+      outcome.verdict === 'unchecked'
+        ? 'did not check the history'
+        : `${outcome.verdict}, in ${duration(outcome.checker.ms * 1000)}`,
+    ],
   ]
 }
 
 function trafficText({ betweenNodes, withServices, ops, perOp }: Traffic): string {
   const services = withServices === 0 ? '' : ` and ${count(withServices)} with services`
-  return `${perOp.toFixed(2)} per op: ${count(betweenNodes)} between nodes${services}, for ${plural(ops, 'op')} before the recovery`
+  return `${perOp.toFixed(2)} per operation: ${count(betweenNodes)} between nodes${services}, for ${plural(ops, 'operation')} before the recovery`
 }
 
 function durationsText({ name, count: all, medianMs, p99Ms, maxMs }: Durations): string {
@@ -210,8 +190,10 @@ function recoveryText({ outcome, evidence, operations }: LoadedRun): string {
   const times = all.flatMap(({ endedUs, nextOkUs }) => (nextOkUs === undefined ? [] : [nextOkUs - endedUs]))
   return [
     outcome?.recovery === undefined ? [] : recoverySentence(outcome.recovery),
-    times.length === 0 ? [] : `After the end of a fault, the next op succeeded within ${duration(Math.max(...times))}.`,
-    never.length === 0 ? [] : `No op succeeded after the end of ${never.join(', ')}.`,
+    times.length === 0
+      ? []
+      : `After the end of a fault, the next operation succeeded within ${duration(Math.max(...times))}.`,
+    never.length === 0 ? [] : `No operation succeeded after the end of ${never.join(', ')}.`,
   ]
     .flat()
     .join(' ')
@@ -220,19 +202,24 @@ function recoveryText({ outcome, evidence, operations }: LoadedRun): string {
 /** How soon the system recovered after the last heal. */
 function recoverySentence({ servedMs, caughtUpMs, behind, boundMs }: Recovery): string {
   const bound = duration(boundMs * 1000)
-  if (servedMs === undefined) return `After the last heal no client was served within ${bound}.`
+  if (servedMs === undefined) return `After the last heal, no client was served within ${bound}.`
   const served = `After the last heal, requests were served within ${duration(servedMs * 1000)}`
   if (caughtUpMs !== undefined) return `${served}, and every node had caught up after ${duration(caughtUpMs * 1000)}.`
-  if (behind.length === 0) return `${served}; it is not known whether the nodes caught up.`
+  if (behind.length === 0) return `${served}.`
   return `${served}, but not every node caught up within ${bound}: ${behind.join('; ')}.`
 }
 
-/** What the audit of the nodes' traces found, with the lines that show it, unless `why` has already said it. */
-export function auditLines({ invariant, readings = [], why }: AuditResult & Pick<Outcome, 'why'>): string[] {
+/** What the audit of the nodes' traces found, with the lines that show it, unless the headline has already said it. */
+export function auditLines({
+  invariant,
+  readings = [],
+  cause,
+  why,
+}: AuditResult & Partial<Pick<Outcome, 'cause' | 'why'>>): string[] {
   return [
-    ...(invariant === undefined || why?.includes(invariant.sentence)
+    ...(invariant === undefined || `${cause} ${why}`.includes(invariant.sentence)
       ? []
-      : [`First broken inside: ${invariant.name} at ${moment(invariant.timeUs)}. ${invariant.sentence}.`]),
+      : [`The Raft invariant ${invariant.name} broke at ${moment(invariant.timeUs)}. ${invariant.sentence}.`]),
     ...readings.flatMap(({ sentence, lookAt, lines }) => [
       '',
       `${sentence}.`,

@@ -28,7 +28,7 @@ test('the report says which node ran which version, and when', () => {
 test('the cause of a crash names only the upgrades before it', () => {
   const whyAt = (timeUs: number) => whyOf({ events: [...events, crashAt(timeUs)], faults: [], operations: [] }).why
   expect(whyAt(2_300_000)).toBe(
-    'When n2 died, n1 still ran v1, and the others had been upgraded to v2 (n2 300 ms earlier).',
+    'When n2 crashed, n1 still ran v1, and the others had been upgraded to v2 (n2 300 ms earlier).',
   )
   expect(whyAt(1_000_000)).toBeUndefined()
 })

@@ -15,7 +15,7 @@ test.each<[string, Partial<Situation>, string]>([
   [
     'an isolated leader answers a read although another node leads',
     { events: [...role('n1', 1, 5), ...cut('n1', 7.2), ...role('n2', 2, 7.6), ...role('n1', 2, 11, 'follower')] },
-    'n1 answered this read: it had been cut off from all other nodes for 2.8 s and still believed that it led; n2 had been leading for 2.4 s.',
+    'n1 had been isolated for 2.8 s and still acted as leader. n2 had taken over 2.4 s earlier.',
   ],
   [
     'an isolated leader acknowledges a write before another node leads',
@@ -23,12 +23,12 @@ test.each<[string, Partial<Situation>, string]>([
       events: [...role('n1', 1, 5), ...cut('n1', 9.9), ...role('n2', 2, 11)],
       operations: [write, op('read', 'n2', 12)],
     },
-    'n1 acknowledged this write: it had been cut off from all other nodes for 100 ms and still believed that it led.',
+    'n1 had been isolated for 100 ms and still acted as leader.',
   ],
   [
     'the end of a leadership was perhaps recorded late, as no node reports candidates',
     { events: [...role('n1', 1, 5), ...role('n2', 2, 9.83), ...role('n1', 1, 10.1, 'follower')], operations: [write] },
-    'n1 acknowledged this write, 170 ms after n2 had become the leader.',
+    'n1 acknowledged this write 170 ms after n2 had taken over as leader.',
   ],
   [
     'an old leader acknowledges a write while the term of the new one is not known yet',
@@ -42,22 +42,18 @@ test.each<[string, Partial<Situation>, string]>([
       ],
       operations: [write],
     },
-    'n1 acknowledged this write: it still believed that it led; n2 had been leading for 1 s.',
+    'n1 still acted as leader. n2 had taken over 1 s earlier.',
   ],
   [
     'a follower answers a read-only operation of another name',
     { events: role('n2', 1, 7), operations: [op('stock', 'n1', 10)], reads: ['stock'] },
-    'n1 answered this stock: it did not lead; n2 had been leading for 3 s.',
+    'n1 was not the leader. n2 had been leader for 3 s.',
   ],
-  [
-    'a follower answers a read',
-    { events: role('n2', 1, 7) },
-    'n1 answered this read: it did not lead; n2 had been leading for 3 s.',
-  ],
+  ['a follower answers a read', { events: role('n2', 1, 7) }, 'n1 was not the leader. n2 had been leader for 3 s.'],
   [
     'a node dies after a write, and a follower answers a read',
     { events: [...role('n2', 1, 7), ...death('n3', 9.2)], operations: [op('write', 'n3', 9), read] },
-    'n3 acknowledged this write, 200 ms before it died (power cut). n1 answered this read: it did not lead; n2 had been leading for 3 s.',
+    'n3 acknowledged this write 200 ms before it died (power cut). n1 was not the leader. n2 had been leader for 3 s.',
   ],
   [
     'a follower acknowledges a write, which it may have forwarded',
@@ -80,7 +76,7 @@ test.each<[string, Partial<Situation>, string]>([
       events: [...death('n1', 10.2), ...role('n2', 2, 11)],
       operations: [write, op('read', 'n2', 11.04)],
     },
-    'n1 acknowledged this write, 200 ms before it died (power cut). n2 answered this read, 40 ms after it had become the leader.',
+    'n1 acknowledged this write 200 ms before it died (power cut). n2 served this read 40 ms after it had become the leader.',
   ],
   [
     'all nodes lose power after a write, which is then lost, and the node that answers the read has done nothing wrong',
@@ -89,12 +85,12 @@ test.each<[string, Partial<Situation>, string]>([
       operations: [op('write', 'n3', 9), read],
       kind: 'lost acknowledged write',
     },
-    'n3 acknowledged this write, 200 ms before all nodes died (power cut) and lost 3,000 unsynced bytes.',
+    'n3 acknowledged this write 200 ms before all nodes died (power cut) and lost 3,000 unsynced bytes.',
   ],
   [
     'a node that was cut off lacks an element for good',
     { events: cut('n1', 8.9), operations: [op('add', 'n3', 9), op('read', 'n1', 30)], kind: 'lost element' },
-    'n1 missed this add: it had been cut off from all other nodes for 100 ms.',
+    'When n1 missed this add, it had been isolated for 100 ms.',
   ],
   [
     'a node that was frozen lacks an element for good',
@@ -103,7 +99,7 @@ test.each<[string, Partial<Situation>, string]>([
       operations: [op('add', 'n3', 9), op('read', 'n1', 30)],
       kind: 'lost element',
     },
-    'n1 missed this add: it had been paused for 2 s.',
+    'When n1 missed this add, it had been paused for 2 s.',
   ],
   [
     'a replica answers a transaction that only reads',
@@ -112,7 +108,7 @@ test.each<[string, Partial<Situation>, string]>([
       operations: [{ ...op('txn', 'n1', 10), text: 'T8: read k1 → [5]' }],
       kind: 'stale read',
     },
-    'n1 answered T8: it did not lead; n2 had been leading for 3 s.',
+    'When n1 served T8, it was not the leader. n2 had been leader for 3 s.',
   ],
   [
     'transactions that run at the same time miss changes of each other',
@@ -122,7 +118,7 @@ test.each<[string, Partial<Situation>, string]>([
   [
     'only a fault is known',
     { faults: [fault('clock', 'n3: 2 s ahead', 9, 12)] },
-    'n1 answered this read during a fault: clock, n3: 2 s ahead.',
+    'n1 served this read during the fault clock (n3: 2 s ahead).',
   ],
   [
     'the nearest own fault that took effect is named with its evidence',
@@ -134,7 +130,7 @@ test.each<[string, Partial<Situation>, string]>([
         { ...fault('compact', 'n1', 10.1, 10.2), isOwn: true, effect: 'after the anomaly' },
       ],
     },
-    'The fault compact on n2 had ended 1.5 s before n1 answered this read (up to 9).',
+    'The fault compact on n2 had ended 1.5 s before n1 served this read (up to 9).',
   ],
   [
     'an own fault follows a write that is lost',
@@ -148,7 +144,7 @@ test.each<[string, Partial<Situation>, string]>([
     },
     'The fault flush on n1 began 200 ms after n1 acknowledged this write (3 keys).',
   ],
-  ['an invariant broke before', { invariant }, 'What broke first inside, at 2.000 s: n2 voted twice.'],
+  ['an invariant broke before', { invariant }, 'The first Raft invariant broke at 2.000 s: n2 voted twice.'],
   ['an invariant broke afterwards, so it explains nothing', { invariant: { ...invariant, timeUs: 11e6 } }, ''],
   ['no fault had begun', { faults: [fault('kill', 'n1', 11, 12)] }, 'No fault had begun yet.'],
   ['nothing is known', {}, ''],
@@ -166,7 +162,7 @@ test.each<[string, Partial<Situation>, string]>([
   [
     'a node is cut off from the only other member',
     { events: [...member('n2', 'removed', 2), ...cut('n3', 9)] },
-    'n1 answered this read: it had been cut off from all other members for 1 s.',
+    'n1 had been isolated for 1 s.',
   ],
   [
     'an isolated leader removes the others, which are still a majority',

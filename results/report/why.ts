@@ -1,6 +1,6 @@
 /**
- * The sentence below the headline of an illegal run. It joins recorded facts about the nodes that gave the answers of
- * the anomaly: whether they were cut off, who led, and what happened just before or after. It never guesses.
+ * The cause in the headline of an illegal run. It joins recorded facts about the nodes that gave the responses of
+ * the anomaly: whether they were isolated, who led, and what happened just before or after. It never guesses.
  */
 
 import { crashesIn } from '../../cluster/crashes.ts'
@@ -38,7 +38,9 @@ interface Answer {
   readonly isRead: boolean
   /** Another node acknowledged the write, and this one lacks it for good. */
   readonly isMissed?: boolean
-  /** `n3 answered this read` */
+  /** The example names no other response of this node, so the node alone says which one is meant. */
+  readonly isClear?: boolean
+  /** `n3 served this read` */
   readonly text: string
 }
 
@@ -59,7 +61,7 @@ export function whyOf(situation: Situation): Explanation {
   const lastUs = Math.max(...all.map(({ timeUs }) => timeUs))
   // The isolation level decides whether transactions miss changes of others that run at the same time.
   const isAboutLevel = isolation !== undefined && missedChanges.includes(kind)
-  const answers = isAboutLevel ? [] : suspects(all, kind)
+  const answers = isAboutLevel ? [] : marked(suspects(all, kind))
   /** The last few answers about which `tell` knows something. */
   const told = (tell: (answer: Answer) => string | undefined, most: number) =>
     answers.flatMap((answer) => (tell(answer) === undefined ? [] : [{ answer, text: tell(answer) }])).slice(-most)
@@ -75,7 +77,7 @@ export function whyOf(situation: Situation): Explanation {
     ...(isAboutLevel ? [] : changeOfMembers(first?.answer ?? answers.at(-1), events)),
     ...nearestOwnFault(first?.answer ?? answers.at(-1), faults, lastUs),
     ...versionsAt(events, lastUs, 'the anomaly showed'),
-    ...(isBroken ? [`What broke first inside, at ${moment(invariant.timeUs)}: ${invariant.sentence}`] : []),
+    ...(isBroken ? [`The first Raft invariant broke at ${moment(invariant.timeUs)}: ${invariant.sentence}`] : []),
     ...(faults.some(({ beganUs = lastUs }) => beganUs < lastUs)
       ? []
       : [faults.length === 0 ? 'The run had no faults' : 'No fault had begun yet']),
@@ -91,24 +93,27 @@ function whyBroken({ events, invariant }: Situation): Explanation {
   const [crash] = crashesIn(events)
   const sentences = [
     ...changeOfMembers(crash ?? invariant, events),
-    ...(crash === undefined ? [] : versionsAt(events, crash.timeUs, `${crash.node} died`)),
+    ...(crash === undefined ? [] : versionsAt(events, crash.timeUs, `${crash.node} crashed`)),
   ]
   return sentences.length === 0 ? {} : { why: `${sentences.join('. ')}.` }
 }
 
-/** Parts of the sentences of `whyOf`, and how they are told of several runs. */
+/**
+ * Parts of the sentences of `whyOf`, also as earlier releases wrote them, and their names. Known issues store these names,
+ * so they must not change. `reworded` gives the words in which they are shown.
+ */
 const shared = [
-  ['had been cut off from', 'the answering node had been cut off'],
-  ['did not lead', 'the answering node did not lead'],
-  ['after it had become the leader', 'the answering node had just become the leader'],
-  ['No fault had begun yet', 'no fault had begun yet'],
-  ['The run had no faults', 'there were no faults'],
+  [/had been (cut off from|partitioned from|isolated for)/, 'the answering node had been cut off'],
+  [/did not lead|was not the leader/, 'the answering node did not lead'],
+  [/after it had become the leader/, 'the answering node had just become the leader'],
+  [/No fault had begun yet/, 'no fault had begun yet'],
+  [/The run had no faults/, 'there were no faults'],
 ] as const
 
 /** What most of these runs have in common: `in 41 of 44 runs the answering node had been cut off`; '' if nothing. */
 export function commonIn(explanations: readonly string[]): string {
   const [most] = shared
-    .map(([part, text]) => ({ text, runs: explanations.filter((each) => each.includes(part)).length }))
+    .map(([part, text]) => ({ text, runs: explanations.filter((each) => part.test(each)).length }))
     .toSorted((a, b) => b.runs - a.runs)
   if (most === undefined || most.runs < 2 || most.runs * 2 < explanations.length) return ''
   return `in ${count(most.runs)} of ${count(explanations.length)} runs ${most.text}`
@@ -116,7 +121,7 @@ export function commonIn(explanations: readonly string[]): string {
 
 /** What the runs with this explanation have in common; `undefined` if that has no name. */
 export function sharedIn(explanation: string): string | undefined {
-  return shared.find(([part]) => explanation.includes(part))?.[1]
+  return shared.find(([part]) => part.test(explanation))?.[1]
 }
 
 function answersOf(operations: readonly ShownOperation[], reads: readonly string[]): Answer[] {
@@ -127,8 +132,21 @@ function answersOf(operations: readonly ShownOperation[], reads: readonly string
     const isTransaction = /^T\d+: /.test(text)
     const isRead = isTransaction ? !/append|write/.test(text) : reads.includes(f)
     const which = isTransaction ? text.split(':')[0] : isOnly ? `this ${name}` : `the ${name} at ${moment(returnUs)}`
-    return { node, timeUs: returnUs, isRead, text: `${node} ${isRead ? 'answered' : 'acknowledged'} ${which}` }
+    return { node, timeUs: returnUs, isRead, text: `${node} ${isRead ? 'served' : 'acknowledged'} ${which}` }
   })
+}
+
+function marked(answers: readonly Answer[]): Answer[] {
+  return answers.map((answer) => {
+    const isAlone = answers.every((other) => other === answer || other.node !== answer.node)
+    // The sentences about transactions name no nodes.
+    return { ...answer, isClear: isAlone && !answer.isMissed && !/ T\d+$/.test(answer.text) }
+  })
+}
+
+/** The subject of a sentence about the state of a node at its response. */
+function subjectOf({ isClear, node, text }: Answer): string {
+  return isClear ? node : `When ${text}, it`
 }
 
 /** If a write was lost, the cause lies around its acknowledgement. The reads that miss it came much later. */
@@ -146,23 +164,25 @@ function suspects(answers: readonly Answer[], kind: string): readonly Answer[] {
 }
 
 /** A node that was cut off, or a leader that another one had replaced, may not have known the newest writes. */
-function outdated({ node, timeUs, isMissed, text }: Answer, events: readonly SystemEvent[]): string | undefined {
+function outdated(answer: Answer, events: readonly SystemEvent[]): string | undefined {
+  const { node, timeUs, isMissed, text } = answer
   const stopped = isMissed
     ? statesOf(events, [], timeUs).find((each) => each.node === node && each.fromUs < timeUs && each.toUs >= timeUs)
     : undefined
-  if (stopped !== undefined) return `${text}: it had been ${stopped.state} for ${duration(timeUs - stopped.fromUs)}`
+  if (stopped !== undefined)
+    return `${subjectOf(answer)} had been ${stopped.state} for ${duration(timeUs - stopped.fromUs)}`
   const { own, successor } = leadersAt(timeUs, node, events)
   const cut = cutOff(node, timeUs, events)
   if (cut === undefined && (successor === undefined || own === undefined)) return undefined
   const isLeader = own !== undefined && own.toUs > timeUs + (hasCandidates(events) ? 0 : pollUs)
   const facts = [
-    ...(cut === undefined ? [] : [`had been cut off from ${cut.from} for ${duration(timeUs - cut.sinceUs)}`]),
-    ...(isLeader ? ['still believed that it led'] : []),
+    ...(cut === undefined ? [] : [`had been ${cut.state} for ${duration(timeUs - cut.sinceUs)}`]),
+    ...(isLeader ? ['still acted as leader'] : []),
   ]
-  if (successor === undefined) return `${text}: it ${facts.join(' and ')}`
+  if (successor === undefined) return `${subjectOf(answer)} ${facts.join(' and ')}`
   const ledFor = duration(timeUs - successor.fromUs)
-  if (facts.length === 0) return `${text}, ${ledFor} after ${successor.node} had become the leader`
-  return `${text}: it ${facts.join(' and ')}; ${successor.node} had been leading for ${ledFor}`
+  if (facts.length === 0) return `${text} ${ledFor} after ${successor.node} had taken over as leader`
+  return `${subjectOf(answer)} ${facts.join(' and ')}. ${successor.node} had taken over ${ledFor} earlier`
 }
 
 /** Whether the node believed that it led, and the newest leader if that was another node. */
@@ -202,7 +222,7 @@ function cutOff(
   node: string,
   timeUs: number,
   events: readonly SystemEvent[],
-): { readonly from: string; readonly sinceUs: number } | undefined {
+): { readonly state: string; readonly sinceUs: number } | undefined {
   const started = startedNodes(events)
   const cuts = new Map<string, number>()
   for (const event of events) {
@@ -219,9 +239,8 @@ function cutOff(
   for (const each of outside) cuts.delete(each)
   const members = started.size - outside.length
   if (cuts.size === 0 || members - cuts.size > members / 2) return undefined
-  const all = outside.length === 0 ? 'all other nodes' : 'all other members'
-  const from = cuts.size === members - 1 ? all : [...cuts.keys()].sort().join(', ')
-  return { from, sinceUs: Math.max(...cuts.values()) }
+  const state = cuts.size === members - 1 ? 'isolated' : `partitioned from ${[...cuts.keys()].sort().join(', ')}`
+  return { state, sinceUs: Math.max(...cuts.values()) }
 }
 
 function startedNodes(events: readonly SystemEvent[]): ReadonlySet<string> {
@@ -232,10 +251,11 @@ function startedNodes(events: readonly SystemEvent[]): ReadonlySet<string> {
  * What happened to the node shortly before it answered a read, or shortly after it acknowledged a write. A write that a
  * follower acknowledges says nothing, as followers of many systems forward writes to the leader.
  */
-function nearest({ node, timeUs, isRead, text }: Answer, events: readonly SystemEvent[]): string | undefined {
+function nearest(answer: Answer, events: readonly SystemEvent[]): string | undefined {
+  const { node, timeUs, isRead, text } = answer
   const { own, successor } = leadersAt(timeUs, node, events)
   if (isRead && own === undefined && successor !== undefined)
-    return `${text}: it did not lead; ${successor.node} had been leading for ${duration(timeUs - successor.fromUs)}`
+    return `${subjectOf(answer)} was not the leader. ${successor.node} had been leader for ${duration(timeUs - successor.fromUs)}`
   const [near] = events
     .flatMap((event) => {
       const awayUs = isRead ? timeUs - event.timeUs : event.timeUs - timeUs
@@ -246,13 +266,13 @@ function nearest({ node, timeUs, isRead, text }: Answer, events: readonly System
     .toSorted((a, b) => a.awayUs - b.awayUs)
   if (near === undefined) return undefined
   const away = near.awayUs < 1000 ? 'just' : duration(near.awayUs)
-  return `${text}, ${away} ${isRead ? 'after' : 'before'} ${near.what}`
+  return `${text} ${away} ${isRead ? 'after' : 'before'} ${near.what}`
 }
 
 function beforeRead(event: SystemEvent, node: string): string | undefined {
   if (!('node' in event) || event.node !== node) return undefined
   if (event.type === 'node-ready') return 'it had started'
-  if (event.type === 'node-resumed') return 'it had been paused'
+  if (event.type === 'node-resumed') return 'it had been resumed from a pause'
   const isElected = event.type === 'trace' && event.event.type === 'role' && event.event.role === 'leader'
   return isElected ? 'it had become the leader' : undefined
 }
@@ -260,7 +280,7 @@ function beforeRead(event: SystemEvent, node: string): string | undefined {
 function afterWrite(event: SystemEvent, node: string, events: readonly SystemEvent[]): string | undefined {
   if (event.type === 'link-cut') {
     const cut = cutOff(node, event.timeUs, events)
-    return cut && `it was cut off from ${cut.from}`
+    return cut && `it was ${cut.state}`
   }
   if (!('node' in event) || event.node !== node) return undefined
   if (event.type === 'node-paused') return 'it was paused'
@@ -316,5 +336,5 @@ function underFault({ timeUs, text }: Answer, faults: readonly FaultEvidence[]):
   const active = faults.findLast(({ beganUs = timeUs, endedUs = timeUs }) => beganUs < timeUs && endedUs >= timeUs)
   if (active === undefined) return undefined
   const { planned, resolved } = active
-  return `${text} during a fault: ${planned.fault}, ${resolved?.text ?? planned.target.pick}`
+  return `${text} during the fault ${planned.fault} (${resolved?.text ?? planned.target.pick})`
 }

@@ -148,7 +148,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
   test('a JUnit file with markup and control characters in its texts is well-formed XML', async () => {
     const page = await open('')
     const unsafe = `${script}]]>&"'\0\u001b\ud800\ufffe é`
-    const cases = [{ name: unsafe, group: unsafe, outcome: 'illegal', cause: unsafe, details: [unsafe] }] as const
+    const cases = [{ name: unsafe, group: unsafe, outcome: 'illegal', title: unsafe, details: [unsafe] }] as const
     const xml = junitXml(unsafe, [{ name: unsafe, cases }])
     const found = await page.evaluate(`(() => {
       const parsed = new DOMParser().parseFromString(${JSON.stringify(xml)}, 'text/xml')

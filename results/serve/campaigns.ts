@@ -1,7 +1,7 @@
 /** The pages of the campaigns: their list, and one page for each. */
 import { existsSync, lstatSync, readdirSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { exampleText, seenText, statusText } from '../findings/rows.ts'
+import { exampleText, seenText, statusText, titleOf } from '../findings/rows.ts'
 import { count, plural } from '../report/figures.ts'
 import { type Html, html, type Part } from '../report/html.ts'
 import { type SituationRow, situationCells, situationHeads } from '../situations/rows.ts'
@@ -90,13 +90,13 @@ ${
   findings.length === 0
     ? html`<p>No findings.</p>`
     : tableOf(
-        ['status', 'outcome', 'finding', 'seen in', 'example'],
+        ['status', 'outcome', 'finding', 'seen in', 'reproducer'],
         findings.map((row) => [
           statusText(row),
           row.hits > 0 ? badge(row.outcome) : undefined,
           row.signature,
           seenText(row),
-          html`${row.cause}<br>${linkTo(row.dir, exampleText(row) || 'example')} <code>${row.repeat}</code>`,
+          html`<b>${titleOf(row)}</b><br>${linkTo(row.dir, exampleText(row) || 'report')} <code>${row.repeat}</code>`,
         ]),
       )
 }
@@ -106,13 +106,13 @@ ${
   others.length === 0
     ? undefined
     : html`<section class="panel"><h2>${plural(others.length, 'run')} without a result</h2>${tableOf(
-        ['run', 'outcome', 'cause'],
+        ['run', 'outcome', 'reason'],
         others
           .slice(0, runsAtMost)
-          .map(({ id, dir, outcome, cause, repeat }) => [
-            linkTo(dir, id),
-            badge(outcome),
-            html`${cause}<br><code>${repeat}</code>`,
+          .map((run) => [
+            linkTo(run.dir, run.id),
+            badge(run.outcome),
+            html`<span title="${run.cause}">${titleOf(run)}</span><br><code>${run.repeat}</code>`,
           ]),
       )}</section>`
 }`

@@ -17,7 +17,7 @@ const maxDifferences = 300
 export function comparePage(left: Compared, right: Compared): string {
   const heads = ['', ...[left, right].map(({ name }) => runLink(name, '', name))]
   const outcomes = [left, right].map(
-    ({ summary }) => html`${badge(summary?.outcome ?? 'no outcome')} ${summary?.cause}`,
+    ({ summary }) => html`${badge(summary?.outcome ?? 'no outcome')} ${summary?.title}`,
   )
   const figures = sideBySide(figuresOf(left.summary), figuresOf(right.summary)).map(([name, a, b]) => [
     name,

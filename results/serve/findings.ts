@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Finding, Sighting } from '../findings/finding.ts'
 import { byImportance } from '../findings/findings.ts'
-import { exampleText, type FindingRow, rowOf, seenText, statusText } from '../findings/rows.ts'
+import { exampleText, type FindingRow, rowOf, seenText, statusText, titleOf } from '../findings/rows.ts'
 import { readFindings } from '../findings/store.ts'
 import { count, plural } from '../report/figures.ts'
 import { type Html, html } from '../report/html.ts'
@@ -26,7 +26,7 @@ export function findingsPanel(root: string, campaigns: string): Html | undefined
   const [open, others] = [sorted.filter(({ row }) => isOpen(row)), sorted.filter(({ row }) => !isOpen(row))]
   const table = (some: typeof findings): Html =>
     tableOf(
-      ['finding', 'last campaigns', 'seen', 'example'],
+      ['finding', 'last campaigns', 'seen', 'reproducer'],
       some.map(({ finding, row }) => cellsOf(finding, row, root, dateOf)),
     )
   return html`<section class="panel"><h1>${open.length === 0 ? 'No open findings' : plural(open.length, 'open finding')}</h1>
@@ -48,7 +48,7 @@ function cellsOf(finding: Finding, row: FindingRow, root: string, dateOf: Return
     html`<b>${signature}</b>${row.status === 'gone' ? undefined : html`<br>${badge(row.outcome)}`}`,
     html`<span class="nights">${nights}</span><br>${statusText({ ...row, since: row.campaign })}`,
     html`<time>first ${dateOf(first)}<br>last ${dateOf(last)}${last && html`<br>in ${count(last.hits)} of ${plural(last.runs, 'run')}`}</time>`,
-    html`${row.cause}<br>${run && html`${runLink(run, files.page, 'report')}, `}${exampleText(row)}<br><code>${issueCommand(signature, root)}</code>`,
+    html`<b>${titleOf(row)}</b><br>${run && html`${runLink(run, files.page, 'report')}, `}${exampleText(row)}<br><code>${issueCommand(signature, root)}</code>`,
   ]
 }
 

@@ -68,7 +68,7 @@ test('faults of nodes and links are counted and listed, and active ones are mark
     ['disk broken (slow)', 1],
   ])
   expect(recent.map(({ atS, what }) => `${atS} ${what}`)).toEqual([
-    '0.000002 n2 leads term 3',
+    '0.000002 n2 is leader of term 3',
     '1 4 links cut',
     '2 n3 paused',
     '3 n3 resumed',

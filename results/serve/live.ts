@@ -91,7 +91,7 @@ export class LiveRun {
       ops: { ...this.#ops, open: Math.max(0, this.#ops.open) },
       elapsedS: this.#elapsedUs / 1e6,
       perSecond: Array.from({ length: second - first + 1 }, (_none, at) => this.#perSecond.get(first + at) ?? 0),
-      ...(leader === undefined ? {} : { leader: `${leader.node} leads term ${String(leader.term)}` }),
+      ...(leader === undefined ? {} : { leader: `${leader.node} is ${leaderText(leader.term)}` }),
       broken: describeAll([...this.#broken.values()]),
       faults: [...this.#faults],
       recent: this.#recent.map(({ atS, subjects, what }) => ({ atS, what: describeChange(subjects, what) })),
@@ -150,7 +150,7 @@ export class LiveRun {
     if (typeof node !== 'string' || !isFields(event) || event.type !== 'role') return
     if (event.role === 'leader') {
       this.#leader = { node, term: event.term }
-      this.#note(timeUs, { subject: node, what: `leads term ${String(event.term)}` })
+      this.#note(timeUs, { subject: node, what: `is ${leaderText(event.term)}` })
     } else if (this.#leader?.node === node) this.#leader = undefined
   }
 
@@ -282,4 +282,9 @@ function linkName(link: unknown): string {
 
 function modifiedMs(path: string): number | undefined {
   return statSync(path, { throwIfNoEntry: false })?.mtimeMs
+}
+
+/** Systems without terms report 0. */
+function leaderText(term: unknown): string {
+  return term === 0 ? 'leader' : `leader of term ${String(term)}`
 }

@@ -145,7 +145,7 @@ test('the first page begins with the open findings of all campaigns, and folds t
     const { body } = await get('/')
     const [open = '', folded = ''] = body.split('<details>')
     expect(open).toContain(`npx faultline issue raft-kv/illegal/stale-read --root ${root}<`)
-    expect(open).toMatch(/1 open finding<.*stale-read.*monday: 3 of 40 runs.*tuesday: not seen.*c1 read 1 again/s)
+    expect(open).toMatch(/1 open finding<.*stale-read.*monday: 3 of 40 runs.*tuesday: not seen.*<b>Stale read<\/b>/s)
     expect(folded).toMatch(/1 finding gone, or explained by a known issue<.*lost-update.*issue 123.*5 runs</s)
     expect((await get('/?outcome=valid')).body).not.toContain('open finding')
   } finally {

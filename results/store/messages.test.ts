@@ -28,7 +28,10 @@ test('the failure of a crashed run is the death of the node; otherwise it is the
     { timeUs: 1_000, type: 'node-dead' as const, node: 'n1', wanted: true, how: 'SIGKILL' },
     { timeUs: 2_000, type: 'node-dead' as const, node: 'n2', wanted: false, how: 'gone' },
   ]
-  expect(failureOf({ ...outcome!, outcome: 'node-crash' }, deaths, 9_000)).toEqual({ timeUs: 2_000, what: 'n2 died' })
+  expect(failureOf({ ...outcome!, outcome: 'node-crash' }, deaths, 9_000)).toEqual({
+    timeUs: 2_000,
+    what: 'n2 crashed',
+  })
   expect(failureOf(stuckRun().outcome, deaths, 9_000)).toEqual({ timeUs: 9_000, what: 'the run ended' })
 })
 

@@ -31,10 +31,10 @@ const afterWeight = 4
  */
 export function failureOf(outcome: Outcome | undefined, events: readonly SystemEvent[], endUs: number): Failure {
   const answers = (outcome?.anomaly?.core ?? []).map(({ callUs, returnUs = callUs }) => returnUs)
-  if (answers.length > 0) return { timeUs: Math.max(...answers), what: 'the last answer of the anomaly arrived' }
+  if (answers.length > 0) return { timeUs: Math.max(...answers), what: 'the last response of the anomaly arrived' }
   const death = crashesIn(events)[0] ?? crashesIn(events, { mayExitIfRemoved: false })[0]
   if (outcome?.outcome === 'node-crash' && death !== undefined)
-    return { timeUs: death.timeUs, what: `${death.node} died` }
+    return { timeUs: death.timeUs, what: `${death.node} crashed` }
   return { timeUs: endUs, what: 'the run ended' }
 }
 

@@ -17,10 +17,10 @@ const texts: [request: Fields, end: Partial<HistoryEvent> | undefined, text: str
   [read, { type: 'ok', output: { value: 7, version: 12 } }, 'read: 7 (version 12)'],
   [read, { type: 'ok', output: { value: null } }, 'read: absent'],
   [read, { type: 'ok', output: { value: 'a' } }, 'read: "a"'],
-  [read, undefined, 'read: no answer'],
+  [read, undefined, 'read: no response'],
   [{ f: 'write', value: 3 }, { type: 'ok', output: { version: 4 } }, 'write 3: ok (version 4)'],
   [{ f: 'write', value: 3 }, { type: 'fail', error: 'connection refused' }, 'write 3: failed, connection refused'],
-  [{ f: 'write', value: 3 }, { type: 'info', error: 'time-out' }, 'write 3: no answer (time-out)'],
+  [{ f: 'write', value: 3 }, { type: 'info', error: 'time-out' }, 'write 3: no response (time-out)'],
   [
     txn,
     {
@@ -34,13 +34,13 @@ const texts: [request: Fields, end: Partial<HistoryEvent> | undefined, text: str
     },
     'T0: read x → [2], append y 1',
   ],
-  [txn, undefined, 'T0: read x, append y 1: no answer'],
+  [txn, undefined, 'T0: read x, append y 1: no response'],
   [{ f: 'delete' }, { type: 'ok', output: {} }, 'delete: ok'],
   [cas, { type: 'ok', output: { swapped: true, version: 12 } }, 'cas 3 → 4: swapped (version 12)'],
   [cas, { type: 'ok', output: { swapped: false, found: 7, version: 12 } }, 'cas 3 → 4: found 7 (version 12)'],
   [cas, { type: 'ok', output: { swapped: false, found: null } }, 'cas 3 → 4: found absent'],
   [cas, { type: 'ok', output: { swapped: false } }, 'cas 3 → 4: refused'],
-  [{ f: 'cas', value: [null, 4] }, undefined, 'cas absent → 4: no answer'],
+  [{ f: 'cas', value: [null, 4] }, undefined, 'cas absent → 4: no response'],
   [read, { type: 'ok', output: { value: `${'x'.repeat(60)}END` } }, `read: "${'x'.repeat(19)}…${'x'.repeat(21)}END"`],
 ]
 
@@ -81,7 +81,7 @@ test('an op that timed out is shown without a return time', () => {
   expect(shownOperation({ invocation, completion: event('info', 3, 99, { error: 'time-out' }) })).toEqual({
     process: 3,
     f: 'read',
-    text: 'read: no answer (time-out)',
+    text: 'read: no response (time-out)',
     callUs: 10,
   })
   expect(shownOperation({ invocation, completion: event('ok', 3, 99) }).returnUs).toBe(99)

@@ -58,7 +58,7 @@ export function actorOf(op: { readonly process: number; readonly client?: number
 /** Request and answer in words: `cas 3 → 4: found 7 (version 12)`. */
 export function describeOp({ invocation, completion: end }: Matched): string {
   const request = describeRequest(invocation)
-  if (end === undefined) return `${request}: no answer`
+  if (end === undefined) return `${request}: no response`
   switch (end.type) {
     case 'ok':
       return isTransaction(invocation)
@@ -67,7 +67,7 @@ export function describeOp({ invocation, completion: end }: Matched): string {
     case 'fail':
       return `${request}: failed${end.error === undefined ? '' : `, ${end.error}`}`
     case 'info':
-      return `${request}: no answer${end.error === undefined ? '' : ` (${end.error})`}`
+      return `${request}: no response${end.error === undefined ? '' : ` (${end.error})`}`
     case 'invoke':
       throw new Error('an op cannot end with an invoke event')
     default:

@@ -10,21 +10,21 @@ import type { Counts, FaultCounts } from './statistics.ts'
 
 /** Only `valid` is a pass. The signs are there so that no reader has to rely on colour. */
 export const outcomes = {
-  valid: { exitCode: 0, sign: '✓', meaning: 'clients saw only what a correct system can show' },
-  illegal: { exitCode: 1, sign: '✕', meaning: 'clients saw what a correct system never shows' },
+  valid: { exitCode: 0, sign: '✓', meaning: 'the checker found no anomaly' },
+  illegal: { exitCode: 1, sign: '✕', meaning: 'the history has an anomaly' },
   stuck: { exitCode: 1, sign: '■', meaning: 'the system did not recover after all faults had ended' },
   invariant: { exitCode: 1, sign: '‡', meaning: "the nodes' own traces break an invariant of Raft" },
-  'node-crash': { exitCode: 1, sign: '†', meaning: 'a node died that the tester had not killed' },
+  'node-crash': { exitCode: 1, sign: '†', meaning: 'a node exited unexpectedly' },
   unknown: { exitCode: 2, sign: '?', meaning: 'the checker could not decide the history' },
   vacuous: {
     exitCode: 2,
     sign: '○',
-    meaning: 'a requested fault had no effect, or the clients saw too little: the run proves little',
+    meaning: 'a fault had no effect or too few operations succeeded, so the run proves little',
   },
   harness: {
     exitCode: 3,
     sign: '!',
-    meaning: 'the tester or its environment failed, so the run says nothing about the system',
+    meaning: 'an error in the setup or in the tester ended the run, so it says nothing about the system',
   },
 } as const satisfies Record<string, { exitCode: number; sign: string; meaning: string }>
 
@@ -113,11 +113,6 @@ export interface Outcome extends AuditResult {
   readonly nodes: readonly NodeStatus[]
   readonly faults: FaultCounts
   readonly notes: readonly string[]
-}
-
-/** The cause and, if something is known, the sentence below it. */
-export function explanationOf({ cause, why = '' }: Pick<Outcome, 'cause' | 'why'>): string {
-  return `${cause} ${why}`.trimEnd()
 }
 
 /** The exit code that counts most comes first. 255 is a crash of faultline. */

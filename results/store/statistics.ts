@@ -2,7 +2,7 @@
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import type { SystemEvent } from '../../cluster/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
-import { outcomeOf } from './operations.ts'
+import { isTransaction, outcomeOf } from './operations.ts'
 
 export interface Latency {
   readonly f: string
@@ -68,8 +68,11 @@ export function countsOf(operations: readonly Matched[]): Counts {
   const keys = new Set<string>()
   for (const operation of operations) {
     counts[outcomeOf(operation)]++
-    const { key } = operation.invocation
-    if (key !== undefined) keys.add(key)
+    const { invocation } = operation
+    const { key, value } = invocation
+    // The key of a transaction names its store, and its parts name the keys.
+    if (Array.isArray(value) && isTransaction(invocation)) for (const part of value) keys.add(String(part?.[1]))
+    else if (key !== undefined) keys.add(key)
   }
   return { ...counts, keys: keys.size }
 }

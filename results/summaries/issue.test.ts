@@ -35,23 +35,23 @@ test('the text says what was expected and seen, how the nodes were started, and 
   )
   rmSync(dir, { recursive: true })
   expect(text).toMatchInlineSnapshot(`
-    "# raft-kv: stale read
+    "# \\[raft-kv\\] Stale read on key k2
 
-    **Expected:** each key behaves like a single copy. A request takes effect at one moment between its start and its answer, so whoever asks after a write was acknowledged sees that write, or a later one (linearizability).
+    c3 read k2 = 9001 at 9.253 s, but k2 = 9002 was acknowledged to c4 at 9.246 s, before that read began, and nothing wrote 9001 again.
 
-    **Seen:** c3 read a value of k2 that had been overwritten, and acknowledged, before the read began.
+    **Expected:** each key is linearizable. A request takes effect at one moment between its start and its response. So a read that begins after a write was acknowledged returns that write or a later one.
 
-    ## The requests in order
+    ## Requests
 
-    1. 9.231 s: client c1 to n3 on key \`k2\`: \`write 9001: ok (version 901)\`, answered at 9.236 s
-    2. 9.241 s: client c4 to n3 on key \`k2\`: \`write 9002: ok (version 902)\`, answered at 9.246 s
-    3. 9.253 s: client c3 to n2 on key \`k2\`: \`read: 9001 (version 901)\`, answered at 9.255 s
+    1. 9.231 s: client c1 to n3 on key \`k2\`: \`write 9001: ok (version 901)\`, response at 9.236 s
+    2. 9.241 s: client c4 to n3 on key \`k2\`: \`write 9002: ok (version 902)\`, response at 9.246 s
+    3. 9.253 s: client c3 to n2 on key \`k2\`: \`read: 9001 (version 901)\`, response at 9.255 s
 
     \`\`\`
-      c1  write 9001: ok (version 901)       │├──────┤                                │ 9.231 s, took 4.1 ms
-      c4  write 9002: ok (version 902)       │               ├────────┤               │ 9.241 s, took 5.7 ms
-      c3  read: 9001 (version 901)           │                                   ├───┤│ 9.253 s, took 2.3 ms
-                                              9.231 s                          9.255 s
+      c1 → n3  write 9001: ok (version 901)       │├──────┤                                │ 9.231 s, took 4.1 ms
+      c4 → n3  write 9002: ok (version 902)       │               ├────────┤               │ 9.241 s, took 5.7 ms
+      c3 → n2  read: 9001 (version 901)           │                                   ├───┤│ 9.253 s, took 2.3 ms
+                                                   9.231 s                          9.255 s
     \`\`\`
 
     ## Settings
@@ -66,11 +66,11 @@ test('the text says what was expected and seen, how the nodes were started, and 
     my-store --name n1
     \`\`\`
 
-    ## What had happened before
+    ## Faults before the failure
 
     - 2.600 s to 4.000 s: pause, n1 (the leader)
 
-    ## Logs around 9.255 s, when the last answer of the anomaly arrived
+    ## Logs around 9.255 s, when the last response of the anomaly arrived
 
     n1:
 
@@ -78,9 +78,9 @@ test('the text says what was expected and seen, how the nodes were started, and 
     9.000 s 2026-01-31 14:25:12.500 n3 is the leader
     \`\`\`
 
-    ## How to repeat it
+    ## How to reproduce
 
-    faultline is a tester: it starts the nodes, sends requests, injects faults, and checks the answers. This repeats the failure on real processes:
+    faultline is a test tool. It starts the nodes, sends requests, injects faults, and checks the responses. These commands repeat the failure on real processes:
 
     \`\`\`sh
     cat > plan.json <<'END'
@@ -92,7 +92,7 @@ test('the text says what was expected and seen, how the nodes were started, and 
     This needs faultline 0.1.0, commit d1cb5b80c0ffee00d1cb5b80c0ffee00d1cb5b80, which is not in the npm registry. Run it in a clone of faultline after npm ci, or install the package that npm pack writes there.
 
     - Seen in 4 of 80 runs (5 %) of 2 campaigns.
-    - With other timings, this plan fails in 4 of 5 tries.
+    - When its timing varies, this plan fails in 4 of 5 tries.
     "
   `)
 })
@@ -135,9 +135,9 @@ test('the steps to a lost delete have the put before it, and the last compaction
     { ...run, files: [], operations, evidence, outcome: { ...run.outcome!, anomaly } },
   )
   expect(text.match(/^\d\. .*/gm)).toEqual([
-    '1. 0.000 s: client p0 on key `k`: `put 7: 2`, answered at 0.001 s',
-    '2. 1.000 s: client p0 on key `k`: `delete: 3`, answered at 1.001 s',
+    '1. 0.000 s: client p0 on key `k`: `put 7: 2`, response at 0.001 s',
+    '2. 1.000 s: client p0 on key `k`: `delete: 3`, response at 1.001 s',
     '3. 1.500 s: the fault compact: compacted at 3',
-    '4. 2.000 s: client p0 on key `k`: `watch 3: [[4,8]]`, answered at 2.001 s',
+    '4. 2.000 s: client p0 on key `k`: `watch 3: [[4,8]]`, response at 2.001 s',
   ])
 })

@@ -2,21 +2,23 @@
  * A finding as the text of an issue, in Markdown that can be pasted as it is. It is written for the maintainers of the
  * system, who may never have heard of faultline.
  */
+
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { extname, join } from 'node:path'
+import { extname, join, parse } from 'node:path'
 import { fileLines } from '../../cluster/file-pieces.ts'
 import { maskedDefinition } from '../../cluster/secrets.ts'
 import { changedOptions, type OptionSpec } from '../../cluster/settings.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { Finding } from '../findings/finding.ts'
 import { count, moment, plural, share } from '../report/figures.ts'
+import { headlineOf } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
 import { readLogs } from '../report/logs.ts'
 import { endOfRun } from '../report/page.ts'
 import { coreLanes } from '../report/text.ts'
 import { brokeAt, failureOf } from '../store/messages.ts'
 import { actorOf, type ShownOperation, shownOperation } from '../store/operations.ts'
-import { type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
+import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { installText, type LoadedRun } from '../store/run.ts'
 import { escapeMarkdown, inlineCode, quoted } from './markdown.ts'
 
@@ -28,35 +30,38 @@ const logLinesAtMost = 15
 const configurationBytes = 4_000
 const configurations = new Set(['.cnf', '.conf', '.ini', '.json', '.toml', '.yaml', '.yml'])
 
-/** `run` is the example of the finding; `options` are those that its system knows. */
+/** `run` is the reproducer of the finding, or a failed run that belongs to none; `options` are those that its system knows. */
 export function issueText(
-  finding: Finding,
+  finding: Finding | undefined,
   run: LoadedRun,
   options: Readonly<Record<string, OptionSpec>> = {},
 ): string {
-  const { signature, example } = finding
   const { plan, environment, outcome, events } = run
   const { system } = plan
-  const [, ...what] = signature.split('/')
-  const { anomaly, cause = example.cause, why } = outcome ?? {}
+  const { anomaly } = outcome ?? {}
+  const { title, example, output, cause } = headlineOf(
+    outcome ?? (finding && { ...finding.example, outcome: finding.outcome }),
+  )
   const endUs = endOfRun(run)
   // Clients may notice much later what went wrong, and a lost write is lost by what happened after it.
   const [broke, failure] = [brokeAt(outcome, events, endUs), failureOf(outcome, events, endUs)]
   const isSimulated = environment.mode === 'sim'
   return `${[
-    `# ${escapeMarkdown(`${system.name}: ${anomaly?.class ?? what.join(', ').replaceAll('-', ' ')}`)}`,
+    `# ${escapeMarkdown(`[${parse(system.name).name}] ${title}`)}`,
+    escapeMarkdown(example),
+    ...(output.length === 0 ? [] : [fenced(output)]),
+    ...(cause === '' ? [] : [escapeMarkdown(cause)]),
     `**Expected:** ${escapeMarkdown(expectedOf(outcome))}`,
-    `**Seen:** ${escapeMarkdown([cause, why ?? ''].join(' ').trim())}`,
-    ...section('The requests in order', requestsOf(anomaly?.core ?? [], run)),
+    ...section('Requests', requestsOf(anomaly?.core ?? [], run)),
     ...section('Settings', settingsOf(run, options)),
     ...section('How the nodes were started', commandsOf(run)),
-    ...section('What had happened before', faultsBefore(run, failure.timeUs)),
+    ...section('Faults before the failure', faultsBefore(run, failure.timeUs)),
     ...section(
       `Logs around ${moment(broke.timeUs)}, when ${escapeMarkdown(broke.what)}`,
       logsAround(run, broke.timeUs),
     ),
-    '## How to repeat it',
-    `faultline is a tester: it ${system.names ? '' : 'starts the nodes, '}sends requests, injects faults, and checks the answers. This repeats the failure ${isSimulated ? 'exactly, in simulation' : 'on real processes'}:`,
+    '## How to reproduce',
+    `faultline is a test tool. It ${system.names ? '' : 'starts the nodes, '}sends requests, injects faults, and checks the responses. These commands repeat the failure ${isSimulated ? 'exactly, in simulation' : 'on real processes'}:`,
     fenced(
       [
         ...definitionOf(system.name),
@@ -68,7 +73,7 @@ export function issueText(
       'sh',
     ),
     installText(environment),
-    seenLines(finding).join('\n'),
+    ...(finding === undefined ? [] : [seenLines(finding).join('\n')]),
   ].join('\n\n')}\n`
 }
 
@@ -81,17 +86,21 @@ function fenced(lines: readonly string[], language = ''): string {
 }
 
 const linearizable =
-  'each key behaves like a single copy. A request takes effect at one moment between its start and its answer, so whoever asks after a write was acknowledged sees that write, or a later one (linearizability).'
+  'each key is linearizable. A request takes effect at one moment between its start and its response. So a read that begins after a write was acknowledged returns that write or a later one.'
 
 const expectations: Readonly<Partial<Record<OutcomeName, string>>> = {
   stuck: 'the system serves requests again soon after all faults have ended.',
-  'node-crash': 'a node keeps running as long as nobody kills it.',
+  'node-crash': 'a node keeps running unless it is killed.',
   invariant: 'the nodes keep the invariants of Raft.',
 }
 
 function expectedOf(outcome: Outcome | undefined): string {
   const { anomaly, outcome: name = 'unknown' } = outcome ?? {}
-  return anomaly?.guarantee ?? expectations[name] ?? (name === 'illegal' ? linearizable : outcomes.valid.meaning)
+  return (
+    anomaly?.guarantee ??
+    expectations[name] ??
+    (name === 'illegal' ? linearizable : 'the run completes without an anomaly.')
+  )
 }
 
 /** Own faults are mostly requests too, such as a compaction. So the steps include the last of each kind among them. */
@@ -102,7 +111,7 @@ function requestsOf(core: readonly ShownOperation[], { evidence, operations }: L
   const requests = [...deletedBy(first, sorted, operations), ...sorted].map((operation) => {
     const { node, key, text, callUs, returnUs } = operation
     const to = node === undefined ? '' : ` to ${node}`
-    const end = returnUs === undefined ? 'never answered' : `answered at ${moment(returnUs)}`
+    const end = returnUs === undefined ? 'no response' : `response at ${moment(returnUs)}`
     const on = key === undefined ? '' : ` on key ${inlineCode(key)}`
     return { timeUs: callUs, text: `client ${actorOf(operation)}${to}${on}: ${inlineCode(text)}, ${end}` }
   })
@@ -186,13 +195,13 @@ function commandsOf({ dir, files }: LoadedRun): string[] {
 /** Faults that began later cannot have caused the failure. */
 function faultsBefore({ evidence }: LoadedRun, timeUs: number): string[] {
   const before = evidence.filter(({ beganUs = Number.POSITIVE_INFINITY }) => beganUs <= timeUs)
-  if (before.length === 0) return ['Nothing: it happens without any fault.']
+  if (before.length === 0) return ['None. It happens without any fault.']
   return [before.map((fault) => `- ${faultText(fault, timeUs)}`).join('\n')]
 }
 
 /** `1.500 s to 2.576 s: partition, n2 cut off from n1 and n3`. */
 function faultText({ planned, resolved, beganUs = 0, endedUs, effect, isOwn }: FaultEvidence, timeUs: number): string {
-  const end = endedUs === undefined || endedUs > timeUs ? 'the failure, and longer' : moment(endedUs)
+  const end = endedUs === undefined || endedUs > timeUs ? 'after the failure' : moment(endedUs)
   // Only its evidence says what an own fault did.
   const what = (isOwn && effect) || (resolved?.text ?? planned.target.pick)
   return `${moment(beganUs)} to ${end}: ${escapeMarkdown(`${planned.fault}, ${what}`)}`
@@ -215,7 +224,7 @@ function seenLines({ sightings, example: { rate } }: Finding): string[] {
     `- Seen in ${count(hits)} of ${plural(runs, 'run')} (${share(hits, Math.max(1, runs))}) of ${plural(sightings.length, 'campaign')}.`,
     ...(!rate?.tries
       ? []
-      : [`- With other timings, this plan fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}.`]),
+      : [`- When its timing varies, this plan fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}.`]),
   ]
 }
 

@@ -21,10 +21,10 @@ test('only valid passes; harness is an error, and every other outcome is a failu
 
 test('suites, cases, totals and details have the elements and attributes that build servers read', () => {
   const cases = [
-    { name: 'a', group: 'faultline.register', outcome: 'valid', cause: 'fine', seconds: 1.5 },
-    { name: 'b', group: 'faultline.register', outcome: 'illegal', cause: 'stale', seconds: 2, details: ['repeat: x'] },
-    { name: 'c', group: 'faultline.register', outcome: 'harness', cause: 'disk full' },
-    { name: 'd', group: 'faultline.register', outcome: 'not-run', cause: 'no time' },
+    { name: 'a', group: 'faultline.register', outcome: 'valid', title: 'fine', seconds: 1.5 },
+    { name: 'b', group: 'faultline.register', outcome: 'illegal', title: 'stale', seconds: 2, details: ['repeat: x'] },
+    { name: 'c', group: 'faultline.register', outcome: 'harness', title: 'disk full' },
+    { name: 'd', group: 'faultline.register', outcome: 'not-run', title: 'no time' },
   ] as const
   expect(junitXml('campaign', [{ name: 'register kill', properties: [['seed', '1']], cases }])).toBe(
     `<?xml version="1.0" encoding="UTF-8"?>
@@ -35,11 +35,11 @@ test('suites, cases, totals and details have the elements and attributes that bu
     </properties>
     <testcase name="a" classname="faultline.register" time="1.500"/>
     <testcase name="b" classname="faultline.register" time="2.000">
-      <failure type="illegal" message="stale">illegal: stale
+      <failure type="illegal" message="stale">stale
 repeat: x</failure>
     </testcase>
     <testcase name="c" classname="faultline.register" time="0.000">
-      <error type="harness" message="disk full">harness: disk full</error>
+      <error type="harness" message="disk full">disk full</error>
     </testcase>
     <testcase name="d" classname="faultline.register" time="0.000">
       <skipped message="no time"/>
@@ -58,13 +58,13 @@ test('any text gives valid XML 1.0 and cannot add elements', () => {
     ),
   })
   const empty = junitXml('', [
-    { name: '', cases: [{ name: '', group: '', outcome: 'illegal', cause: '', details: [''] }] },
+    { name: '', cases: [{ name: '', group: '', outcome: 'illegal', title: '', details: [''] }] },
   ])
   const tags = (xml: string): string[] => xml.match(/<[^"<>]*(?:"[^"<]*"[^"<>]*)*>/g) ?? []
   fc.assert(
     fc.property(text, text, (one, two) => {
       const xml = junitXml(one, [
-        { name: two, cases: [{ name: one, group: two, outcome: 'illegal', cause: one, details: [two] }] },
+        { name: two, cases: [{ name: one, group: two, outcome: 'illegal', title: one, details: [two] }] },
       ])
       expect(xml).toMatch(/^[\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]*$/u)
       expect(xml.replace(/&(?:amp|lt|gt|quot|#39);/g, '')).not.toContain('&')

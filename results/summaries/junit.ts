@@ -1,6 +1,6 @@
 /**
- * Writes runs as JUnit XML, which every build server reads. Only `valid` passes. `harness` is an error, as the tester
- * or its environment failed. All other outcomes are failures, also `unknown`, `vacuous` and no outcome: they prove
+ * Writes runs as JUnit XML, which every build server reads. Only `valid` passes. `harness` is an error, as the test
+ * could not be completed. All other outcomes are failures, also `unknown`, `vacuous` and no outcome: they prove
  * little, so the build must not be green. A planned run that never started is skipped, with the reason.
  */
 
@@ -13,7 +13,7 @@ export interface Case {
   readonly group: string
   /** `none`: the run ended without an outcome. `not-run`: it never started. */
   readonly outcome: OutcomeName | 'none' | 'not-run'
-  readonly cause: string
+  readonly title: string
   readonly seconds?: number
   /** Further lines for a failure or an error, such as the command that repeats the run. */
   readonly details?: readonly string[]
@@ -58,14 +58,14 @@ export function resultOf(outcome: Case['outcome']): 'passed' | 'failure' | 'erro
   }
 }
 
-function caseLines({ name, group, outcome, cause, seconds = 0, details = [] }: Case): string[] {
+function caseLines({ name, group, outcome, title, seconds = 0, details = [] }: Case): string[] {
   const open = `    <testcase name="${attribute(name)}" classname="${attribute(group)}" time="${seconds.toFixed(3)}"`
   const result = resultOf(outcome)
   if (result === 'passed') return [`${open}/>`]
-  const message = `message="${attribute(cause)}"`
+  const message = `message="${attribute(title)}"`
   if (result === 'skipped') return [`${open}>`, `      <skipped ${message}/>`, '    </testcase>']
   const type = outcome === 'none' ? 'no outcome' : outcome
-  const text = [`${type}: ${cause}`, ...details].map(content).join('\n')
+  const text = [title, ...details].map(content).join('\n')
   return [`${open}>`, `      <${result} type="${type}" ${message}>${text}</${result}>`, '    </testcase>']
 }
 

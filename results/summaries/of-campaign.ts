@@ -1,9 +1,11 @@
 /** Writes the summaries of a campaign: `summary.json`, `junit.xml` and `summary.md`. */
+
 import { lstatSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, sep } from 'node:path'
 import type { CampaignRun } from '../findings/findings.ts'
-import { exampleText, type FindingRow, isOpen, seenText, statusText } from '../findings/rows.ts'
+import { detailsOf, exampleText, type FindingRow, isOpen, seenText, statusText, titleOf } from '../findings/rows.ts'
 import { count, plural } from '../report/figures.ts'
+import { asSentence } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
 import { type SituationRow, situationCells, situationHeads } from '../situations/rows.ts'
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
@@ -126,8 +128,9 @@ export function campaignJunit({ name, passed, findings = [], runs, planned, fini
     name: row.signature,
     group: 'faultline.findings',
     outcome: isOpen(row) ? row.outcome : row.status === 'gone' ? ('valid' as const) : ('not-run' as const),
-    cause: row.hits > 0 ? row.cause : `seen in ${seenText(row)}`,
+    title: row.hits > 0 ? titleOf(row) : `seen in ${seenText(row)}`,
     details: [
+      ...detailsOf(row).split('\n'),
       `${statusText(row)}: ${seenText(row)}`,
       ...(row.repeat === undefined ? [] : [`repeat: ${row.repeat}`]),
       ...(row.dir === undefined ? [] : [`run: ${row.dir}`]),
@@ -140,10 +143,11 @@ export function campaignJunit({ name, passed, findings = [], runs, planned, fini
       name: group,
       group: 'faultline.runs',
       outcome: first?.outcome ?? 'valid',
-      cause:
+      title: first === undefined ? '' : titleOf(first),
+      details:
         first === undefined
-          ? ''
-          : `${bad.length} of ${plural(members.length, 'run')}, such as ${first.id}: ${first.cause}`,
+          ? []
+          : [detailsOf(first), `seen in ${bad.length} of ${plural(members.length, 'run')}, first in ${first.id}`],
       seconds: members.reduce((sum, { seconds }) => sum + seconds, 0),
     }
   })
@@ -151,7 +155,7 @@ export function campaignJunit({ name, passed, findings = [], runs, planned, fini
     name: plural(planned - finished, 'planned run'),
     group: 'faultline.not-run',
     outcome: 'not-run' as const,
-    cause: 'the campaign ended before these runs started',
+    title: 'the campaign ended before these runs started',
   }
   return junitXml(name, [
     { name: 'findings', cases: found },
@@ -179,10 +183,16 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       : [
           '',
           ...table(
-            ['status', 'finding', 'seen in', 'example'],
+            ['status', 'finding', 'seen in', 'reproducer'],
             findings.map((row) => findingCells(row, artifacts)),
           ),
         ]),
+    ...findings
+      .filter(isOpen)
+      .flatMap((row) => [
+        '',
+        `**${escapeMarkdown(titleOf(row))}.** ${escapeMarkdown(detailsOf(row).replaceAll('\n', ' '))}`,
+      ]),
     ...nextCommands(findings, root, artifacts),
     ...(situations.length === 0
       ? []
@@ -196,7 +206,8 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...vacuous
       .slice(0, 1)
       .map(
-        ({ id, cause }) => `\n${plural(vacuous.length, 'vacuous run')}, such as ${escapeMarkdown(`${id}: ${cause}`)}`,
+        ({ id, cause }) =>
+          `\n${plural(vacuous.length, 'vacuous run')}, such as ${escapeMarkdown(`${id}. ${asSentence(cause)}`)}`,
       ),
     ...(rows.length === 0 ? [] : ['', ...table(['workload and faults', 'runs', 'mean time', 'outcomes'], rows)]),
     ...(onlyCounted === 0 ? [] : ['', `Not in this table: ${plural(onlyCounted, 'more valid run')}.`]),
@@ -217,7 +228,7 @@ function nextCommands(findings: readonly FindingRow[], root: string, artifacts?:
       : ` On another machine, first unpack [the artifact](${artifacts}) in \`${dirname(root)}\`.`
   return [
     '',
-    `To repeat a finding, and to print it as the text of an issue, type these commands.${unpacked}`,
+    `To repeat a finding, and to print it as the text of an issue, run these commands.${unpacked}`,
     '',
     '```sh',
     ...commands.slice(1).map(visible),
@@ -238,17 +249,17 @@ function rootOf(findings: readonly FindingRow[]): string | undefined {
 }
 
 function findingCells(row: FindingRow, artifacts?: string): string[] {
-  const { signature, outcome, dir, cause } = row
+  const { signature, outcome, dir } = row
   const report = `${dir}/${files.page}`
   // An artifact with the runs and the campaigns begins at the directory that contains both.
   const place = artifacts === undefined ? '' : `: ${escapeMarkdown(report.replace(/^(\.\.\/)+/, ''))} in the artifact`
   const example =
-    dir === undefined ? '' : ` ([${exampleText(row) || 'report'}](${artifacts ?? linkTarget(report)})${place})`
+    dir === undefined ? '' : `[${exampleText(row) || 'report'}](${artifacts ?? linkTarget(report)})${place}`
   return [
     escapeMarkdown(statusText(row)),
-    `${isOpen(row) ? `${outcomes[outcome].sign} ` : ''}**${escapeMarkdown(signature)}**`,
+    `${isOpen(row) ? `${outcomes[outcome].sign} ` : ''}**${escapeMarkdown(titleOf(row))}** (${escapeMarkdown(signature)})`,
     escapeMarkdown(seenText(row)),
-    `${escapeMarkdown(cause)}${example}`,
+    example,
   ]
 }
 

@@ -4,6 +4,8 @@ import { readFileSync } from 'node:fs'
 import { join, parse } from 'node:path'
 import type { BrokenInvariant } from '../../cluster/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
+import { headlineOf } from '../report/headline.ts'
+import { reworded } from '../report/older-wording.ts'
 import { reportHtml } from '../report/page.ts'
 import { reportText } from '../report/text.ts'
 import { type Upgrade, upgradeOf } from '../report/versions.ts'
@@ -48,7 +50,7 @@ export function readSummary(dir: string): RunSummary {
 }
 
 export function runJunit(summary: RunSummary): string {
-  const { name, workload, outcome = 'none', cause, seconds, startedAt, system, seed, mode, anomaly } = summary
+  const { name, workload, outcome = 'none', title, example, why, seconds, startedAt, system, seed, mode } = summary
   return junitXml('faultline', [
     {
       name: `${system.name} ${workload}`,
@@ -63,12 +65,13 @@ export function runJunit(summary: RunSummary): string {
           name,
           group: `faultline.${parse(workload).name}`,
           outcome,
-          cause,
+          title,
           seconds,
           details: [
-            ...(anomaly === undefined || cause.includes(anomaly.sentence) ? [] : [anomaly.sentence]),
+            ...example.split('\n'),
+            ...(why === undefined ? [] : [reworded(why)]),
             `repeat: ${summary.repeat}`,
-            ...summary.notes.map((note) => `note: ${note}`),
+            ...summary.notes.map((note) => `note: ${reworded(note)}`),
           ],
         },
       ],
@@ -76,12 +79,13 @@ export function runJunit(summary: RunSummary): string {
   ])
 }
 
-/** The report for a terminal as Markdown: its sentences first, and the rest as it is. */
-export function runMarkdown({ name, outcome, install = '' }: RunSummary, text: string): string {
+/** The report for a terminal as Markdown: the title, the example and the cause, and then the rest as it is. */
+export function runMarkdown({ name, outcome, title, install = '' }: RunSummary, text: string): string {
   const [sentences = '', ...others] = text.trimEnd().split('\n\n')
   return `${[
-    `# ${lookOf(outcome).sign} ${escapeMarkdown(name)}`,
-    ...sentences.split('\n').map(escapeMarkdown),
+    `# ${lookOf(outcome).sign} ${escapeMarkdown(title)}`,
+    ...sentences.split('\n').slice(1).map(escapeMarkdown),
+    `The outcome of the run ${escapeMarkdown(name)} is **${outcome ?? 'missing'}**.`,
     others.join('\n\n').replace(/^/gm, '    '),
     escapeMarkdown(install),
   ].join('\n\n')}\n`
@@ -101,8 +105,13 @@ export interface RunSummary {
   /** True only if the outcome is `valid`. */
   readonly passed: boolean
   readonly exitCode: number
+  /** The name and the damage: `Lost writes: 12 of 210 acknowledged appends (6 %)`. */
+  readonly title: string
+  /** The sentences below the title. */
+  readonly example: string
+  /** The reason of the outcome, as the run has stored it. */
   readonly cause: string
-  /** What is known about the nodes that gave the answers of the anomaly. */
+  /** What is known about the nodes that gave the responses of the anomaly. */
   readonly why?: string
   readonly anomaly?: { readonly key: string; readonly class?: string; readonly sentence: string }
   /** The first invariant of Raft that broke inside the nodes. */
@@ -154,6 +163,7 @@ export function summaryOf(
   const upgrade = upgradeOf(run.events ?? [])
   const gap = longestUnavailability(operations)
   const { anomaly, durations, invariant, messages, recovery } = outcome ?? {}
+  const { title, example, output } = headlineOf(outcome)
   const { bug } = plan.system
   const { git, systemVersion: version } = environment
   return {
@@ -162,6 +172,8 @@ export function summaryOf(
     ...(outcome === undefined ? {} : { outcome: outcome.outcome }),
     passed: outcome?.outcome === 'valid',
     exitCode: outcomes[outcome?.outcome ?? 'unknown'].exitCode,
+    title,
+    example: [example, ...output].join('\n'),
     cause: outcome?.cause ?? 'the run ended before its history was checked',
     ...(outcome?.why === undefined ? {} : { why: outcome.why }),
     ...(anomaly === undefined

@@ -36,7 +36,9 @@ describe('the summaries of a run', () => {
     })
     expect(read('junit.xml')).toContain('<failure type="illegal"')
     expect(read('junit.xml')).toContain(run.environment.repeat)
-    expect(read('summary.md')).toMatch(/^# ✕ 20260131-142503-register-raft-kv-1729\n\nILLEGAL: /)
+    expect(read('summary.md')).toMatch(
+      /^# ✕ Stale read on key k2\n\nc3 read k2 .*\n\nThe outcome of the run 2026\S+ is \*\*illegal\*\*/,
+    )
     expect(read('summary.md')).toContain(`\n    repeat  ${run.environment.repeat}\n`)
     expect(read('summary.md')).toContain(`\n\nThis needs faultline ${run.environment.faultline}`)
   })
@@ -63,7 +65,7 @@ describe('the summaries of a run', () => {
     expect(summary.outcome).toBeUndefined()
     expect(summary.ops.ok).toBeGreaterThan(50)
     expect(runJunit(summary)).toContain('<failure type="no outcome"')
-    expect(runMarkdown(summary, reportText(interrupted))).toMatch(/^# … .*\n\nNO OUTCOME: /)
+    expect(runMarkdown(summary, reportText(interrupted))).toMatch(/^# … Unfinished run\n/)
   })
 
   test('escape markup in keys, values and names', () => {
@@ -147,7 +149,7 @@ describe('the summaries of a campaign', () => {
       '1 planned run',
     ])
     expect(xml).toContain(
-      '<failure type="vacuous" message="1 of 2 runs, such as register kill 2: f1 &lt;had&gt; no effect">',
+      '<failure type="vacuous" message="Inconclusive">Inconclusive\nf1 &lt;had&gt; no effect\nseen in 1 of 2 runs, first in register kill 2<',
     )
     expect(xml).toContain('repeat: npx faultline run\nrun: r/2')
   })
@@ -155,7 +157,9 @@ describe('the summaries of a campaign', () => {
   test('show a failure without a signature, which older versions did not store', () => {
     const { signature: _signature, ...old } = runs[2]!
     const xml = campaignJunit(campaignSummary({ ...facts, findings: [], runs: [...runs.slice(0, 2), old] }))
-    expect(xml).toContain('<failure type="illegal" message="1 of 1 run, such as append none 1: stale">')
+    expect(xml).toContain(
+      '<failure type="illegal" message="Anomaly">Anomaly\nstale\nseen in 1 of 1 run, first in append none 1<',
+    )
   })
 
   test('list the findings with links to their examples, and count all runs', () => {
@@ -165,12 +169,14 @@ describe('the summaries of a campaign', () => {
         '',
         '1 planned run without a result.',
         '',
-        '| status | finding | seen in | example |',
+        '| status | finding | seen in | reproducer |',
         '| --- | --- | --- | --- |',
-        '| known, first seen in eve | ✕ **etcd/illegal/stale-read** | 1 of 3 runs, first in append none 1: append none 1 | stale ([0 faults, 3 operations](r/2/report.html)) |',
-        '| gone, first seen in eve | **etcd/stuck** | 0 of 3 runs | stale ([0 faults, 3 operations](r/2/report.html)) |',
+        '| known, first seen in eve | ✕ **Stale read** (etcd/illegal/stale-read) | 1 of 3 runs, first in append none 1: append none 1 | [0 faults, 3 operations](r/2/report.html) |',
+        '| gone, first seen in eve | **Anomaly** (etcd/stuck) | 0 of 3 runs | [0 faults, 3 operations](r/2/report.html) |',
         '',
-        'To repeat a finding, and to print it as the text of an issue, type these commands.',
+        '**Stale read.** stale',
+        '',
+        'To repeat a finding, and to print it as the text of an issue, run these commands.',
         '',
         '```sh',
         '# etcd/illegal/stale-read: the report is results/runs/2/report.html',
@@ -180,7 +186,7 @@ describe('the summaries of a campaign', () => {
         '',
         'If issue 123 explains a finding, add `--known 123` to its last command. Campaigns then no longer fail because of it.',
         '',
-        '1 vacuous run, such as register kill 2: f1 &lt;had&gt; no effect',
+        '1 vacuous run, such as register kill 2. f1 &lt;had&gt; no effect.',
         '',
         '| workload and faults | runs | mean time | outcomes |',
         '| --- | --- | --- | --- |',
@@ -201,7 +207,7 @@ describe('the summaries of a campaign', () => {
     vi.unstubAllEnvs()
     const page = 'https://github.com/our/store/actions/runs/42#artifacts'
     expect(read('campaigns/night/summary.md')).toContain(
-      `stale ([0 faults, 3 operations](${page}): runs/x/report.html in the artifact) |`,
+      `| [0 faults, 3 operations](${page}): runs/x/report.html in the artifact |`,
     )
     expect(read('campaigns/night/summary.md')).toContain(`first unpack [the artifact](${page}) in \`${dir}\``)
   })
@@ -211,7 +217,7 @@ describe('the summaries of a campaign', () => {
       const summary = campaignSummary({ ...facts, findings: [row] })
       return [
         campaignMarkdown(summary).includes('To repeat'),
-        campaignJunit(summary).includes('<skipped message="stale"'),
+        campaignJunit(summary).includes('<skipped message="Stale read"'),
       ]
     }
     expect(texts(finding)).toEqual([true, false])

@@ -4,6 +4,7 @@
  */
 import * as v from 'valibot'
 import {
+  damageOf,
   defineWorkload,
   drawOps,
   type Finding,
@@ -89,8 +90,8 @@ function wrongTotal(reads: readonly Read[]): Violation | undefined {
   const listed = Object.entries(first.result ?? {}).map(([name, balance]) => `${name}=${balance}`)
   const text =
     `${first.node} showed c${first.client} balances that sum to ${totalOf(first)} instead of 0 at ` +
-    `${seconds(first.endUs)}: ${listed.join(', ')}. In all, ${wrong.length} of ${reads.length} reads had a wrong total.`
-  return { kind: 'wrong total', text, operations: [first] }
+    `${seconds(first.endUs)}: ${listed.join(', ')}.`
+  return { kind: 'wrong total', text, damage: damageOf(wrong.length, reads.length, 'reads'), operations: [first] }
 }
 
 /** One final read that fits is enough, as other nodes may be stale, unless all reads after it are wrong for long. */
@@ -112,9 +113,9 @@ function wrongFinalBalance(history: readonly BankOp[], reads: readonly Read[]): 
   const { balance, high, low, name } = wrong
   const isLost = low > 0 ? balance < low : high < 0 && balance > high
   const text =
-    `${last.node} showed ${balance} in account ${name} in the final read at ${seconds(last.endUs)}, but the ` +
-    `transfers add up to ${low === high ? low : `between ${low} and ${high}`}: ` +
-    (isLost ? 'an acknowledged transfer was lost.' : 'a transfer took effect twice, or although it had failed.')
+    `${last.node} showed ${balance} in account ${name} in the final read at ${seconds(last.endUs)}. The ` +
+    `transfers add up to ${low === high ? low : `between ${low} and ${high}`}. ` +
+    (isLost ? 'An acknowledged transfer was lost.' : 'A transfer took effect twice, or although it had failed.')
   return { kind: isLost ? 'lost transfer' : 'extra transfer', text, operations: [last] }
 }
 

@@ -36,17 +36,17 @@ test.each<[string, Op[], string | undefined]>([
   [
     'a node lacks an acknowledged element',
     [add(1, 7), add(2, 8), read(9, 'n1', [7, 8]), read(9, 'n2', [8])],
-    'n2 did not show 7 at 9.500 s, although n1 had acknowledged it to c1 at 1.500 s: a lost element. In all, n2 lacked 1 of 2 elements.',
+    'n1 acknowledged the add of 7 at 1.500 s. The final read on n2 at 9.500 s does not contain it.',
   ],
   [
     'a node lacks an element that was not acknowledged, but took effect',
     [add(1, 7, 'info'), read(9, 'n1', [7]), read(9, 'n2', [])],
-    'n2 did not show 7 at 9.500 s, although another node showed it; c1 had added it at n1 at 1.000 s: a lost element. In all, n2 lacked 1 of 1 elements.',
+    'c1 added 7 on n1 at 1.000 s, and another node showed it. The final read on n2 at 9.500 s does not contain it.',
   ],
   [
     'a node shows an element whose add failed',
     [add(1, 7, 'fail'), read(9, 'n1', [7])],
-    'n1 showed 7 at 9.500 s, but no client had added it: a phantom.',
+    'n1 showed 7 at 9.500 s. No client had added it.',
   ],
 ])('a set where %s', (_what, operations, text) => {
   expect(convergentSet(operations)?.text).toBe(text)
@@ -58,17 +58,17 @@ test.each<[string, Op[], string | undefined]>([
   [
     'an acknowledged add is missing',
     [add(1, 5), add(2, -2), read(9, 'n1', 5)],
-    'n1 showed 5 at 9.500 s, but the 2 acknowledged adds sum up to 3: a wrong sum.',
+    'n1 showed 5 at 9.500 s. The acknowledged adds sum to 3.',
   ],
   [
     'an unanswered add took effect twice',
     [add(1, 5), add(2, -2, 'info'), read(9, 'n1', 1)],
-    'n1 showed 1 at 9.500 s, but the 1 acknowledged adds sum up to 5, and no choice of the 1 unanswered adds explains it: a wrong sum.',
+    'n1 showed 1 at 9.500 s. The acknowledged adds sum to 5. The indeterminate adds cannot explain the difference.',
   ],
   [
     'an unanswered add took effect at one node only',
     [add(1, 5), add(2, -2, 'info'), read(9, 'n1', 3), read(9, 'n2', 5)],
-    'n1 showed 3 at 9.500 s, but n2 showed 5 at 9.500 s: the nodes did not converge.',
+    'n1 showed 3 at 9.500 s, but n2 showed 5 at 9.500 s.',
   ],
 ])('a counter where %s', (_what, operations, text) => {
   expect(convergentCounter(operations)?.text).toBe(text)

@@ -3,6 +3,7 @@
  * every node shows everything that was added. The verdict depends only on the last read that each node answered.
  */
 import {
+  damageOf,
   defineWorkload,
   drawOps,
   type Generator,
@@ -35,27 +36,25 @@ export function convergentSet(operations: readonly Op[]): Violation | undefined 
     const found = new Set(elementsOf(read))
     const phantom = [...found].find((element) => !added.has(element))
     if (phantom !== undefined) {
-      const text = `${read.node} showed ${phantom} at ${seconds(read.endUs)}, but no client had added it: a phantom.`
+      const text = `${read.node} showed ${phantom} at ${seconds(read.endUs)}. No client had added it.`
       return { kind: 'phantom', text, operations: [read] }
     }
     // An add without an answer may have had no effect. But if a node shows its element, it took effect.
     const known = adds.filter((add) => isOk(add) || shown.has(add.value))
     const missing = known.filter(({ value }) => !found.has(value))
     const [first] = missing
-    if (first !== undefined) return lostElement(first, read, `${missing.length} of ${known.length}`)
+    if (first !== undefined) return lostElement(first, read, damageOf(missing.length, known.length, 'elements'))
   }
   return undefined
 }
 
-function lostElement(add: Op, read: Op, share: string): Violation {
+function lostElement(add: Op, read: Op, damage: string): Violation {
   const { client, endUs, node, startUs, value } = add
   const why = isOk(add)
-    ? `${node} had acknowledged it to c${client} at ${seconds(endUs)}`
-    : `another node showed it; c${client} had added it at ${node} at ${seconds(startUs)}`
-  const text =
-    `${read.node} did not show ${value} at ${seconds(read.endUs)}, although ${why}: a lost element. ` +
-    `In all, ${read.node} lacked ${share} elements.`
-  return { kind: 'lost element', text, operations: [add, read] }
+    ? `${node} acknowledged the add of ${value} at ${seconds(endUs)}`
+    : `c${client} added ${value} on ${node} at ${seconds(startUs)}, and another node showed it`
+  const text = `${why}. The final read on ${read.node} at ${seconds(read.endUs)} does not contain it.`
+  return { kind: 'lost element', text, damage, operations: [add, read] }
 }
 
 /**
@@ -85,14 +84,14 @@ export function convergentCounter(operations: readonly Op[]): Violation | undefi
   const showed = ({ endUs, node, result }: Op): string => `${node} showed ${result} at ${seconds(endUs)}`
   const wrong = reads.find(({ result }) => !possible.has(Number(result)))
   if (wrong !== undefined) {
-    const others = open.length === 0 ? '' : `, and no choice of the ${open.length} unanswered adds explains it`
-    const text = `${showed(wrong)}, but the ${adds.length - open.length} acknowledged adds sum up to ${sum}${others}: a wrong sum.`
+    const others = open.length === 0 ? '' : ' The indeterminate adds cannot explain the difference.'
+    const text = `${showed(wrong)}. The acknowledged adds sum to ${sum}.${others}`
     return { kind: 'wrong sum', text, operations: [wrong] }
   }
   const [first] = reads
   const other = reads.find(({ result }) => result !== first?.result)
   if (first === undefined || other === undefined) return undefined
-  const text = `${showed(first)}, but ${showed(other)}: the nodes did not converge.`
+  const text = `${showed(first)}, but ${showed(other)}.`
   return { kind: 'no convergence', text, operations: [first, other] }
 }
 

@@ -125,7 +125,7 @@ function twoHolders(holds: readonly Hold[]): Violation | undefined {
       release?.result === true
         ? `${release.node} confirmed that c${grant.client} still held it at ${seconds(release.startUs)}`
         : `c${grant.client} had not released it, and its lease of ${grant.value.leaseMs} ms had not expired`
-    const text = `${grant.key} had two holders at once: ${granted(grant)}, and ${granted(second.grant)}. ${proof}.`
+    const text = `${grant.key} had two holders at once. ${granted(grant)}. ${granted(second.grant)}. ${proof}.`
     const releases = [first, second].flatMap((hold) => (hold.release?.result === true ? hold.release : []))
     return { kind: 'two holders', text, operations: [grant, second.grant, ...releases] }
   }
@@ -143,8 +143,8 @@ function staleToken(holds: readonly Hold[]): Violation | undefined {
     const earlier = isRepeated ? tokens[at - 1] : earliest
     if (earlier && (isRepeated || earlier.grant.endIndex < later.grant.index)) {
       const text =
-        `the fencing tokens of ${later.grant.key} did not increase: ${granted(earlier.grant)} with token ` +
-        `${earlier.token}, and then ${granted(later.grant)} with token ${later.token}.`
+        `the fencing tokens of ${later.grant.key} did not increase. ${granted(earlier.grant)} with token ` +
+        `${earlier.token}. Then ${granted(later.grant)} with token ${later.token}.`
       return { kind: 'stale fencing token', text, operations: [earlier.grant, later.grant] }
     }
     if (later.grant.endIndex < (earliest?.grant.endIndex ?? Infinity)) earliest = later

@@ -53,7 +53,12 @@ test.each<[string, ReturnType<typeof queueThat>, object, RegExp | undefined]>([
   ['keeps its promises', queueThat(), { ordered: true }, undefined],
   ['promises no order', queueThat({ take: last }), {}, undefined],
   ['promises order, but does not keep it', queueThat({ take: last }), { ordered: true }, /^wrong item/],
-  ['loses items', queueThat({ put: loses }), {}, /^lost item: n\d acknowledged item \d+ to c\d .* never came out/],
+  [
+    'loses items',
+    queueThat({ put: loses }),
+    {},
+    /^lost item: n\d acknowledged item \d+ to c\d .* No dequeue returned it/,
+  ],
   ['delivers items twice', queueThat({ put: twice }), {}, /by dequeue, but it was added only once/],
   ['delivers items twice and says so', queueThat({ put: twice }), { repeats: true }, undefined],
   [

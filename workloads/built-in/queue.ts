@@ -1,6 +1,7 @@
 /** A queue, to which clients add unique items, and from which they take them. After the faults, they empty it. */
 import {
   checkModel,
+  damageOf,
   defineWorkload,
   drawOperation,
   drawOps,
@@ -114,8 +115,7 @@ function lostItem(operations: readonly Op[]): Finding {
   const lost = missing.length - (dequeues.length - answered.length)
   const [first] = missing
   if (first === undefined || lost <= 0) return undefined
-  const text =
-    `${first.node} acknowledged item ${first.value} to c${first.client} at ${seconds(first.endUs)}, but it never ` +
-    `came out: a lost item. In all, at least ${lost} of ${added.length} acknowledged items were lost.`
-  return { kind: 'lost item', text, operations: [first] }
+  const text = `${first.node} acknowledged item ${first.value} to c${first.client} at ${seconds(first.endUs)}. No dequeue returned it.`
+  const damage = `${lost < missing.length ? 'at least ' : ''}${damageOf(lost, added.length, 'acknowledged items')}`
+  return { kind: 'lost item', text, damage, operations: [first] }
 }

@@ -100,8 +100,8 @@ function lostCommit(operations: readonly Op[]): Violation | undefined {
     const [, key, item] = appendsOf(lost).find((part) => readerOf(part) === undefined) ?? []
     if (key === undefined) continue
     const text =
-      `T${lost.index} appended ${item} to ${key} and was acknowledged, but no final read shows it. ` +
-      `T${reader.index} shows T${newest.index}, which began later: lost commit.`
+      `T${lost.index} appended ${item} to ${key} and was acknowledged. No final read shows it. ` +
+      `T${reader.index} shows T${newest.index}, which began later.`
     return { kind: 'lost commit', text, operations: [lost, newest, reader] }
   }
   return undefined

@@ -67,7 +67,7 @@ test.each([
 
 test('a write cycle names its transactions and the read that shows it', () => {
   expect(findingAt('read-uncommitted', rowsOf('x=1 y=1; x=2 y=2; x:1 y:2'))).toMatchObject({
-    text: 'T0 wrote y, which ended with the 2 of T2, and T2 wrote x, which ended with the 1 of T0, as T4 and all other final reads show: write cycle.',
+    text: 'T0 wrote y, which ended with the 2 of T2. T2 wrote x, which ended with the 1 of T0. T4 and all other final reads show these values.',
     operations: [{ index: 0 }, { index: 2 }, { index: 4 }],
   })
 })

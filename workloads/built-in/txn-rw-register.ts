@@ -100,7 +100,7 @@ function writeCycle(operations: readonly Op[]): Violation | undefined {
   const clauses = cycle.map(
     ({ from, to, key }) => `T${from.index} wrote ${key}, which ended with the ${values.get(key)} of T${to.index}`,
   )
-  const text = `${clauses.join(', and ')}, as T${reader.index} and all other final reads show: write cycle.`
+  const text = `${clauses.join('. ')}. T${reader.index} and all other final reads show these values.`
   return { kind: 'write cycle', text, operations: [...cycle.map(({ from }) => from), reader] }
 }
 

@@ -1,5 +1,5 @@
 /** Clients ask for ids, and all ids must be unique. Ids need not increase, and may have gaps. */
-import { defineWorkload, type Json, type Op, seconds } from '../definition/api.ts'
+import { damageOf, defineWorkload, type Json, type Op, seconds } from '../definition/api.ts'
 
 export const uniqueIds = defineWorkload({
   name: 'unique-ids',
@@ -23,10 +23,10 @@ export const uniqueIds = defineWorkload({
     if (earliest === undefined) return given.length < 2 ? 'undecided: fewer than two ids were generated' : undefined
     const [first, second] = earliest
     const text =
-      `${first.node} gave the id ${JSON.stringify(first.result)} to c${first.client} at ${seconds(first.endUs)}, and ` +
-      `${second.node} gave it again to c${second.client} at ${seconds(second.endUs)}: a duplicate id. ` +
-      `In all, ${given.length - firstById.size} of ${given.length} ids were duplicates.`
-    return { kind: 'duplicate id', text, operations: earliest }
+      `${first.node} gave the id ${JSON.stringify(first.result)} to c${first.client} at ${seconds(first.endUs)}. ` +
+      `${second.node} gave it again to c${second.client} at ${seconds(second.endUs)}.`
+    const damage = damageOf(given.length - firstById.size, given.length, 'ids')
+    return { kind: 'duplicate id', text, damage, operations: earliest }
   },
   trial: (key) => [{ request: { f: 'generate', key } }],
   // A client that retries only skips an id, so there is no `scratch` to find one.

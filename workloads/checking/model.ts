@@ -14,6 +14,7 @@ import type { Json } from '../../cluster/operation.ts'
 import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../../cluster/workload-spec.ts'
 import { batchesOf } from './batches.ts'
 import {
+  damageOf,
   eventsOfOps,
   type Finding,
   type NamedModel,
@@ -57,9 +58,19 @@ function checkLog(model: NamedModel, operations: readonly Op[]): Finding {
   const [whole] = check(input.model, input.operations).partitions
   if (whole === undefined || whole.reason === nothingPolled) return `vacuous: ${nothingPolled}`
   if (whole.verdict !== 'illegal') return whole.verdict === 'valid' ? undefined : `undecided: ${whole.reason}`
-  const { key, kind = '', others = [], shown, text } = diagnose(input, whole)
+  const { extent, key, kind = '', others = [], shown, text } = diagnose(input, whole)
   const described = describeCore(input, shown).map((each) => ({ index: each.id, text: each.text }))
-  return { kind, text, key, operations: described, notes: others.map((each) => `also illegal: ${each.text}`) }
+  const damage = extent && damageOf(extent.count, extent.of, 'entries')
+  // The last sentence counts the entries of each kind. With one kind, the damage says the same.
+  const example = others.length === 0 ? text.replace(/ Of [^.]*\.$/, '') : text
+  return {
+    kind,
+    text: example,
+    damage,
+    key,
+    operations: described,
+    notes: others.map((each) => `also illegal: ${each.text}`),
+  }
 }
 
 function inputOf({ adapt = (event) => event, isolation, logRules, name }: NamedModel, operations: readonly Op[]) {
@@ -191,7 +202,7 @@ function wrongResult(specification: Specification, operations: readonly Checked[
   // Without this state, a reader cannot work out the result from the few operations that are shown.
   const start =
     hidden.length > 0 && starts.length === 1 ? ` The operations shown start from ${shownState(starts[0])}.` : ''
-  const text = `${node} ${did} at ${seconds(endUs)}, which no order of the operations explains. ${before}, the model ${allowed}.${start}`
+  const text = `${node} ${did} at ${seconds(endUs)}. No order of the operations explains that. ${before}, the model ${allowed}.${start}`
   const near = [...latest, ...blocked.filter(({ op }) => op.type === 'ok').slice(0, shownBefore), stuck]
   const ops = [...new Set(near.map(({ op }) => op))].sort((a, b) => a.index - b.index)
   return { kind: `wrong result of ${f}`, text, operations: ops }

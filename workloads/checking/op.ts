@@ -38,8 +38,10 @@ interface Call {
 export interface Violation {
   /** A name for such violations, such as `lost element`. Campaigns group failures by it. */
   readonly kind: string
-  /** Explains the violation in one sentence. */
+  /** Describes one example of the violation in a few short sentences. Reports put the kind above it, as the title. */
   readonly text: string
+  /** How much of the history is affected, for the title: `3 of 120 elements`. */
+  readonly damage?: string | undefined
   /** The few operations that show the violation. `text` replaces the description of one in reports. */
   readonly operations: readonly (Pick<Op, 'index'> & { readonly text?: string | undefined })[]
   /** The key that it is about. Default: that of the first operation. */
@@ -121,6 +123,14 @@ export function eventsOfOps(operations: readonly Op[]): HistoryEvent[] {
     return [invocation, { ...call, index: op.endIndex, timeUs: op.endUs, type: op.type, ...end }]
   })
   return events.sort((a, b) => a.index - b.index)
+}
+
+/** The damage of a violation: `1,201 of 2,102 elements (57 %)`. */
+export function damageOf(affected: number, all: number, things: string): string {
+  const percent = (100 * affected) / all
+  // A few cases must not read as none, nor nearly all as all.
+  const share = percent < 1 ? Number(percent.toPrecision(1)) : Math.min(Math.round(percent), affected < all ? 99 : 100)
+  return `${affected.toLocaleString('en-US')} of ${all.toLocaleString('en-US')} ${things} (${share} %)`
 }
 
 /** A time of the history for a sentence: `7.750 s`. */

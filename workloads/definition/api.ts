@@ -15,6 +15,7 @@ export type {
 export { OtherWorkload } from '../../cluster/workload-spec.ts'
 export { checkModel } from '../checking/model.ts'
 export {
+  damageOf,
   type Finding,
   type NamedModel,
   type Op,

@@ -92,9 +92,13 @@ export function guardedCheck(workload: Workload, check: (operations: readonly Op
 function isFinding(found: unknown): found is Finding {
   if (typeof found !== 'object' || found === null)
     return found === undefined || (typeof found === 'string' && /^(undecided(: |$)|vacuous: )/.test(found))
-  const { kind, operations, text }: Record<string, unknown> = { ...found }
+  const { damage = '', kind, operations, text }: Record<string, unknown> = { ...found }
   const isOp = (op: unknown): boolean => typeof op === 'object' && op !== null && 'index' in op
-  return typeof kind === 'string' && typeof text === 'string' && Array.isArray(operations) && operations.every(isOp)
+  return (
+    [damage, kind, text].every((each) => typeof each === 'string') &&
+    Array.isArray(operations) &&
+    operations.every(isOp)
+  )
 }
 
 /** The op gets a copy of its value, so that the client cannot change the history later. */

@@ -154,7 +154,7 @@ export function expandDrains(events: readonly HistoryEvent[]): readonly HistoryE
     if (invocation.f !== 'drain' || completion?.type === 'fail') continue
     const items = completion?.output
     if (completion === undefined || !Array.isArray(items)) {
-      throw undecidable('a drain without an answer may have removed any items', invocation)
+      throw undecidable('a drain without a response may have removed any items', invocation)
     }
     const others = left.filter(({ key }) => key === invocation.key).map(({ value = null }) => ({ f: 'drain', value }))
     parts.set(invocation, [...items.map(() => ({ f: 'dequeue' })), ...others])
@@ -191,7 +191,7 @@ function itemsLeft(operations: readonly Matched[]): readonly HistoryEvent[] {
   )
   if (lost[0] === undefined || open[0] === undefined || lost.length > open.length) return lost
   const item = JSON.stringify(lost[0].value)
-  throw undecidable(`no drain found ${item}, but a dequeue without an answer may have taken it`, open[0])
+  throw undecidable(`no drain found ${item}, but a dequeue without a response may have taken it`, open[0])
 }
 
 function undecidable(reason: string, { index }: HistoryEvent): HistoryError {

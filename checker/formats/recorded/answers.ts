@@ -47,14 +47,14 @@ export function endingOf(
   const seen = { ...countIn('version', version, fail), ...countIn('revision', revision, fail) }
   if (f === 'read') {
     if (!isAbsent && value === undefined && Object.keys(seen).length === 0)
-      fail('its answer does not show what it read')
+      fail('its response does not show what it read')
     if (done === false && exists === undefined && outcomeIn(outcome) === undefined) return { type: 'info' }
     if (isAbsent) return { type: 'ok', output: { ...seen, value: null } }
     return { type: 'ok', output: value === undefined ? seen : { ...seen, value } }
   }
   if (f === 'cas') {
     const swapped = typeof value === 'boolean' ? value : (done ?? (isRepeated(value, argument) ? true : undefined))
-    if (typeof swapped !== 'boolean') return fail('the answer of a cas should say whether it swapped: true or false')
+    if (typeof swapped !== 'boolean') return fail('the response of a cas should say whether it swapped: true or false')
     // Where a compare-and-set was refused, `found` may be the value that was there.
     const other = exists === undefined || typeof exists === 'boolean' ? {} : { found: exists }
     return { type: 'ok', output: { ...seen, ...other, swapped } }
@@ -70,7 +70,7 @@ export function endingOf(
   }
   const [is, was] = [value, argument ?? null].map((each) => JSON.stringify(each))
   return fail(
-    `the answer of this ${f} has the value ${is}, but the invocation ${was}; type --fields error=NAME if it is an error`,
+    `the response of this ${f} has the value ${is}, but the invocation ${was}; type --fields error=NAME if it is an error`,
   )
 }
 
@@ -111,7 +111,7 @@ function withFields(given: Answer, fail: (message: string) => never): Answer {
   const fields: { -readonly [name in keyof Answer]: Json } = {}
   for (const [name, each] of isFields(value) ? Object.entries(value) : []) {
     const known = answerRoleOf(plainName(name)) ?? fail(unknownFields([name], false))
-    if (fields[known] !== undefined) fail(`its answer has two fields for its ${known}`)
+    if (fields[known] !== undefined) fail(`its response has two fields for its ${known}`)
     fields[known] = each
   }
   return isFields(value) ? { ...given, value: undefined, ...fields } : given

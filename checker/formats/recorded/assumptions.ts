@@ -39,7 +39,7 @@ export function assumptionsOf(
   }
   const areSums = events.every(({ f }) => f === 'add') && events.some(({ output }) => isCount(output))
   return areSums && addsReturnSums === undefined
-    ? ['nothing reads this counter, so the answer of each add was taken for the sum']
+    ? ['nothing reads this counter, so the response of each add was taken for the sum']
     : []
 }
 

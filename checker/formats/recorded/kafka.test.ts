@@ -129,10 +129,10 @@ test('the report and the page show each kind of anomaly with its operations, and
   expect(textsOf([...sends, ...ending(`${c} ${a}`)])).toMatchInlineSnapshot(`
     "h: illegal as log (jepsen; 4 operations, 1 ms)
       note: 2 operations (assign, crash) only set where polls start
-      c0 got the acknowledgement of the value 2 at position 1 of key 7 at 1.500 s, but c9's poll from position 0 returned positions 0 and 4 without it at 6.500 s, and no final read returned it: a lost write. Of 3 entries, 1 is lost and 1 is reordered.
+      lost write: c0 got the acknowledgement of the value 2 at position 1 of key 7 at 1.500 s. c9's poll from position 0 returned positions 0 and 4 without it at 6.500 s. No final read returned it. Of 3 entries, 1 is lost and 1 is reordered.
         event 2, c0: send 7 2 -> position 1
         event 12, c9: poll 7 from 0 -> [4,3] [0,1]
-      c9's poll of key 7 from position 0 returned position 0 after position 4 at 6.500 s: reordered entries.
+      reordered entries: c9's poll of key 7 from position 0 returned position 0 after position 4 at 6.500 s.
         event 12, c9: poll 7 from 0 -> [4,3] [0,1]"
   `)
   expect(textsOf([...sends, ...ending()])).toMatchInlineSnapshot(`

@@ -157,7 +157,7 @@ function operationsIn(fields: Fields): readonly Op[] {
     const isUnused = isNothing(argument) || (argument === 0 && !isNothing(seen))
     if (f === 'read' && !isUnused && JSON.stringify(argument) !== JSON.stringify(seen)) {
       const texts = [argument, seen].map((each) => JSON.stringify(each))
-      fail(`a read has the value ${texts[0]} and the answer ${texts[1]}; remove the one that it did not return`, at)
+      fail(`a read has the value ${texts[0]} and the response ${texts[1]}; remove the one that it did not return`, at)
     }
     return [invocation, { ...invocation, type, time: end, value: seen ?? null, answer, error: fields.error(record) }]
   })

@@ -18,8 +18,12 @@ interface Edge {
 export function checkSentences(history: TxnHistory, text: string, kind: string): void {
   const facts = new Facts(history)
   if (text.startsWith('No order of')) return assert.equal(kind, 'no order')
-  assert(kind === 'no order' || text.endsWith(`: ${kind}.`))
-  const sentences = text.replace(`: ${kind}.`, '').replace(/\.$/, '').split('. ')
+  assert(kind === 'no order' || text.startsWith(`${kind}: `))
+  const body = text.replace(`${kind}: `, '').replace(/\.$/, '')
+  // Each case is one sentence. A single cycle has one sentence for each of its clauses.
+  const sentences = / cannot have /.test(body)
+    ? body.split('. ')
+    : [body.replace('. Yet ', ', although ').replaceAll('. ', ', and ')]
   const name = facts.nameOfRead(sentences[0] ?? '')
   if (name !== undefined) return assert.equal(kind, name)
   const assumptions: Edge[] = []

@@ -7,6 +7,7 @@ import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { faultsOf } from '../../../nemesis/plan.ts'
 import { count, duration } from '../../report/figures.ts'
+import { headlineOf } from '../../report/headline.ts'
 import { DamagedRunError, readSmallFiles } from '../load.ts'
 import type { OutcomeName } from '../outcome.ts'
 import { files, removedRuns } from '../run.ts'
@@ -133,9 +134,9 @@ function matcher({ outcomes = [], workload, system, bug, fault, mode, since, tex
 }
 
 function searchText(row: RunRow): string {
-  const { name, state, outcome, cause, class: kind, mode, system, bug, workload, faults, seed, startedAt } = row
+  const { name, state, outcome, title, cause, class: kind, mode, system, bug, workload, faults, seed, startedAt } = row
   return searchable(
-    [name, state, outcome, cause, kind, mode, system, bug, workload, ...faults, seed, startedAt].join('\n'),
+    [name, state, outcome, title, cause, kind, mode, system, bug, workload, ...faults, seed, startedAt].join('\n'),
   )
 }
 
@@ -167,6 +168,8 @@ export interface RunRow {
   readonly state: RunState
   readonly outcome?: OutcomeName
   /** The reason for the outcome in one sentence. For a damaged run, the problems with its files. */
+  /** Absent if the run is valid, has no outcome, or was removed by an older version. */
+  readonly title?: string
   readonly cause: string
   /** Class of the anomaly, for example `stale read`. */
   readonly class?: string
@@ -222,6 +225,7 @@ export function readRow(root: string, name: string): RunRow {
   return {
     name,
     state: outcome === undefined ? 'open' : 'judged',
+    ...(outcome === undefined || outcome.outcome === 'valid' ? {} : { title: headlineOf(outcome).title }),
     cause: outcome?.cause ?? 'no outcome yet',
     ...(outcome === undefined ? {} : { outcome: outcome.outcome }),
     ...(anomaly?.class === undefined ? {} : { class: anomaly.class }),

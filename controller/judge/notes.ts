@@ -1,0 +1,77 @@
+/** The notes of a run: what it did not test, and what may point to a mistake in its setup. They change no outcome. */
+import { failedExitsIn, joinNotes } from '../../cluster/crashes.ts'
+import { baselineNotes, unservedNote } from '../../nemesis/baseline.ts'
+import { sparedNotes } from '../../nemesis/node-faults.ts'
+import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
+import { stopNotes } from '../../nemesis/restart-faults.ts'
+import { moment, plural } from '../../results/report/figures.ts'
+import { noticeableLagMs } from '../../results/report/notes.ts'
+import type { SessionResult } from '../session/session.ts'
+import { needlessFaults } from './problems.ts'
+
+export function notesOf(plan: Plan, result: SessionResult): string[] {
+  const { baseline, events, evidence, onlyLeader } = result
+  const hadFaults = plan.system.nodes > 1 && evidence.some(({ effect }) => effect !== undefined)
+  return [
+    ...(onlyLeader !== undefined && hadFaults ? [`only ${onlyLeader} was ever leader, so no failover was tested`] : []),
+    ...(baseline ? baselineNotes(baseline) : []),
+    ...unconfirmedNotes(evidence),
+    ...needlessFaults(plan, result).map(
+      (kind) => `the nodes sent each other no message, so the fault ${kind} could not affect them`,
+    ),
+    ...silentNotes(result),
+    ...sparedNotes(events),
+    ...stopNotes(events),
+    ...removedExitNotes(result),
+    ...joinNotes(events),
+    ...Object.entries(plan.leftOut ?? {}).map(([fault, why]) => `the fault ${fault} was left out: ${why}`),
+  ]
+}
+
+/** If the tester runs late, operations seem to take longer than they did. That can hide an anomaly, but never cause one. */
+export function lagNotes(lagMs = 0): string[] {
+  if (lagMs < noticeableLagMs) return []
+  return [`the tester's event loop ran up to ${Math.round(lagMs)} ms late, so shorter anomalies may have been missed`]
+}
+
+/** Names nodes at which no operation succeeded, which may show a mistake in the definition of the system. */
+function silentNotes({ events, history }: SessionResult): string[] {
+  const errors = new Map<string, Set<string>>()
+  const explained = new Set(events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])))
+  for (const { type, node, error } of history) {
+    if (type === 'invoke' || node === undefined) continue
+    if (error !== undefined) errors.set(node, (errors.get(node) ?? new Set<string>()).add(error))
+    if (type === 'ok' || error === 'not_leader') explained.add(node)
+  }
+  return [...errors].filter(([node]) => !explained.has(node)).map(([node, seen]) => unservedNote(node, [...seen]))
+}
+
+/** One note for each kind of fault, with the reason of its first occurrence. */
+function unconfirmedNotes(evidence: readonly FaultEvidence[]): string[] {
+  const unconfirmed = evidence.filter(({ unconfirmed }) => unconfirmed !== undefined)
+  return [...Map.groupBy(unconfirmed, ({ planned }) => planned.fault)].map(([kind, same]) => {
+    const what =
+      kind === 'membership'
+        ? `${plural(same.length, 'membership change')} did not complete`
+        : `${plural(same.length, `${kind} fault`)} could not be confirmed`
+    return `${what} (${same.length > 1 ? 'for example, ' : ''}${same[0]?.unconfirmed})`
+  })
+}
+
+/** Our own nodes must keep running after their removal, so their exits are among the crashes. */
+function removedExitNotes({ crashes, events }: SessionResult): string[] {
+  const exits = failedExitsIn(events).filter(({ how, node }) => !crashes.includes(`${node}: ${how}`))
+  if (exits.length === 0) return []
+  const list = exits.map(({ how, node, timeUs }) => `${node} at ${moment(timeUs)} (${how})`).join(', ')
+  return [
+    `removed nodes exited with an error: ${list}. This does not count as a crash, but their logs may show a panic`,
+  ]
+}
+
+export function shortenedNotes({ shortened }: SessionResult, { durationMs }: Plan): string[] {
+  if (shortened === undefined) return []
+  const when = `after ${Math.round(shortened.timeUs / 1e6)} of ${durationMs / 1000} s`
+  return [
+    `the clients stopped ${when}, because ${shortened.reason}. To test for longer, use a campaign of several runs`,
+  ]
+}
