@@ -10,7 +10,7 @@ import (
 )
 
 func main() {
-	operations, answers := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
+	operations, results := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
 		var op struct {
 			F, Key string
@@ -28,12 +28,12 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		answer := map[string]any{"type": "ok"}
-		json.NewDecoder(response.Body).Decode(&answer)
+		result := map[string]any{"type": "ok"}
+		json.NewDecoder(response.Body).Decode(&result)
 		response.Body.Close()
 		if response.StatusCode == 409 {
-			answer["type"] = "fail"
+			result["type"] = "fail"
 		}
-		answers.Encode(answer)
+		results.Encode(result)
 	}
 }

@@ -41,7 +41,7 @@ def replicate(address, changes):
 class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
-    def answer(self, status, body):
+    def respond(self, status, body):
         text = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Length", str(len(text)))
@@ -50,25 +50,25 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         if args.index > 0 and args.reads == "primary":
-            return self.answer(409, {"error": "not the primary"})
+            return self.respond(409, {"error": "not the primary"})
         with lock:
-            self.answer(200, {"value": data.get(self.path)})
+            self.respond(200, {"value": data.get(self.path)})
 
     def do_PUT(self):
         change = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         if args.index > 0:
-            return self.answer(409, {"error": "not the primary"})
+            return self.respond(409, {"error": "not the primary"})
         with lock:
             data[self.path] = change["value"]
             for changes in replicas:
                 changes.put([self.path, change["value"]])
-        self.answer(200, {})
+        self.respond(200, {})
 
     def do_POST(self):
         key, value = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         with lock:
             data[key] = value
-        self.answer(200, {})
+        self.respond(200, {})
 
     def log_message(self, *_):
         pass
