@@ -1,7 +1,6 @@
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { connect } from 'node:net'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { request } from 'undici'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { ApiAnswer, ApiRequest } from '../program-api.ts'
@@ -54,10 +53,11 @@ test('a client that disconnects before its answer or within its body does not af
   ]) {
     const socket = connect(port, '127.0.0.1')
     socket.write(text)
-    await sleep(30)
+    const [{ socket: accepted }] = await once(server, 'request')
+    await expect.poll(() => replies).toHaveLength(1)
     socket.resetAndDestroy()
+    await expect.poll(() => accepted.closed).toBe(true)
   }
-  await sleep(30)
   expect(replies).toHaveLength(1)
   replies[0]!({ status: 200, body: {} })
   handle = (_, reply) => reply({ status: 200, body: { fine: true } })

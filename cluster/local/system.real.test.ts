@@ -58,8 +58,10 @@ describe('links to clients', () => {
         await run.event('link-cut')
         expect(await call(connection, write(1), 500)).toEqual(timeout)
         const data = run.system.logs().n1!.replace('.log', '/values')
-        expect(parse(readFileSync(data), 'values').records).toHaveLength(1 + effect)
+        const records = () => parse(readFileSync(data), 'values').records
+        await expect.poll(records).toHaveLength(1 + effect)
         expect(await call(run.system.connect('n1'), write(2), 500)).toEqual(timeout)
+        await expect.poll(records).toHaveLength(1 + 2 * effect)
         run.system.controls.links?.heal([link])
         expect(await run.event('link-healed')).toMatchObject({ link, held: 2, destroyed: 1 })
         // A held request may still take effect after its time-out, on its own connection, so perhaps after a read.
