@@ -1,6 +1,6 @@
 import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, describe, expect, test } from 'vitest'
 import { readRun } from '../../results/store/store.ts'
@@ -90,6 +90,17 @@ describe('a campaign with a known bug', () => {
     expect(facts).toMatchObject({ passed: false, exitCode: 1, planned: 5, finished: Number(seed) - 6 })
     expect(runs.at(-1)).toMatchObject({ id: `seed ${seed}`, repeat: expect.stringContaining(`--seed ${seed}`) })
     expect(realpathSync(join(dir, findings[0].dir))).toBe(realpathSync(join(cwd, root, 'latest')))
+  })
+
+  test('issue prints the failed run by its name or as latest, beginning with the headline', async () => {
+    await campaign
+    const name = basename(realpathSync(join(cwd, root, 'latest')))
+    const { code, out } = await typed('issue', 'latest', '--root', root)
+    expect(code).toBe(0)
+    expect(out).toMatch(
+      /^# \\\[raft-kv\\\] Stale read on key k\d+\n\n.* Afterwards .*\n\n.* had been .*\n\n\*\*Expected/,
+    )
+    expect((await typed('issue', name, '--root', root)).out).toBe(out)
   })
 
   test('prints a command that repeats the failure', { tags: ['slow'] }, async () => {
