@@ -79,7 +79,7 @@ export function visualize<S, I, O, Op extends Operation<I, O>>(
 <body><main><section class="panel verdict tone-${tones[verdict]}">
 <p><span class="badge">${verdictSigns[verdict]}</span> <span class="class">${title} · ${facts}</span></p>
 <h1>${heading.charAt(0).toUpperCase()}${heading.slice(1)}</h1>
-${cause === undefined ? undefined : html`<p class="lead">${shortened(cause, 4000)}</p>`}
+${cause === undefined ? undefined : html`<p class="lead">${shortened(cause.startsWith(`${heading}: `) ? cause.slice(heading.length + 2) : cause, 4000)}</p>`}
 ${notes.map((note) => html`<p class="note">${note}</p>`)}
 ${chosen === undefined ? html`<p>There are no operations.</p>` : drawn(model, chosen, result, options)}
 </section>${partitions.length > 1 ? tableOfPartitions(partitions) : undefined}</main></body></html>

@@ -41,7 +41,7 @@ test('an interrupted campaign can be continued, and ends with its outcomes and t
 
   const rest = await launch(['campaign', '--resume', dir, '--root', 'runs'], { cwd })
   expect(rest.exitCode).toBe(0)
-  expect(rest.stdout).toMatch(/^1 of 2 runs to do/)
+  expect(rest.stdout).toMatch(/^1 of 2 runs left/)
   expect(rest.stdout).toMatch(/^2 runs: 2 valid; summaries in /m)
   expect(new Set(finished().map(({ id }) => id)).size).toBe(2)
 
@@ -52,5 +52,5 @@ test('an interrupted campaign can be continued, and ends with its outcomes and t
   expect(lines.map((each) => JSON.parse(each))).toEqual(finished().map(({ id }) => ({ id, ...line })))
 
   const nothing = await launch(['campaign', '--resume', dir, '--root', 'runs'], { cwd })
-  expect([nothing.exitCode, nothing.stdout]).toEqual([0, expect.stringMatching(/^0 of 2 runs to do/)])
+  expect([nothing.exitCode, nothing.stdout]).toEqual([0, expect.stringMatching(/^0 of 2 runs left/)])
 })

@@ -311,7 +311,7 @@ describe('check', () => {
     const [page, nowhere] = [join(cwd, 'page.html'), join(cwd, 'none', 'page.html')]
     const shown = await typed(['check', '--html', page, join(fixtures, 'illegal-stale-read.jsonl')])
     expect([shown.code, shown.out]).toEqual([1, expect.stringContaining(`page: ${page}`)])
-    expect(readFileSync(page, 'utf8')).toContain('a stale read.')
+    expect(readFileSync(page, 'utf8')).toContain('<h1>Stale read</h1>')
     const lost = await typed(['check', '--html', nowhere, join(fixtures, 'valid-appends.jsonl')])
     expect([lost.code, lost.out]).toEqual([0, expect.stringContaining('the page could not be written: ENOENT')])
   })

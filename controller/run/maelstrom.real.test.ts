@@ -23,7 +23,7 @@ test.concurrent.each<Case>([
 
 test.concurrent.each<Case>([
   ['broadcast', 'eventual.js', 'partition', undefined],
-  ['g-set', 'eventual.js bug', 'none', 'lost element'],
+  ['g-set', 'eventual.js bug', 'none', 'does not contain it'],
   ['pn-counter', 'eventual.js counter bug', 'none', 'showed'],
   ['register', 'lin-kv.js', 'partition', undefined],
   ['register', 'proxy.js lww-kv', 'none', 'k'],
@@ -85,7 +85,7 @@ test.concurrent('all reports count the messages per op', { tags: ['slow'] }, asy
   expect(withServices).toBeGreaterThan(0)
   expect(withServices).toBeLessThanOrEqual(2 * summary.ops.ok + 2 * summary.ops.fail + 2 * summary.ops.info)
   for (const report of [text, readFileSync(join(dir, 'report.html'), 'utf8')])
-    expect(report).toContain(`${perOp.toFixed(2)} per op: 0 between nodes and`)
+    expect(report).toContain(`${perOp.toFixed(2)} per operation: 0 between nodes and`)
 })
 
 test.concurrent('a partition of nodes that send each other nothing is no reason for vacuous', {
