@@ -54,9 +54,9 @@ export default defineSystem({
   // The ports of each node, and who connects to them: 'clients', 'peers' (the other nodes) or 'both'.
   ports: { http: 'both' },
 
-  // The command that starts one node. It must stay in the foreground. Its working directory starts empty and survives restarts.
-  // Each node has \`id\`, \`index\`, \`dir\`, \`port\`, and the addresses \`listen\` and \`shown\`. \`all\` and \`others\` list the nodes.
-  // A node listens on \`port\` or \`listen\`. Give the others its \`shown\` address, so that faultline can partition them.
+  // The command that starts one node. It must stay in the foreground. Its directory survives restarts.
+  // Each node has \`id\`, \`index\`, \`dir\`, \`port\`, \`listen\` and \`shown\`. \`all\` and \`others\` are lists of nodes.
+  // A node listens on \`port\` or \`listen\`. Give the others its \`shown\` address, so that partitions work.
   start: ({ id, port, others }) => [
     'my-store', '--name', id, '--port', port.http, '--peers', others.map((node) => node.shown.http).join(','),
   ],
@@ -88,8 +88,8 @@ nodes: 3
 # The ports of each node, and who connects to them: clients, peers (the other nodes) or both.
 ports: { http: both }
 
-# The command that starts one node. It must stay in the foreground. Its working directory starts empty and survives restarts.
-# A node listens on {port.http} or {listen.http}. Give the others its {shown.http}, so that faultline can partition them.
+# The command that starts one node. It must stay in the foreground. Its directory survives restarts.
+# A node listens on {port.http} or {listen.http}. Give the others its {shown.http}, so that partitions work.
 start: my-store --name {id} --port {port.http} --peers {others.shown.http}
 # For another format of the peer list, describe one entry, and use {all.members} or {others.members} above:
 # lists: { members: '{id}={shown.http}' }

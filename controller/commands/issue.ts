@@ -21,13 +21,13 @@ import { safeJson } from './safe-output.ts'
 
 export function issueCommand(): Command {
   return new Command('issue')
-    .description('print a finding or a failed run as the text of an issue, in Markdown')
-    .argument('<finding>', 'a finding such as raft-kv/illegal/stale-read, the directory or name of a run, or latest')
+    .description('Print a bug report in Markdown for a finding or a failed run.')
+    .argument('<finding>', 'a finding such as raft-kv/illegal/stale-read, the name or directory of a run, or latest')
     .option(
       '--known <issue>',
-      'do not print it, but remember the number or address of its issue: campaigns no longer fail because of this finding; none undoes that',
+      'mark the finding as known under this issue number or URL, so that it no longer fails campaigns; none removes the mark',
     )
-    .option('--root <dir>', 'where the directories of runs are', defaultRoot)
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, { root, known }: { root: string; known?: string }) => {
       const findings = readFindings(root)
       const named = findingNamed(findings, given)
