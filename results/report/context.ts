@@ -106,7 +106,7 @@ function leaderStep(leader: Leader, { steps, leaders, from, endUs, hasTerms, at 
     return { fromUs: (late ?? served[0])?.fromUs ?? from, toUs, row: { ...row, text } }
   }
   const isOutdated = leaders.some((other) => follows(leader, other) && !replaces(leader, other))
-  const text = isOutdated ? 'began to act as leader in an old term' : 'became leader'
+  const text = isOutdated ? 'also acted as leader' : 'became leader'
   return { fromUs, toUs, row: { ...row, when: at(fromUs), text } }
 }
 

@@ -73,7 +73,7 @@ function table(root: string, rows: readonly RunRow[], query: URLSearchParams): H
   })
   const lines = rows.map((row) => [
     row.isRemoved ? `${row.name} (removed)` : runLink(row.name, '', row.name),
-    html`${badge(statusOf(root, row))} ${row.state === 'damaged' ? row.cause : (row.title ?? row.class)}`,
+    html`${badge(statusOf(root, row))} <div>${row.state === 'damaged' ? row.cause : (row.title ?? row.class)}</div>`,
     ...Object.values(columns).map((textOf) => textOf(row)),
     row.isRemoved ? undefined : runLink(row.name, 'archive.tar.gz', 'download'),
     row.isRemoved
