@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { summaryReporter } from './scripts/summary-reporter.ts'
@@ -16,10 +16,15 @@ const withoutNodes = [
 
 const ignored = ['**/node_modules/**', 'results/runs/**', 'examples/**']
 
-/** Without a cache of durations, vitest starts the smallest file last. That is the calibration, which takes longest. */
-class CalibrationFirst extends BaseSequencer {
+/** Without a cache of durations, vitest starts the smallest files last. These take longest, in this order. */
+const longest = ['calibration', 'getting-started', 'running-cluster', 'secrets', 'replay', 'compile', 'conformance']
+
+class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => Number(!moduleId.endsWith('/calibration.real.test.ts'))
+    const rank = ({ moduleId }: TestSpecification): number => {
+      const at = longest.indexOf(basename(moduleId, '.real.test.ts'))
+      return at === -1 ? longest.length : at
+    }
     return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b))
   }
 }
@@ -47,7 +52,7 @@ const common = {
 export default defineConfig({
   test: {
     reporters: [summaryReporter, 'default'],
-    sequence: { sequencer: CalibrationFirst },
+    sequence: { sequencer: LongestFirst },
     projects: [
       {
         test: {
