@@ -68,7 +68,7 @@ export function Explorer({ data }: { data: PageData }) {
       <div class="tools">
         <input
           type="search"
-          placeholder="Search: write 23003, timeout, c4, k7, n2 …"
+          placeholder="Search: write 23003, failed, c4, k7, n2 …"
           aria-label="search operations"
           value={text}
           onInput={(event) => setText(event.currentTarget.value)}

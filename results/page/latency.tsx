@@ -33,10 +33,9 @@ export function Latency({ data, fromUs, toUs, onPick }: Props) {
     }
     const plot = new uPlot(optionsOf(data, element.clientWidth, pick), latencies(data.ops), element)
     chart.current = plot
-    const observer = new ResizeObserver(() => {
-      plot.setSize({ width: element.clientWidth, height })
-      mark.current()
-    })
+    // The scales are known only after a drawing, which follows each change of size.
+    plot.hooks.draw = [() => mark.current()]
+    const observer = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height }))
     observer.observe(element)
     return () => {
       observer.disconnect()

@@ -48,7 +48,9 @@ export function Moment({ data }: { data: PageData }) {
                     {events.slice(-eventsShown).map((event) => (
                       <div key={`${event.timeUs} ${event.text}`}>
                         {event.text}{' '}
-                        {event.timeUs < timeUs && <span class="quiet">{duration(timeUs - event.timeUs)} earlier</span>}
+                        {event.timeUs < timeUs && (
+                          <span class="quiet">· {duration(timeUs - event.timeUs)} earlier</span>
+                        )}
                       </div>
                     ))}
                   </td>

@@ -33,10 +33,13 @@ export function runLink(run: string, file: string, text: string): Html {
   return html`<a href="/runs/${encodeURIComponent(run)}/${file}">${text}</a>`
 }
 
-/** On a narrow screen, each row becomes a list. */
+/** On a narrow screen, each row becomes a list, in which a cell has the name of its column. */
 export function tableOf(heads: readonly Part[], rows: readonly (readonly Part[])[]): Html {
+  const names = heads.map((head, at) =>
+    at > 0 && typeof head === 'string' && head !== '' ? html` data-name="${head}"` : undefined,
+  )
   return html`<div class="wide"><table><thead><tr>${heads.map((head) => html`<th scope="col">${head}</th>`)}</tr></thead>
-<tbody>${rows.map((cells) => html`<tr>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>\n`)}</tbody></table></div>`
+<tbody>${rows.map((cells) => html`<tr>${cells.map((cell, at) => html`<td${names[at]}>${cell}</td>`)}</tr>\n`)}</tbody></table></div>`
 }
 
 export type Status = OutcomeName | 'no outcome' | 'running' | 'damaged'
@@ -80,6 +83,8 @@ td code { display: inline-block; font-size: 12.5px; overflow-wrap: anywhere }
     thead { display: none }
     tr { display: block; padding: 10px 0; border-bottom: 1px solid var(--line) }
     td { display: inline-block; padding: 2px 14px 2px 0; border: 0 }
+    td[data-name]::before { content: attr(data-name) " "; color: var(--soft) }
+    td:has(> div), td[data-name]:has(br) { display: block } td[data-name]:has(br)::before { display: block }
     td:is(:empty, :nth-child(n + 8):not(:nth-last-child(2))) { display: none }
   }
   :is(#figures, #plan) table { table-layout: fixed; overflow-wrap: anywhere }

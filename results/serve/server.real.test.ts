@@ -180,7 +180,9 @@ describe('campaigns', () => {
     expect((await get('/campaigns/night')).headers.location).toBe('/campaigns/night/')
     const { body } = await get('/campaigns/night/')
     expect(body).toContain('<a href="/runs/one/">register stale 1</a>')
-    expect(body).toContain('<td>leader changes</td><td>cannot be observed</td><td></td><td>Add <code>leads</code>.')
+    expect(body.replaceAll(/ data-name="[^"]*"/g, '')).toContain(
+      '<td>leader changes</td><td>cannot be observed</td><td></td><td>Add <code>leads</code>.',
+    )
     for (const file of ['summary.json', 'junit.xml', 'summary.md']) expect(body).toContain(`/campaigns/night/${file}"`)
     expect((await get('/campaigns/linked/')).body).not.toContain('href="/runs/')
     expect((await get('/campaigns/hidden/')).body).toContain('no readable summary')
