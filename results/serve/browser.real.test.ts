@@ -34,6 +34,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
       id: 'register none 1',
       group: 'register none',
       outcome: 'illegal',
+      title: script,
       cause: script,
       seconds: 3,
     } as const
@@ -156,6 +157,6 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
       return [parsed.querySelectorAll('parsererror, script').length, failure?.getAttribute('message'), failure?.textContent]
     })()`)
     const shown = `${script}]]>&"'␀␛�� é`
-    expect(found).toEqual([0, shown, `illegal: ${shown}\n${shown}`])
+    expect(found).toEqual([0, shown, `${shown}\n${shown}`])
   })
 })
