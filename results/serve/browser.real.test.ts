@@ -129,7 +129,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${missing}`, () => {
     await page.locator('td').getByText('night', { exact: true }).click()
     await expect.poll(() => page.locator('h1').innerText()).toBe('Campaign night: ✕ failed')
     await expect.poll(() => page.locator('td .badge').allInnerTexts()).toEqual(['✕\nILLEGAL'])
-    await expect.poll(() => page.locator('td', { hasText: script }).count()).toBe(1)
+    await expect.poll(() => page.locator('td').getByTitle(script).count()).toBe(1)
     await page.getByText('register none 1').click()
     await expect.poll(() => page.url()).toMatch(/\/runs\/broken\/$/)
   })
