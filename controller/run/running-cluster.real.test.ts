@@ -31,7 +31,7 @@ test.skipIf(!canMakeHosts)(
   `a cluster on hosts of its own is cut and killed by commands, and healed if the tester dies (needs ${needed.join(', ')}, namespaces)`,
   async () => {
     const { stdout, stderr } = await besideHosts(...run, ...paced, '--time', '10', '--faults', allFaults)
-    expect(stdout, stderr).toMatch(/VALID {2}No anomaly found\n.* under 3 faults that took effect/)
+    expect(stdout, stderr).toMatch(/VALID: No anomaly found\n.* under 3 faults that took effect/)
     const killed = await besideHosts('sh', 'kill-in-a-cut.sh', ...run, '--faults', 'partition:isolate-one')
     expect(killed.stdout).toMatch(/killed while \d links were cut\nno link is cut/)
   },
@@ -48,7 +48,7 @@ test.skipIf(!canMakeHosts)(
     const script = `"$@" run --system ./true.yaml --yes --quiet --seed 2 --fault-length 1 --calm 0.3 --time 6.5 --faults ${allFaults}
       echo "run: exit $?"; "$@" check-system ./true.yaml --yes; echo "check-system: exit $?"`
     const { stdout, stderr } = await besideHosts('sh', '-c', script, 'sh', ...faultline)
-    expect(stdout, stderr).toMatch(/VACUOUS {2}Inconclusive: .*\nThe fault \w+ was refuted: h\d responded/)
+    expect(stdout, stderr).toMatch(/VACUOUS: Inconclusive: .*\nThe fault \w+ was refuted: h\d responded/)
     expect(stdout).toMatch(/3 begun, 0 took effect.*unconfirmed: f\d partition/)
     expect(stdout).toMatch(/run: exit 2.*✘ pause and resume: refuted.*✘ cut and heal: unconfirmed/s)
     expect(stdout).toMatch(/✘ kill and restart: refuted.*check-system: exit 3/s)

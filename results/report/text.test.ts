@@ -6,7 +6,7 @@ import { coreLanes, reportText } from './text.ts'
 test('the text of an illegal run shows outcome, anomaly, statistics and the command that repeats it', () => {
   expect(`\n${reportText(illegalRun())}`).toMatchInlineSnapshot(`
     "
-    ILLEGAL  Stale read on key k2
+    ILLEGAL: Stale read on key k2
     c3 read k2 = 9001 at 9.253 s, but k2 = 9002 was acknowledged to c4 at 9.246 s, before that read began, and nothing wrote 9001 again.
 
       c1 → n3  write 9001: ok (version 901)       │├──────┤                                │ 9.231 s, took 4.1 ms
@@ -33,7 +33,7 @@ test('the text of an illegal run shows outcome, anomaly, statistics and the comm
 test('the text of a valid run says what was proved and which faults took effect', () => {
   expect(`\n${reportText(validRun())}`).toMatchInlineSnapshot(`
     "
-    VALID  No anomaly found
+    VALID: No anomaly found
     Every answer fits into one order of all ops that respects real time.
 
     system    raft-kv, 3 nodes, workload register, seed 1729
@@ -51,7 +51,7 @@ test('the text of a valid run says what was proved and which faults took effect'
 
 test('the text of a stuck run names the fault after which no op succeeded', () => {
   const text = reportText(stuckRun())
-  expect(text).toContain('STUCK  No recovery\nNo client was served within 10 s after everything was healed.')
+  expect(text).toContain('STUCK: No recovery\nNo client was served within 10 s after everything was healed.')
   expect(text).toContain('No operation succeeded after the end of f6 pause.')
 })
 
@@ -66,7 +66,7 @@ test('log lines in a cause stay lines, in the text and on the page', () => {
 test('the text of an interrupted run reports the interruption and no outcome', () => {
   const { outcome: _, ...run } = validRun()
   const text = reportText({ ...run, notes: ['There is no outcome: the run was interrupted.'] })
-  expect(text).toMatch(/^NO OUTCOME {2}Unfinished run\nThe run ended before its history was checked\.\n/)
+  expect(text).toMatch(/^NO OUTCOME: Unfinished run\nThe run ended before its history was checked\.\n/)
   expect(text).toContain('note: There is no outcome: the run was interrupted.')
 })
 

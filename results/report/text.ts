@@ -23,7 +23,7 @@ export function reportText(run: LoadedRun): string {
   const { outcome } = run
   const headline = headlineOf(outcome)
   const paragraphs = [
-    [`${(outcome?.outcome ?? 'no outcome').toUpperCase()}  ${headline.title}`, ...linesBelowTitle(headline)],
+    [`${(outcome?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`, ...linesBelowTitle(headline)],
     ...(outcome?.anomaly === undefined ? [] : anomalyParagraphs(outcome.anomaly, outcome)),
     auditLines(outcome ?? {}),
     factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
