@@ -83,7 +83,7 @@ export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaC
     // The client is replaced by a new one.
     if (type === 'info' || (f === 'crash' && type === 'ok')) consumers.delete(process)
   }
-  if (others > 0) notes.push(`${plural(others, 'operation')} (assign, crash) only set where polls start`)
+  if (others > 0) notes.push(`the start of polls was taken from ${plural(others, 'operation')} (assign, crash)`)
   if (withoutResult > 0) {
     const polls = `${plural(withoutResult, 'successful poll')} without a result left out`
     notes.push(`${polls}. Maelstrom records the results of its final polls only in history.txt, so check that file too`)
