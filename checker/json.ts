@@ -18,5 +18,5 @@ export function unknownFields(names: readonly string[], mayBeKey = true): string
   const list = names.map((name) => JSON.stringify(name)).join(', ')
   const what = names.length === 1 ? `the field ${list} is` : `the fields ${list} are`
   const key = mayBeKey ? `--key-field ${first} if it holds the key of the operation, ` : ''
-  return `${what} not understood; type ${key}--ignore-field ${first} if the verdict does not depend on it`
+  return `${what} not understood; pass ${key}--ignore-field ${first} if the verdict does not depend on it`
 }

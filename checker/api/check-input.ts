@@ -134,7 +134,7 @@ export function objectCheckInput(
 function refuseRealTime(model: string, isolation: IsolationLevel = 'strict-serializable'): void {
   if (model === 'bank-total' || (model === 'transactions' && rules[isolation].follows !== 'time')) return
   const weaker = { transactions: '--isolation serializable', bank: '--model bank-total' }[model]
-  const advice = weaker === undefined ? '' : `, or type ${weaker}, which checks less and needs no times`
+  const advice = weaker === undefined ? '' : `, or pass ${weaker}, which checks less and needs no times`
   throw new HistoryError(`${noInvocations}${advice}`, 0)
 }
 

@@ -207,17 +207,17 @@ Checks
   --allow-duplicates  a log may store a write several times, as after retries without deduplication
   --unseen-after S    an entry of a log is unseen if the final polls waited S seconds for it (default: 5)
   --key KEY           check only the operations of this key
-  --budget N          stop after N configurations with the verdict unknown (default: 5 million)
+  --budget N          stop after N search steps with the verdict unknown (default: 5 million)
   --time-limit S      stop after S seconds with the verdict unknown (default: no limit)
 
 Output
   --brief             print only the verdict, and do not search for its cause, which often takes longer
   --html FILE         write a page that shows the history and the cause of the verdict
   --json              print JSON; it has a version number
-  --convert NAME      print the history as ${Object.keys(writers).join(' or ')}, instead of checking it
+  --convert NAME      print the history in another format, instead of checking it: ${Object.keys(writers).join(', ')}
   --help, --version
 
-Exit codes: 0 valid, 1 illegal, 2 unknown, 254 an error in the arguments or the file, 255 a crash of ${command};
+Exit codes: 0 valid, 1 illegal, 2 unknown, 254 an error in the arguments or the file, 255 an internal error;
 with several files, the worst code wins, in the order 1, 254, 2, 0.
 `
 }

@@ -79,7 +79,7 @@ test('a history that exceeds the budget is unknown, with advice', async () => {
   const word = file('word.edn', [...adds, ...ends, '[9 :invoke :read nil]\n[9 :ok :read "gbfcdea"]\n'].join(''))
   const { code, out } = await run('--budget', '3', '--model', model, word)
   expect(out).toMatch(
-    /word\.edn: unknown as a model of your own .*\n {2}Undecided: .*To get a verdict: check it with a larger budget \(--budget\)\.\n$/,
+    /word\.edn: unknown under your own model .*\n {2}Undecided: .*To get a verdict: check it with a larger budget \(--budget\)\.\n$/,
   )
   expect(code).toBe(2)
   expect((await run('--model', model, word)).code).toBe(0)
@@ -245,7 +245,7 @@ describe('options of the check', () => {
     )
     const counts =
       '{:process 0 :type :invoke :f :add}{:process 0 :type :ok :f :add}{:process 0 :type :invoke :f :read}{:process 0 :type :ok :f :read :value 1}'
-    expect((await run('--model', model, file('one.edn', counts))).out).toContain('valid as a model of your own')
+    expect((await run('--model', model, file('one.edn', counts))).out).toContain('valid under your own model')
     const bad = await run('--model', model, file('two.edn', counts.replace(':value 1', ':value 2')))
     expect(bad.code).toBe(1)
     expect(bad.out).toContain('These operations cannot be put in any order that fits their times and responses')

@@ -1,4 +1,5 @@
 /** Formats the results of the command line, as text for a terminal and as JSON. */
+import { customModelName } from '../api/check-input.ts'
 import { plural } from '../plural.ts'
 import type { Verdict } from '../result.ts'
 import { visible } from '../visible.ts'
@@ -36,6 +37,7 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
   const keys = partitions.length > 1 ? ` on ${plural(partitions.length, 'key')}` : ''
   const searched = explored > 0 && verdict === 'unknown' ? `${plural(explored, 'search step')}, ` : ''
   const facts = `${plural(operations, 'operation')}${keys}, ${searched}${Math.round(checked.checkMs)} ms`
+  const checkedAs = model === customModelName ? 'under your own model' : `as ${model}`
   const more = [
     ...notes.map((note) => `  note: ${note}`),
     ...(cause === undefined ? [] : causeLines(cause)),
@@ -44,7 +46,7 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
     ...(page === undefined ? [] : [`  page: ${page}`]),
     ...(pageError === undefined ? [] : [`  the page could not be written: ${pageError}`]),
   ]
-  return [`${visible(file)}: ${shown} as ${model} (${format}; ${facts})`, ...more.map(visible)]
+  return [`${visible(file)}: ${shown} ${checkedAs} (${format}; ${facts})`, ...more.map(visible)]
 }
 
 /** The operations of a log prove their anomaly by themselves, so they are listed. */

@@ -331,17 +331,17 @@ test.each([
     'write ok, fail if',
   ],
   ['a line about the test', `{"seed":42}\n${flat('"a"')}`, 'If this is no operation, remove it'],
-  ['a read without any answer', flat('"a"').replace(/"value":"a",(?="start":3)/, ''), 'type --fields answer=NAME'],
+  ['a read without any answer', flat('"a"').replace(/"value":"a",(?="start":3)/, ''), 'pass --fields answer=NAME'],
   ['a write that returned the old value', '{"op":"put","value":"b","old":"a","start":1,"end":2}', '--ignore-field'],
-  ['a duration without a unit after milliseconds', timed('"start_ms":1', 2), 'type --fields duration_ms=latency,'],
+  ['a duration without a unit after milliseconds', timed('"start_ms":1', 2), 'pass --fields duration_ms=latency,'],
   ['a duration without a unit after a date', timed('"start":"2024-01-01T00:00:00Z"', 2), 'duration_ms=latency,'],
   ['a duration without a unit after seconds', timed('"start":1704067200.125', 12.5), 'duration_ms=latency,'],
   ['a duration on a fast clock', timed('"start":81234567890123', 12), 'begin_ms=start,duration_ms=latency,'],
-  ['operations without any end', '{"op":"put","value":"a","start":1,"output":"ok"}', 'type --fields end=NAME'],
+  ['operations without any end', '{"op":"put","value":"a","start":1,"output":"ok"}', 'pass --fields end=NAME'],
   [
     'items that look like keys',
     '[0 :invoke :add [0 1]] [0 :ok :add [0 1]] [0 :invoke :read [0 nil]] [0 :ok :read [0 1 2]]',
-    'type --independent or --no-independent',
+    'pass --independent or --no-independent',
   ],
 ])('%s is rejected with advice', (_, text, advice) => {
   expect(() => readHistory(text)).toThrow(advice)

@@ -183,7 +183,7 @@ function explainReads(
   const [account, balance] = oddAccount(wrong.output, false) ?? oddAccount(wrong.output, true) ?? []
   if (balance === null)
     return { ...found, kind: 'no balance', text: `${read(wrong, `no balance for account ${account}`)}.` }
-  const advice = 'If accounts may be overdrawn, type --model bank-total.'
+  const advice = 'If accounts may be overdrawn, pass --model bank-total.'
   return {
     ...found,
     kind: 'negative balance',

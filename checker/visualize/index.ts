@@ -200,7 +200,7 @@ function copyRow(values: readonly Bar[]): Row[] {
 /** The proof as a numbered list. */
 function proofList(proof: readonly ProofLine[], operations: readonly Row[]): Html | undefined {
   if (proof.length === 0) return undefined
-  return html`<details class="proof" open><summary>Why no order is legal, step by step</summary><ol>${proof.map(
+  return html`<details class="proof" open><summary>Why no order is valid, step by step</summary><ol>${proof.map(
     ({ depth, kind, op, text }) => {
       const { name = '', text: what = '' } = (kind === 'seen' ? undefined : operations[op]) ?? {}
       return html`<li class="${kind}" style="margin-left:${Math.min(5, depth) * 20}px">${what === '' ? undefined : html`<span class="op-number">${op + 1}</span> ${name} <code>${shortened(what, 90)}</code> `}${text}.</li>`

@@ -48,8 +48,7 @@ const versionsAfterDeletes: Normalizer = (events) => {
     return known !== text
   })
   if (!isRepeated) return undefined
-  const note =
-    'versions repeat on a key that was deleted, so they were left out: they seem to begin anew after a delete'
+  const note = 'versions repeat on a key that was deleted, so they were left out. They seem to restart after a delete'
   return [withOutputs(events, ({ version: _, ...rest }) => rest), note]
 }
 

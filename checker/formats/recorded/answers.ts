@@ -70,7 +70,7 @@ export function endingOf(
   }
   const [is, was] = [value, argument ?? null].map((each) => JSON.stringify(each))
   return fail(
-    `the response of this ${f} has the value ${is}, but the invocation ${was}; type --fields error=NAME if it is an error`,
+    `the response of this ${f} has the value ${is}, but the invocation ${was}; pass --fields error=NAME if it is an error`,
   )
 }
 

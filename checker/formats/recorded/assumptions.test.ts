@@ -18,7 +18,7 @@ const interactive = '[0 :invoke :txn [[:w 1 nil]]] [0 :ok :txn [[:w 1 1]]] '
 test.each([
   ['1 transaction began at the time', lines(txn(1, 0, 5), txn(1, 5, 9)), lines(txn(1, 0, 5), txn(2, 5, 5))],
   ['0 is bob, 1 is al', lines(txn('bob', 0, 1), txn('al', 2, 3)), lines(txn('c7', 0, 1), txn('c3', 2, 3))],
-  ['type --fields client=session', lines(txn(1, 0, 1, { session: 4 })), lines(txn(1, 0, 1))],
+  ['pass --fields client=session', lines(txn(1, 0, 1, { session: 4 })), lines(txn(1, 0, 1))],
   ['an empty status was read as ok for 1 operation', statuses(''), statuses('ok')],
   ['fewer than two reads', transfer(0, 1) + read('[5 5]'), transfer(0, 1) + read('[5 5]').repeat(2)],
   ['no read shows the account 2', transfer(1, 2) + read('[5 5]').repeat(2), transfer(0, 1) + read('[5 5]').repeat(2)],

@@ -70,7 +70,7 @@ function aboutSessions({ read, roles, fields, ops, isLog }: ReadFields): readonl
   const session = read.names.get('session')
   if (session !== undefined && client !== 'session') {
     const other = read.names.get(client)
-    notes.push(`sessions were taken from the field ${other}; for the other one, type --fields client=${session}`)
+    notes.push(`sessions were taken from the field ${other}; for the other one, pass --fields client=${session}`)
   }
   const touching = isLog ? 0 : countTouching(ops)
   if (touching > 0) {

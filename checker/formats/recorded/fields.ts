@@ -80,7 +80,7 @@ export class Fields {
   missing(record: RawRecord, role: Role): never {
     if (this.has(role))
       return this.fail(`the op has no ${role}: its field ${this.#roles.get(role)} is empty or missing`, record.at)
-    const advice = `type --fields ${role}=NAME if a field with another name holds it`
+    const advice = `pass --fields ${role}=NAME if a field with another name holds it`
     return this.fail(`the op has no ${role}; ${advice}`, record.at)
   }
 
@@ -97,7 +97,7 @@ export class Fields {
     if (unclear.length > 0 && (isKnown || (unclear.includes('duration') && !isCounted()))) {
       const names = unclear.map((role) => this.#roles.get(role))
       const given = unclear.map((role, place) => `${role}_ms=${names[place]}`)
-      const advice = `for milliseconds type --fields ${given}, otherwise _s, _us or _ns`
+      const advice = `for milliseconds pass --fields ${given}, otherwise _s, _us or _ns`
       this.fail(`the unit of ${names.join(' and ')} is unknown; ${advice}`, this.records[0]?.at ?? 0)
     }
     const hasFractions = [...others.values()].flat().some((time) => /^-?\d+\.\d*[1-9]/.test(textOf(time)))

@@ -162,7 +162,7 @@ function withoutKeys(ops: readonly Op[], options: ReadOptions, fail: Fail): read
     if (op.type === 'invoke') return fail('the value should be [key value], like those of the other ops', op.at)
     if (options.independent === undefined && op.type === 'ok' && op.value !== null) {
       return fail(
-        'the invocations seem to have the value [key value], but this op has not; type --independent or --no-independent',
+        'the invocations seem to have the value [key value], but this op has not; pass --independent or --no-independent',
         op.at,
       )
     }

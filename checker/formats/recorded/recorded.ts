@@ -117,7 +117,7 @@ function operationsIn(fields: Fields): readonly Op[] {
   const [first] = records
   if (first !== undefined && !fields.has('begin')) fields.missing(first, 'begin')
   if (first !== undefined && !fields.has('end') && !fields.has('duration')) {
-    fail('no operation says when it ended; type --fields end=NAME, or --fields end=+NAME for a duration', first.at)
+    fail('no operation says when it ended; pass --fields end=NAME, or --fields end=+NAME for a duration', first.at)
   }
   const toTime = fields.clock(['begin', 'end', 'duration'])
   // Programs often leave out empty values, but hardly those of all reads.
@@ -127,7 +127,7 @@ function operationsIn(fields: Fields): readonly Op[] {
     ...Object.values(fields.answer(record)),
   ]
   if (reads[0] !== undefined && !reads.some((read) => answerOf(read).some((each) => each !== undefined))) {
-    fail('no read says what it returned; type --fields answer=NAME', reads[0].at)
+    fail('no read says what it returned; pass --fields answer=NAME', reads[0].at)
   }
   // If responses are recorded apart from requests, the nil of a read in a request is only a placeholder.
   const hasResponses = records.some((record) => hasParts(fields.value(record, 'answer')))
@@ -178,7 +178,7 @@ function argumentOf(fields: Fields, record: RawRecord, f: string): Json | undefi
   }
   // Programs in Go also write the fields that a request does not use, with empty values.
   const isUnread = [from, to].some((each) => !isNothing(each) && each !== 0 && each !== argument)
-  const advice = 'type --ignore-field NAME if one of them does not matter'
+  const advice = 'pass --ignore-field NAME if one of them does not matter'
   return isUnread
     ? fields.fail(`only a compare-and-set has two values, but this is a ${f}; ${advice}`, record.at)
     : argument

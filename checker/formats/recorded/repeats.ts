@@ -46,7 +46,7 @@ function areSums(ops: readonly Op[], { isLog, notes, fail }: RepeatsContext): bo
   const longest = counters.reduce((most, each) => Math.max(most, longestSequence(each)), 0)
   if (longest === 2) {
     fail(
-      `each add returned ${first.op.value}, which may be the sum or only its amount again, as in Jepsen; type ` +
+      `each add returned ${first.op.value}, which may be the sum or only its amount again, as in Jepsen; pass ` +
         '--adds-return-sums or --no-adds-return-sums',
       first.op.at,
     )
@@ -56,7 +56,7 @@ function areSums(ops: readonly Op[], { isLog, notes, fail }: RepeatsContext): bo
       'nothing reads this counter and each add returned its amount, so this proves nothing; see --adds-return-sums',
     )
   }
-  if (longest === 1) notes.push('if each add only repeats its amount, as in Jepsen, type --no-adds-return-sums')
+  if (longest === 1) notes.push('if each add only repeats its amount, as in Jepsen, pass --no-adds-return-sums')
   return longest === 1
 }
 

@@ -57,7 +57,7 @@ function problemOf({ name, written, cells }: Field, found: Roles): readonly [mes
   if (cells.some(({ value }) => eventTypeIn(value) === 'invoke') && !found.has('type')) {
     const odd = cells.find(({ value }) => eventTypeIn(value) === undefined)
     if (odd === undefined)
-      return [`${field} seems to hold the types of events; type --fields type=${written}`, first.at]
+      return [`${field} seems to hold the types of events; pass --fields type=${written}`, first.at]
     return [`the type ${textOf(odd)} in ${field} is unknown; write invoke, ok, fail or info`, odd.at]
   }
   if (
@@ -66,20 +66,20 @@ function problemOf({ name, written, cells }: Field, found: Roles): readonly [mes
   ) {
     const odd = cells.find(({ value }) => outcomeIn(value) === undefined)
     if (odd === undefined) {
-      return [`${field} seems to say whether an operation took effect; type --fields outcome=${written}`, first.at]
+      return [`${field} seems to say whether an operation took effect; pass --fields outcome=${written}`, first.at]
     }
     if (typeof odd.value !== 'boolean') return [`in ${field}, ${unknownOutcome(textOf(odd))}`, odd.at]
   }
   if (/^(?:reason|cause|failure|err(?:or)?(?:msg|message|text))$/.test(name)) {
-    return [`${field} seems to hold errors; type --fields error=${written}`, first.at]
+    return [`${field} seems to hold errors; pass --fields error=${written}`, first.at]
   }
   if (name === 'version') {
-    const advice = `if a write creates this version, type --fields version=${written}; a write that expects it needs a model`
+    const advice = `if a write creates this version, pass --fields version=${written}; a write that expects it needs a model`
     return [`${field} of a request is ambiguous; ${advice}`, first.at]
   }
   if (cells.every(({ value }) => typeof value === 'boolean')) {
     const advice =
-      `type --fields done=${written} if true means that the operation took effect (false then counts as a timeout), ` +
+      `pass --fields done=${written} if true means that the operation took effect (false then counts as a timeout), ` +
       `failed=${written} if it surely did not, unknown=${written} if it may have, or --ignore-field ${written} only if it says nothing about that`
     return [`${field} is not understood; ${advice}`, first.at]
   }
