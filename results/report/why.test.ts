@@ -26,6 +26,19 @@ test.each<[string, Partial<Situation>, string]>([
     'n1 had been isolated for 100 ms and still acted as leader.',
   ],
   [
+    'an old leader acknowledges a write just after its partition has healed',
+    {
+      events: [...role('n1', 1, 5), ...cut('n1', 7), ...role('n2', 2, 9.5), ...cut('n1', 9.9, 'link-healed')],
+      operations: [write],
+    },
+    'n1 was isolated until 100 ms earlier and still acted as leader. n2 had taken over 500 ms earlier.',
+  ],
+  [
+    'a node dies after two writes',
+    { events: death('n1', 10.2), operations: [op('write', 'n1', 9.9), write] },
+    'n1 acknowledged the write at 10.000 s, 200 ms before it died (power cut).',
+  ],
+  [
     'the end of a leadership was perhaps recorded late, as no node reports candidates',
     { events: [...role('n1', 1, 5), ...role('n2', 2, 9.83), ...role('n1', 1, 10.1, 'follower')], operations: [write] },
     'n1 acknowledged this write 170 ms after n2 had taken over as leader.',

@@ -68,7 +68,12 @@ export function whyOf(situation: Situation): Explanation {
   const isBroken = invariant !== undefined && invariant.timeUs <= lastUs
   const builtIn = faults.filter(({ isOwn }) => !isOwn)
   let known = told((answer) => outdated(answer, events), 1)
-  if (known.length === 0 && !isBroken) known = told((answer) => nearest(answer, events), 2)
+  if (known.length === 0 && !isBroken)
+    known = told((answer) => nearest(answer, events), 2).filter(
+      // Two writes of one node before the same event say the same thing.
+      ({ answer }, place, [, next]) =>
+        place > 0 || answer.node !== next?.answer.node || answer.isRead || next.answer.isRead,
+    )
   if (known.length === 0 && !isBroken) known = told((answer) => underFault(answer, builtIn), 1)
   const [first] = known
   const sentences = [
@@ -176,13 +181,27 @@ function outdated(answer: Answer, events: readonly SystemEvent[]): string | unde
   if (cut === undefined && (successor === undefined || own === undefined)) return undefined
   const isLeader = own !== undefined && own.toUs > timeUs + (hasCandidates(events) ? 0 : pollUs)
   const facts = [
-    ...(cut === undefined ? [] : [`had been ${cut.state} for ${duration(timeUs - cut.sinceUs)}`]),
+    ...(cut === undefined
+      ? healedCut(node, timeUs, events)
+      : [`had been ${cut.state} for ${duration(timeUs - cut.sinceUs)}`]),
     ...(isLeader ? ['still acted as leader'] : []),
   ]
   if (successor === undefined) return `${subjectOf(answer)} ${facts.join(' and ')}`
   const ledFor = duration(timeUs - successor.fromUs)
   if (facts.length === 0) return `${text} ${ledFor} after ${successor.node} had taken over as leader`
   return `${subjectOf(answer)} ${facts.join(' and ')}. ${successor.node} had taken over ${ledFor} earlier`
+}
+
+/** A leader learns of its successor only some time after the heal, so a partition that has just ended is still the cause. */
+function healedCut(node: string, timeUs: number, events: readonly SystemEvent[]): string[] {
+  const ends = events.flatMap(({ type, timeUs: healedUs }) => {
+    const isNear = type === 'link-healed' && healedUs <= timeUs && timeUs - healedUs <= nearUs
+    const cut = isNear ? cutOff(node, healedUs - 1, events) : undefined
+    return cut === undefined ? [] : [{ ...cut, healedUs }]
+  })
+  // Links heal one by one, and only the first heal of a partition sees all of it.
+  const end = ends.find(({ sinceUs }) => sinceUs >= (ends.at(-1)?.sinceUs ?? 0))
+  return end === undefined ? [] : [`was ${end.state} until ${duration(timeUs - end.healedUs)} earlier`]
 }
 
 /** Whether the node believed that it led, and the newest leader if that was another node. */
@@ -266,7 +285,7 @@ function nearest(answer: Answer, events: readonly SystemEvent[]): string | undef
     .toSorted((a, b) => a.awayUs - b.awayUs)
   if (near === undefined) return undefined
   const away = near.awayUs < 1000 ? 'just' : duration(near.awayUs)
-  return `${text} ${away} ${isRead ? 'after' : 'before'} ${near.what}`
+  return `${text}${/\d s$/.test(text) ? ',' : ''} ${away} ${isRead ? 'after' : 'before'} ${near.what}`
 }
 
 function beforeRead(event: SystemEvent, node: string): string | undefined {
