@@ -377,7 +377,7 @@ class ProcessSystem implements System {
       return new Error('all nodes were ready, but the preparation of the run did not finish in time')
     const { startAdvice = '' } = this.#options
     const log = this.#log(node)
-    return new Error(`${node} ${what}. Its log ${log} ends with:\n${tailOf(log)}\n${startAdvice}`.trimEnd())
+    return new Error(`${node} ${what}. Its log ${log} ends with:\n${tailOf(log)}\n\n${startAdvice}`.trimEnd())
   }
 
   #child(node: NodeId): NodeChild {

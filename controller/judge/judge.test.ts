@@ -80,11 +80,11 @@ test.each([
 
 test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditions>?]>([
   ['a stale read', 'illegal', 'k0', { history: stale() }],
-  ['no node served', 'stuck', '15 s after the last fault: no node answered', { recovery: notServed }],
+  ['no node served', 'stuck', '15 s after the last fault, no node answered', { recovery: notServed }],
   [
     'a node that has not caught up',
     'stuck',
-    'some nodes had not caught up: n2: applied 3 of 9',
+    'some nodes had not caught up (n2: applied 3 of 9)',
     { recovery: notCaughtUp },
   ],
   ['a broken invariant', 'invariant', 'n1 and n2 both became leader of term 1', {}, { audited: brokenInvariant }],
@@ -205,7 +205,7 @@ describe('a node that never came back is not valid', () => {
     ['`restart` started nothing', true, back, started, 'harness: n2 accepted no connection after the restart'],
     ['it was needed for a majority', true, notServed, started, 'harness: n2 accepted no connection'],
     ['it stays frozen', true, back, [], 'harness: 15 s after the last fault, n2 had not come back. Do the commands'],
-    ['all nodes run, and none serves', true, notServed, [], 'stuck: 15 s after the last fault: no node answered'],
+    ['all nodes run, and none serves', true, notServed, [], 'stuck: 15 s after the last fault, no node answered'],
   ])('%s', (_title, isByCommand, recovery, events, expected) => {
     const absent = { nodes: ['n2'], isByCommand }
     const { outcome, cause } = judge(plan, workloads.register, left({ events, recovery: { ...recovery, absent } }))

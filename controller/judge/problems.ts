@@ -53,9 +53,10 @@ export function crashFindings({ crashes }: Pick<SessionResult, 'crashes'>): Find
     return { node, how: how.join(': ') }
   })
   const nodesOf = (some: typeof all): string => [...new Set(some.map(({ node }) => node))].sort().join(', ')
-  const detail = all.length === 1 ? nodesOf(all) : `${nodesOf(all)} (${count(all.length)} crashes)`
+  const isOnceEach = (some: typeof all): boolean => new Set(some.map(({ node }) => node)).size === some.length
+  const detail = isOnceEach(all) ? nodesOf(all) : `${nodesOf(all)} (${count(all.length)} crashes)`
   return [...Map.groupBy(all, ({ how }) => how.replace(/\d{2,}/g, '')).values()].map((same) => {
-    const times = same.length === 1 ? '' : `, ${count(same.length)} times in all`
+    const times = isOnceEach(same) ? '' : `, ${count(same.length)} times in all`
     return finding('node-crash', `${nodesOf(same)} exited unexpectedly${times} (${same[0]?.how})`, detail)
   })
 }
@@ -122,7 +123,7 @@ export function recoveryFindings({ recovery, unread }: SessionResult): Finding[]
     return [
       finding(
         'stuck',
-        `${boundMs / 1000} s after the last fault: ${behind.join('; ')}`,
+        `${boundMs / 1000} s after the last fault, ${behind.join('; ')}`,
         `no service within ${boundMs / 1000} s`,
       ),
     ]
@@ -131,7 +132,7 @@ export function recoveryFindings({ recovery, unread }: SessionResult): Finding[]
   return [
     finding(
       'stuck',
-      `${boundMs / 1000} s after the last fault, some nodes had not caught up: ${behind.join('; ')}`,
+      `${boundMs / 1000} s after the last fault, some nodes had not caught up (${behind.join('; ')})`,
       `nodes still behind after ${boundMs / 1000} s`,
     ),
   ]

@@ -213,7 +213,7 @@ operations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}', b
   const { exitCode, stdout } = await launch([...args, '--keep-running'], { cwd })
   expect(exitCode).toBe(3)
   expect(stdout).toMatch(
-    /HARNESS: The system did not start\nThe system did not start: n\d exited during startup \(exit 1\)\. Its log[\s\S]*\ncannot open my data/,
+    /HARNESS: The system did not start\nn\d exited during startup \(exit 1\)\. Its log[\s\S]*\ncannot open my data/,
   )
   expect(stdout).not.toContain('still running')
   expect(processesOf(cwd)).toEqual([])

@@ -273,7 +273,7 @@ function settingNotes({ system, workload }: Plan, { options }: SystemKind): stri
           `--set isolation=LEVEL changes the isolation level of ${system.name}; --with isolation=LEVEL changes the level that is checked`,
         ]
       : []),
-    ...changed.map(({ name, meaning }) => `perhaps because of the setting ${name}=${system.options[name]} ${meaning}`),
+    ...changed.map(({ name, meaning }) => `this run changed the setting ${name}=${system.options[name]} ${meaning}`),
   ]
 }
 
@@ -380,7 +380,9 @@ function describeWork(session: Session, reportsLeaders: boolean): () => string {
     last = now
     const { newest, term } = session.leaders
     const leader = newest === undefined ? 'no leader yet' : `leader ${newest}${term ? `, term ${term}` : ''}`
-    const faults = session.activeFaults().map((planned) => `${planned.fault} ${planned.target.pick}`)
+    const faults = session
+      .activeFaults()
+      .map(({ fault, target }) => `${fault} ${target.nodes?.join(' ') ?? target.pick}`)
     return [
       `${((now.ms - startMs) / 1000).toFixed(1)} s`,
       `${count(Math.round(rate))} ops/s`,

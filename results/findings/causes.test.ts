@@ -39,7 +39,7 @@ test('runs that break one invariant are one finding, with the name and the examp
   expect(findings.map(({ signature }) => signature)).toEqual([strong, 'x/harness/log-matching', 'x/stuck'])
   expect(findings[0]).toMatchObject({ outcome: 'illegal', example: { cause: strong } })
   expect(seenText(rowOf(findings[0]!, ''))).toBe(
-    '3 of 9 runs, first in seed 0: register 3; outcome illegal 1, invariant 2',
+    '3 of 9 runs, first in seed 0: register (3); outcome illegal (1), invariant (2)',
   )
 })
 

@@ -86,11 +86,11 @@ function issueText({ issue, unexplained = [] }: FindingRow): string {
   return `, ${name}${unexplained.length === 0 ? '' : `, which does not explain it in ${reworded(unexplained.join(', '))}`}`
 }
 
-/** `31 of 600 runs, first in seed 7: register 20, append 11; bug commit-old-term 31`. */
+/** `31 of 600 runs, first in seed 7: register (20), append (11); bug commit-old-term (31)`. */
 export function seenText({ hits, runs, first, groups, bugs, common, outcome, outcomes = {} }: FindingRow): string {
   const list = (counts: Readonly<Record<string, number>>): string =>
     Object.entries(counts)
-      .map(([name, times]) => `${name} ${count(times)}`)
+      .map(([name, times]) => `${name} (${count(times)})`)
       .join(', ')
   const planted = Object.keys(bugs).length === 0 ? '' : `; bug ${list(bugs)}`
   const mixed = Object.keys(outcomes).some((name) => name !== outcome) ? `; outcome ${list(outcomes)}` : ''

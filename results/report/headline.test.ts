@@ -25,6 +25,10 @@ test.each<[string, Judged]>([
   ['No anomaly found', { outcome: 'valid', cause: '' }],
   ['No recovery: 2 keys unreadable', { outcome: 'stuck', title: 'No recovery: 2 keys unreadable', cause: '' }],
   ['Error in the system definition', { outcome: 'harness', cause: 'the definition of the system is wrong: no read' }],
+  [
+    'The nodes started, but their operations failed',
+    { outcome: 'harness', cause: 'the system did not start: no node completed each operation once' },
+  ],
   ['Error in the workload', { outcome: 'harness', cause: 'the check of the workload a.ts threw Error: no definition' }],
   ['Error in a custom fault', { outcome: 'harness', cause: 'the fault compact (a.ts) threw in begin: Error' }],
   ['The test could not be completed', { outcome: 'harness', cause: 'the link proxies died: SIGKILL' }],
@@ -34,8 +38,11 @@ test.each<[string, Judged]>([
 
 test('the example does not repeat the name, and the output of a program stays apart', () => {
   expect(headlineOf(illegal({ class: 'stale read', sentence: 'stale read: n1 did it.' })).example).toBe('n1 did it.')
-  expect(headlineOf({ outcome: 'harness', cause: 'the system did not start:\nport taken' })).toMatchObject({
-    example: 'The system did not start:',
+  expect(
+    headlineOf({ outcome: 'harness', cause: 'the system did not start: its log ends with:\nport taken' }),
+  ).toMatchObject({
+    title: 'The system did not start',
+    example: 'Its log ends with:',
     output: ['port taken'],
   })
 })

@@ -116,6 +116,7 @@ export const outcomeTitles: Readonly<Record<OutcomeName, string>> = {
 
 /** Errors of the setup, by the start of their cause. The title names the part that the user has to fix. */
 const setupErrors = [
+  [/^the system did not start: no node completed/, 'The nodes started, but their operations failed'],
   [/^the system did not start/, 'The system did not start'],
   [/^[^:]*\bdefinition\b/, 'Error in the system definition'],
   [/^the (\w+ of the )?workload\b|^the model cannot read/, 'Error in the workload'],
@@ -131,5 +132,6 @@ function outcomeTitle({ outcome, cause, invariant }: Judged): string {
 
 function reasonOf({ outcome, cause, invariant }: Judged): string {
   const when = outcome === 'invariant' && invariant ? ` The invariant broke at ${moment(invariant.timeUs)}.` : ''
-  return when === '' ? reworded(cause) : `${asSentence(cause)}${when}`
+  // The title already says that the system did not start.
+  return when === '' ? reworded(cause).replace(/^the system did not start: ?/, '') : `${asSentence(cause)}${when}`
 }

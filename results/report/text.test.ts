@@ -30,6 +30,20 @@ test('the text of an illegal run shows outcome, anomaly, statistics and the comm
   `)
 })
 
+test('a run whose system did not start has no verdict and no figures about its empty history', () => {
+  const run = validRun()
+  const outcome = {
+    ...run.outcome!,
+    outcome: 'harness' as const,
+    cause: 'the system did not start: n2 exited during startup (exit 2)',
+    counts: { ok: 0, fail: 0, info: 0, keys: 0 },
+    notes: ['only 0 of 0 operations succeeded', "the tester's event loop ran up to 440 ms late"],
+  }
+  const text = reportText({ ...run, outcome, operations: [] })
+  expect(text).toContain('HARNESS: The system did not start\nn2 exited during startup (exit 2).\n')
+  expect(text).not.toMatch(/^(ops|faults|checker|note:) /m)
+})
+
 test('the text of a valid run says what was proved and which faults took effect', () => {
   expect(`\n${reportText(validRun())}`).toMatchInlineSnapshot(`
     "

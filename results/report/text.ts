@@ -11,7 +11,7 @@ import { countsOf, longestUnavailability, lostAppends, recoveries } from '../sto
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from './headline.ts'
 import { visible } from './html.ts'
-import { notesOf } from './notes.ts'
+import { hasNotBegun, notesOf } from './notes.ts'
 import { reworded } from './older-wording.ts'
 import { upgradeOf, upgradeText } from './versions.ts'
 
@@ -25,7 +25,7 @@ export function reportText(run: LoadedRun): string {
   const paragraphs = [
     [`${(outcome?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`, ...linesBelowTitle(headline)],
     ...(outcome?.anomaly === undefined ? [] : anomalyParagraphs(outcome.anomaly, outcome)),
-    auditLines(outcome ?? {}),
+    auditLines(outcome ?? {}).filter((line, place) => place > 0 || line !== ''),
     factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
     notesOf(run).map((note) => `note: ${note}`),
     [
@@ -125,11 +125,12 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
     ...(environment.network === undefined
       ? []
       : [['network', reworded(environment.network)] satisfies [string, string]]),
-    [
-      'ops',
-      `${count(counts.ok)} ok, ${count(counts.fail)} failed, ${count(counts.info)} indeterminate${counts.keys > 1 ? `, on ${plural(counts.keys, 'key')}` : ''}`,
-    ],
   ]
+  if (hasNotBegun(outcome)) return facts
+  facts.push([
+    'ops',
+    `${count(counts.ok)} ok, ${count(counts.fail)} failed, ${count(counts.info)} indeterminate${counts.keys > 1 ? `, on ${plural(counts.keys, 'key')}` : ''}`,
+  ])
   if (outcome?.messages !== undefined) facts.push(['messages', trafficText(outcome.messages)])
   for (const each of outcome?.durations ?? []) facts.push(['measured', durationsText(each)])
   const upgrade = upgradeOf(run.events)
@@ -206,7 +207,7 @@ function recoverySentence({ servedMs, caughtUpMs, behind, boundMs }: Recovery): 
   const served = `After the last heal, requests were served within ${duration(servedMs * 1000)}`
   if (caughtUpMs !== undefined) return `${served}, and every node had caught up after ${duration(caughtUpMs * 1000)}.`
   if (behind.length === 0) return `${served}.`
-  return `${served}, but not every node caught up within ${bound}: ${behind.join('; ')}.`
+  return `${served}, but not every node caught up within ${bound} (${behind.join('; ')}).`
 }
 
 /** What the audit of the nodes' traces found, with the lines that show it, unless the headline has already said it. */

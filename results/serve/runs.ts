@@ -74,7 +74,9 @@ function table(root: string, rows: readonly RunRow[], query: URLSearchParams): H
   const lines = rows.map((row) => [
     row.isRemoved ? `${row.name} (removed)` : runLink(row.name, '', row.name),
     html`${badge(statusOf(root, row))} <div>${row.state === 'damaged' ? row.cause : (row.title ?? row.class)}</div>`,
-    ...Object.values(columns).map((textOf) => textOf(row)),
+    ...Object.entries(columns).map(([name, textOf]) =>
+      name === 'started' ? html`<time>${textOf(row)}</time>` : textOf(row),
+    ),
     row.isRemoved ? undefined : runLink(row.name, 'archive.tar.gz', 'download'),
     row.isRemoved
       ? undefined
