@@ -35,7 +35,7 @@ function outputOf(...files: readonly string[]): string {
 
 test('names the first broken invariant, for files and for the directory of a run', () => {
   const text = outputOf(join(dir, 'n1.trace.jsonl'), join(dir, 'n2.trace.jsonl'))
-  expect(text).toContain('election-safety at 2.000 s. n1 and n2 both became leader of term 2.')
+  expect(text).toContain('election-safety broke at 2.000 s. n1 and n2 both became leader of term 2.')
   expect(process.exitCode).toBe(1)
   expect(outputOf(run)).toBe(text)
 })
