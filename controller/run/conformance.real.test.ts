@@ -10,12 +10,13 @@ import { type EndedRun, runReal } from './run.ts'
 const root = mkdtempSync(join(tmpdir(), 'faultline-conformance-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-function run(planOptions: PlanOptions): Promise<EndedRun> {
+function run(planOptions: PlanOptions, { failFast = false } = {}): Promise<EndedRun> {
   const signal = new AbortController().signal
   return runReal(drawPlan(planOptions), {
     root,
     repeat: 'test',
     signal,
+    failFast,
   })
 }
 
@@ -27,7 +28,8 @@ const faultSets: Record<keyof typeof kvWorkloads, readonly string[]> = {
 /** These runs mostly wait, so the workloads take turns on the same cores. */
 describe.concurrent.each(Object.entries(faultSets))('%s', (workload, faults) => {
   test(`single-copy is valid under ${faults.join(', ')}, and each fault takes effect`, async () => {
-    const settings = { durationMs: 6_000, opTimeoutMs: 3_000 }
+    // A valid run needs 50 responses. On a busy machine, each client may get only one before the first fault.
+    const settings = { durationMs: 6_000, opTimeoutMs: 3_000, clients: 80, workloadOptions: { rate: 3 } }
     const { outcome } = await run({ seed: '1', system: 'single-copy', workload, faults, ...settings })
     expect([outcome.verdict, outcome.outcome, outcome.cause]).toEqual([
       'valid',
@@ -37,7 +39,12 @@ describe.concurrent.each(Object.entries(faultSets))('%s', (workload, faults) => 
   })
 
   test('stale-replica is illegal even without faults', async () => {
-    const { outcome } = await run({ seed: '1', system: 'stale-replica', workload, faults: [], durationMs: 3_000 })
+    // The run lasts until its first violation, however slow the machine is.
+    const settings = { durationMs: 100_000, opTimeoutMs: 3_000, systemOptions: { lagMs: 2_000 } }
+    const { outcome } = await run(
+      { seed: '1', system: 'stale-replica', workload, faults: [], ...settings },
+      { failFast: true },
+    )
     expect([outcome.outcome, outcome.anomaly?.confirmed]).toEqual(['illegal', true])
   })
 })
