@@ -54,7 +54,7 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
     lastError = `${node.id}: ${failure}`
     await sleep(50, undefined, { signal: subject.signal })
   }
-  throw new Error(`no node completed each operation once; the last error was at ${lastError}`)
+  throw new Error(`no node completed each operation once. The last error was at ${lastError}`)
 }
 
 /** Returns what went wrong, or `undefined`. Calls `onMissing` if an operation ignored a value that was written before. */

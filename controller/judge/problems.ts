@@ -72,7 +72,7 @@ export function absenceFindings({ crashes, events, recovery }: SessionResult): F
       ? [
           finding(
             'vacuous',
-            `${notBack}, perhaps because of the files that the tester had damaged`,
+            `${notBack}, perhaps because of the files that faultline had damaged`,
             'damaged nodes did not come back',
           ),
         ]

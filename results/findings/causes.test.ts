@@ -41,6 +41,9 @@ test('runs that break one invariant are one finding, with the name and the examp
   expect(seenText(rowOf(findings[0]!, ''))).toBe(
     '3 of 9 runs, first in seed 0: register (3); outcome illegal (1), invariant (2)',
   )
+  expect(seenText({ ...rowOf(findings[0]!, ''), first: 'while shrinking 3' })).toContain(
+    'runs, first while shrinking 3: ',
+  )
 })
 
 test('a finding keeps its sightings and its issue when it gets a worse name, and never gets a weaker one', () => {

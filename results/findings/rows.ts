@@ -94,7 +94,9 @@ export function seenText({ hits, runs, first, groups, bugs, common, outcome, out
       .join(', ')
   const planted = Object.keys(bugs).length === 0 ? '' : `; bug ${list(bugs)}`
   const mixed = Object.keys(outcomes).some((name) => name !== outcome) ? `; outcome ${list(outcomes)}` : ''
-  return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first in ${first}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${reworded(common)}`}`
+  // A run that a shrink tried has the id `while shrinking NAME`.
+  const where = first?.startsWith('while shrinking ') ? first : `in ${first}`
+  return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first ${where}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${reworded(common)}`}`
 }
 
 /** `2 faults, 3 operations, fails in 9 of 10 tries`; empty if there is no reproducer. */

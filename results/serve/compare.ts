@@ -54,9 +54,9 @@ function figuresOf(summary: RunSummary | undefined): ReadonlyMap<string, Figure>
     if (typeof value === 'number') figures.set(name, { value, text: format(value) })
   }
   const inMs = (ms: number) => duration(ms * 1000)
-  add('successful ops', ops.ok)
-  add('failed ops', ops.fail)
-  add('indeterminate ops', ops.info)
+  add('successful operations', ops.ok)
+  add('failed operations', ops.fail)
+  add('indeterminate operations', ops.info)
   add('keys', ops.keys)
   add('faults planned', faults.planned)
   add('faults that took effect', faults.tookEffect)

@@ -153,7 +153,7 @@ function harderFault(name: SituationName, fault: string, run: RecordedRun): stri
   if (name === 'crash-point') return 'No node passed its crash point during the fault. Use a longer `--fault-length`.'
   if (name === 'unsynced-power-cut') {
     const isUnsure = run.events.some((event) => event.type === 'node-dead' && event.spared !== undefined)
-    const doubt = isUnsure ? ', but the tester could not tell for all files what was synced' : ''
+    const doubt = isUnsure ? ', but faultline could not tell for all files what was synced' : ''
     const { rate = 0 } = run.plan.workload.options
     const more = Number(rate) > 0 && Number(rate) < 200 ? '`--with rate=200`' : 'more runs'
     return `The power cuts found no unsynced data${doubt}. Use ${more}, so that a cut falls between a write and its sync.`

@@ -24,7 +24,7 @@ export const outcomes = {
   harness: {
     exitCode: 3,
     sign: '!',
-    meaning: 'an error in the setup or in the tester ended the run, so it says nothing about the system',
+    meaning: 'an error in the setup or in faultline ended the run, so it says nothing about the system',
   },
 } as const satisfies Record<string, { exitCode: number; sign: string; meaning: string }>
 

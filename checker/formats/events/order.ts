@@ -23,7 +23,7 @@ export function ofLog(
   const areDifferent = times.some((time) => time !== times[0])
   const areComplete = !times.includes(undefined)
   if (areDifferent && !areComplete) {
-    notes.push('some ops have no :time, so the order of the ops is used instead of their times')
+    notes.push('some operations have no :time, so their order is used instead of their times')
   }
   const toUs = areDifferent && areComplete ? clockFor(times) : undefined
   const hasIndexes = events.every(({ index }, place) => index > (events[place - 1]?.index ?? -1))

@@ -159,10 +159,10 @@ function withoutKeys(ops: readonly Op[], options: ReadOptions, fail: Fail): read
   return ops.map((op) => {
     const split = keyedValue(op)
     if (split !== undefined) return { ...op, ...split }
-    if (op.type === 'invoke') return fail('the value should be [key value], like those of the other ops', op.at)
+    if (op.type === 'invoke') return fail('the value should be [key value], like those of the other operations', op.at)
     if (options.independent === undefined && op.type === 'ok' && op.value !== null) {
       return fail(
-        'the invocations seem to have the value [key value], but this op has not; pass --independent or --no-independent',
+        'the invocations seem to have the value [key value], but this operation does not; pass --independent or --no-independent',
         op.at,
       )
     }

@@ -93,7 +93,7 @@ class RecordReader {
     const reader = this.#reader
     if (isList(reader.peek()) && listOfRecords.test(reader.next(1000))) {
       this.#readList()
-      if (!reader.isAtEnd) reader.fail('there is more text after the list of ops')
+      if (!reader.isAtEnd) reader.fail('there is more text after the list of operations')
     } else while (!reader.isAtEnd) this.#readOne()
   }
 
