@@ -177,7 +177,9 @@ test.each(Object.keys(faults))('a correct cluster passes under %s alone, which t
   }
 })
 
-test('a correct cluster passes under composites, and every fault and composite takes effect', () => {
+test('a correct cluster passes under composites, and every fault and composite takes effect', {
+  tags: ['slow'],
+}, () => {
   const kinds = new Set<string>()
   for (const seed of ['1', '2', '3', '4', '5', '6', '7', '8']) {
     const options = { snapshotEvery: 20, preVote: false, checkQuorum: seed > '4' }

@@ -48,7 +48,9 @@ heal: rm cut-{id}-from-{other.id}
 logs: echo since {start}
 `
 
-test('commands break and repair a cluster that runs; one that fails is no fault, and data that is there stays', async () => {
+test('commands break and repair a cluster that runs; one that fails is no fault, and data that is there stays', {
+  tags: ['slow'],
+}, async () => {
   const [port = 0] = freePorts(1)
   const child = spawn(process.execPath, [store, `127.0.0.1:${port}`], { stdio: 'ignore' })
   writeFileSync(join(directory, 'pid'), String(child.pid))

@@ -22,7 +22,7 @@ function inOrder(runs: readonly FinishedRun[]): unknown[] {
   return stable.sort((a, b) => (a.run.id < b.run.id ? -1 : 1))
 }
 
-test('two threads give the same results as one', async () => {
+test('two threads give the same results as one', { tags: ['slow'] }, async () => {
   const plan = drawPlan({ seed: '1', durationMs: 4_000, bug: 'leader-local-read' })
   const again = (id: string): PlannedRun => ({
     ...{ id, mode: 'sim', group: '', repeat: '' },

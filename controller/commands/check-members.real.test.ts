@@ -47,7 +47,9 @@ async function tried(members: Members<unknown>, limitMs: number) {
 const founders = () => new Map(['n1', 'n2', 'n3'].map((node) => [node, node]))
 const listOf = (members: ReadonlyMap<string, string>) => Array.from(members, ([id, node]) => ({ id, node }))
 
-test('a node is removed, wiped and added as a new generation, and a list without a quorum is reported', async () => {
+test('a node is removed, wiped and added as a new generation, and a list without a quorum is reported', {
+  tags: ['slow'],
+}, async () => {
   const members = founders()
   const { directory, lines } = await tried(
     {

@@ -200,7 +200,7 @@ describe('a usage error exits with 254 and says what was given, what was expecte
   })
 })
 
-test('zoo writes the row of a bug, and keeps the cells without a new result', async () => {
+test('zoo writes the row of a bug, and keeps the cells without a new result', { tags: ['slow'] }, async () => {
   const others = '| `double-vote` | old | 1 of 2 | 3 of 4 | old |\n'
   writeFileSync(join(cwd, 'table.md'), `${others}| \`none\` | old | 1 of 2 | 3 of 4 | old |\n`)
   const { code } = await typed('zoo --runs 0 --simulated 1 --write table.md none'.split(' '))

@@ -21,7 +21,7 @@ function newFolder(): string {
 
 const stored = (dir: string, file: string) => JSON.parse(readFileSync(join(dir, file), 'utf8'))
 
-test.concurrent('a program does several runs, prints nothing, and exits by itself', async () => {
+test.concurrent('a program does several runs, prints nothing, and exits by itself', { tags: ['slow'] }, async () => {
   const cwd = newFolder()
   const launcher = join(import.meta.dirname, 'fixtures/script.ts')
   const { exitCode, stderr, stdout } = await launch(['--its-own-flag'], { cwd, launcher })

@@ -27,7 +27,8 @@ const faultSets: Record<keyof typeof kvWorkloads, readonly string[]> = {
 
 /** These runs mostly wait, so the workloads take turns on the same cores. */
 describe.concurrent.each(Object.entries(faultSets))('%s', (workload, faults) => {
-  test(`single-copy is valid under ${faults.join(', ')}, and each fault takes effect`, async () => {
+  const options = { tags: workload === 'register' ? [] : ['slow'] }
+  test(`single-copy is valid under ${faults.join(', ')}, and each fault takes effect`, options, async () => {
     // A valid run needs 50 responses. On a busy machine, each client may get only one before the first fault.
     const settings = { durationMs: 6_000, opTimeoutMs: 3_000, clients: 80, workloadOptions: { rate: 3 } }
     const { outcome } = await run({ seed: '1', system: 'single-copy', workload, faults, ...settings })
@@ -38,7 +39,7 @@ describe.concurrent.each(Object.entries(faultSets))('%s', (workload, faults) => 
     ])
   })
 
-  test('stale-replica is illegal even without faults', async () => {
+  test('stale-replica is illegal even without faults', options, async () => {
     // The run lasts until its first violation, however slow the machine is.
     const settings = { durationMs: 100_000, opTimeoutMs: 3_000, systemOptions: { lagMs: 2_000 } }
     const { outcome } = await run(

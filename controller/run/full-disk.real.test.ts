@@ -25,7 +25,9 @@ function typed(kib: number, ...args: readonly string[]) {
 
 const args = '--system single-copy --faults none --seed 1 --with rate=200'.split(' ')
 
-test('a history that cannot be written ends the run early, with the outcome harness and the reason', async () => {
+test('a history that cannot be written ends the run early, with the outcome harness and the reason', {
+  tags: ['slow'],
+}, async () => {
   const startMs = performance.now()
   const { exitCode, stdout } = await typed(20, 'run', ...args, '--time', '60', '--quiet', '--root', 'run')
   expect(performance.now() - startMs).toBeLessThan(40_000)

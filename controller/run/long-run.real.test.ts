@@ -7,7 +7,9 @@ import { drawPlan } from '../plan/draw-plan.ts'
 import { historyLimits } from './history-limits.ts'
 import { runReal } from './run.ts'
 
-test('a run whose history reaches its limit stops early, reads all keys, and is judged', async () => {
+test('a run whose history reaches its limit stops early, reads all keys, and is judged', {
+  tags: ['slow'],
+}, async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-long-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   const plan = drawPlan({ seed: '1', system: 'single-copy', faults: [], durationMs: 3_600_000 })

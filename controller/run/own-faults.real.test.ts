@@ -36,7 +36,9 @@ test.concurrent('a fault that throws on our own nodes ends the run as harness, w
   expect(readFileSync(join(dir, 'history.jsonl'), 'utf8')).toContain('"invoke"')
 })
 
-test.concurrent('check-system tries each fault in YAML, and shows its evidence or why it has none', async () => {
+test.concurrent('check-system tries each fault in YAML, and shows its evidence or why it has none', {
+  tags: ['slow'],
+}, async () => {
   writeFileSync(
     join(root, 'store.yaml'),
     `nodes: 1

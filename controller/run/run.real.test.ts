@@ -129,7 +129,7 @@ describe('a controller that is killed', () => {
   )
 })
 
-test('with --keep-running the nodes can be used by HTTP until Ctrl-C', async () => {
+test('with --keep-running the nodes can be used by HTTP until Ctrl-C', { tags: ['slow'] }, async () => {
   const args = [
     'run',
     '--time',

@@ -87,7 +87,7 @@ start: "'${process.execPath}' '${store}' {address} '${directory}' ${secrets}"${c
     expect(unfitFiles('campaign')).toEqual([])
   })
 
-  test('the run of a tester that is killed is cleaned too', async () => {
+  test('the run of a tester that is killed is cleaned too', { tags: ['slow'] }, async () => {
     const run = faultline('killed', ['run', '--system', '../started.yaml', '--faults', 'none', ...settings])
     const log = join(directory, 'killed/results/runs/latest/logs/n1.log')
     await eventually('the node listens', () => existsSync(log) && readFileSync(log, 'utf8').includes('listening'))

@@ -44,7 +44,7 @@ describe.each(files)('%s', (file) => {
 
   if (plan.system.bug === undefined) return
 
-  test('is valid without the bug', () => {
+  test('is valid without the bug', { tags: ['slow'] }, () => {
     const { bug: _bug, ...system } = plan.system
     const run = runSimulated({ ...plan, system })
     const promise = guaranteeOf(workloadNamed(plan.workload.name), plan.workload.options).text

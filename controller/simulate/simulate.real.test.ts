@@ -37,7 +37,7 @@ function outcomeIn(root: string) {
   return { outcome, cause }
 }
 
-test('a campaign runs its seeds on two threads, and ends with a report', async () => {
+test('a campaign runs its seeds on two threads, and ends with a report', { tags: ['slow'] }, async () => {
   const { code, out } = await typed('simulate', ...calm, '--runs', '6', '--jobs', '2', '--root', 'six')
   expect(out).toMatch(/^6 of 6 runs left, from seed 1; the campaign is in /)
   expect(out).toMatch(/^6 runs: 6 valid; summaries in /m)

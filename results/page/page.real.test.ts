@@ -14,7 +14,7 @@ import { browserPath, launchBrowser, reportReady, watchedPage } from './browser.
 const root = join(import.meta.dirname, '..', '..')
 const missing = browserPath === undefined ? ' (skipped: no chromium on the PATH)' : ''
 
-describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, () => {
+describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { tags: ['slow'] }, () => {
   let dir: string
   let browser: Browser
   let page: Page
@@ -113,7 +113,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
       await plain.page.close()
     })
 
-    test('has dark colours in dark mode, and is printed on white', { tags: ['slow'] }, async () => {
+    test('has dark colours in dark mode, and is printed on white', async () => {
       await page.emulateMedia({ colorScheme: 'dark' })
       await open(file)
       const ground = await page.evaluate(() => getComputedStyle(document.body).backgroundColor)
@@ -125,7 +125,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
     })
   })
 
-  test('of a valid run shows the whole run and no anomaly', { tags: ['slow'] }, async () => {
+  test('of a valid run shows the whole run and no anomaly', async () => {
     await open(written('valid.html', reportHtml(bigRun(1_200, { keys: 5 }))))
     expect(await page.locator('#outcome').innerText()).toContain('VALID')
     expect(await page.locator('.tools .op-number').count()).toBe(0)
@@ -140,7 +140,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
     expect(await page.locator('#moment tbody td').first().innerText()).toBe('down (SIGKILL)')
   })
 
-  test('of 100,000 ops can be searched and zoomed', { tags: ['slow'] }, async () => {
+  test('of 100,000 ops can be searched and zoomed', async () => {
     await open(written('big.html', reportHtml(bigRun(100_000, { stale: true }))))
     await page.getByLabel('whole run').click()
     await expect.poll(shown).toBe('100,000 of 100,000 operations in this range, the first 2,000 are drawn')
@@ -160,7 +160,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, ()
     expect(await page.locator('.op[href]').allInnerTexts()).toEqual([expect.stringMatching(/^write 99999/)])
   })
 
-  describe('of 10,000 ops, the first of them late', { tags: ['slow'] }, () => {
+  describe('of 10,000 ops, the first of them late', () => {
     const valid = bigRun(10_000)
     const history = valid.history.map((event) => ({ ...event, timeUs: event.timeUs + 2_000_000 }))
     const operations = operationsOf(history)

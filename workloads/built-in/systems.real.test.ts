@@ -159,7 +159,7 @@ test('each built-in system has a smoke test', () => {
 })
 
 /** The systems that start quickly. */
-const quick = ['raft-kv', 'raft-kv-blind', 'single-copy', 'stale-replica', 'etcd', 'maelstrom', 'redis-sentinel']
+const quick = ['raft-kv', 'single-copy', 'stale-replica', 'etcd', 'maelstrom']
 
 for (const name of Object.keys(smokeTests) as (keyof typeof systems)[]) {
   const options = { tags: quick.includes(name) ? [] : ['slow'], timeout: 240_000 }
