@@ -182,7 +182,7 @@ test('a slow reader gets the whole output of the command, and a closed pipe does
   const { stdout: deaf } = await shell(`${own} | true; echo \${PIPESTATUS[0]}`)
   expect(deaf).toBe('0')
   const { stdout: last } = await shell(`${own} | { sleep 0.5; tail -n 1; }`)
-  expect(last).toMatch(/^\.+long\.edn: valid as/)
+  expect(last).toMatch(/^\.+long\.edn: valid under your own model/)
 }, 60_000)
 
 const talkative = `export const model = {
