@@ -145,8 +145,8 @@ const layouts = [
   correct(`${store} ${paced} --faults power,weather,clock --set ${layout}`),
 ])
 
-/** Ways to make data durable, and ways that only seem to. */
-const disk = `${diskStore} --faults power:all --time 7 --fault-length 0.2 --calm 2`
+/** Ways to make data durable, and ways that only seem to. On a busy machine, a traced node needs seconds to restart. */
+const disk = `${diskStore} --faults power:all --time 14 --fault-length 0.2 --calm 5`
 const durability = [
   ...'fsync prealloc sync dsync rwf-dsync syncfs other-fd thread scratch mmap rename chdir-rename folder link sqlite-wal sqlite-journal'
     .split(' ')
