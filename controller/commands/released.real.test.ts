@@ -68,6 +68,9 @@ describe.each([interrupted, '6088cb4', 'b6601e8', '43956cf'])('what the archive 
       expect(summaryOf(run)).toMatchObject(summary) // New fields are welcome.
       const { title, example } = summaryOf(run)
       expect(out).toContain(`${text.split(':')[0]}: ${title}\n${example}\n`)
+      // The wording has changed, but each number of the released headline is still there.
+      const numbersIn = (line = '') => line.match(/\d+(?:[.,]\d+)*/g) ?? []
+      expect(numbersIn(`${title} ${example}`)).toEqual(expect.arrayContaining(numbersIn(text.split('\n')[0])))
       expect(`${title} ${example}`).not.toMatch(/answered ops|ops were answered|that bit|: a (stale read|lost)/)
       expect(out.match(/^ +[·✕] c\d+/gm)).toEqual(text.match(/^ +[·✕] c\d+/gm)) // The steps of the proof.
       expect(/become inevitable|always lead to this failure/.test(out)).toBe(wasRewound)
