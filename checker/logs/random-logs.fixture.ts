@@ -163,7 +163,7 @@ function pick<T>(items: readonly T[], chance: Chance): T | undefined {
   return items[chance(items.length || 1)]
 }
 
-/** Few positions, values and times, so that every coincidence occurs. Most polls return what was written. */
+/** Draws from few positions, values and times, so that they often collide. Most polls return written entries. */
 export function arbitrarySketch(chance: Chance): Sketch {
   const values = [null, 'a', 'b', 'c', 'd']
   const stored: Pair[] = []

@@ -155,7 +155,7 @@ export const pnCounter = convergent({
   ...counter,
   name: 'pn-counter',
   summary: 'add amounts to a counter; every node must show their sum',
-  // With a mean of 0, lost amounts would cancel out, and indeterminate adds would explain what is left.
+  // With a mean of 0, lost amounts would cancel out, and indeterminate adds could explain the remaining difference.
   draw: (_op, random) => random.between(-3, 7),
 })
 export const gCounter = convergent({
