@@ -21,6 +21,14 @@ export function isPending(operation: Operation<unknown, unknown>): boolean {
   return operation.return === Number.POSITIVE_INFINITY
 }
 
+/**
+ * Whether a process made one operation before another. A process waits for each response, so this also holds if the clock
+ * did not advance between the two. Only two operations that both begin and end at the same time have no known order.
+ */
+export function precedesInProcess(first: Operation<unknown, unknown>, second: Operation<unknown, unknown>): boolean {
+  return first.return <= second.call && first.call < second.return
+}
+
 /** Sorts operations in the order of their calls. */
 export function byCall(a: Operation<unknown, unknown>, b: Operation<unknown, unknown>): number {
   return a.call - b.call || a.id - b.id

@@ -31,7 +31,7 @@ test.each(logAnomalyKinds)('a planted %s is found and named', (kind) => {
     const chance = chances(seed)
     const sketch = legalSketch(chance)
     if (!plants[kind](sketch, chance)) return false
-    expect(compared(sketch, { realTimeOrder: true }, seed)[0], `seed ${seed}`).toBe(kind)
+    expect(compared(sketch, { realTimeOrder: kind !== 'reordered writes' }, seed)[0], `seed ${seed}`).toBe(kind)
     return true
   })
   expect(planted.length).toBeGreaterThan(caseCount(48))

@@ -10,7 +10,7 @@ import type { LogOperation } from './operations.ts'
 import { completeness, order, tail } from './read-rules.ts'
 import { proofOf } from './sentences.ts'
 import { type Damage, type LogAnomalyKind, logAnomalyKinds, type Violation } from './violation.ts'
-import { divergence, origins, realTimeOrder } from './write-rules.ts'
+import { divergence, origins, producerOrder, realTimeOrder } from './write-rules.ts'
 
 export interface LogAnomaly {
   readonly kind: LogAnomalyKind
@@ -70,7 +70,7 @@ function checkKey(log: Log, rules: LogRules): { damage: readonly Damage[]; laggi
   const { damage, unwritten } = origins(log, rules)
   const written = unwritten.size === 0 ? log : { ...log, entries: log.entries.filter((each) => !unwritten.has(each)) }
   const { damage: unseen, lagging } = tail(written, (rules.unseenAfterMs ?? defaultUnseenAfterMs) * 1000)
-  const late = rules.realTimeOrder ? realTimeOrder(log) : []
+  const late = rules.realTimeOrder ? realTimeOrder(log) : producerOrder(log)
   return {
     damage: [...damage, ...divergence(log), ...order(log), ...completeness(written), ...late, ...unseen],
     lagging,

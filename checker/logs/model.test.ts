@@ -68,6 +68,20 @@ test('the options add the order of real time, allow duplicates and set the deadl
   expect(judged(short, { unseenAfterMs: 1000 }).kind).toBe('unseen tail')
 })
 
+test('the writes of one client to one node get increasing positions', () => {
+  const ofOneClient = (...steps: Step[]) => {
+    const history = historyOf([...steps, poll(0, [a, b]), poll(0, [a, b], 'n2')])
+    return judged({ ...history, events: history.events.map((event) => ({ ...event, process: 0 })) })
+  }
+  expect(ofOneClient(send('a', 1), send('b', 2)).verdict).toBe('valid')
+  expect(ofOneClient(send('b', 2), { ...send('a', 1), node: 'n2' }).verdict).toBe('valid')
+  expect(ofOneClient(send('b', 2), send('a', 1))).toMatchObject({
+    kind: 'reordered writes',
+    proof: [0, 2],
+    text: expect.stringContaining('But the send that c0 began at 1.000 s got the lower position 1.'),
+  })
+})
+
 test('a time in which polls fail is no wait for a tail, and a node that lacks the tail is never valid', () => {
   const judgedWith = (...steps: Step[]) => judged(historyOf([...sends, all, poll(0, [a, b], 'n2'), ...steps]))
   const short = waiting(3, 'n2').slice(3)

@@ -90,6 +90,7 @@ const damageNames: Readonly<Record<LogAnomalyKind, string>> = {
   'duplicate entry': 'duplicated',
   'reordered entries': 'reordered',
   'skipped entry': 'skipped',
+  'reordered writes': 'placed before an earlier write of the same client',
   'order against real time': 'ordered against real time',
   'unseen tail': 'unseen',
 }

@@ -73,6 +73,11 @@ function countsOf(known: readonly Known[], polls: readonly Polled[], finals: rea
     polls.some(({ removedBefore = -Infinity, end }) => position < removedBefore && ack && end < ack.call)
   const isLate = ({ pair, ack }: Known) =>
     known.some((other) => ack && other.ack && other.ack.end < ack.call && other.pair[0] > pair[0])
+  const isReordered = ({ pair, ack }: Known) =>
+    known.some(({ pair: [position], ack: other }) => {
+      if (ack?.process === undefined || other?.process !== ack.process || position <= pair[0]) return false
+      return other.end <= ack.call && new Set([other.call, other.end, ack.call, ack.end]).size > 1
+    })
   const back = polls.flatMap(({ from, pairs }) =>
     pairs.flatMap(([position, value], place) => {
       const before = pairs.slice(0, place).filter(([at]) => at >= (from ?? at))
@@ -89,6 +94,7 @@ function countsOf(known: readonly Known[], polls: readonly Polled[], finals: rea
     ['duplicate entry', goingBack(true)],
     ['reordered entries', goingBack(false)],
     ['skipped entry', known.filter((each) => isSkipped(each) && !isLost(each)).length],
+    ['reordered writes', rules.realTimeOrder ? 0 : known.filter(isReordered).length],
     ['order against real time', rules.realTimeOrder ? known.filter(isLate).length : 0],
     [
       'unseen tail',

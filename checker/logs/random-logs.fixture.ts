@@ -4,6 +4,8 @@ import type { LogOperation, LogValue, Pair } from './operations.ts'
 import type { LogAnomalyKind } from './violation.ts'
 
 export interface Sent {
+  /** By default, each write has its own process. */
+  process?: number
   key: string
   value: LogValue
   result: number | null | 'failed' | undefined
@@ -37,7 +39,13 @@ export function operationsIn({ writes, polls }: Sketch): LogOperation[] {
     }
     const { key, value, result } = each
     const input = { kind: 'write', f: value === null ? 'delete' : 'send', node: 'n1', key, value } as const
-    return { ...base, input, output: result, ...(result === undefined && { return: Infinity }) }
+    return {
+      ...base,
+      process: each.process ?? id,
+      input,
+      output: result,
+      ...(result === undefined && { return: Infinity }),
+    }
   })
 }
 
@@ -119,6 +127,10 @@ export const plants: Readonly<Record<LogAnomalyKind, (sketch: Sketch, chance: Ch
     found?.poll.pairs.splice(found.place, 1)
     return found !== undefined
   },
+  'reordered writes'(sketch, chance) {
+    for (const write of sketch.writes) write.process = -1
+    return plants['order against real time'](sketch, chance)
+  },
   'order against real time'({ writes }, chance) {
     const acknowledged = writes.filter(({ key, result }) => key === 'k' && typeof result === 'number')
     const write = pick(acknowledged.slice(1), chance)
@@ -167,14 +179,14 @@ function pick<T>(items: readonly T[], chance: Chance): T | undefined {
 export function arbitrarySketch(chance: Chance): Sketch {
   const values = [null, 'a', 'b', 'c', 'd']
   const stored: Pair[] = []
-  const writes = Array.from({ length: 1 + chance(5) }, (): Sent => {
+  const writes = Array.from({ length: 1 + chance(5) }, (_, place): Sent => {
     const [value = null, position, call] = [pick(values, chance), chance(8), chance(5)]
     const result = pick(
       [position, position, position, undefined, 'failed', value === null ? null : undefined] as const,
       chance,
     )
     if (result === position || chance(result === undefined ? 2 : 10) === 0) stored.push([position, value])
-    return { key: 'k', value, result, call, end: call + chance(3) }
+    return { process: -1 - (place % 2), key: 'k', value, result, call, end: call + chance(3) }
   })
   stored.sort((a, b) => a[0] - b[0])
   const polls = Array.from({ length: 1 + chance(6) }, (): Polled => {

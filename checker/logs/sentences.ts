@@ -59,6 +59,7 @@ export function sentenceOf(violation: Violation, key: string, at: At): string {
       const [first, second] = [entry, violation.other].sort((a, b) => sourceOf(a).return - sourceOf(b).return)
       return `${shown(first ?? entry)}. ${shown(second ?? entry)}.`
     }
+    case 'reordered writes':
     case 'order against real time': {
       const { input, process, call } = sourceOf(entry)
       const later = `the ${input.f} that c${process} began ${at(call)}`

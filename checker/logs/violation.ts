@@ -11,6 +11,7 @@ export const logAnomalyKinds = [
   'duplicate entry',
   'reordered entries',
   'skipped entry',
+  'reordered writes',
   'order against real time',
   'unseen tail',
 ] as const
@@ -29,7 +30,7 @@ export type Violation =
       readonly pair: Pair
       readonly previous: Pair | undefined
     }
-  | { readonly kind: 'order against real time'; readonly entry: Entry; readonly other: Entry }
+  | { readonly kind: 'reordered writes' | 'order against real time'; readonly entry: Entry; readonly other: Entry }
   | { readonly kind: 'unseen tail'; readonly entry: Entry; readonly read: Read; readonly since: Read }
 
 /** The violations of one kind in one log. */

@@ -1,6 +1,7 @@
 /** The rules that compare the entries of a log with each other and with its writes. */
 import { groupBy } from '../group-by.ts'
 import type { LogRules } from '../object-model.ts'
+import { precedesInProcess } from '../operation.ts'
 import { type Entry, type Log, witnessOf, writtenBy } from './entries.ts'
 import type { LogOperation, LogValue } from './operations.ts'
 import { type Damage, damageTo, type Violation } from './violation.ts'
@@ -13,7 +14,24 @@ export function divergence({ entries }: Log): readonly Damage[] {
 
 /** A write that begins after another one was acknowledged gets a higher position. */
 export function realTimeOrder({ entries }: Log): readonly Damage[] {
-  const found: Violation[] = []
+  const found = goingBack(entries, (first, second) => first.return < second.call)
+  return damageTo(found, (first) => ({ kind: 'order against real time', ...first }))
+}
+
+/**
+ * The same among the writes of one producer, which is Jepsen's `nonmonotonic-send`. A client of Jepsen stays with its
+ * node, so a client that uses several nodes counts as one producer for each.
+ */
+export function producerOrder({ entries }: Log): readonly Damage[] {
+  const producers = groupBy(entries, ({ write }) => `${write?.process} ${write?.input.node}`)
+  const found = [...producers.values()].flatMap((own) => goingBack(own, precedesInProcess))
+  found.sort((a, b) => a.entry.position - b.entry.position)
+  return damageTo(found, (first) => ({ kind: 'reordered writes', ...first }))
+}
+
+/** The entries whose write follows that of an `other` entry with a higher position. */
+function goingBack(entries: readonly Entry[], precedes: (first: LogOperation, second: LogOperation) => boolean) {
+  const found: { readonly entry: Entry; readonly other: Entry }[] = []
   /** Of the entries with higher positions, the one that was acknowledged first. */
   let other: Entry | undefined
   let candidate: Entry | undefined
@@ -22,10 +40,11 @@ export function realTimeOrder({ entries }: Log): readonly Damage[] {
     const { write } = entry
     if (write === undefined) continue
     if (entry.position < position) [other, position] = [candidate, entry.position]
-    if (other?.write && other.write.return < write.call) found.push({ kind: 'order against real time', entry, other })
-    if (candidate?.write === undefined || write.return < candidate.write.return) candidate = entry
+    if (other?.write && precedes(other.write, write)) found.push({ entry, other })
+    const first = candidate?.write
+    if (first === undefined || (write.return - first.return || write.call - first.call) < 0) candidate = entry
   }
-  return damageTo(found.reverse(), (first) => first)
+  return found.reverse()
 }
 
 export interface Origins {

@@ -18,6 +18,14 @@ function edn(rows: readonly Row[]): string {
   return lines.map((line, index) => `{:index ${index}, :time ${index * 5e8}, ${line}}\n`).join('')
 }
 
+function text(rows: readonly Row[]): string {
+  const lines = rows.map(
+    ([process, f, value, result = value, type = 'ok']) =>
+      `${process}\t:invoke\t:${f}\t${value}\n${process}\t:${type}\t:${f}\t${result}\n`,
+  )
+  return lines.join('')
+}
+
 const send = (value: number, offset: number, key = '7'): Row => [
   0,
   'send',
@@ -56,6 +64,12 @@ test.each<[string, string, Row[]]>([
   ['valid', 'a consumer rewinds', [...sends, assign(9), poll(9, `{7 [${c}]}`), ...ending()]],
   ['valid', 'a consumer crashes', [...sends, assign(1), poll(1, `{7 [${c}]}`), crash(1), assign(1), poll(1, `{7 [${b}]}`), ...ending()]],
   ['valid', 'a failed poll has advanced its consumer', [...sends, assign(1), poll(1, `{7 [${a}]}`), [1, 'poll', '[[:poll]]', '[[:poll]]', 'fail'], poll(1, `{7 [${c}]}`), ...ending()]],
+  ['valid', 'a consumer repeats a failed poll', [...sends, rewind(1), poll(1, `{7 [${a}]}`, 'fail'), poll(1, `{7 [${a} ${b}]}`), ...ending()]],
+  ['valid', 'a consumer continues after a failed poll', [...sends, rewind(1), poll(1, `{7 [${a}]}`, 'fail'), poll(1, `{7 [${b}]}`), ...ending()]],
+  ['skipped entry', 'a consumer jumps after a failed poll', [...sends, rewind(1), poll(1, `{7 [${a}]}`, 'fail'), poll(1, '{}'), poll(1, `{7 [${c}]}`), ...ending()]],
+  ['reordered entries', 'a consumer goes back after a failed poll', [...sends, assign(1), poll(1, `{7 [${a}]}`), poll(1, `{7 [${b}]}`, 'fail'), poll(1, `{7 [${a}]}`), ...ending()]],
+  ['reordered entries', 'a consumer goes back after a failed poll without a result', [...sends, assign(1), poll(1, `{7 [${a}]}`), poll(1, 'nil', 'fail'), poll(1, `{7 [${a}]}`), ...ending()]],
+  ['reordered writes', 'the offsets of a producer go back', [send(2, 1), send(1, 0), ...ending(`${a} ${b}`)]],
   ['valid', 'a send that timed out appears', [[2, 'send', '[[:send 7 1]]', '[[:send 7 1]]', 'info', ':error :net-timeout'], ...ending(a)]],
   ['valid', 'keys are strings, as in Maelstrom', [send(1, 0, '"7"'), rewind(1, '["7"]'), poll(1, `{"7" [${a}]}`)]],
   ['skipped entry', 'a consumer jumps between polls', [...sends, assign(1), poll(1, `{7 [${a}]}`), assign(1, '[7 8]'), poll(1, `{7 [${c}]}`), ...ending()]],
@@ -97,11 +111,18 @@ test.each<[Row, string]>([
 
 test('a text of events does not record rewinds, so each assignment may be one', () => {
   const rows: Row[] = [...sends, assign(1), poll(1, `{7 [${c}]}`), assign(1), poll(1, `{7 [${a} ${b} ${c}]}`)]
-  const text = rows.map(
-    ([process, f, value, result]) => `${process}\t:invoke\t:${f}\t${value}\n${process}\t:ok\t:${f}\t${result}\n`,
-  )
-  expect(checkHistory(readHistory(text.join(''))).verdict).toBe('valid')
+  expect(checkHistory(readHistory(text(rows))).verdict).toBe('valid')
   expect(checkHistory(readHistory(edn(rows))).cause?.kind).toBe('reordered entries')
+})
+
+// biome-ignore format: a table
+test.each<[string, string, Row[]]>([
+  ['lost write', 'no poll returned it', []],
+  ['valid', 'another consumer has polled it, and may have committed it', [assign(1), poll(1, `{7 [${a}]}`)]],
+  ['unknown', 'a poll without a result may have committed it', [assign(1), poll(1, 'nil', 'info')]],
+])('a text of events whose final polls lack the first entry is judged as %s if %s', (expected, _, rows) => {
+  const { verdict, cause } = checkHistory(readHistory(text([...sends, ...rows, crash(8), assign(9), poll(9, `{7 [${b} ${c}]}`)])))
+  expect(cause?.kind ?? verdict).toBe(expected)
 })
 
 test('a successful poll without a result is not taken for an empty one, and a note says so', () => {
@@ -152,7 +173,7 @@ test('the options of the command line set the rules of a log, and are refused fo
     const { cause, verdict } = checkHistory(readHistory(text), typeof parsed === 'string' ? {} : parsed.checking)
     return cause?.kind ?? verdict
   }
-  const late = edn([send(2, 1), send(1, 0), ...ending(`${a} ${b}`)])
+  const late = edn([send(2, 1), [1, 'send', '[[:send 7 1]]', `[[:send 7 ${a}]]`], ...ending(`${a} ${b}`)])
   expect([checked(late), checked(late, '--real-time-order')]).toEqual(['valid', 'order against real time'])
   const twice = edn([send(1, 0), ...ending(`${a} [1 1]`)])
   expect([checked(twice), checked(twice, '--allow-duplicates')]).toEqual(['duplicate entry', 'valid'])

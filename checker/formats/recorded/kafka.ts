@@ -7,6 +7,7 @@ import { plural } from '../../plural.ts'
 import { plainName } from '../events/functions.ts'
 import type { Draft } from '../events/order.ts'
 import type { Op } from './answers.ts'
+import { inferRewinds } from './kafka-rewinds.ts'
 import type { RawRecord, Records } from './records.ts'
 
 /** Fields that the generator adds for itself or for the client. */
@@ -18,8 +19,19 @@ const noTransactions =
 const noGroups =
   'consumer groups are not supported, because a rebalance moves consumers; record the history with :sub-via #{:assign}'
 
-/** For each assigned key, the offset that the next poll asks for; `null` if it is not known. */
-type Consumer = Map<string, number | null>
+/** Where the next poll of a key may start. */
+interface Start {
+  /** The possible offsets. */
+  readonly offsets: readonly number[]
+  /** Whether each higher offset is possible too. */
+  readonly isOpen: boolean
+}
+
+const anywhere: Start = { offsets: [0], isOpen: true }
+const beginning: Start = { offsets: [0], isOpen: false }
+
+/** The start of each assigned key. */
+type Consumer = Map<string, Start>
 
 /** Whether some operation has a value such as `[[:send 1 2]]` or `[[:poll]]`. */
 export function isKafka({ records }: Records): boolean {
@@ -54,6 +66,8 @@ export interface KafkaContext {
 export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaContext) {
   const consumers = new Map<number, Consumer>()
   const invocations = new Map<number, Op>()
+  /** For each process, where its latest poll starts. This is completed when the result is known. */
+  const starts = new Map<number, Starts>()
   const events: Draft[] = []
   const times: Op['time'][] = []
   let others = 0
@@ -71,7 +85,10 @@ export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaC
       const event: Draft = { index, timeUs: Number.NaN, process, type, f }
       if (error !== undefined) event.error = error
       if (f === 'send') readSend(event, op, invocation, failHere)
-      else readPoll(event, op, consumer, failHere)
+      else {
+        if (type === 'invoke') starts.set(process, startsOf(consumer))
+        readPoll(event, op, { consumer, from: starts.get(process) ?? {} }, failHere)
+      }
       if (type === 'ok' && event.type !== 'ok') withoutResult++
       events.push(event)
       times.push(op.time)
@@ -83,6 +100,7 @@ export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaC
     // The client is replaced by a new one.
     if (type === 'info' || (f === 'crash' && type === 'ok')) consumers.delete(process)
   }
+  if (rewinds === undefined) inferRewinds(events)
   if (others > 0) notes.push(`the start of polls was taken from ${plural(others, 'operation')} (assign, crash)`)
   if (withoutResult > 0) {
     const polls = `${plural(withoutResult, 'successful poll')} without a result left out`
@@ -90,6 +108,9 @@ export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaC
   }
   return { events, times }
 }
+
+/** The value of a poll in the model `log`. */
+type Starts = Record<string, number | null>
 
 type Fail = (message: string) => never
 
@@ -116,10 +137,10 @@ function readSend(event: Draft, op: Op, invocation: Op, fail: Fail): void {
   event.output = { value: offset }
 }
 
-function readPoll(event: Draft, op: Op, consumer: Consumer, fail: Fail): void {
+function readPoll(event: Draft, op: Op, { consumer, from }: { consumer: Consumer; from: Starts }, fail: Fail): void {
   if (op.type === 'invoke') {
     partOf(op, fail)
-    event.value = Object.fromEntries(consumer)
+    event.value = from
     return
   }
   const [result = null] = op.type === 'ok' || Array.isArray(op.value) ? partOf(op, fail) : []
@@ -131,12 +152,40 @@ function readPoll(event: Draft, op: Op, consumer: Consumer, fail: Fail): void {
   for (const [key, pairs] of Object.entries(result ?? {})) {
     if (!Array.isArray(pairs) || pairs.length === 0) continue
     // The model refuses malformed pairs.
-    const next = 1 + pairs.reduce((last: number, pair: Json) => Math.max(last, offsetOf(pair)), -1)
-    // After a poll that went back, some clients continue there, and others where they were.
-    consumer.set(key, next < (consumer.get(key) ?? next) ? null : next)
+    const offsets = pairs.map(offsetOf)
+    const before = consumer.get(key) ?? anywhere
+    const start = startBefore(
+      before,
+      offsets.reduce((a, b) => Math.min(a, b)),
+    )
+    const next = 1 + offsets.reduce((a, b) => Math.max(a, b))
+    if (consumer.has(key)) from[key] = start
+    // After a poll that failed or went back, some clients continue after its entries, and others where they were.
+    const mayStay = op.type !== 'ok' || next < (start ?? 0)
+    consumer.set(
+      key,
+      mayStay ? { ...before, offsets: [...new Set([...before.offsets, next])] } : { offsets: [next], isOpen: false },
+    )
   }
-  // The consumer may or may not have advanced.
-  if (op.type !== 'ok' || result === null) for (const key of consumer.keys()) consumer.set(key, null)
+  // The consumer may have advanced past entries that were not recorded, but it cannot have gone back.
+  if (result === null) for (const [key, start] of consumer) consumer.set(key, { ...start, isOpen: true })
+}
+
+/** If a poll returns nothing, its highest possible start claims the least. */
+function startsOf(consumer: Consumer): Starts {
+  return Object.fromEntries(
+    Array.from(consumer, ([key, { offsets, isOpen }]) => [key, isOpen ? null : Math.max(...offsets)]),
+  )
+}
+
+/**
+ * The start that best fits a poll whose lowest offset is `first`. If the poll breaks a rule with this start, it breaks
+ * one with each possible start.
+ */
+function startBefore({ offsets, isOpen }: Start, first: number): number | null {
+  const fitting = offsets.filter((offset) => offset <= first)
+  if (fitting.length === 0) return Math.min(...offsets)
+  return isOpen ? null : Math.max(...fitting)
 }
 
 function offsetOf(pair: Json): number {
@@ -148,8 +197,9 @@ function assigned(before: Consumer, op: Op, invocation: Op, rewinds: KafkaContex
   const keys = invocation.value ?? []
   if (!Array.isArray(keys)) return fail('the value of an assign should be a list of keys')
   const isRewind = rewinds === undefined || rewinds.has(invocation.at) || rewinds.has(op.at)
-  if (op.type !== 'ok') return new Map(Array.from(before.keys(), (key) => [key, null]))
-  const startOf = (key: string) => (isRewind ? (rewinds === undefined ? null : 0) : (before.get(key) ?? null))
+  if (op.type !== 'ok') return new Map(Array.from(before.keys(), (key) => [key, anywhere]))
+  const startOf = (key: string) =>
+    isRewind ? (rewinds === undefined ? anywhere : beginning) : (before.get(key) ?? anywhere)
   return new Map(keys.map((key: Json) => nameOf(key, fail)).map((key) => [key, startOf(key)]))
 }
 
