@@ -1,6 +1,7 @@
 /** The functions for command lines that check histories. */
 
 export { load, Misfit, UnknownModel } from '../api/released.ts'
+export { isWorkloadName } from '../formats/recorded/workloads.ts'
 export { type Cause, type CheckedHistory, type CheckHistoryOptions, checkHistory } from './check-history.ts'
 export { type Harness, main, type Output } from './main.ts'
 export { asJson, type Damage, exitCodeOf, type Report, reportLines as told, schemaVersion } from './report.ts'

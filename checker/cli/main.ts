@@ -8,6 +8,7 @@ import { OptionError, UnknownModel } from '../api/option-error.ts'
 import type { History } from '../formats/events/history.ts'
 import { HistoryError } from '../formats/events/pairs.ts'
 import { readHistory } from '../formats/guess.ts'
+import { isWorkloadName, linearizableModels } from '../formats/recorded/workloads.ts'
 import { FormatError } from '../formats/text/text.ts'
 import { type WriterName, writers } from '../formats/write.ts'
 import { ModelError } from '../model-error.ts'
@@ -46,6 +47,13 @@ const noHarness: Harness = {
       throw new OptionError(
         'this is a queue run of faultline, whose guarantee depends on its plan and includes lost items',
         'the command npx faultline check',
+      )
+    }
+    if (history.header === undefined && isWorkloadName(history.model)) {
+      const model = linearizableModels[history.model]
+      throw new OptionError(
+        `this is a history of the workload ${history.model}, which has no sequential model`,
+        `the command npx faultline check${model === undefined ? '' : `, or --model ${model} to check linearizability`}`,
       )
     }
     return checkHistory(history, options)
@@ -93,7 +101,9 @@ function print(report: Report, output: Output): void {
 
 function reportOn(file: string, args: Arguments, harness: Harness): Report {
   try {
-    const { format, history } = historyAt(file, args.format, { ...args.reading, otherModels: harness.models })
+    const { model } = args.checking
+    const workload = model === undefined ? 'detect' : isWorkloadName(model) ? model : undefined
+    const { format, history } = historyAt(file, args.format, { ...args.reading, workload, otherModels: harness.models })
     const { page, ...facts } = harness.check(file, history, args.checking)
     const shown = args.page === undefined ? {} : written(args.page, () => page(file))
     return { file, checked: { ...facts, format }, ...shown }

@@ -16,6 +16,10 @@ Runs of faultline
   FILE can also be the name of a run, or ${latest}. Without --model, a run is checked against the guarantee of its
   workload, with the options in its plan.
   --root DIR          directory of stored runs (default: ${defaultRoot})
+
+Histories of Maelstrom
+  Those of echo, unique-ids and broadcast get the check of that workload. So do sets and counters whose final reads are
+  marked :final?. For others, pass --model g-set, --model g-counter or --model pn-counter.
 `
 
 export function checkCommand(): Command {

@@ -1,7 +1,7 @@
 /** Checks the history of a stored run as the run itself did: for the guarantee of its workload, with the plan's options. */
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { type CheckedHistory, type CheckHistoryOptions, checkHistory } from 'porcupine-ts/cli'
+import { type CheckedHistory, type CheckHistoryOptions, checkHistory, isWorkloadName } from 'porcupine-ts/cli'
 import type { History } from 'porcupine-ts/formats'
 import { UsageError } from '../../cluster/usage.ts'
 import { faultsOf } from '../../nemesis/plan.ts'
@@ -13,14 +13,16 @@ import { WorkloadError } from '../../workloads/definition/guard.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
 import { workloadNamed, workloads } from '../../workloads/index.ts'
 import { workloadOf } from '../plan/parts.ts'
+import { asEventsOfRun, withEvidenceRequired } from './check-recorded.ts'
 import { decide, unfinished } from './decide.ts'
 import { ownModel } from './history-header.ts'
 import { interruptedCause, namedSentence } from './problems.ts'
 
-/** Histories of other tools, and those for which the user names a model, go to the checker as they are. */
+/** Histories for which the checker has a model, or the user names one, go to the checker as they are. */
 export function checkRun(path: string, history: History, options: CheckHistoryOptions): CheckedHistory {
-  const name = history.header?.workload ?? ''
-  const isOwnWorkload = history.header?.isOwnWorkload === true
+  if (history.header === undefined) return checkRecorded(history, options)
+  const name = history.header.workload
+  const isOwnWorkload = history.header.isOwnWorkload === true
   const isKnown = isOwnWorkload || Object.hasOwn(workloads, name)
   if (!isKnown || options.model !== undefined) return checkHistory(history, options)
   const run = runAt(path)
@@ -44,6 +46,23 @@ export function checkRun(path: string, history: History, options: CheckHistoryOp
       : []),
   ]
   return { ...checked, ...(history.model === ownModel && { model: workload.name }), notes }
+}
+
+/** The history of another tool. */
+function checkRecorded(history: History, options: CheckHistoryOptions): CheckedHistory {
+  if (!isWorkloadName(history.model)) return withConvergenceHint(checkHistory(history, options), options)
+  const workload = workloadNamed(history.model)
+  const guarantee = withEvidenceRequired(guaranteeOf(workload, workloadOptions(workload)), workload)
+  const events = asEventsOfRun(history.events, workload)
+  return checkOwn(guarantee, { ...history, events }, { ...options, run: undefined })
+}
+
+/** Without marks on its final reads, a convergent set or counter looks like a linearizable one. */
+function withConvergenceHint(checked: CheckedHistory, { model }: CheckHistoryOptions): CheckedHistory {
+  const workload = { set: 'g-set', counter: 'pn-counter' }[checked.model]
+  if (workload === undefined || model !== undefined || checked.verdict !== 'illegal') return checked
+  const hint = `if this ${checked.model} is only eventually consistent, as in Maelstrom, pass --model ${workload}`
+  return { ...checked, notes: [...checked.notes, hint] }
 }
 
 interface RunCheckOptions extends CheckHistoryOptions {
@@ -122,7 +141,9 @@ function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptio
       ...ignored.map(([name]) => `--${name} has no effect on this workload`),
     ],
     page() {
-      throw new Error(`the checker has no page for this workload; open the run's ${files.page}`)
+      throw new Error(
+        `the checker has no page for this workload${history.header ? `; open the run's ${files.page}` : ''}`,
+      )
     },
   }
 }

@@ -29,21 +29,24 @@ const early = 'early'
 
 export function convergentSet(operations: readonly Op[]): Violation | undefined {
   const adds = addsOf(operations)
-  const added = new Set([trialItem, ...adds.map(({ value }) => value)])
-  const reads = lastReads(operations)
-  const shown = new Set(reads.flatMap(elementsOf))
-  for (const read of reads) {
-    const found = new Set(elementsOf(read))
+  // The histories of other tools have neither keys nor a trial.
+  const hadTrial = operations.some(({ key }) => key !== '')
+  const added = new Set([...(hadTrial ? [trialItem] : []), ...adds.map(({ value }) => value)])
+  const reads = lastReads(operations).map((read) => ({ read, found: new Set(elementsOf(read)) }))
+  const shown = new Set(reads.flatMap(({ found }) => [...found]))
+  // An add without an answer may have had no effect. But if a node shows its element, it took effect.
+  const known = adds.filter((add) => isOk(add) || shown.has(add.value))
+  for (const { read, found } of reads) {
     const phantom = [...found].find((element) => !added.has(element))
     if (phantom !== undefined) {
-      const text = `${read.node} showed ${phantom} at ${seconds(read.endUs)}. No client had added it.`
-      return { kind: 'phantom', text, operations: [read] }
+      const text = `${read.node} showed ${JSON.stringify(phantom)} at ${seconds(read.endUs)}. No client had added it.`
+      const phantoms = [...shown].filter((element) => !added.has(element))
+      return { kind: 'phantom', text, damage: damageOf(phantoms.length, shown.size, 'elements'), operations: [read] }
     }
-    // An add without an answer may have had no effect. But if a node shows its element, it took effect.
-    const known = adds.filter((add) => isOk(add) || shown.has(add.value))
-    const missing = known.filter(({ value }) => !found.has(value))
-    const [first] = missing
-    if (first !== undefined) return lostElement(first, read, damageOf(missing.length, known.length, 'elements'))
+    const first = known.find(({ value }) => !found.has(value))
+    if (first === undefined) continue
+    const missing = known.filter(({ value }) => reads.some((each) => !each.found.has(value)))
+    return lostElement(first, read, damageOf(missing.length, known.length, 'elements'))
   }
   return undefined
 }
@@ -95,15 +98,26 @@ export function convergentCounter(operations: readonly Op[]): Violation | undefi
   return { kind: 'no convergence', text, operations: [first, other] }
 }
 
+/** The first final read of a node, if it differs from the last one. The nodes of a valid run had not converged yet. */
+export function staleFinalRead(operations: readonly Op[]): Op | undefined {
+  const contentOf = (read: Op): string => JSON.stringify([...new Set(elementsOf(read))].sort())
+  const byNode = [...Map.groupBy(finalReads(operations), ({ node }) => node).values()]
+  return byNode.find(([first, ...later]) => first && contentOf(first) !== contentOf(later.at(-1) ?? first))?.[0]
+}
+
 /** The adds that took effect or may have. */
 function addsOf(operations: readonly Op[]): Op[] {
   return operations.filter(({ f, type }) => f === 'add' && type !== 'fail')
 }
 
-/** The last answered read of each node after the faults. */
+/** The successful reads after the faults. */
+function finalReads(operations: readonly Op[]): Op[] {
+  return operations.filter((op) => op.f === 'read' && op.value !== early && isOk(op))
+}
+
+/** The last of these at each node. */
 function lastReads(operations: readonly Op[]): Op[] {
-  const reads = operations.filter((op) => op.f === 'read' && op.value !== early && isOk(op))
-  return [...new Map(reads.map((read) => [read.node, read])).values()]
+  return [...new Map(finalReads(operations).map((read) => [read.node, read])).values()]
 }
 
 function isOk({ type }: Op): boolean {
@@ -127,14 +141,6 @@ export const broadcast = convergent({
   ...set,
   name: 'broadcast',
   summary: 'broadcast unique messages, which must reach every node',
-  options: {
-    readShare: {
-      summary: 'share of operations that are reads; Maelstrom uses 0.5',
-      default: 0,
-      max: 0.9,
-      whole: false,
-    },
-  },
   durations: (operations) => ({ 'stable latency': stableLatencies(operations) }),
 })
 export const gSet = convergent({
@@ -171,7 +177,6 @@ const readsPerSecond = 5
 interface Convergent
   extends Required<Pick<OperationSpec, 'returns'>>,
     Pick<Workload, 'name' | 'summary' | 'modelName' | 'durations'> {
-  readonly options?: Workload['options']
   readonly key: string
   readonly guarantee: string
   /** Draws what an op adds. */
@@ -184,6 +189,14 @@ function convergent({ draw, key, returns, ...fields }: Convergent): Workload {
   return defineWorkload({
     ...fields,
     operations,
+    options: {
+      readShare: {
+        summary: 'share of operations that are reads; Maelstrom uses 0.5',
+        default: 0,
+        max: 0.9,
+        whole: false,
+      },
+    },
     generator: (options, random) =>
       steadyOps(options, random, (stream, op) => {
         const add = { f: 'add', key, value: draw(op, stream) }

@@ -1,5 +1,5 @@
 /** Maelstrom's first workload: each node must repeat the strings that it receives. */
-import { defineWorkload, seconds, steadyOps, uniqueValue } from '../definition/api.ts'
+import { damageOf, defineWorkload, seconds, steadyOps, uniqueValue } from '../definition/api.ts'
 import { stored } from './results.ts'
 
 const probe = { f: 'echo', key: 'echo', value: 'Are you there?' }
@@ -15,11 +15,18 @@ export const echo = defineWorkload({
     })),
   guarantee: 'each response echoed its request',
   check(operations) {
-    const wrong = operations.find(({ result, type, value }) => type === 'ok' && result !== value)
+    const responses = operations.filter(({ type }) => type === 'ok')
+    const allWrong = responses.filter(({ result, value }) => result !== value)
+    const [wrong] = allWrong
     if (wrong === undefined) return undefined
     const { client, node, result, startUs, value } = wrong
     const text = `c${client} sent ${JSON.stringify(value)} to ${node} at ${seconds(startUs)}, but the response was ${JSON.stringify(result)}.`
-    return { kind: 'wrong echo', text, operations: [wrong] }
+    return {
+      kind: 'wrong echo',
+      text,
+      damage: damageOf(allWrong.length, responses.length, 'responses'),
+      operations: [wrong],
+    }
   },
   faults: ['pause'], // The nodes need not talk to each other, so a partition has no effect.
   probe,

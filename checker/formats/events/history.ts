@@ -70,6 +70,11 @@ export interface ReadOptions {
   readonly keyField?: string
   /** Fields to skip. */
   readonly ignoredFields?: readonly string[]
+  /**
+   * A workload of Maelstrom that has no model here, such as `broadcast`, or `detect` to recognize one. The caller must
+   * check such a history itself. Its `model` is the name of the workload.
+   */
+  readonly workload?: string | undefined
   /** Models that the caller checks itself. The header of faultline's format may name them. */
   readonly otherModels?: readonly string[]
 }

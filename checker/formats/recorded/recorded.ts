@@ -22,9 +22,12 @@ import { type Notation, type RawRecord, type Records, readRecords } from './reco
 import { eventTypeIn, isSkipped, outcomeIn, rolesOf } from './roles.ts'
 import { hasParts } from './transactions.ts'
 import { refuseUnknownFields } from './unknown-fields.ts'
+import { isFinalMark, workloadHistory, workloadRecords } from './workloads.ts'
 
 export function readRecorded(text: Text, notation: Notation | 'csv', options: ReadOptions = {}): History {
-  const { ops, isLog, isFirstExample, kafka, notes, fail } = opsIn(text, notation, options)
+  const { ops, isLog, isFirstExample, kafka, finals, notes, fail } = opsIn(text, notation, options)
+  const ofWorkload = workloadHistory(ops, options, { finals, isLog, notes, fail })
+  if (ofWorkload !== undefined) return ofWorkload
   if (kafka !== undefined) {
     if (!isLog)
       fail('a history of Kafka should consist of events with a :type, as Jepsen records them', ops[0]?.at ?? 0)
@@ -42,8 +45,11 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
 
 /** The records take a third of the memory of a long history. They are freed when this returns. */
 function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
-  const all =
-    notation === 'csv' ? readTable(text, options) : readRecords(text, notation, (name) => isSkipped(name, options))
+  const skips = (name: string) => isSkipped(name, options) && !isFinalMark(name, options)
+  const all = workloadRecords(
+    notation === 'csv' ? readTable(text, options) : readRecords(text, notation, skips),
+    options,
+  )
   const read = isKafka(all) ? kafkaRecords(all) : all
   const kafka = read === all ? undefined : { rewinds: notation === 'lines' ? undefined : rewindsIn(read.records) }
   const found = rolesOf(read, options)
@@ -54,7 +60,7 @@ function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
   const isFirstExample = read.records.some((record) => typeof fields.value(record, 'f') === 'boolean')
   const notes = [...read.notes, ...assumptionsOfFields({ read, roles: found.roles, fields, ops, isLog })]
-  return { ops, isLog, isFirstExample, kafka, notes, fail: read.fail }
+  return { ops, isLog, isFirstExample, kafka, finals: all.finals, notes, fail: read.fail }
 }
 
 /** A spreadsheet saves merged cells as empty ones, apart from the first. They are not a register without a name. */
