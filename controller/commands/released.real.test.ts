@@ -1,11 +1,16 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { realDisk } from '../../cluster/disk/disk.ts'
+// biome-ignore lint/style/noRestrictedImports: the test applies the log of a released node.
+import { decodeSessionCommand, isSessionPayload } from '../../cluster/raft-kv/kv/sessions.ts'
+// biome-ignore lint/style/noRestrictedImports: the test applies the log of a released node.
+import { decodeCommand, KvStore } from '../../cluster/raft-kv/kv/store.ts'
 // biome-ignore lint/style/noRestrictedImports: the test opens the files of a released node.
 import { type Recovered, Storage } from '../../cluster/raft-kv/node/storage.ts'
+import { run as runOnce } from '../../index.ts'
 import { type Site, serving } from '../../results/serve/serving.fixture.ts'
 import { listRuns } from '../../results/store/load.ts'
 import { readDefinition, realRuns } from '../batch/planned-runs.ts'
@@ -32,7 +37,17 @@ function unpacked(archive: string, root: string): void {
   execFileSync('tar', ['-xzf', join(released, `${archive}.tar.gz`), '-C', root])
 }
 
-describe.each([interrupted, '6088cb4', 'b6601e8', '43956cf'])('what the archive %s holds', (archive) => {
+function recovered(directory: string): Promise<Recovered> {
+  return new Promise((done, fail) =>
+    new Storage(realDisk(directory)).open((error, data) => (data ? done(data) : fail(error))),
+  )
+}
+
+function jsonIn(...path: readonly string[]) {
+  return JSON.parse(readFileSync(join(...path), 'utf8'))
+}
+
+describe.each([interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b'])('what the archive %s holds', (archive) => {
   const root = join(cwd, archive)
   const read = (run: string, file: string) => readFileSync(join(root, 'runs', run, file), 'utf8')
   const summaryOf = (run: string) => {
@@ -81,12 +96,12 @@ describe.each([interrupted, '6088cb4', 'b6601e8', '43956cf'])('what the archive 
   })
 
   test('starts a node with all its data', async () => {
-    const { snapshot, entries } = await new Promise<Recovered>((done, fail) =>
-      new Storage(realDisk(join(root, 'node-n1'))).open((error, recovered) =>
-        recovered ? done(recovered) : fail(error),
-      ),
-    )
-    expect(JSON.parse(snapshot?.chunks[0] ?? '')).toContainEqual(['k1', expect.any(Number), expect.any(Number)])
+    const { snapshot, entries } = await recovered(join(root, 'node-n1'))
+    expect(JSON.parse(snapshot?.chunks.find((chunk) => chunk.startsWith('[')) ?? '')).toContainEqual([
+      'k1',
+      expect.any(Number),
+      expect.any(Number),
+    ])
     expect(entries[0]?.index).toBe((snapshot?.index ?? 0) + 1)
   })
 
@@ -109,7 +124,128 @@ describe.each([interrupted, '6088cb4', 'b6601e8', '43956cf'])('what the archive 
   })
 })
 
-describe.each(['b6601e8', '43956cf'])('programs for %s', (release) => {
+/** This archive is a user's project, with the system `warehouse.ts`. The commands run inside it, as the user's would. */
+describe('the project that 4cf280b has left', () => {
+  const project = join(cwd, 'project')
+  let inProject: ReturnType<typeof sharedProcess>
+  beforeAll(() => {
+    unpacked('4cf280b', project)
+    symlinkSync(join(import.meta.dirname, '../../node_modules'), join(project, 'node_modules'))
+    inProject = sharedProcess(project)
+  })
+  afterAll(() => inProject.end())
+  const command = (...args: readonly string[]) => inProject.typed(...args, '--root', 'runs')
+  const runNamed = (end: string): string =>
+    join(project, 'runs', listRuns(join(project, 'runs')).find((name) => name.endsWith(end)) ?? end)
+  const eventsIn = (dir: string) => readFileSync(join(dir, 'history.jsonl'), 'utf8').split('\n').slice(1)
+  const staleRead = 'raft-kv/illegal/stale-read'
+
+  test('has a killed run, which is judged from its history', async () => {
+    const dir = runNamed('single-copy-26')
+    expect(await command('report', dir)).toMatchObject({ code: 2 })
+    expect(jsonIn(dir, 'summary.json')).toMatchObject({ outcome: 'vacuous', ops: { ok: 91, fail: 0, info: 0 } })
+  })
+
+  test.each([
+    ['raft-kv-12', 0],
+    ['stale-replica-13', 1],
+    ['redis-sentinel-17', 0],
+    ['etcd-24', 1],
+    ['warehouse-25', 0],
+    ['warehouse-16', 1],
+  ])('has the history %s, for which check exits with %i', async (name, code) => {
+    expect(await command('check', runNamed(name))).toMatchObject({ code })
+  })
+
+  test('has findings, each with its reproducer', async () => {
+    const { findings } = jsonIn(project, 'runs/findings.json')
+    expect(findings).toHaveLength(3)
+    for (const { signature, example } of findings) {
+      const { code, out } = await command('issue', signature)
+      expect([code, out.split('\n')[0]]).toEqual([0, expect.stringContaining(example.title)])
+      expect(JSON.parse(/^{"plan":.*/m.exec(out)?.[0] ?? '')).toEqual(example.plan)
+    }
+  })
+
+  test('has a stopped campaign, which resumes without repeating a run', async () => {
+    const dir = join(project, 'campaigns/findings')
+    const [before, runs] = [jsonIn(dir, 'summary.json'), listRuns(join(project, 'runs'))]
+    expect(await command('campaign', '--resume', dir)).toMatchObject({ code: 1 })
+    const after = jsonIn(dir, 'summary.json')
+    expect(shapeOf(after)).toMatchObject(shapeOf(before) as object)
+    const factsOf = ({ signature, status, hits, runs, dir, rate }: Record<string, unknown>) => {
+      return { signature, status, hits, runs, dir, rate }
+    }
+    expect(after.findings.map(factsOf)).toEqual(before.findings.map(factsOf))
+    expect(after).toMatchObject({ finished: 2, outcomes: { illegal: 2 }, passed: false })
+    expect(listRuns(join(project, 'runs'))).toEqual(runs)
+  })
+
+  test.for([
+    { workload: 'register', seed: '2', code: 0, unexplained: undefined },
+    { workload: 'append', seed: '1', code: 1, unexplained: ['append'] },
+  ])(
+    'has a known issue for register, so a stale read in $workload exits with $code',
+    { tags: ['slow'] },
+    async ({ code, seed, unexplained, workload }) => {
+      const settings = '--bug follower-local-read --runs 1 --keep-going --jobs 1 --time 4 --clients 3 --nodes 3'
+      const ended = await command('simulate', ...settings.split(' '), '--first-seed', seed, '--name', workload)
+      expect(ended).toMatchObject({ code })
+      const { findings, runs } = jsonIn(project, 'campaigns', workload, 'summary.json')
+      expect(runs).toMatchObject([{ group: workload, signature: staleRead }])
+      const finding = findings.find(({ signature }: { readonly signature: string }) => signature === staleRead)
+      expect(finding).toMatchObject({ status: 'known', issue: '123', since: 'two-bugs' })
+      expect(finding.unexplained).toEqual(unexplained)
+    },
+  )
+
+  test.each(['raft-kv-21', 'no-prev-check-1', 'local-read-71'])(
+    'has the simulation %s, whose printed command gives the same plan and history',
+    async (name) => {
+      const [dir, root] = [runNamed(name), join(cwd, name)]
+      const { exitCode, repeat } = jsonIn(dir, 'summary.json')
+      expect(await inProject.typed(...repeat.split(' ').slice(2), '--root', root)).toMatchObject({ code: exitCode })
+      expect(jsonIn(root, 'latest/plan.json')).toEqual(jsonIn(dir, 'plan.json'))
+      expect(eventsIn(join(root, 'latest'))).toEqual(eventsIn(dir))
+    },
+  )
+
+  const small = { nodes: 3, clients: 3, durationMs: 6000, workloadOptions: { rate: 10 } }
+  test.each([
+    ['raft-kv-11', { ...small, seed: 11, hasScenarios: true }],
+    ['raft-kv-12', { ...small, seed: 12, faults: ['membership'], sessionTtl: 200 }],
+    ['stale-replica-13', { system: 'stale-replica', nodes: 3, clients: 3, durationMs: 2000, seed: 13, faults: [] }],
+  ])('has the real run %s, whose seed gives the same plan', async (name, options) => {
+    const { dir } = await runOnce({ ...options, root: join(cwd, name), signal: AbortSignal.abort() })
+    expect(jsonIn(dir, 'plan.json')).toEqual(jsonIn(runNamed(name), 'plan.json'))
+  })
+
+  test('has a node with a session and changed members', async () => {
+    const { snapshot, entries } = await recovered(join(project, 'node-n1'))
+    const store = new KvStore()
+    const execute = (command: string) => store.apply(decodeCommand(command))
+    const apply = (payload: string, index: number) =>
+      isSessionPayload(payload)
+        ? store.sessions.apply(decodeSessionCommand(payload), { index, execute, replaceSession: () => undefined })
+        : execute(payload)
+    for (const chunk of snapshot?.chunks ?? []) store.load(chunk)
+    for (const { kind, payload, index } of entries) if (kind === 'command') apply(payload, index)
+    // A retry of the session's last write is not applied again.
+    expect(apply('session 62 2 {"f":"append","key":"s","value":"b"}', 158)).toEqual({
+      status: 200,
+      body: { version: 2 },
+    })
+    expect([store.read('k1'), store.read('s')]).toEqual([
+      { value: 141, version: 8 },
+      { value: 'ab', version: 2 },
+    ])
+    expect(snapshot?.configuration).toMatchObject({ members: [{ id: 'n1' }], removed: ['n2'] })
+    const { members } = JSON.parse(entries.findLast(({ kind }) => kind === 'configuration')?.payload ?? '')
+    expect(members).toMatchObject([{ id: 'n1' }, { id: 'n3', isLearner: true }])
+  })
+})
+
+describe.each(['b6601e8', '43956cf', '4cf280b'])('programs for %s', (release) => {
   const surface: Readonly<Record<'commands' | 'exports', Readonly<Record<string, readonly string[]>>>> = JSON.parse(
     readFileSync(join(released, `surface-${release}.json`), 'utf8'),
   )
@@ -134,18 +270,29 @@ test.each(['6088cb4', 'b6601e8', '43956cf'])('a program written for %s gets the 
   await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
 })
 
-/** `shapes.json` has the fields that b6601e8 and 43956cf wrote for the same input. More fields are welcome. */
-describe('other programs find', () => {
-  const shapes: Readonly<Record<string, object>> = JSON.parse(readFileSync(join(released, 'shapes.json'), 'utf8'))
-  const root = join(cwd, 'served')
-  const [runs, valid, illegal] = [
-    join(root, 'runs'),
-    '20261222-204516-register-raft-kv-21',
-    '20261222-204606-register-leader-local-read-551',
-  ]
+test('a program written for 4cf280b, which also calls run, gets the same results', { tags: ['slow'] }, async () => {
+  await expect(import('../fixtures/released/program-4cf280b.ts')).resolves.toBeDefined()
+})
+
+/** A file of shapes has the fields that a release wrote for this input. 43956cf wrote those of b6601e8. More are welcome. */
+describe.each([
+  {
+    ...{ release: 'b6601e8', file: 'shapes.json', bug: 'leader-local-read' },
+    valid: '20261222-204516-register-raft-kv-21',
+    illegal: '20261222-204606-register-leader-local-read-551',
+  },
+  {
+    ...{ release: '4cf280b', file: 'shapes-4cf280b.json', bug: 'follower-local-read' },
+    valid: '20261226-072918-register-raft-kv-21',
+    illegal: '20261226-074230-register-follower-local-read-71',
+  },
+])('other programs for $release find', ({ bug, file, illegal, release, valid }) => {
+  const shapes: Readonly<Record<string, object>> = jsonIn(released, file)
+  const root = join(cwd, `served-${release}`)
+  const runs = join(root, 'runs')
   let site: Site
   beforeAll(async () => {
-    unpacked('b6601e8', root)
+    unpacked(release, root)
     site = await serving(runs, join(root, 'campaigns'))
   })
   afterAll(() => site.close())
@@ -163,7 +310,7 @@ describe('other programs find', () => {
 
   test('the fields of the files of a simulated failure', async () => {
     await typed('simulate', '--plan', join(runs, illegal, 'plan.json'), '--root', join(root, 'again'))
-    for (const file of ['summary.json', 'regression.json']) {
+    for (const file of Object.keys(shapes).filter((name) => name.endsWith('.json'))) {
       expectShape(file, readFileSync(join(root, 'again', 'latest', file), 'utf8'))
     }
   })
@@ -179,8 +326,8 @@ describe('other programs find', () => {
     ['/campaigns/', 'text/html', 'two-bugs'],
     ['/campaigns/two-bugs/', 'text/html', 'raft-kv/illegal/'],
     ['/campaigns/two-bugs/summary.json', 'application/json', '"faultline-campaign-summary": 1'],
-    [`/runs/${illegal}/`, 'text/html', 'leader-local-read'],
-    [`/runs/${illegal}/report.html`, 'text/html', 'leader-local-read'],
+    [`/runs/${illegal}/`, 'text/html', bug],
+    [`/runs/${illegal}/report.html`, 'text/html', bug],
     [`/runs/${valid}/history.jsonl`, 'text/plain', '"faultline-history":1'],
     [`/runs/${valid}/live`, 'text/event-stream', '"isOver":true'],
     [`/runs/${valid}/archive.tar.gz`, 'application/gzip', '\x1f'],
