@@ -42,10 +42,25 @@ const codec: Codec<BankInput, BankOutput> = {
   output(input, output) {
     if (input.f === 'read')
       return balancesIn(output) ?? throwUnexpected('a whole number for each account', 'read', output)
-    const { from, to, amount } = output === null || output === true ? input : (transferIn(output) ?? {})
-    const isRepeated = from === input.from && to === input.to && amount === input.amount
-    return isRepeated ? null : throwUnexpected('a response that repeats it', input.f, output)
+    if (confirms(output, input)) return null
+    return throwUnexpected('a response that repeats it or shows its balances', input.f, output)
   },
+}
+
+/**
+ * Whether a response says that this transfer took effect. It may repeat parts of the transfer, and show balances, also
+ * as `[account, before, after]`. Any other field could report an error.
+ */
+function confirms(output: Json, transfer: Transfer): boolean {
+  if (!isFields(output)) return output === null || /^(?:true|:?ok)$/i.test(String(output))
+  return Object.entries(output).every(([written, value]) => {
+    const name = accountNamed(written).toLowerCase()
+    if (name === 'amount') return value === transfer.amount
+    if (name === 'from' || name === 'to') return accountNamed(String([value].flat()[0])) === transfer[name]
+    const isBalance =
+      /balance|before|after/.test(name) || [transfer.from, transfer.to].some((each) => each.toLowerCase() === name)
+    return isBalance && (isWhole(value) || balancesIn(value) !== undefined)
+  })
 }
 
 const common = {

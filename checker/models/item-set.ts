@@ -166,8 +166,9 @@ function isWithin(state: SetState, answer: readonly Item[]): boolean {
   return state.every((item) => items.has(item))
 }
 
-/** `undefined` if this is not a list of items. */
+/** `undefined` if this is not a list of items. Many stores return nil for a collection until it has an item. */
 export function itemsOf(output: Json): readonly Item[] | undefined {
+  if (output === null) return []
   const list: readonly Json[] = Array.isArray(output) ? output : [null]
   const items = list.filter(isItem)
   return items.length === list.length ? items : undefined

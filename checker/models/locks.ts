@@ -14,6 +14,7 @@ import {
   type RecordedOp,
   throwUnexpected,
   throwUnknownFunction,
+  UnreadableOp,
 } from '../object-model.ts'
 import { isPending, type Operation } from '../operation.ts'
 
@@ -49,10 +50,13 @@ export const mutex: ObjectModel<Holder, MutexInput, boolean> = {
   explain: heldTwice,
   codec: {
     input: lockInput,
-    output: (input, output) =>
-      output === null || typeof output === 'boolean'
-        ? output !== false
-        : throwUnexpected('true, false or null', input.f, output),
+    output({ f }, output) {
+      if (output === null || typeof output === 'boolean') return output !== false
+      if (f !== 'acquire' || typeof output !== 'number') return throwUnexpected('true, false or null', f, output)
+      throw new UnreadableOp(
+        `acquire needs true, false or null, not ${output}; if this is a fencing token, pass --model fenced-lock`,
+      )
+    },
   },
 }
 
