@@ -21,6 +21,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { fieldsOf } from '../processes/process-tree.ts'
+import { UsageError } from '../usage.ts'
 import { type Ended, runCommand, shown } from './run-command.ts'
 
 export interface OpenFault {
@@ -46,7 +47,20 @@ const lateMs = 2000
 
 /** Where the tester keeps what it must not forget between runs. */
 export function stateDirectory(name: string): string {
-  return join(process.env.XDG_STATE_HOME || join(homedir(), '.local/state'), 'faultline', name)
+  return join(process.env.XDG_STATE_HOME || join(home(), '.local/state'), 'faultline', name)
+}
+
+/** A user id without a passwd entry has no home, unless `HOME` names one. */
+function home(): string {
+  try {
+    return homedir()
+  } catch {
+    throw new UsageError({
+      given: 'a user without a home directory',
+      expected: 'a directory that keeps the records of unrepaired faults',
+      type: 'export XDG_STATE_HOME=DIRECTORY',
+    })
+  }
 }
 
 /** Returns a function that must be called when the fault has ended. */

@@ -3,7 +3,7 @@
  * also kills them, even paused ones. Each child has its own session, so that Ctrl-C stops only the controller.
  */
 import { closeSync, openSync, readSync, statSync, writeSync } from 'node:fs'
-import { tmpdir, userInfo } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { execa, execaSync } from '../lazy-packages.ts'
@@ -130,7 +130,7 @@ export function orphanGuard(): string[] {
 
 /** Node's cache of compiled code, which cuts the start-up time to a third. One directory per user, as it holds code. */
 function compileCache(): string {
-  return join(tmpdir(), `faultline-compile-cache-${userInfo().uid}`)
+  return join(tmpdir(), `faultline-compile-cache-${process.getuid?.()}`)
 }
 
 /** The pipe breaks when the child dies, which `onExit` reports. */
