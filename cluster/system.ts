@@ -173,6 +173,8 @@ export interface DiskControl {
   flip?(node: NodeId): void
   /** Cuts off the end of a file. Only for foreign systems, whose files are damaged only on a minority of the nodes. */
   truncate?(node: NodeId): void
+  /** Why `flip` and `truncate` would refuse one of these nodes now. Must be asked before a node is killed for them. */
+  whyNoDamage?(nodes: readonly NodeId[]): string | undefined
   /** Ends all faults of the disk and repairs flipped bits. A dead node stays dead until `crash.restart`. */
   heal(node: NodeId): void
 }

@@ -418,14 +418,26 @@ describe('evidence', () => {
     expect(effectOf({ ...died, how: 'SIGKILL' })).toBeUndefined()
   })
 
-  test('a command that fails only after the end of its fault is the reason why that had no effect', () => {
+  test('a command that fails only after the end of its fault is the reason why that is unconfirmed', () => {
     const { system, schedule, at } = run([planned('f1', 'clock', 0, 10, { pick: 'ahead', draw: 0 })], {
       controls: ['clock'],
     })
     at(20_000)
     system.emit({ type: 'command-failed', node: 'n2', what: 'another node' })
     system.emit({ type: 'command-failed', node: 'n1', what: 'sleep 100 did not end within 20 s' })
-    expect(schedule.evidence()).toMatchObject([{ skipped: 'sleep 100 did not end within 20 s' }])
+    expect(schedule.evidence()).toMatchObject([{ unconfirmed: 'sleep 100 did not end within 20 s' }])
+    expect(schedule.evidence()[0]).not.toHaveProperty('skipped')
+  })
+
+  test('a command that fails is not blamed on an earlier fault of its node', () => {
+    const faults = [planned('f1', 'kill', 0, 10), planned('f2', 'kill', 100, 10)]
+    const { system, schedule, at } = run(faults)
+    const commands: FaultCommands = { whenFinished: (done) => done(), observed: () => undefined }
+    Object.assign(system, { commands })
+    at(99)
+    system.controls.crash!.kill = (node) => system.emit({ type: 'command-failed', node, what: 'exit 255' })
+    at(200)
+    expect(schedule.evidence().map(({ unconfirmed }) => unconfirmed)).toEqual([undefined, 'exit 255'])
   })
 
   test('a fault is skipped if the system has no control for it', () => {

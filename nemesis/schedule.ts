@@ -184,13 +184,16 @@ export class Schedule {
     return observed && { [observed.result === 'confirmed' ? 'effect' : observed.result]: observed.text }
   }
 
-  /** A fault whose control failed counts as skipped. The failure may be reported after the end of the fault. */
-  #failureOf({ beganUs = 0, resolved }: Entry): Pick<FaultEvidence, 'skipped'> {
+  /**
+   * A command that failed may have done a part of its work, so its fault is unconfirmed and not skipped. The failure may be
+   * reported after the end of the fault, but not after its commands have finished.
+   */
+  #failureOf({ beganUs = 0, brokenUs = Infinity, resolved }: Entry): Pick<FaultEvidence, 'unconfirmed'> {
     const failure = this.#events
       .filter((event) => event.type === 'command-failed')
-      .filter(({ timeUs }) => timeUs >= beganUs)
+      .filter(({ timeUs }) => timeUs >= beganUs && timeUs <= brokenUs)
       .find(({ node }) => resolved?.nodes.includes(node) || resolved?.links.some(({ to }) => to === node))
-    return failure === undefined ? {} : { skipped: failure.what }
+    return failure === undefined ? {} : { unconfirmed: failure.what }
   }
 
   /** The members are listed from the start, because an isolated leader can no longer tell their ids. */
@@ -277,6 +280,8 @@ export class Schedule {
       return skip(entry, `an earlier ${planned.fault} had not ended`)
     const resolved = fault.resolve(planned.target, this.#view(planned))
     if (resolved.nodes.length === 0 && resolved.links.length === 0) return skip(entry, resolved.text)
+    const refusal = 'action' in fault && this.#shared.whyRefused(fault.action(planned.target), resolved.nodes)
+    if (refusal) return skip(entry, refusal)
     Object.assign(entry, { state: 'active', resolved, beganUs: clock.monotonicUs() })
     entry.cancel = this.after(planned.forMs * 1000, () => this.#end(entry))
     if ('code' in fault) return this.#beginCode(entry, fault, resolved)
@@ -357,6 +362,7 @@ export class Schedule {
   }
 }
 
+/** Only for a fault that has not begun, because a report must not call a fault skipped that has touched the system. */
 function skip(entry: Entry, why: string): void {
   entry.state = 'skipped'
   entry.skipped = why

@@ -50,12 +50,19 @@ export class SharedControls {
   }
 
   /** Whether the system has the controls for an action, and those that undo it. */
-  supports({ control }: Action): boolean {
-    const { crash } = this.#controls
+  supports(action: Action): boolean {
+    const { control } = action
+    const { crash, disk } = this.#controls
+    if (damagesFiles(action) && disk?.[action.damage] === undefined) return false
     if (control === 'crashPoint') return crash?.arm !== undefined
     if (control === 'stop') return crash?.stop !== undefined
     const mustRestart = control === 'power' || control === 'disk' || control === 'members'
     return this.#controls[control] !== undefined && (crash !== undefined || !mustRestart)
+  }
+
+  /** Why the system would refuse an action on these nodes now, if it would. */
+  whyRefused(action: Action, nodes: readonly NodeId[]): string | undefined {
+    return damagesFiles(action) ? this.#controls.disk?.whyNoDamage?.(nodes) : undefined
   }
 
   begin(action: Action, { nodes, links }: ResolvedTarget): BegunFault {
@@ -240,11 +247,10 @@ export class SharedControls {
       else disk?.fail(node, damage.fails)
       return
     }
-    if (disk?.[damage] === undefined) return
     // A node reads its disk only when it starts, so it must restart to notice the damage.
     const isDead = this.#is('dead', node)
     if (!isDead || this.#isStopping(node)) crash?.kill(node)
-    disk[damage](node)
+    disk?.[damage]?.(node)
     if (!isDead) this.#restart(node)
   }
 
@@ -259,6 +265,10 @@ export class SharedControls {
       delayMs: [worst(({ delayMs }) => delayMs[0]), worst(({ delayMs }) => delayMs[1])],
     })
   }
+}
+
+function damagesFiles(action: Action): action is { control: 'disk'; damage: 'flip' | 'truncate' } {
+  return action.control === 'disk' && typeof action.damage === 'string'
 }
 
 function nameOf({ from, to }: Link): string {

@@ -27,7 +27,6 @@ export type NodeEvent =
   | MachineEvent
   | { readonly type: 'disk-broken'; readonly how: 'flip' | 'truncate'; readonly where: string }
   | { readonly type: 'trace'; readonly event: ReportedEvent }
-  | { readonly type: 'command-failed'; readonly what: string }
   | { readonly type: 'harness'; readonly what: string }
 
 /** How a node is asked to shut down, and the time after which it is killed. */
@@ -88,6 +87,8 @@ export class NodeChild {
   #loss: PowerLoss | undefined
   /** Whether the node has started since its files were damaged. */
   #damage: 'new' | 'accepted' | undefined
+  /** Whether damage waits until the killed node is dead. */
+  #isDamageDue = false
   #isHealed = true
   /** Steps that wait until the killed node is dead, or until a power cut has finished changing its files. */
   readonly #whileDead: (() => void)[] = []
@@ -192,12 +193,15 @@ export class NodeChild {
     this.#options.emit({ type: 'node-dead', wanted: true, how: 'power cut', ...loss })
   }
 
+  /** Only the last damage can be undone, so the files must not be damaged again while this is true. */
+  get hasNewDamage(): boolean {
+    return this.#isDamageDue || this.#damage === 'new'
+  }
+
   damage(how: 'flip' | 'truncate'): void {
+    this.#isDamageDue = true
     this.#onceDead(() => {
-      if (this.#damage === 'new') {
-        const what = 'the node has not become ready since its files were last damaged'
-        return this.#options.emit({ type: 'command-failed', what })
-      }
+      this.#isDamageDue = false
       const where = this.#files?.damage(how)
       if (where === undefined) return
       this.#damage = 'new'

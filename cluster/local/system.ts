@@ -139,6 +139,7 @@ class ProcessSystem implements System {
         slow: (node, slowUs) => this.#child(node).disk.break({ slowUs }),
         fail: (node, fails) => this.#child(node).disk.break({ fails }),
         heal: (node) => this.#child(node).heal(),
+        whyNoDamage: (nodes) => this.#whyNoDamage(nodes),
         ...((options.machineRandom || options.files) && { flip: (node) => this.#damage(node, 'flip') }),
         ...(options.files && { truncate: (node) => this.#damage(node, 'truncate') }),
       },
@@ -350,14 +351,19 @@ class ProcessSystem implements System {
   }
 
   /** A system may lose data if the files of a majority are damaged. So the first ones stay the only ones. */
-  #damage(node: NodeId, how: 'flip' | 'truncate'): void {
+  #whyNoDamage(nodes: readonly NodeId[]): string | undefined {
     // A member whose removal was requested may be gone already.
     const voters = this.nodes.filter((each) => this.memberState(each) === 'member')
-    const isMinority = this.#damaged.size < Math.floor((voters.length - 1) / 2)
-    if (this.#options.files && !isMinority && !this.#damaged.has(node)) {
-      const what = 'a run damages files only on a fixed minority of the nodes'
-      return this.#emit({ type: 'command-failed', node, what })
-    }
+    const { size } = new Set([...this.#damaged, ...nodes])
+    if (this.#options.files && size > Math.max(this.#damaged.size, Math.floor((voters.length - 1) / 2)))
+      return 'a run damages files only on a fixed minority of the nodes'
+    const waiting = nodes.find((node) => this.#child(node).hasNewDamage)
+    return waiting && `${waiting} has not become ready since its files were last damaged`
+  }
+
+  #damage(node: NodeId, how: 'flip' | 'truncate'): void {
+    const what = this.#whyNoDamage([node])
+    if (what !== undefined) return this.#emit({ type: 'command-failed', node, what })
     if (this.#options.files && !this.#wiped.has(node)) this.#damaged.add(node)
     this.#child(node).damage(how)
   }
