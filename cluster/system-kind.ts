@@ -70,6 +70,8 @@ export interface SystemKind {
   readonly hasSessions?: boolean
   /** The settings of its runs, where they differ from those of other systems. */
   readonly defaults?: RunSettings
+  /** Its own defaults for the options of single workloads, by their names. */
+  readonly workloadDefaults?: Readonly<Record<string, RealSetup['options']>>
   /** What campaigns vary, beyond what the defaults leave open. */
   readonly vary?: Variations
   /** The isolation level that these settings promise; `undefined` if they promise none. Default: strict serializability. */

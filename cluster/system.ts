@@ -104,9 +104,17 @@ export type SystemEvent = { readonly timeUs: number } & (
   | { readonly type: 'trace'; readonly node: NodeId; readonly event: ReportedEvent }
   /** A fault could not break the node. `what`: the reason, or the command of the definition and its output. */
   | { readonly type: 'command-failed'; readonly node: NodeId; readonly what: string }
+  | ({ readonly type: 'protocol-error' } & ProtocolError)
   /** The tester or its environment failed, e.g. a proxy died: the run's outcome is `harness`. */
   | { readonly type: 'harness'; readonly what: string }
 )
+
+/** A program for Maelstrom has broken the protocol. `detail` is the line, the destination, or the field and its reply. */
+export interface ProtocolError {
+  readonly node: NodeId
+  readonly kind: 'malformed line' | 'unknown destination' | 'extra field'
+  readonly detail: string
+}
 
 /** A message between two nodes, with its times on the tester's clock. */
 export interface NodeMessage {

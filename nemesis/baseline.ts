@@ -101,7 +101,9 @@ export function unservedNote(node: NodeId, errors: readonly string[]): string {
 }
 
 /** Says what the run could not check because of the baseline, and how the definition could allow it. */
-export function baselineNotes({ behind, hasOneLeader, refusals }: Baseline): string[] {
+export function baselineNotes({ behind, hasOneLeader, refusals, unserved }: Baseline): string[] {
+  if (unserved !== undefined)
+    return [`the probe failed before any fault: ${unserved}. Recovery was checked by the clients' operations instead`]
   const notes = refusals
     .filter((refusal) => !isSilent(refusal) && refusal.error !== 'not_leader')
     .map(

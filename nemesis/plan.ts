@@ -99,8 +99,13 @@ export function sessionsOf({ opTimeoutMs, sessionTtl }: Plan): SessionSettings |
   return sessionTtl === undefined ? undefined : { ttl: sessionTtl, opTimeoutMs }
 }
 
-export function nodeNames({ names, nodes }: Pick<Plan['system'], 'names' | 'nodes'>): readonly NodeId[] {
-  return names ?? Array.from({ length: nodes }, (_none, at) => `n${at + 1}`)
+export function nodeNames({
+  names,
+  nodes,
+  options,
+}: Pick<Plan['system'], 'names' | 'nodes' | 'options'>): readonly NodeId[] {
+  const first = options.maelstromNames === true ? 0 : 1
+  return names ?? Array.from({ length: nodes }, (_none, at) => `n${first + at}`)
 }
 
 /** Settings that only a simulation can control. */

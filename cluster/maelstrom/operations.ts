@@ -99,10 +99,19 @@ function kafkaOperations(): AnyOperations<MaelstromClient> {
   }
   const poll = async (client: MaelstromClient, offsets: Offsets) =>
     named(await call(client, 'poll', { offsets: numbered(offsets) }), 'msgs', Object.keys(offsets))
+  /** Some programs reply with an error for a key without messages. The probes and the final polls ask for such keys. */
+  const pollOne = async (client: MaelstromClient, key: string, from: number) => {
+    try {
+      return (await poll(client, { [key]: from }))[key]
+    } catch (error) {
+      if (error instanceof ErrorReply && error.code === keyDoesNotExist) return null
+      throw error
+    }
+  }
   return {
     send: async (client, key, msg) => (await call(client, 'send', { key: String(numberOf(key)), msg })).offset,
     poll: async (client, key, from: number | Offsets) =>
-      typeof from === 'number' ? (await poll(client, { [key]: from }))[key] : poll(client, from),
+      typeof from === 'number' ? pollOne(client, key, from) : poll(client, from),
     commit_offsets: (client, _key, offsets: Offsets) => call(client, 'commit_offsets', { offsets: numbered(offsets) }),
     async list_committed_offsets(client, _key, keys: readonly string[]) {
       const reply = await call(client, 'list_committed_offsets', { keys: keys.map((key) => String(numberOf(key))) })

@@ -125,3 +125,22 @@ test.each([
 ])('the topology %s gives five nodes the neighbours %s', (name, expected) => {
   expect(Object.values(neighbours(name, [...'abcde'])).map((each) => each.join(''))).toEqual(expected.split(' '))
 })
+
+test('each kind of protocol error is reported once, and so is each unknown destination', () => {
+  const { events, print, router } = network()
+  print('n2', '{"type":"read_ok","note":1}')
+  print('c1', '{"type":"read_ok","value":1,"in_reply_to":1,"msg_id":2}')
+  print('c1', '{"type":"error","code":11,"text":"later"}')
+  expect(events).toEqual([])
+  for (const _ of [1, 2]) {
+    for (const dest of ['n0', 'n7']) print(dest, '{}')
+    print('c1', '{"type":"add_ok","delta":1}')
+    router.receive('n2', 'Listening')
+  }
+  expect(events).toEqual([
+    { type: 'protocol-error', node: 'n1', kind: 'unknown destination', detail: 'n0' },
+    { type: 'protocol-error', node: 'n1', kind: 'unknown destination', detail: 'n7' },
+    { type: 'protocol-error', node: 'n1', kind: 'extra field', detail: 'delta in add_ok' },
+    { type: 'protocol-error', node: 'n2', kind: 'malformed line', detail: 'Listening' },
+  ])
+})

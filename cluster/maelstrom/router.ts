@@ -8,10 +8,11 @@ import type { EventWithoutTime } from '../events.ts'
 import { drawAction, type WeatherCounts } from '../faults/weather.ts'
 import { readable } from '../processes/foreign-text.ts'
 import type { Random } from '../random.ts'
-import type { Link, LinkWeather, MessageCounts, NodeId, NodeMessage } from '../system.ts'
+import type { Link, LinkWeather, MessageCounts, NodeId, NodeMessage, ProtocolError } from '../system.ts'
 import type { LineInput, LineRouter } from '../third-party/external-process.ts'
 import { Backlog } from './backlog.ts'
 import { parseExact, stringifyExact } from './exact-json.ts'
+import { extraField } from './protocol-errors.ts'
 import { type Body, createServices, type Service } from './services.ts'
 
 /** A client with its own id, which sends all its requests to one node. */
@@ -38,10 +39,15 @@ export interface RouterOptions {
 /** If there are more messages, the older half of them is forgotten. */
 const messagesAtMost = 200_000
 
+/** Each unknown destination is reported once, up to this number. */
+const destinationsAtMost = 5
+
 export class Router implements LineRouter {
   /** The newest messages between nodes, in the order in which they were sent. */
   readonly messages: Mutable<NodeMessage>[] = []
   readonly messageCounts: Mutable<MessageCounts> = { betweenNodes: 0, withServices: 0 }
+  /** The first error of each kind, and the first message to each unknown destination. */
+  readonly #protocolErrors: ProtocolError[] = []
   readonly #options: RouterOptions
   readonly #services: ReadonlyMap<string, Service>
   /** Writes a line to the standard input of a node that runs. */
@@ -90,7 +96,10 @@ export class Router implements LineRouter {
   /** Delivers a line that the process of this node has printed. */
   receive(from: NodeId, line: string): void {
     const message = parse(line)
-    if (message === undefined) return this.#warn(from, `this line is not a message: ${line}`)
+    if (message === undefined) {
+      if (line.trim() !== '') this.#report({ node: from, kind: 'malformed line', detail: line })
+      return this.#warn(from, `this line is not a message: ${line}`)
+    }
     const { dest, body } = message
     const isForClient = /^c\d+$/.test(dest)
     if (this.#backlog.hasOverflowed && !isForClient) return // The run is ending.
@@ -118,9 +127,12 @@ export class Router implements LineRouter {
       record.lost = 'dropped'
       release()
     } else if (isForClient) {
+      const field = extraField(body)
+      if (field !== undefined) this.#report({ node: from, kind: 'extra field', detail: `${field} in ${body.type}` })
       // A client that was closed after a time-out no longer receives replies.
       this.#pass({ from, to: 'clients' }, () => this.#clients.get(dest)?.(body))
     } else {
+      this.#report({ node: from, kind: 'unknown destination', detail: dest })
       this.#warn(from, `there is no node, client or service '${dest}': ${line}`)
     }
   }
@@ -201,6 +213,15 @@ export class Router implements LineRouter {
       default:
         return action satisfies never
     }
+  }
+
+  #report({ node, kind, detail }: ProtocolError): void {
+    const earlier = this.#protocolErrors.filter((each) => each.kind === kind)
+    if (earlier.length >= (kind === 'unknown destination' ? destinationsAtMost : 1)) return
+    const error = { node, kind, detail: readable(detail, 80) }
+    if (earlier.some((each) => each.detail === error.detail)) return
+    this.#protocolErrors.push(error)
+    this.#options.emit({ type: 'protocol-error', ...error })
   }
 
   #warn(node: NodeId, what: string): void {

@@ -37,7 +37,11 @@ export function maelstromRunner(
       harness(`the log of ${node} could not be written: ${String(error)}`)
     }
   }
-  const router = new Router({ nodes, clock, emit, log, latencyMs, random: seededRandom(seed).fork('weather') })
+  const observe: typeof emit = (event) => {
+    if (event.type === 'protocol-error') requests.observe(event)
+    emit(event)
+  }
+  const router = new Router({ nodes, clock, emit: observe, log, latencyMs, random: seededRandom(seed).fork('weather') })
   const connect = ({ id }: DefinedNode) => requests.watch(router.client(id), id, harness)
 
   /** Returns when the node has confirmed the requests that come before all others. */

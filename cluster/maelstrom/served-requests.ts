@@ -4,8 +4,9 @@
  */
 import { DefinitionError } from '../definition-error.ts'
 import { readable } from '../processes/foreign-text.ts'
-import type { NodeId } from '../system.ts'
+import type { NodeId, ProtocolError } from '../system.ts'
 import { UsageError } from '../usage.ts'
+import { maelstromNamesFlag, protocolErrorText } from './protocol-errors.ts'
 import type { MaelstromClient } from './router.ts'
 import type { Body } from './services.ts'
 
@@ -26,6 +27,8 @@ export class ServedRequests {
   readonly #served = new Set<string | undefined>(['init'])
   /** The other types that were sent, with the last error of each node that has answered. */
   readonly #refusals = new Map<string | undefined, Map<NodeId, Body>>()
+  #misaddressed: ProtocolError | undefined
+  #largeOffset: bigint | undefined
 
   constructor(options: ServedRequestsOptions) {
     this.#options = options
@@ -39,6 +42,7 @@ export class ServedRequests {
       const refusals = this.#refusals.get(type) ?? new Map<NodeId, Body>()
       this.#refusals.set(type, refusals)
       const reply = await client.request(body)
+      if (typeof reply.offset === 'bigint' && reply.offset > 0) this.#largeOffset = reply.offset
       if (reply.type === 'error' && refusingCodes.includes(reply.code)) refusals.set(node, reply)
       else this.#served.add(type)
       const isUnsupported = this.#options.nodes.every((each) => refusals.get(each)?.code === notSupported)
@@ -48,9 +52,26 @@ export class ServedRequests {
     return { request, close: () => client.close() }
   }
 
+  /** A program whose messages are dropped cannot serve requests, even those of its own workload. */
+  observe(error: ProtocolError): void {
+    if (error.kind === 'unknown destination' && this.#misaddressed?.detail !== 'n0') this.#misaddressed = error
+  }
+
   /** Turns the error of a failed start into a `UsageError` if the program does not seem to serve the workload. */
   explain(error: Error): Error {
-    const { workload, workloads } = this.#options
+    const { nodes, workload, workloads } = this.#options
+    if (this.#largeOffset !== undefined) {
+      const given = `a program that replied to send with the offset ${this.#largeOffset}`
+      const expected = 'offsets below 2^53. Maelstrom allows larger ones, but faultline cannot check them; count from 0'
+      return new UsageError({ given, expected }, { cause: error })
+    }
+    if (this.#misaddressed?.detail === 'n0') {
+      const given = `a program whose node ${this.#misaddressed.node} sent messages to n0, which does not exist`
+      const expected = `the names in its init message (${nodes.join(', ')}), or Maelstrom's names, which begin with n0`
+      return new UsageError({ given, expected, type: maelstromNamesFlag }, { cause: error })
+    }
+    if (this.#misaddressed !== undefined)
+      return new Error(`${protocolErrorText(this.#misaddressed)}; ${error.message}`, { cause: error })
     const why = this.#whyUnserved(error)
     if (why === undefined) return error
     return new UsageError(

@@ -23,6 +23,9 @@ const networkOptions = {
   topology: { summary: 'the neighbours that broadcast suggests: total, grid, line, tree2 to tree4', default: 'total' },
 }
 
+/** Half of Maelstrom's operations on sets and counters are reads. */
+const withReads = { readShare: 0.5 }
+
 const forgets =
   'a killed node would forget its data, as most programs for Maelstrom keep nothing on disk; if these do, add --set amnesia=false'
 
@@ -39,6 +42,7 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
     options: {
       ...networkOptions,
       ...options,
+      maelstromNames: { summary: 'name the nodes from n0, as Maelstrom does, instead of n1', default: false },
       amnesia: { summary: 'nodes keep nothing on disk, so they are never killed', default: amnesia },
     },
     definitionWarnings: () => definitionWarnings(definition),
@@ -50,6 +54,8 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
     ...(definition.isolationLevels && { isolationLevels: definition.isolationLevels }),
     // Maelstrom sends only 5 requests per second in all, and many of its programs write each message to their log.
     defaults: { workload, workloadOptions: { rate: 2 } },
+    // Some programs contact other nodes only when a client reads. Stored commands of `broadcast` rely on its default of 0.
+    workloadDefaults: { 'g-set': withReads, 'g-counter': withReads, 'pn-counter': withReads },
     vary: { ...(definition.nodes === undefined && { nodes: usualSizes }), ...definition.vary },
     withoutFaults: ({ amnesia }) =>
       unsupportedFaults({

@@ -169,12 +169,13 @@ async function tryFaults(faults: readonly Fault[], system: System, clock: Clock)
   return doAllWork
 }
 
-/** Says what a run cannot check on this system. Returns false if even a run without faults would be stuck. */
+/** Says what a run cannot check on this system. Returns false if requests fail even without faults. */
 function tellBaseline(baseline: Baseline): boolean {
   const { refusals, unserved } = baseline
+  const slow = 'If requests take longer than a second, raise --op-timeout'
+  if (unserved !== undefined) return say(false, `without any fault, ${unserved}. ${slow}`)
   for (const note of baselineNotes(baseline)) say(false, note)
-  const advice = 'A run would be stuck. If requests take longer than a second, raise --op-timeout'
-  if (unserved !== undefined) return say(false, `without any fault, ${unserved}. ${advice}`)
+  const advice = `A run would be stuck. ${slow}`
   const silent = refusals.filter(isSilent).map(({ node }) => node)
   if (silent.length === 0) return true
   return say(

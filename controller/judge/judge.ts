@@ -18,6 +18,7 @@ import { availabilityOf } from './availability.ts'
 import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import type { Verdict } from './key-value.ts'
+import { maelstromNotes } from './maelstrom-notes.ts'
 import { lagNotes, notesOf, shortenedNotes } from './notes.ts'
 import {
   absenceFindings,
@@ -111,6 +112,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
         // A run with a proven failure is not vacuous, so these notes do not say so.
         .map(({ outcome, cause }) => (outcome === 'vacuous' ? cause : `also ${outcome}: ${cause}`)),
       ...(available.notes ?? []),
+      ...maelstromNotes(plan, result, verdict.verdict === 'valid'),
       ...notesOf(plan, result),
       ...(verdict.verdict === 'illegal' ? [] : lagNotes(lagMs)),
     ],

@@ -141,8 +141,16 @@ export function drawPlan(options: PlanOptions): Plan {
     !bug &&
     workloadName !== (reproduction?.workload ?? usual[0]) &&
     Object.keys(preset).some((name) => !Object.hasOwn(workload.options, name))
-  const workloadGiven = { ...(isForOther ? {} : preset), ...options.workloadOptions, ...promised }
-  const faultNaming = { known: faultsFor(system, options.inline), names: nodeNames({ ...system, nodes }) }
+  const workloadGiven = {
+    ...system.workloadDefaults?.[workloadName],
+    ...(isForOther ? {} : preset),
+    ...options.workloadOptions,
+    ...promised,
+  }
+  const faultNaming = {
+    known: faultsFor(system, options.inline),
+    names: nodeNames({ ...system, nodes, options: givenOptions }),
+  }
   const changing = { kind: system, nodes, known: faultNaming.known }
   const unsupported = withUnsupportedChanges(
     options.isSimulated ? {} : system.withoutFaults?.(givenOptions, nodes),

@@ -288,6 +288,8 @@ export class Session {
   #probes(): ReturnType<typeof probesOf> {
     const { plan, thirdParty } = this.#options
     const probes = probesOf(plan, this.#workload, thirdParty?.operations ?? Object.keys(apiOperations))
+    // A probe that failed before any fault says nothing about the recovery.
+    if (this.#baseline?.unserved !== undefined) return { ...probes, probes: () => [] }
     return thirdParty ? probes : { ...probes, timeoutMs: 1000 }
   }
 

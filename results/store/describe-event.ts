@@ -44,6 +44,8 @@ export function describeEvent(event: SystemEvent): string {
       return describeTrace(event.event)
     case 'command-failed':
       return `fault injection failed: ${event.what}`
+    case 'protocol-error':
+      return `${event.kind}: ${event.detail}`
     case 'harness':
       return `harness: ${event.what}`
     default:
