@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -10,11 +10,23 @@ test.each([
   ['empty lines', '\n\na\n\n'],
   ['characters that lie across two chunks', '€€€\n'.repeat(30_000)],
   ['a line that is longer than two chunks', `a\n${'€'.repeat(60_000)}\nb`],
+  ['a line whose length is measured first', `${'a'.repeat(17_000_000)}\nb`],
 ])('%s is read completely', (_, text) => {
+  const path = fileWith(text)
+  expect([...filePieces(path)].join('')).toBe(text)
+  expect([...fileLines(path)]).toEqual(text.split('\n'))
+})
+
+test('a line of gigabytes is refused', () => {
+  const path = fileWith('a\n')
+  truncateSync(path, 3 * 2 ** 30)
+  expect(() => [...fileLines(path)]).toThrow('has a line of more than 512 MB')
+})
+
+function fileWith(text: string): string {
   const dir = mkdtempSync(join(tmpdir(), 'faultline-pieces-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
   const path = join(dir, 'file')
   writeFileSync(path, text)
-  expect([...filePieces(path)].join('')).toBe(text)
-  expect([...fileLines(path)]).toEqual(text.split('\n'))
-})
+  return path
+}

@@ -47,6 +47,7 @@ export function readArguments(given: readonly string[]): Arguments | 'help' | 'v
       nilReadsMatchAnything: values['nil-reads-match-anything'] ?? false,
       ...(values.independent === undefined ? {} : { independent: values.independent }),
       ...(values['adds-return-sums'] === undefined ? {} : { addsReturnSums: values['adds-return-sums'] }),
+      ...(values['separate-operations'] ? { separateOperations: true } : {}),
       ...(values['key-field'] === undefined ? {} : { keyField: values['key-field'] }),
       ...(values['ignore-field'] === undefined ? {} : { ignoredFields: values['ignore-field'] }),
       ...(values.fields === undefined ? {} : { fields: toFields(values.fields) }),
@@ -110,6 +111,7 @@ function parsed(given: readonly string[]) {
         'ignore-field': { type: 'string', multiple: true },
         fields: { type: 'string' },
         independent: { type: 'boolean' },
+        'separate-operations': { type: 'boolean' },
         'adds-return-sums': { type: 'boolean' },
         'nil-reads-match-anything': { type: 'boolean' },
         'failed-cas-observes': { type: 'boolean' },
@@ -192,6 +194,7 @@ Input
   --ignore-field NAME a field that does not change the verdict; can be repeated
   --independent       values are [key value]; --no-independent: they are not (default: detected)
   --adds-return-sums  an add returns the counter's sum; --no-adds-return-sums: it does not (default: detected)
+  --separate-operations        operations that share an id, or their client and times, are not one transaction
   --nil-reads-match-anything   a read of nil matches any value, as in Knossos (default: the key was absent)
   --failed-cas-observes        a failed compare-and-set proves that the value was not the expected one
                                (default: it proves only that nothing was written)
@@ -217,7 +220,7 @@ Output
   --convert NAME      print the history in another format, instead of checking it: ${Object.keys(writers).join(', ')}
   --help, --version
 
-Exit codes: 0 valid, 1 illegal, 2 unknown, 254 an error in the arguments or the file, 255 an internal error;
-with several files, the worst code wins, in the order 1, 254, 2, 0.
+Exit codes: 0 valid, 1 illegal, 2 unknown (also if no operation succeeded), 254 an error in the arguments or the file,
+255 an internal error; with several files, the worst code wins, in the order 1, 254, 2, 0.
 `
 }

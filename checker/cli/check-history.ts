@@ -63,8 +63,8 @@ export interface CheckedHistory {
   /** If the verdict is unknown: how far the search got, and which option to change. */
   readonly advice: readonly string[]
   readonly notes: readonly string[]
-  /** Returns the HTML of a page that shows the history. */
-  page(title: string): string
+  /** Returns the HTML of a page that shows the history, by default with the verdict of the check. */
+  page(title: string, verdict?: Verdict): string
 }
 
 /** The cause of an illegal history, as it appears in the JSON output. */
@@ -111,6 +111,28 @@ export function checkHistory(history: History, options: CheckHistoryOptions = {}
   const note =
     'if a failed compare-and-set proves that the key held another value, this history is illegal: see --failed-cas-observes'
   return strict.verdict === 'illegal' ? { ...checked, notes: [...checked.notes, note] } : checked
+}
+
+/** A history in which no operation succeeded is linearizable, but a command must not report it as a pass. */
+export function withSuccessRequired(
+  checked: CheckedHistory,
+  { events }: History,
+  { key, failedCasObserves = false }: CheckHistoryOptions,
+): CheckedHistory {
+  // The polls of a log can cover several keys, and some checks of workloads ignore the key.
+  const isOfKey = checked.model !== 'log' && checked.partitions.every((each) => each.key === key)
+  const hasSuccess = (isOfKey ? ofKey(events, key) : events).some(
+    (event) => event.type === 'ok' || (failedCasObserves && isRefusal(event)),
+  )
+  if (checked.verdict !== 'valid' || hasSuccess) return checked
+  const reason = 'no operation succeeded, so the history proves nothing'
+  return {
+    ...checked,
+    verdict: 'unknown',
+    partitions: checked.partitions.map((each) => ({ ...each, verdict: 'unknown', reason })),
+    advice: [`Undecided: ${reason}.`],
+    page: (title) => checked.page(title, 'unknown'),
+  }
 }
 
 /** Keeps the events of one key. Completions may leave out their key, so they are found by their process. */
@@ -176,13 +198,17 @@ function decided<S, I, O, Op extends Operation<I, O>>(
     cause: found && causeOf(input, illegal?.key, found),
     advice: undecided.map((each) => adviseUnknown(each).text),
     notes: allNotes,
-    page(title) {
+    page(title, shown = verdict) {
       const unit = hasTimes(operations) ? { name: 's', size: 1_000_000 } : { name: '', size: 1 }
       const explanation =
         found === undefined ? {} : { kind: found.kind, cause: found.text, core: found.core, arrows: found.arrows ?? [] }
       const further = found?.others?.map(({ text }) => `Also: ${text}`) ?? []
       return wrapModelErrors(model, operations, (asked) =>
-        visualize(asked, result, { title, notes: [...allNotes, ...further], unit, ...explanation }),
+        visualize(
+          asked,
+          { ...result, verdict: shown },
+          { title, notes: [...allNotes, ...further], unit, ...explanation },
+        ),
       )
     },
   }

@@ -7,12 +7,14 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
+  truncateSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { verdictOf } from '../formats/verdict.fixture.ts'
 import { writers } from '../formats/write.ts'
 import { examples, history } from '../models/objects.fixture.ts'
 import { main } from './main.ts'
@@ -181,7 +183,7 @@ describe('options of the check', () => {
       ),
     )
     expect((await run(keyed)).code).toBe(1)
-    expect((await run('--key', '2', keyed)).out).toContain('valid as cas-register (jepsen; 1 operation')
+    expect((await run('--key', '2', keyed)).out).toContain('unknown as cas-register (jepsen; 1 operation')
     expect((await run('--no-independent', keyed)).code).toBe(254)
   })
 
@@ -388,10 +390,51 @@ test('a file can be compressed; an empty, truncated or binary file is an error, 
   expect((await run('--format', 'jepsen', file('nothing.edn', ' '))).code).toBe(254)
 })
 
-test('a history without operations is valid with a note', async () => {
-  const { code, out } = await run(file('none.edn', '[{:process :nemesis, :type :info, :f :kill}]'))
-  expect(code).toBe(0)
-  expect(out).toContain('note: the history has no operations that can be checked')
+test.each([
+  ['no operations', '[{:process :nemesis, :type :info, :f :kill}]'],
+  ['only a header', 'client,op,key,value,start,end\n'],
+  ['only failures and timeouts', '[0 :invoke :write 1] [0 :fail :write 1] [0 :invoke :write 2] [0 :info :write 2]'],
+])('a history with %s proves nothing, although the library calls it valid', async (_, text) => {
+  const page = join(dir, 'none.html')
+  const { code, out } = await run(file('none', text), '--html', page)
+  expect([code, out]).toEqual([2, expect.stringContaining('no operation succeeded, so the history proves nothing')])
+  expect(readFileSync(page, 'utf8')).toContain('<title>? unknown')
+  expect(verdictOf(text)).toBe('valid')
+})
+
+test('a line of gigabytes is refused, also in an archive', { tags: ['slow'] }, async () => {
+  const path = file('zeros.edn', valid)
+  truncateSync(path, 3 * 2 ** 30)
+  const packed = join(dir, 'zeros.edn.gz')
+  writeFileSync(packed, Buffer.concat([gzipSync(valid), ...Array(3 * 2 ** 10).fill(gzipSync(Buffer.alloc(2 ** 20)))]))
+  for (const each of [path, packed]) {
+    expect(await run(each)).toMatchObject({
+      code: 254,
+      err: expect.stringContaining('line 5, column 1: this is too long'),
+    })
+  }
+})
+
+describe("Jepsen's log", () => {
+  const event = (text: string) => `INFO jepsen worker 0 - jepsen.print 0\t${text}\n`
+  const core = (text: string) => `INFO jepsen test runner - jepsen.core ${text}\n`
+  const write = event(':invoke\t:write\t1') + event(':ok\t:write\t1')
+
+  // biome-ignore format: a table
+  test.each([
+    ['a byte that is not UTF-8 in another line', `caf\xe9\n${write}`, 0, 'valid'],
+    ['such a byte in an error', write + event(':invoke\t:read\tnil') + event(':fail\t:read\tnil\tung\xfcltig'), 0, 'valid'],
+    ['such a byte in a value', write + event(':invoke\t:write\t"\xe9"'), 254, 'line 3, column 55: this is not valid UTF-8'],
+    ['such a byte in a type', write + event(':inv\xe9ke\t:write\t2'), 254, 'this is not valid UTF-8'],
+    ['an earlier test without events', core('Running test:').repeat(2) + write + core('Run complete, writing'), 0, 'valid'],
+    ['a second test after an aborted one', write + core('Running test:') + write, 254, 'line 4, column 37: this log holds two tests'],
+    ['events after the end of the test', write + core('Run complete, writing') + write, 254, 'this log holds two tests'],
+  ])('with %s', async (_, text, wanted, message) => {
+    const path = join(dir, 'one.log')
+    writeFileSync(path, text, 'latin1')
+    const { code, out, err } = await run(path)
+    expect([code, out + err]).toEqual([wanted, expect.stringContaining(message)])
+  })
 })
 
 test('an unknown model, a missing file and an unknown format are errors', async () => {

@@ -14,7 +14,7 @@ import { type WriterName, writers } from '../formats/write.ts'
 import { ModelError } from '../model-error.ts'
 import { isModelName } from '../models/index.ts'
 import { type Arguments, helpFor, readArguments, UsageError } from './arguments.ts'
-import { type CheckedHistory, type CheckHistoryOptions, checkHistory } from './check-history.ts'
+import { type CheckedHistory, type CheckHistoryOptions, checkHistory, withSuccessRequired } from './check-history.ts'
 import { historyAt } from './history-files.ts'
 import { asJson, type Damage, exitCodeOf, type Report, reportLines } from './report.ts'
 
@@ -76,12 +76,12 @@ export async function main(given: readonly string[], output: Output, harness: Ha
     if (page !== undefined && read.files.some((file) => isSameFile(page, file))) {
       throw new UsageError(`--html ${page}: this file is the history; choose another file for the page`)
     }
-    if (read.convertTo !== undefined) return convert(read, read.convertTo, output)
+    if (read.convertTo !== undefined) return await convert(read, read.convertTo, output)
     const { model } = read.checking
     const customModel = model !== undefined && isFile(model) ? await loadCustomModel(model) : undefined
-    const reports = read.files.map((file) =>
-      reportOn(file, { ...read, checking: { ...read.checking, customModel } }, harness),
-    )
+    const args = { ...read, checking: { ...read.checking, customModel } }
+    const reports: Report[] = []
+    for (const file of read.files) reports.push(await reportOn(file, args, harness))
     const exitCode = exitCodeOf(reports)
     if (read.isJson) output.out(asJson(reports, exitCode))
     else for (const report of reports) print(report, output)
@@ -99,12 +99,16 @@ function print(report: Report, output: Output): void {
   else output.out(text)
 }
 
-function reportOn(file: string, args: Arguments, harness: Harness): Report {
+async function reportOn(file: string, args: Arguments, harness: Harness): Promise<Report> {
   try {
     const { model } = args.checking
     const workload = model === undefined ? 'detect' : isWorkloadName(model) ? model : undefined
-    const { format, history } = historyAt(file, args.format, { ...args.reading, workload, otherModels: harness.models })
-    const { page, ...facts } = harness.check(file, history, args.checking)
+    const { format, history } = await historyAt(file, args.format, {
+      ...args.reading,
+      workload,
+      otherModels: harness.models,
+    })
+    const { page, ...facts } = withSuccessRequired(harness.check(file, history, args.checking), history, args.checking)
     const shown = args.page === undefined ? {} : written(args.page, () => page(file))
     return { file, checked: { ...facts, format }, ...shown }
   } catch (error) {
@@ -130,10 +134,10 @@ function damageOf(error: unknown): Damage {
   throw error
 }
 
-function convert({ files, format, reading }: Arguments, convertTo: WriterName, output: Output): number {
+async function convert({ files, format, reading }: Arguments, convertTo: WriterName, output: Output): Promise<number> {
   const [file = '-'] = files
   try {
-    const { history } = historyAt(file, format, reading)
+    const { history } = await historyAt(file, format, reading)
     const text = writers[convertTo](history)
     const { nilReadsMatchAnything = false } = reading
     const reread = () => readHistory(text, convertTo, { nilReadsMatchAnything })

@@ -209,3 +209,18 @@ test.each([
 ])('%s is an error with line and column, never a verdict', (_, text, message) => {
   expect(() => verdictOf(text)).toThrow(message)
 })
+
+test.each([':ok', '{0 4, 1 16}', '{:balances [4 16]}', '{:from [0 6 4], :to [1 14 16], :amount 2}'])(
+  'a transfer may have the response %s',
+  (response) => {
+    expect(verdictOf(`[0 :invoke :transfer {:from 0 :to 1 :amount 2}] [0 :ok :transfer ${response}]`)).toBe('valid')
+  },
+)
+
+test.each(['add', 'append'])('a read of nil is the empty collection, which is stale after an %s', (f) => {
+  const read = (value: string) => `[0 :invoke :read nil] [0 :ok :read ${value}]`
+  const change = `[1 :invoke :${f} 3] [1 :ok :${f} 3]`
+  const stale = change + read('nil') + read('[3]')
+  expect([verdictOf(read('nil') + change + read('[3]')), verdictOf(stale)]).toEqual(['valid', 'illegal'])
+  expect(verdictOf(stale, { nilReadsMatchAnything: true })).toBe('valid')
+})

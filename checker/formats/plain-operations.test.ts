@@ -48,7 +48,8 @@ const inLines = (text: string) => text.split(/(?<=\n)/)
 test('a plain history is read, and gives what the general reader gives', () => {
   fc.assert(
     fc.property(texts, (text) => {
-      expect(readPlainOperations(inLines(text), {})).toEqual(readRecorded(text, 'json'))
+      const options = { separateOperations: true }
+      expect(readPlainOperations(inLines(text), options)).toEqual(readRecorded(text, 'json', options))
     }),
     { numRuns: 200 },
   )

@@ -13,6 +13,7 @@ import { impliedModel } from './events/functions.ts'
 import type { History, ReadOptions } from './events/history.ts'
 import { normalized } from './events/normalize.ts'
 import { type Draft, inOrderOfTime } from './events/order.ts'
+import { withSharedTimes } from './recorded/split-transactions.ts'
 import { piecesIn, startOf, type Text } from './text/text.ts'
 
 /** Returns `undefined` if the history has another form, or if an option changes how its fields are read. */
@@ -23,7 +24,9 @@ export function readPlainOperations(text: Text, options: ReadOptions): History |
   const layout = layoutOf(startOf(text, sampleSize))
   if (layout === undefined) return undefined
   const reader = new PlainReader(layout)
-  return reader.read(text) ? reader.history() : undefined
+  const history = reader.read(text) ? reader.history() : undefined
+  // The general reader refuses such a history with the line of the operation.
+  return history && !options.separateOperations && withSharedTimes(history.events) ? undefined : history
 }
 
 const sampleSize = 10_000

@@ -13,6 +13,8 @@ const withField = (name: string, done: unknown, notDone: unknown) =>
     .map((each) => JSON.stringify(each))
     .join('\n')
 
+const transfer = (response: string) => `[0 :invoke :transfer {:from 0 :to 1 :amount 2}] [0 :ok :transfer ${response}]`
+
 function refusalOf(text: string): string {
   try {
     return expect.fail(`the history is ${verdictOf(text)}`)
@@ -32,6 +34,7 @@ test.each([
     '[0 :ok :txn [[:r :x 1]]] [1 :info :txn [[:w :x 1]]] [1 :ok :txn [[:r :y nil]]]',
     '--isolation serializable',
   ],
+  ['fencing tokens', '[0 :invoke :acquire nil] [0 :ok :acquire 18]', '--model fenced-lock'],
   [
     'completions of a bank',
     '[0 :ok :read {0 5, 1 5}] [0 :ok :transfer {:from 0 :to 1 :amount 1}]',
@@ -82,6 +85,9 @@ test.each([
     'may have committed, but its writes are unknown',
   ],
   ['two values for one write', '[0 :invoke :txn [[:w :x 1]]] [0 :ok :txn [[:w :x 2]]]', 'repeats the value 1 for :x'],
+  ['a transfer that reports an error', transfer('{:error :no-funds}'), 'a response that repeats it'],
+  ['a transfer with the balances of another account', transfer('{:from [2 6 4]}'), 'a response that repeats it'],
+  ['a transfer of another amount', transfer('{:from 0 :to 1 :amount 3}'), 'a response that repeats it'],
   ['a negative decrement', '[0 :invoke :decrement -1] [0 :ok :decrement -1]', 'may add or subtract'],
   ['an amount that sums would round', '[0 :invoke :add 0.12345678]', 'at most 6 decimals'],
 ])('%s is refused without an offer to skip a field', (_, text, message) => {

@@ -66,6 +66,8 @@ export interface ReadOptions {
   readonly failedCasObserves?: boolean
   /** Whether the response to an add of a counter is the new sum, and not its amount again. Detected by default. */
   readonly addsReturnSums?: boolean
+  /** Whether operations that share an id, or their client and times, are separate. By default they are refused. */
+  readonly separateOperations?: boolean
   /** The field that holds the key of an operation. Default: `key`. */
   readonly keyField?: string
   /** Fields to skip. */

@@ -37,7 +37,7 @@ export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
     const isValue = valueRoles.includes(role)
     // Blanks can be part of a stored string.
     const string = isValue && !isPadded ? cell : text
-    if (nothing.test(text)) return null
+    if (isNoValue(text)) return null
     if (isValue && areStrings && !/^(?:true|false)$/i.test(text)) return string
     if (/^(?:true|false)$/i.test(text)) return text.toLowerCase() === 'true'
     if (flagRoles.includes(role) && /^(?:[01tfyn]|yes|no)$/i.test(text)) return /^[1ty]/i.test(text)
@@ -54,10 +54,14 @@ export function cellValues(table: Table): (row: Row) => RawRecord['fields'] {
 }
 
 /** How programs and databases write that there is no value. */
-const nothing = /^(?:|nil|null|NULL|None|NA|N\/A|n\/a|NaN|nan|\\N|-)$/
+const noValue = /^(?:|nil|null|NULL|None|NA|N\/A|n\/a|NaN|nan|\\N|-|<(?:nil|null|NA)>|\((?:nil|null)\))$/
 const valueRoles: readonly (Role | undefined)[] = ['value', 'answer', 'from', 'to']
 const flagRoles: readonly (Role | undefined)[] = ['done', 'failed', 'unknown', 'exists']
 const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]\d+)?$/
+
+export function isNoValue(text: string): boolean {
+  return noValue.test(text)
+}
 
 /** If a table has appends and no lists, its values are strings: 3 and 4 make 34. */
 function appendsStrings({ rows, columns }: Table): boolean {
@@ -141,8 +145,7 @@ function numberIn(text: string): Json {
 function structureIn(text: string, at: number, fail: Records['fail']): Json | Unreadable | undefined {
   for (const notation of ['json', 'edn'] as const) {
     try {
-      // Python prints lists with single quotes and None.
-      const reader = new ValueReader(text.includes('"') ? text : fromPython(text), notation)
+      const reader = new ValueReader(text.includes('"') ? text : fromPrinted(text, notation), notation)
       const value = reader.valueOrUnreadable()
       if (!reader.isAtEnd) return undefined
       if (!(value instanceof Unreadable)) return value
@@ -155,6 +158,8 @@ function structureIn(text: string, at: number, fail: Records['fail']): Json | Un
   return undefined
 }
 
-function fromPython(text: string): string {
-  return text.replace(/'([^']*)'|\bNone\b/g, (_, string?: string) => (string === undefined ? 'null' : `"${string}"`))
+/** Python prints lists with single quotes and `None`, Go with `<nil>`. */
+function fromPrinted(text: string, notation: 'json' | 'edn'): string {
+  const nil = notation === 'json' ? 'null' : 'nil'
+  return text.replace(/'([^']*)'|\bNone\b|<nil>/g, (_, string?: string) => (string === undefined ? nil : `"${string}"`))
 }

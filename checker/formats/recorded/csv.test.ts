@@ -42,6 +42,8 @@ test.each([
   ['the numbers of the rows', eachRow((row, place) => `${place === 0 ? '' : place},${row}`)],
   ['whole numbers with a fraction', plain.replace('read,a,3', 'read,a,3.0')],
   ['a word for nothing', plain.replace('b,,', 'b,NULL,')],
+  ['the nil of Go', plain.replace('b,,', 'b,<nil>,')],
+  ['the nil of redis-cli', plain.replace('b,,', 'b,(nil),')],
   ['capitals and units in the header', plain.replace(rows[0]!, 'Client ID,Operation,Key,Value,Start (s),End (s)')],
   ['a repeated header', plain.replace('2,read,b', `${rows[0]}\n2,read,b`)],
 ])('a table may have %s', (_, text) => {
@@ -51,6 +53,7 @@ test.each([
 test.each([
   ['a row that is cut off', plain.slice(0, -9), 'line 5, column 1: this row has only 5 cells'],
   ['a cell too many', plain.replace('0.5,1.25', '0,5,1,25'), 'line 2, column 1: column 7 has no name'],
+  ['a row of a million commas', plain + ','.repeat(1e6), 'line 6, column 1: this row has more than 16384 cells'],
   ['quotes that never end', plain.replace('write,a,4', 'write,"a,4'), 'line 3, column 9: the quotes of this cell'],
   ['a rounded time', plain.replace('1400', '1.71E+12'), 'line 5, column 1: 1.71E+12 was rounded by a spreadsheet'],
   ['an ambiguous time', 'op;value;start;end\nwrite;1;999;1.001', 'unclear whether the time 1.001 has decimals'],
@@ -78,6 +81,7 @@ test.each([
     'a queue with outcomes as 0 and 1',
     (last: string) => `op,value,ok,start,end\nenqueue,7,${Number(last) - 1},1,2\ndequeue,,1,3,4`,
   ],
+  ['lists of Go', (value: string) => `op,value,ok,start,end\ncas,[<nil> 1],true,1,2\nget,${value},true,3,4`],
   ['appends of digits', (last: string) => `op,value,start,end\nW,0,1,2\nappend,1,3,4\nR,0${last},5,6`],
   [
     'keys that look like equal numbers',

@@ -15,9 +15,9 @@ import {
   wholeOf,
   withLineFeeds,
 } from '../text/text.ts'
-import { cellValues, type Row } from './csv-cells.ts'
+import { cellValues, isNoValue, type Row } from './csv-cells.ts'
 import { isNemesis, type RawRecord, type Records } from './records.ts'
-import { isSkipped, likelyRole } from './roles.ts'
+import { isId, isSkipped, likelyRole } from './roles.ts'
 
 interface Header extends Row {
   readonly separator: string
@@ -37,9 +37,10 @@ export function readTable(given: Text, options: ReadOptions): Records {
   }
   const start = startOf(text, maxCharactersAbove)
   const header = headerOf(start, options) ?? fail(noHeader, 0)
-  const rows = [...rowsIn(text, header.separator, header.end, fail)].filter(
-    ({ cells }) => !cells.every(isBlank) && cells.join() !== header.cells.join(),
-  )
+  const rows: Row[] = []
+  for (const row of rowsIn(text, header.separator, header.end, fail)) {
+    if (!row.cells.every(isBlank) && row.cells.join() !== header.cells.join()) rows.push(row)
+  }
   const short = rows.find(({ cells }) => cells.length <= header.cells.findLastIndex((name) => !isBlank(name)))
   if (short !== undefined) {
     fail(`this row has only ${plural(short.cells.length, 'cell')}, fewer than the header; it may be cut off`, short.at)
@@ -56,7 +57,15 @@ export function readTable(given: Text, options: ReadOptions): Records {
     ...(/[\p{L}\d]/u.test(title) ? ['the lines above the header were left out'] : []),
     ...(records.length < all.length ? [`${plural(all.length - records.length, 'event')} of the nemesis left out`] : []),
   ]
-  return { records, names: new Map([...names].map(([name, { written }]) => [name, written])), notes, fail }
+  const written = new Map([...names].map(([name, { written }]) => [name, written]))
+  return { records, names: written, ids: idsIn(header, rows, options), notes, fail }
+}
+
+function idsIn(header: Header, rows: readonly Row[], options: ReadOptions): Records['ids'] {
+  const columns = [...header.cells.entries()].filter(([, name]) => isId(nameOf(name), options))
+  const idsOf = (column: number) =>
+    rows.map(({ at, cells }) => [at, cells[column]?.trim() ?? ''] as const).filter(([, id]) => !isNoValue(id))
+  return new Map(columns.map(([column, name]) => [name.trim(), new Map(idsOf(column))]))
 }
 
 const noHeader =
@@ -65,6 +74,8 @@ const separators = [',', ';', '\t', '|']
 /** A title or comments may come before the header. */
 const maxLinesAbove = 30
 const maxCharactersAbove = 1_000_000
+/** The width of a sheet in Excel. A longer row is damaged, and its cells could fill the memory. */
+const maxCells = 16_384
 
 /** The first line that names columns for at least three roles. */
 function headerOf(text: string, options: ReadOptions): Header | undefined {
@@ -73,7 +84,7 @@ function headerOf(text: string, options: ReadOptions): Header | undefined {
   for (const line of lines) {
     // JSON and EDN have such names, too.
     for (const separator of /[{}]/.test(line) ? [] : separators) {
-      const cells = line.split(separator).map((cell) => cell.replace(/^\s*"(.*)"\s*$/, '$1'))
+      const cells = line.split(separator, maxCells).map((cell) => cell.replace(/^\s*"(.*)"\s*$/, '$1'))
       const roles = new Set(cells.flatMap((cell) => likelyRole(nameOf(cell), options) ?? []))
       if (roles.size >= 3) return { at, cells, separator, end: at + line.length + 1 }
     }
@@ -132,6 +143,7 @@ export function* rowsIn(text: Text, separator: string, start: number, fail: Reco
         if (!readMore(at)) return fail('the quotes of this cell do not end with the cell', at)
         cell.lastIndex = at - base
       }
+      if (row.cells.length === maxCells) fail(`this row has more than ${maxCells} cells`, row.at)
       row.cells.push(match[1]?.replaceAll('""', '"') ?? match[0])
       at = base + cell.lastIndex + 1
     } while (lines[cell.lastIndex] === separator)

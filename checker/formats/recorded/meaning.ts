@@ -19,6 +19,7 @@ import {
 import type { History, ReadOptions } from '../events/history.ts'
 import type { Draft } from '../events/order.ts'
 import { endingOf, endOf, isOpaque, isRepeated, type Op } from './answers.ts'
+import { isOfLog, isPoll, positionIn } from './logs.ts'
 import { type RepeatsContext, repeatingFunctions } from './repeats.ts'
 import { isIgnored, isSkipped, outcomeIn } from './roles.ts'
 import { lacksInvocations, noInvocations, refuseJoinedLists, withAnyValues, withWrites } from './transactions.ts'
@@ -66,9 +67,9 @@ export function meaningOf(
     event.type = answer.done === false ? 'info' : endOf(answer, failHere)
     if (event.type !== 'ok') return
     // The names in the result of a poll are keys, which must stay as they are.
-    if (model === 'log') return void Object.assign(event, { output: { value } })
+    if (model === 'log') return void Object.assign(event, { output: { value: isPoll(f) ? value : positionIn(value) } })
     // A read that matches any value says nothing.
-    const isNil = (model === 'counter' || model === 'bank') && f === 'read' && seen === null
+    const isNil = ['counter', 'bank', 'set', 'list'].includes(model) && f === 'read' && seen === null
     if (isNil && options.nilReadsMatchAnything) event.type = 'fail'
     // The names of accounts must stay as they are.
     const output = isFields(seen) && !(f === 'read' && (isStore || model === 'bank')) ? withPlainNames(seen) : seen
@@ -85,7 +86,8 @@ export function meaningOf(
     if (error !== undefined) event.error = error
     if (type === 'invoke') {
       arguments_.set(process, value)
-      if (value !== null && f !== 'read') event.value = value
+      // A poll from null has an unknown start.
+      if ((value !== null && f !== 'read') || (model === 'log' && isPoll(f))) event.value = value
       return event
     }
     const isArgument = !arguments_.has(process) || isRepeated(value, arguments_.get(process))
@@ -95,17 +97,6 @@ export function meaningOf(
     return event
   })
   return { model, events, initial: isStore ? initialOf(events) : null }
-}
-
-/** A queue also has `send` and `poll`, but its polls ask for no position and return no list. */
-function isOfLog(ops: readonly Op[], functions: readonly string[]): boolean {
-  const known = functions.includes('watch') ? ['write', 'delete', 'watch'] : ['send', 'poll']
-  if (!functions.every((f) => known.includes(f))) return false
-  const polls = ops.filter(({ f }) => f === 'poll' || f === 'watch')
-  const hasList = ({ value }: Op) => (isFields(value) ? Object.values(value) : [value]).some(isList)
-  return (
-    polls.some((op) => op.type === 'invoke' && op.value !== null) && polls.some((op) => op.type === 'ok' && hasList(op))
-  )
 }
 
 /** In a store of texts, programs in Go read "" for a missing key. Then all missing keys are read as "". */

@@ -17,9 +17,11 @@ import { assumptionsOf, assumptionsOfFields } from './assumptions.ts'
 import { readTable } from './csv.ts'
 import { Fields, isCount, isNothing } from './fields.ts'
 import { isKafka, kafkaEvents, kafkaRecords, rewindsIn } from './kafka.ts'
+import { hasList, isPoll } from './logs.ts'
 import { isTransaction, meaningOf } from './meaning.ts'
 import { type Notation, type RawRecord, type Records, readRecords } from './records.ts'
-import { eventTypeIn, isSkipped, outcomeIn, rolesOf } from './roles.ts'
+import { eventTypeIn, isId, isSkipped, outcomeIn, rolesOf } from './roles.ts'
+import { refuseSharedIds, sharedTimes, withSharedTimes } from './split-transactions.ts'
 import { hasParts } from './transactions.ts'
 import { refuseUnknownFields } from './unknown-fields.ts'
 import { isFinalMark, workloadHistory, workloadRecords } from './workloads.ts'
@@ -37,6 +39,8 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
   const times = ops.map(({ time }) => time)
   const { events: drafts, ...facts } = meaningOf(ops, options, { isLog, notes, fail })
   const events = isLog ? ofLog(drafts, times, notes) : inOrder(pairsIn(ops, drafts, fail))
+  const part = isLog || options.separateOperations ? undefined : withSharedTimes(events)
+  if (part !== undefined) fail(sharedTimes, ops[drafts.indexOf(part)]?.at ?? 0)
   expandDrains(events) // Refuses a drain that makes the history undecidable.
   if (notation === 'csv' && isModelName(facts.model)) refuseEmptyKeys(ops, fail)
   notes.push(...assumptionsOf(facts.model, drafts, options))
@@ -45,9 +49,12 @@ export function readRecorded(text: Text, notation: Notation | 'csv', options: Re
 
 /** The records take a third of the memory of a long history. They are freed when this returns. */
 function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
-  const skips = (name: string) => isSkipped(name, options) && !isFinalMark(name, options)
+  const skipping = {
+    isSkipped: (name: string) => isSkipped(name, options) && !isFinalMark(name, options),
+    isId: (name: string) => isId(name, options),
+  }
   const all = workloadRecords(
-    notation === 'csv' ? readTable(text, options) : readRecords(text, notation, skips),
+    notation === 'csv' ? readTable(text, options) : readRecords(text, notation, skipping),
     options,
   )
   const read = isKafka(all) ? kafkaRecords(all) : all
@@ -57,6 +64,7 @@ function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
   const fields = new Fields(read, found)
   const isLog = fields.has('type') || read.records.length === 0 || areUntimedTransactions(fields)
   const ops = isLog ? eventsIn(fields) : operationsIn(fields)
+  if (!options.separateOperations) refuseSharedIds(read, ops, fields.has('client'))
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
   const isFirstExample = read.records.some((record) => typeof fields.value(record, 'f') === 'boolean')
   const notes = [...read.notes, ...assumptionsOfFields({ read, roles: found.roles, fields, ops, isLog })]
@@ -80,6 +88,7 @@ function eventsIn(fields: Fields): readonly Op[] {
   const toTime = fields.clock(['time'])
   const typeOf = remembered(eventTypeIn)
   const functions = new Map<number, string>()
+  const arguments_ = new Map<number, Json | undefined>()
   return fields.records.map((record): Op => {
     const named = fields.has('type') ? (typeOf(fields.value(record, 'type')) ?? fields.missing(record, 'type')) : 'ok'
     const process = fields.process(record)
@@ -94,6 +103,8 @@ function eventsIn(fields: Fields): readonly Op[] {
     const index = fields.value(record, 'index') ?? record.place
     if (!isCount(index)) return fields.fail('index should be a whole number', record.at)
     const answer = fields.answer(record)
+    const given = type === 'invoke' ? argumentOf(fields, record, f) : (fields.value(record, 'answer') ?? value)
+    if (type === 'invoke') arguments_.set(process, given)
     return {
       at: record.at,
       index,
@@ -102,7 +113,8 @@ function eventsIn(fields: Fields): readonly Op[] {
       time: toTime(record, 'time'),
       f,
       key: fields.value(record, 'key') ?? null,
-      value: (type === 'invoke' ? argumentOf(fields, record, f) : (fields.value(record, 'answer') ?? value)) ?? null,
+      value:
+        (type === 'ok' ? orPosition(given, { fields, record, f, argument: arguments_.get(process) }) : given) ?? null,
       // A compare-and-set that ends with ok has swapped, unless a field of its response says otherwise.
       answer: f === 'cas' ? { done: true, ...answer } : answer,
       error: isError ? value.slice(1) : fields.error(record),
@@ -137,6 +149,8 @@ function operationsIn(fields: Fields): readonly Op[] {
   }
   // If responses are recorded apart from requests, the nil of a read in a request is only a placeholder.
   const hasResponses = records.some((record) => hasParts(fields.value(record, 'answer')))
+  // Unlike the poll of a queue, that of a log has an argument.
+  const hasEntries = records.some((each) => isPoll(fields.function(each)) && hasList(fields.value(each, 'answer')))
   return records.flatMap((record): readonly Op[] => {
     const { at } = record
     const time = toTime(record, 'begin') ?? fields.missing(record, 'begin')
@@ -146,10 +160,11 @@ function operationsIn(fields: Fields): readonly Op[] {
     const argument = argumentOf(fields, record, f)
     // Records often use one field for the value that a write stores and the value that a read returns.
     const isTxn = isTxnFunction(f) || isTransaction(argument)
+    const hasNoArgument = takesNothing(f) && !isTxn && !(hasEntries && isPoll(f))
     const invocation: Op = {
       ...{ at, index: 0, type: 'invoke', process: fields.process(record), time, f },
       key: fields.value(record, 'key') ?? null,
-      value: takesNothing(f) && !isTxn ? null : (argument ?? null),
+      value: hasNoArgument ? null : (argument ?? null),
       answer: {},
       error: undefined,
     }
@@ -165,8 +180,26 @@ function operationsIn(fields: Fields): readonly Op[] {
       const texts = [argument, seen].map((each) => JSON.stringify(each))
       fail(`a read has the value ${texts[0]} and the response ${texts[1]}; remove the one that it did not return`, at)
     }
-    return [invocation, { ...invocation, type, time: end, value: seen ?? null, answer, error: fields.error(record) }]
+    const value = (type === 'ok' ? orPosition(seen, { fields, record, f, argument }) : seen) ?? null
+    return [invocation, { ...invocation, type, time: end, value, answer, error: fields.error(record) }]
   })
+}
+
+interface Completed {
+  readonly fields: Fields
+  readonly record: RawRecord
+  readonly f: string
+  readonly argument: Json | undefined
+}
+
+/** The response of a write to a log is its position, which may have its own field. */
+function orPosition(response: Json | undefined, { fields, record, f, argument }: Completed): Json | undefined {
+  const position = fields.value(record, 'position') ?? null
+  if (position === null || isPoll(f)) return response
+  const isPlain = isNothing(response) || response === true || outcomeIn(response) === 'ok'
+  if (isPlain || response === argument || response === position) return position
+  const both = `the position ${JSON.stringify(position)} and the response ${JSON.stringify(response)}`
+  return fields.fail(`this write has ${both}; pass --ignore-field NAME for the one that is not its position`, record.at)
 }
 
 function argumentOf(fields: Fields, record: RawRecord, f: string): Json | undefined {
@@ -177,7 +210,7 @@ function argumentOf(fields: Fields, record: RawRecord, f: string): Json | undefi
   if (f === 'put') return { value: value ?? '', version: fields.value(record, 'replaces') ?? 0 }
   if (f === 'transfer' && from !== undefined && to !== undefined) return { from, to, amount: value ?? null }
   if (f === 'cas' && from !== undefined) return [from, to ?? value ?? null]
-  const argument = f === 'write' ? (value ?? from) : value
+  const argument = f === 'write' || isPoll(f) ? (value ?? from) : value
   if (argument === undefined && /^(?:write|cas)$/.test(f)) return fields.fail(`the ${f} has no value`, record.at)
   if (f === 'append' && isNothing(value)) {
     return fields.fail('an append has no value; if its op 2 is a delete, write "delete" instead of 2', record.at)

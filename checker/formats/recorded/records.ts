@@ -6,7 +6,7 @@ import type { Json } from '../../json.ts'
 import { plural } from '../../plural.ts'
 import { partIn } from '../../transactions/codec.ts'
 import { isStoreFunction, plainName, storeFunction } from '../events/functions.ts'
-import { piecesIn, type Text, withLineFeeds } from '../text/text.ts'
+import { invalidByteIn, notUtf8, piecesIn, type Text, withLineFeeds } from '../text/text.ts'
 import { Unreadable, ValueReader } from '../text/value-reader.ts'
 
 export interface RawRecord {
@@ -26,22 +26,29 @@ export interface Records {
   readonly records: readonly RawRecord[]
   /** The field names as written, by plain name. */
   readonly names: ReadonlyMap<string, string>
+  /** The text of each field for which `isId` holds, by its name as written and the offset of its record. */
+  readonly ids: ReadonlyMap<string, ReadonlyMap<number, string>>
   readonly notes: readonly string[]
   readonly fail: (message: string, at: number) => never
 }
 
 export type Notation = 'edn' | 'json' | 'lines'
 
-/** Fields for which `isSkipped` returns true are not read, so they can have any value. */
-export function readRecords(text: Text, notation: Notation, isSkipped: (name: string) => boolean): Records {
+/** Which fields are not read, so that they can have any value, and which of these are ids. Both take plain names. */
+interface Skipping {
+  isSkipped(name: string): boolean
+  isId(name: string): boolean
+}
+
+export function readRecords(text: Text, notation: Notation, skipping: Skipping): Records {
   const reader = new ValueReader(withLineFeeds(text), notation === 'json' ? 'json' : 'edn')
-  const all = new RecordReader(reader, isSkipped)
+  const all = new RecordReader(reader, skipping)
   if (notation === 'lines') all.readLines(hasLoggedEvent(text))
   else all.readAll()
   const left = all.place - all.records.length
   if (left > 0) all.notes.push(`${plural(left, 'event')} of the nemesis left out`)
   // `fail` is needed for longer than the records, so it must not refer to them.
-  return { records: all.records, names: all.names, notes: all.notes, fail: reader.fail.bind(reader) }
+  return { records: all.records, names: all.names, ids: all.ids, notes: all.notes, fail: reader.fail.bind(reader) }
 }
 
 /** An event of Jepsen's nemesis is no operation of the system. */
@@ -72,21 +79,26 @@ const loggedEvent = new RegExp(logger + eventStart)
 const eventLine = new RegExp(`^(?:.*?${logger})?${eventStart}`)
 /** In `jepsen.log`, only such lines can be events. Others show the options, errors and results, and may quote ops. */
 const mayBeLogged = new RegExp(String.raw`${logger}|\t:(?:invoke|ok|fail)\t`)
+/** Jepsen logs these lines before the first event of a test, and after its last one. */
+const betweenTests = /\bjepsen\.core\b.*\b(?:Running test|Run complete)/
 
 class RecordReader {
   readonly records: RawRecord[] = []
   readonly names = new Map<string, string>()
+  readonly ids = new Map<string, Map<number, string>>()
   readonly notes: string[] = []
   /** The position of the next record, counting those of the nemesis. */
   place = 0
   readonly #reader: ValueReader
-  readonly #isSkipped: (name: string) => boolean
+  readonly #skipping: Skipping
+  /** The offset of the current record. */
+  #at = 0
   /** Plain names by names as written, since finding them is slow. Fields that are skipped have `null`. */
   readonly #plain = new Map<string, string | null>()
 
-  constructor(reader: ValueReader, isSkipped: (name: string) => boolean) {
+  constructor(reader: ValueReader, skipping: Skipping) {
     this.#reader = reader
-    this.#isSkipped = isSkipped
+    this.#skipping = skipping
   }
 
   readAll(): void {
@@ -108,6 +120,7 @@ class RecordReader {
     reader.skipTags()
     const char = reader.peek()
     const at = reader.at++
+    this.#at = at
     const fields: MutableFields = {}
     if (isList(char)) {
       let item = 0
@@ -160,7 +173,11 @@ class RecordReader {
   #readField(fields: MutableFields, name: string, request?: string): void {
     const reader = this.#reader
     const known = this.#plainName(name)
-    if (known === null) return void reader.ignore()
+    if (known === null) {
+      const text = reader.ignore()
+      if (!/^(?:nil|null|"")$/.test(text)) this.ids.get(name)?.set(this.#at, text)
+      return
+    }
     if (reader.peek() === '{' && requests.test(known)) return this.#readFields(fields, known)
     // Rust writes an enum as {"Put": {"key": "x", "value": 1}} or {"Write": 1}.
     if (request !== undefined && isStoreFunction(storeFunction(name))) {
@@ -179,7 +196,8 @@ class RecordReader {
     const known = this.#plain.get(name)
     if (known !== undefined) return known
     const plain = plainName(name)
-    const found = this.#isSkipped(plain) ? null : plain
+    const found = this.#skipping.isSkipped(plain) ? null : plain
+    if (this.#skipping.isId(plain)) this.ids.set(name, new Map())
     this.#plain.set(name, found)
     return found
   }
@@ -188,13 +206,17 @@ class RecordReader {
   readLines(hasLogger: boolean): void {
     const reader = this.#reader
     let others = 0
+    let hasTestEnded = false
     for (; !reader.isAtEnd; reader.at += reader.restOfLine().length) {
       const line = reader.restOfLine()
       const mayBeEvent = !hasLogger || mayBeLogged.test(line)
+      const invalidAt = reader.at + (invalidByteIn(line) ?? Number.POSITIVE_INFINITY)
       const prefix = mayBeEvent ? eventLine.exec(line) : null
       if (prefix === null) {
         // Logs also have other lines. A damaged event must not be skipped like them.
         if (mayBeEvent && /\s:(?:invoke|ok|fail)\s/.test(line)) reader.fail('this line is not a valid event')
+        if (mayBeEvent && Number.isFinite(invalidAt)) reader.fail(notUtf8, invalidAt)
+        hasTestEnded ||= this.records.length > 0 && betweenTests.test(line)
         others++
         reader.forget()
         continue
@@ -205,9 +227,14 @@ class RecordReader {
       const fields: MutableFields = {}
       // The values of the nemesis need not be EDN.
       const isOfNemesis = /^:?nemesis/.test(line.slice(prefix[0].length))
+      if (hasTestEnded && !isOfNemesis) {
+        reader.fail('this log holds two tests or more, and the second begins here; check each test in its own file', at)
+      }
       for (const name of isOfNemesis ? ['process'] : tuple) this.#readField(fields, name)
       if (reader.at > end) reader.fail('the line ends before the value of its op', at)
-      const error = reader.restOfLine().trim()
+      // The error after the value may be in the code page of the machine.
+      if (invalidAt < reader.at) reader.fail(notUtf8, invalidAt)
+      const error = reader.restOfLine().trim().toWellFormed()
       if (error !== '') fields.error = errorIn(error)
       this.#add({ at, place: this.place, fields })
     }

@@ -5,7 +5,8 @@
 import type { Json } from '../../json.ts'
 import { plainName, remembered } from '../events/functions.ts'
 import type { HistoryEvent, ReadOptions } from '../events/history.ts'
-import type { Unreadable } from '../text/value-reader.ts'
+import { Unreadable } from '../text/value-reader.ts'
+import { hasList, isPoll, positionNames } from './logs.ts'
 import type { RawRecord, Records } from './records.ts'
 import { isTime, units } from './times.ts'
 
@@ -42,6 +43,8 @@ const table = {
   /** Whether a compare-and-set wrote its value. */
   done: ['swapped', 'applied', 'success', 'succeeded', 'ok'],
   exists: ['found', 'exists', 'present'],
+  /** Where a log has stored a write. */
+  position: positionNames,
   version: ['version'],
   revision: ['revision', 'rev', 'modrevision', 'modifyindex'],
   answer: [
@@ -98,6 +101,11 @@ export function isSkipped(name: string, options: ReadOptions): boolean {
   if (isIgnored(name, options)) return !isTimeName(name)
   const isNamed = [keyField, ...Object.values(fields)].some((each) => each !== undefined && plainName(each) === name)
   return skipped.test(name) && !isNamed
+}
+
+/** Whether this is a skipped field whose repeated values show the parts of a transaction (`split-transactions.ts`). */
+export function isId(name: string, options: ReadOptions): boolean {
+  return /^(?:op|operation|request)?id$/.test(name) && isSkipped(name, options) && !isIgnored(name, options)
 }
 
 /** The role that a plain name suggests. Only the values of the field can confirm it. */
@@ -228,6 +236,14 @@ function fits(role: Role, name: string, { records, names }: Records, found: Role
         isEach(remembered((value) => eventTypeIn(value) !== undefined)) &&
         (!isWhole() || records.some((each) => isInvoke(each, name)))
       )
+    case 'position': {
+      const polls = records.filter((each) => isPoll(String(valueIn(each, found.get('f'))).replace(/^:/, '')))
+      const hasEntries = ({ fields }: RawRecord) =>
+        Object.values(fields).some((value) => !(value instanceof Unreadable) && hasList(value))
+      // In the request of a poll, the position may be its start or its end.
+      const isResponse = (record: RawRecord) => found.has('type') && !isInvoke(record, found.get('type'))
+      return polls.some(hasEntries) && polls.every((each) => valueIn(each, name) === null || isResponse(each))
+    }
     case 'version':
     case 'revision':
       // The version in a request can be the one that it replaces.

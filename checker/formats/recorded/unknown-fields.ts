@@ -5,8 +5,10 @@
 import { type Json, unknownFields } from '../../json.ts'
 import { Unreadable } from '../text/value-reader.ts'
 import { unknownOutcome } from './answers.ts'
+import { isPoll, positionNames } from './logs.ts'
 import type { RawRecord, Records } from './records.ts'
 import { eventTypeIn, isTimeName, outcomeIn, type Roles, roles } from './roles.ts'
+import { oneRecordEach } from './split-transactions.ts'
 import { isTime } from './times.ts'
 
 /** `unknown` has the plain names of the fields without a role. A field that is always empty says nothing. */
@@ -16,7 +18,13 @@ export function refuseUnknownFields(read: Records, found: Roles, unknown: readon
   const first = records.find((record) => unknown.some((name) => has(record, name)))
   if (first === undefined) return
   const written = (name: string) => names.get(name) ?? name
+  const polls = records.filter(({ fields }) => isPoll(String(fields[found.get('f') ?? '']).replace(/^:/, '')))
   for (const name of unknown) {
+    const poll = positionNames.includes(name) ? polls.find((record) => has(record, name)) : undefined
+    if (poll !== undefined) {
+      const advice = 'write the first requested position as the value of the poll, and leave this field empty'
+      fail(`the field ${JSON.stringify(written(name))} of a poll may be its start or its end; ${advice}`, poll.at)
+    }
     const cells = records.flatMap(({ at, fields }) => {
       const value = fields[name] ?? null
       return value === null ? [] : [{ at, value }]
@@ -88,8 +96,7 @@ function problemOf({ name, written, cells }: Field, found: Roles): readonly [mes
     new Set(cells.map(textOf)).size < cells.length &&
     found.has('key')
   ) {
-    const advice = 'write each transaction as one operation, with a value such as [["r","x",1],["w","y",2]]'
-    return [`${field} seems to join several operations to a transaction; ${advice}`, first.at]
+    return [`${field} seems to join several operations to a transaction; ${oneRecordEach}`, first.at]
   }
   return undefined
 }

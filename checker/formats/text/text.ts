@@ -116,12 +116,19 @@ function lineBreaksIn(text: string): number {
   return count
 }
 
-const tooLong = 'this is too long to be read as one string; write each record on its own line'
+export const notUtf8 = 'this is not valid UTF-8'
+export const tooLong = 'this is too long to be read as one string; write each record on its own line'
 const newline = 0x0a
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+const replacing = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /** Returns the text without a byte order mark. Throws a `FormatError`. */
 export function textOf(bytes: Uint8Array): string {
+  return decoded(withoutMark(bytes), 1, 'fail')
+}
+
+/** Throws a `FormatError` if the first bytes show another encoding. */
+function withoutMark(bytes: Uint8Array): Uint8Array {
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) {
     throw new FormatError('this is compressed with gzip; unpack it first', 1, 1)
   }
@@ -129,14 +136,25 @@ export function textOf(bytes: Uint8Array): string {
     throw new FormatError('this is UTF-16; UTF-8 was expected', 1, 1)
   }
   const hasMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf
-  return decoded(hasMark ? bytes.subarray(3) : bytes, 1)
+  return hasMark ? bytes.subarray(3) : bytes
+}
+
+/**
+ * What to do with bytes that are not UTF-8. `mark` replaces them by a lone surrogate, which valid bytes never decode to.
+ * The reader must then refuse each `invalidByteIn` the text that it needs.
+ */
+export type IfInvalid = 'fail' | 'mark'
+
+/** The offset of the first byte that was marked as not UTF-8. */
+export function invalidByteIn(text: string): number | undefined {
+  return /\ud800/u.exec(text)?.index
 }
 
 /** Like `textOf`, for a file that is read in chunks of any length. Returns pieces of whole lines. */
-export function* decodeChunks(chunks: Iterable<Uint8Array>): Iterable<string> {
+export function* decodeChunks(chunks: Iterable<Uint8Array>, ifInvalid: IfInvalid = 'fail'): Iterable<string> {
   let line = 1
   for (const bytes of wholeLines(chunks)) {
-    const piece = line === 1 ? textOf(bytes) : decoded(bytes, line)
+    const piece = decoded(line === 1 ? withoutMark(bytes) : bytes, line, ifInvalid)
     line += lineBreaksIn(piece)
     yield piece
   }
@@ -167,11 +185,13 @@ function concatenated(parts: readonly Uint8Array[]): Uint8Array {
 }
 
 /** `line` is the number of the first line, for messages. */
-function decoded(bytes: Uint8Array, line: number): string {
+function decoded(bytes: Uint8Array, line: number, ifInvalid: IfInvalid): string {
   try {
     return decoder.decode(bytes)
   } catch (error) {
-    if (error instanceof TypeError) return fail(bytes, line)
+    if (error instanceof TypeError) {
+      return ifInvalid === 'fail' ? fail(bytes, line) : replacing.decode(bytes).replaceAll('\ufffd', '\ud800')
+    }
     const isTooLong = error instanceof Error && 'code' in error && error.code === 'ERR_STRING_TOO_LONG'
     throw isTooLong ? new FormatError(tooLong, line, 1, { cause: error }) : error
   }
@@ -179,7 +199,7 @@ function decoded(bytes: Uint8Array, line: number): string {
 
 /** Finds the first byte that a decoder would replace by another character. */
 function fail(bytes: Uint8Array, firstLine: number): never {
-  const read = new TextEncoder().encode(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes))
+  const read = new TextEncoder().encode(replacing.decode(bytes))
   const valid = bytes.subarray(
     0,
     bytes.findIndex((byte, place) => byte !== read[place]),
@@ -187,5 +207,5 @@ function fail(bytes: Uint8Array, firstLine: number): never {
   // `stream` leaves out an incomplete character at the end.
   const before = new TextDecoder('utf-8', { ignoreBOM: true }).decode(valid, { stream: true })
   const [line, column] = positionIn(before, before.length)
-  throw new FormatError('this is not valid UTF-8', firstLine - 1 + line, column)
+  throw new FormatError(notUtf8, firstLine - 1 + line, column)
 }

@@ -1,0 +1,68 @@
+/** Reads the bytes of a file, a pipe or a gzip archive in chunks, and refuses a line that no string could hold. */
+import { constants } from 'node:buffer'
+import { fstatSync, readSync } from 'node:fs'
+import { Readable } from 'node:stream'
+import { createGunzip } from 'node:zlib'
+import { FormatError, tooLong } from '../formats/text/text.ts'
+
+/** Small enough for the young generation of the heap, where a piece costs nothing to free. */
+const chunkBytes = 1 << 16
+const maxLineBytes = constants.MAX_STRING_LENGTH
+const newline = 0x0a
+
+/**
+ * A regular file is read whenever its chunks are needed, so a line that is too long takes no memory. The bytes of a pipe
+ * or an archive are kept, up to the point where a line becomes too long. Throws a `FormatError`.
+ */
+export async function chunksOf(file: number): Promise<Iterable<Buffer>> {
+  const stats = fstatSync(file)
+  // The standard input is read from its current position.
+  const isFile = file !== 0 && stats.isFile()
+  const stored = isFile ? { [Symbol.iterator]: () => chunksIn(file, 0) } : Array.from(chunksIn(file, null), lineLimit())
+  const [first] = stored
+  if (first?.[0] === 0x1f && first[1] === 0x8b) return unpacked(stored)
+  if (isFile && stats.size > maxLineBytes) {
+    const measure = lineLimit()
+    for (const chunk of stored) measure(chunk)
+  }
+  return stored
+}
+
+/** Returns a function that takes each chunk in turn and returns it, or throws if its line has become too long. */
+function lineLimit(): (chunk: Buffer) => Buffer {
+  let [line, lineBytes] = [1, 0]
+  return (chunk) => {
+    const end = chunk.indexOf(newline)
+    lineBytes += end === -1 ? chunk.length : end
+    if (lineBytes > maxLineBytes) throw new FormatError(tooLong, line, 1)
+    for (let at = end; at !== -1; at = chunk.indexOf(newline, at + 1)) {
+      line++
+      lineBytes = chunk.length - at - 1
+    }
+    return chunk
+  }
+}
+
+async function unpacked(archive: Iterable<Buffer>): Promise<readonly Buffer[]> {
+  const measure = lineLimit()
+  const chunks: Buffer[] = []
+  try {
+    const stream = Readable.from([...archive]).pipe(createGunzip({ chunkSize: chunkBytes }))
+    for await (const chunk of stream) chunks.push(measure(chunk))
+    return chunks
+  } catch (cause) {
+    if (cause instanceof FormatError || !(cause instanceof Error)) throw cause
+    throw new FormatError(`this gzip file cannot be unpacked: ${cause.message}`, 1, 1, { cause })
+  }
+}
+
+/** Reads from the offset `start`, or from the current position if that is `null`. */
+function* chunksIn(file: number, start: number | null): Generator<Buffer> {
+  const buffer = Buffer.allocUnsafe(chunkBytes)
+  for (let read = 0; ; ) {
+    const length = readSync(file, buffer, 0, chunkBytes, start === null ? null : start + read)
+    if (length === 0) return
+    read += length
+    yield Buffer.from(buffer.subarray(0, length))
+  }
+}
