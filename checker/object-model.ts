@@ -106,8 +106,8 @@ export interface CoreExplanation<Op> {
   readonly proof?: Proof
   /** The key of the anomaly, if the partition has several. */
   readonly key?: string
-  /** How many entries of a log the anomaly affects, of all entries. */
-  readonly extent?: { readonly count: number; readonly of: number }
+  /** How many entries of a log, or how many transactions, have this kind of anomaly, of all of them. */
+  readonly extent?: { readonly count: number; readonly of: number; readonly isLowerBound?: boolean }
   /** One anomaly of each further kind in the partition. */
   readonly others?: readonly CoreExplanation<Op>[]
 }
@@ -129,6 +129,8 @@ export interface PartitionContext<I, O> {
   readonly operations: readonly Operation<I, O>[]
   /** Returns the operations of the history that did not take effect. */
   failed(): readonly Pick<Operation<I, O>, 'id' | 'input'>[]
+  /** Whether the object certainly began with its initial value, as in a run of faultline. Default: false. */
+  readonly isInitialKnown?: boolean
 }
 
 /** The key of an operation as a field of an input. Histories of a single object have no keys. */

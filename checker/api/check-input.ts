@@ -107,7 +107,7 @@ export function objectCheckInput(
   const isRun = model.withIsolation !== undefined && events.some(({ node }) => node !== undefined)
   const operations = isRun ? ofProcesses : byClient(ofProcesses, events)
   const explained = (core: typeof operations, of: typeof operations, at: (time: number) => string) => {
-    const found = model.explain?.(core, at, { operations: of, failed })
+    const found = model.explain?.(core, at, { operations: of, failed, isInitialKnown: isRun })
     return typeof found === 'string' ? { text: found } : found
   }
   return {

@@ -37,7 +37,7 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   readonly weaker: WeakerConsistency | undefined
   /** For a log: the key of the anomaly. */
   readonly key?: string
-  /** For a log: how many entries the anomaly affects, of all entries. */
+  /** How many entries of a log, or how many transactions, have this kind of anomaly, of all of them. */
   readonly extent?: CoreExplanation<Op>['extent']
   /** For a log: one anomaly of each further kind. */
   readonly others?: readonly CoreExplanation<Op>[]

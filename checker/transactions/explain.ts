@@ -3,6 +3,7 @@
 import { type Arrow, type IsolationLevel, type Item, isolationLevels } from '../object-model.ts'
 import { byCall } from '../operation.ts'
 import { anomalyOf } from './anomaly.ts'
+import { type Extent, extentOf } from './extent.ts'
 import { Arranger, type Proof } from './graph/order.ts'
 import { describe, levelName, listOf, noOrder } from './sentences.ts'
 import { checkLevel, distinctLevels, implies } from './spec/levels.ts'
@@ -25,6 +26,8 @@ export interface IsolationExplanation {
   readonly operations: readonly Transaction[]
   /** For a cycle: why each transaction must come before the next one. */
   readonly arrows?: readonly Arrow[]
+  /** For a wrong read: how many of the transactions with a response have a read of this kind. */
+  readonly extent?: Extent
 }
 
 export interface IsolationContext {
@@ -34,6 +37,8 @@ export interface IsolationContext {
   readonly promised?: IsolationLevel
   /** Transactions that failed. A read of their changes is an aborted read. */
   readonly failed?: readonly FailedTransaction[]
+  /** Whether the keys certainly began with `initial`. By default, a garbage read gets the advice to check that. */
+  readonly isInitialKnown?: boolean
 }
 
 /** For each level, if the reads do not show all dependencies. */
@@ -50,7 +55,7 @@ export function explainIsolation(
   transactions: readonly Transaction[],
   context: IsolationContext = {},
 ): IsolationExplanation | undefined {
-  const { initial = null, promised = 'strict-serializable', failed = [] } = context
+  const { initial = null, promised = 'strict-serializable', failed = [], isInitialKnown = false } = context
   checkLevel(promised)
   transactions.forEach(checkResponse)
   const history = { transactions: transactions.map(inOneStore), initial, failed: () => failed.map(inOneStore) }
@@ -68,7 +73,8 @@ export function explainIsolation(
   const proof = broken && proofs.get(broken)?.()
   if (broken === undefined || proof === undefined) return { ...levels, kind: undefined, text: headline, operations: [] }
   const anomaly = anomalyOf(history, broken, proof)
-  const { kind, text, reasons } = describe(anomaly, history, broken)
+  const { kind, text, reasons } = describe(anomaly, { ...history, isInitialKnown }, broken)
+  const extent = anomaly.read && extentOf(kind, history, arranger.dependenciesAt(broken))
   const operations = anomaly.members.flatMap((index) => transactions[index] ?? []).sort(byCall)
   const placeOf = (index: number) => operations.findIndex(({ id }) => id === anomaly.transactions[index]?.id)
   const arrows = reasons?.map(({ from, to, text }) => ({ from: placeOf(from), to: placeOf(to), text }))
@@ -79,7 +85,14 @@ export function explainIsolation(
     headline,
     ...(hasOther ? simplerAnomaly(history, arranger, promised) : []),
   ]
-  return { ...levels, kind, text: sentences.join(' '), operations, ...(arrows && { arrows }) }
+  return {
+    ...levels,
+    kind,
+    text: sentences.join(' '),
+    operations,
+    ...(arrows && { arrows }),
+    ...(extent && { extent }),
+  }
 }
 
 /** A stronger level orders more transactions, so one old read can be a plain anomaly there and a tangle below it. */

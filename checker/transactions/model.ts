@@ -58,9 +58,9 @@ function transactionsFrom(
     describeOperation: ({ parts }, output) => parts.map((part, place) => describe(part, output?.[place])).join(', '),
     describeState: (state) => JSON.stringify(state),
     procedures: [isolationProcedure(level, context)],
-    explain(_core, _at, { operations, failed: allFailed }) {
+    explain(_core, _at, { operations, failed: allFailed, isInitialKnown = false }) {
       const failed = allFailed()
-      const found = explainIsolation(operations, { initial, promised: level, failed })
+      const found = explainIsolation(operations, { initial, promised: level, failed, isInitialKnown })
       if (found?.broken === undefined) return found
       const store = found.operations[0]?.input.key
       const readable = found.broken === 'read-uncommitted' ? failed.filter(({ input }) => input.key === store) : []

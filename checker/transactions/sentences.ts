@@ -13,13 +13,15 @@ export interface Described {
   readonly reasons?: readonly { readonly from: number; readonly to: number; readonly text: string }[]
 }
 
+type DescribedHistory = TxnHistory & { readonly isInitialKnown?: boolean }
+
 /** The kind of an anomaly without a name. */
 export const noOrder = 'no order'
 
 /** Longer lists and more transactions are shortened. */
 const maxListed = 8
 
-export function describe(anomaly: Anomaly, history: TxnHistory, level: IsolationLevel): Described {
+export function describe(anomaly: Anomaly, history: DescribedHistory, level: IsolationLevel): Described {
   const { transactions, members, read, cases, kind = noOrder } = anomaly
   if (read !== undefined) {
     const [kind, text] = describeRead(history, read, level)
@@ -113,7 +115,7 @@ class CycleWords {
 
 /** The name of a wrong read, and its sentence. */
 function describeRead(
-  history: TxnHistory,
+  history: DescribedHistory,
   wrong: WrongRead,
   level: IsolationLevel,
 ): readonly [kind: string, text: string] {
@@ -142,7 +144,7 @@ function describeRead(
       }
       if (item === undefined) return ['garbage read', `${start}, but no committed transaction appended to it`]
       if (kind === 'duplicate item') return [kind, `${start}, with ${itemText(item)} more often than it was appended`]
-      const advice = initial === null ? ` (${emptyStoreAdvice})` : ''
+      const advice = initial === null && !history.isInitialKnown ? ` (${emptyStoreAdvice})` : ''
       return ['garbage read', `${start}, but no transaction wrote ${itemText(item)} to it${advice}`]
     }
     case 'missed own change': {

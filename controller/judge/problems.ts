@@ -149,7 +149,15 @@ export function unknownFindings(
   }
   const cause = `the checker reached its limit after ${plural(checker.configurations, 'search step')} on ${plural(checker.partitions, 'key')}`
   const [first] = undecided
-  return [finding('unknown', first === undefined ? cause : `${cause}. ${first.text}`, 'the checker reached its limit')]
+  return [
+    finding(
+      'unknown',
+      first === undefined
+        ? cause
+        : `${cause}. ${first.text} That option belongs to npx faultline check, which can check this run again`,
+      'the checker reached its limit',
+    ),
+  ]
 }
 
 export function vacuousFindings(

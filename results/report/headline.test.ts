@@ -18,7 +18,7 @@ test.each<[string, Judged]>([
     illegal({ class: 'lost acknowledged write', damage: '1 of 4 appends (25 %)' }),
   ],
   [
-    'Write skew in 2 transactions',
+    'Write skew in at least 2 transactions',
     illegal({ class: 'write skew', core: ['T1: read x', 'T2: read y'].map(transaction) }),
   ],
   ['Lost transfer', illegal({ class: 'lost transfer', key: 'bank' }, { counts: { ...counts, keys: 1 } })],

@@ -46,13 +46,13 @@ export function explanationOf(judged: Judged): string {
   return `${[`${title}. ${example}`.trimEnd(), ...output].join('\n')} ${cause}`.trimEnd()
 }
 
-/** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in 2 transactions`. */
+/** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in at least 2 transactions`. */
 export function anomalyTitle(anomaly: Anomaly, { cause = '', counts }: Partial<Judged> = {}): string {
   const { class: kind = 'anomaly', core, damage = damageIn(cause), key } = anomaly
   if (damage !== undefined) return `${plurals.get(kind) ?? nameOf(kind)}: ${damage}`
   const transactions = core.filter(({ text }) => /^T\d+: /.test(text)).length
-  // The key of a transaction is that of its whole store.
-  if (transactions > 0) return `${nameOf(kind)} in ${plural(transactions, 'transaction')}`
+  // The key of a transaction is that of its whole store. The core is only one example, and others were not counted.
+  if (transactions > 0) return `${nameOf(kind)} in at least ${plural(transactions, 'transaction')}`
   // Workloads about one object, such as a bank, give all their operations one key.
   return key === '' || counts?.keys === 1 ? nameOf(kind) : `${nameOf(kind)} on key ${shortened(key, 40)}`
 }
@@ -98,6 +98,13 @@ const plurals = new Map([
   ['wrong total', 'Wrong totals'],
   ['phantom entry', 'Phantom entries'],
   ['aborted read', 'Aborted reads'],
+  ['garbage read', 'Garbage reads'],
+  ['intermediate read', 'Intermediate reads'],
+  ['non-repeatable read', 'Non-repeatable reads'],
+  ['internal inconsistency', 'Internal inconsistencies'],
+  ['incompatible order', 'Incompatible orders'],
+  ['duplicate item', 'Duplicate items'],
+  ['wrong echo', 'Wrong echoes'],
   ['duplicate entry', 'Duplicate entries'],
   ['skipped entry', 'Skipped entries'],
 ])

@@ -109,3 +109,12 @@ test('after the faults, clients read all nodes until the last one shows every el
   expect(endUs).toBeGreaterThan(4_000_000)
   expect(endUs).toBeLessThan(5_000_000)
 })
+
+test.each<[Json, Json, string]>([
+  [[7], [8], '3 of 3 elements (100 %)'],
+  [[7, 8, 9], [7, 9], '1 of 3 elements (33 %)'],
+  [[7, 8, 9, 1], [7, 8, 9, 2], '2 of 5 elements (40 %)'],
+])('if two nodes show %j and %j, the damage counts both: %s', (first, second, damage) => {
+  const operations = [add(1, 7), add(2, 8), add(3, 9), read(9, 'n1', first), read(9, 'n2', second)]
+  expect(convergentSet(operations)?.damage).toBe(damage)
+})

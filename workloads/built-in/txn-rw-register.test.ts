@@ -171,3 +171,13 @@ test('only a system with the operation transaction runs it, and campaigns on lis
   expect(usualWorkloadsFor(['txn'])).toEqual(['transactions'])
   expect(usualWorkloadsFor(['transaction'])).toEqual(['txn-rw-register'])
 })
+
+test.each([
+  ['garbage read', 'x=1; x:0 y:0; x:1; y:0; ! z=5; z:5', '2 of 5 transactions (40 %)'],
+  ['aborted read', '! x=1; x:1; x:1 x:1; x:', '2 of 3 transactions (67 %)'],
+  ['intermediate read', 'x=1 x=2; x:1; x:2; x:1', '2 of 4 transactions (50 %)'],
+  ['internal inconsistency', 'x=1 x:; y=1 y:; z:', '2 of 3 transactions (67 %)'],
+])('the damage of a %s counts all transactions with one, and a run gets no advice on flags', (kind, rows, damage) => {
+  const found = findingAt('read-committed', rowsOf(rows))
+  expect(found).toMatchObject({ kind, damage, text: expect.not.stringContaining('--') })
+})

@@ -40,11 +40,13 @@ export function checkModel(model: NamedModel, operations: readonly Op[]): Findin
     if (verdict === 'unknown') return 'undecided'
     const illegal = partitions.find((each) => each.verdict === 'illegal')
     if (illegal === undefined) return undefined
-    const { arrows, confirmed, shown, text, ...found } = diagnose(input, illegal)
+    const { arrows, confirmed, extent, shown, text, ...found } = diagnose(input, illegal)
     const ids = new Set(shown.map(({ id }) => id))
     return {
       kind: found.kind ?? kind,
       text,
+      // Only transactions are counted here. Those of a run have one key, so they are one batch.
+      damage: extent && `${extent.isLowerBound ? 'at least ' : ''}${damageOf(extent.count, extent.of, 'transactions')}`,
       operations: batch.filter(({ index }) => ids.has(index)),
       arrows,
       confirmed,
