@@ -105,3 +105,30 @@ test('a mistake in a definition is named, without advice to type the same comman
   expect(stderr).toContain("did you mean 'operations'?")
   expect(stderr).not.toContain('type:')
 })
+
+test('if the probe fails before any fault, a run checks the recovery by its clients', { tags: ['slow'] }, async () => {
+  writeFileSync(
+    join(root, 'topics.mjs'),
+    `const logs = {}
+const entries = (key, from) => logs[key].map((value, at) => [at, value]).slice(from) // Throws for an unwritten key.
+export default {
+  nodes: 1,
+  ports: { http: 'clients' },
+  start: ({ address }) => ['${process.execPath}', '${store}', address],
+  connect: ({ id }) => id,
+  operations: {
+    send: (_id, key, value) => (logs[key] ??= []).push(value) - 1,
+    poll: (_id, key, from) =>
+      typeof from === 'number' ? entries(key, from) : Object.fromEntries(Object.keys(from).map((each) => [each, entries(each, from[each])])),
+    commit_offsets: () => {},
+    list_committed_offsets: () => ({}),
+  },
+  retries: true,
+}`,
+  )
+  const options = ['--workload', 'kafka', '--with', 'keys=1', '--with', 'opsPerKey=100000', '--faults', 'none']
+  const { exitCode, stdout } = await launch(['run', '--system', './topics.mjs', '--time', '2', ...options], {
+    cwd: root,
+  })
+  expect([exitCode, stdout]).toEqual([0, expect.stringContaining('the probe failed before any fault')])
+})
