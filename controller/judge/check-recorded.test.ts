@@ -14,9 +14,10 @@ type Row = readonly [process: number, f: string, argument: string, result: strin
 function eventsOf(rows: readonly Row[]) {
   return rows.flatMap(([process, f, argument, result, end = 'ok']) => {
     const common = { process, f, mark: end === 'final' ? ', :final? true' : '' }
+    const error = end === 'fail' || end === 'info' ? ', :error :net-timeout' : ''
     return [
       { ...common, type: 'invoke', value: argument },
-      { ...common, type: end === 'final' ? 'ok' : end, value: result },
+      { ...common, type: end === 'final' ? 'ok' : end, value: result, mark: common.mark + error },
     ]
   })
 }
@@ -97,6 +98,12 @@ test.each<[what: string, rows: Row[], workload: string, exitCode: number]>([
   expect(await checked(edn(rows))).toEqual(wanted)
   expect(await checked(txt(rows), ['--model', workload])).toEqual(wanted)
   expect(await checked(txt(rows))).toEqual({ exitCode: 1, text: expect.stringContaining('only eventually consistent') })
+})
+
+test('a message has times only if the file has them', async () => {
+  const rows = [id(0, '1'), id(1, '1')]
+  expect((await checked(edn(rows))).text).toContain('to c1 at 0.400 s')
+  expect((await checked(txt(rows))).text).toContain('to c1 at an unknown time')
 })
 
 test('--model counter checks linearizability in spite of the marks', async () => {

@@ -10,6 +10,8 @@ import type { Workload } from '../../workloads/definition/workload.ts'
  * result that a run would not have accepted.
  */
 export function asEventsOfRun(events: readonly HistoryEvent[], { name, operations }: Workload): HistoryEvent[] {
+  // For a file without times, the reader uses the positions of the events.
+  const hasTimes = events.some(({ index, timeUs }) => timeUs !== index)
   return events.map((event) => {
     const { client = event.process, f, index, output, type, value } = event
     const { returns, takes } = operations[f] ?? {}
@@ -23,7 +25,7 @@ export function asEventsOfRun(events: readonly HistoryEvent[], { name, operation
       if (error instanceof OtherWorkload) refuse(resultOf(output), `try --model ${error.workload}`)
       refuse(resultOf(output), error instanceof Error ? error.message : String(error))
     }
-    return { ...event, client, node: `c${client}'s node` }
+    return { ...event, ...(!hasTimes && { timeUs: Number.NaN }), client, node: `c${client}'s node` }
   })
 }
 

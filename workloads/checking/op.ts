@@ -133,7 +133,7 @@ export function damageOf(affected: number, all: number, things: string): string 
   return `${affected.toLocaleString('en-US')} of ${all.toLocaleString('en-US')} ${things} (${share} %)`
 }
 
-/** A time of the history for a sentence: `7.750 s`. */
+/** A time of the history for a sentence: `7.750 s`. It is `NaN` in files that have no times. */
 export function seconds(us: number): string {
-  return `${(us / 1e6).toFixed(3)} s`
+  return Number.isNaN(us) ? 'an unknown time' : `${(us / 1e6).toFixed(3)} s`
 }

@@ -99,7 +99,9 @@ function impliedWorkload(ops: readonly Op[], finals: ReadonlySet<number>): strin
 function fits({ answer, f, key, type, value }: Op, functions: readonly string[]): boolean {
   const takesValue = f !== 'read' && f !== 'generate'
   const isArgument = takesValue ? typeof value !== 'object' : value === null
-  return functions.includes(f) && key === null && Object.keys(answer).length === 0 && (type !== 'invoke' || isArgument)
+  // Any other field of a response could change its meaning.
+  const isPlain = Object.entries(answer).every(([role, each]) => each === null || (role === 'error' && type !== 'ok'))
+  return functions.includes(f) && key === null && isPlain && (type !== 'invoke' || isArgument)
 }
 
 /**
