@@ -1,8 +1,8 @@
-/** Checks the exit code and the message for each history in `fixtures/histories/wanted.txt`, which explains its format. */
+/** Checks the exit code and the message for each history in the checker's `wanted.txt`, which explains its format. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { main } from './main.ts'
+import { check } from './check.ts'
 
 interface Wanted {
   readonly line: string
@@ -10,7 +10,7 @@ interface Wanted {
   readonly neverSays: string[]
 }
 
-const folder = join(import.meta.dirname, '../fixtures/histories')
+const folder = join(import.meta.dirname, '../../checker/fixtures/histories')
 
 test.for(wanted().map((each) => [each.line, each] as const))('%s', async ([, { line, says, neverSays }]) => {
   const [file = '', code, ...options] = line.split(' ')
@@ -20,7 +20,8 @@ test.for(wanted().map((each) => [each.line, each] as const))('%s', async ([, { l
     // The name of a file must not satisfy an expectation.
     output += text.replaceAll(path, 'FILE')
   }
-  const exitCode = await main([path, ...options], { out: write, err: write, hasColour: false })
+  const words = options.map((word) => (word.includes('/') ? join(folder, word) : word))
+  const exitCode = await check([path, ...words], { out: write, err: write, hasColour: false })
   expect(String(exitCode), output).toBe(code)
   for (const text of says) expect(output).toContain(text)
   for (const text of neverSays) expect(output).not.toContain(text)
