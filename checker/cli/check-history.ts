@@ -120,8 +120,8 @@ export function withSuccessRequired(
   { key, failedCasObserves = false }: CheckHistoryOptions,
 ): CheckedHistory {
   // The polls of a log can cover several keys, and some checks of workloads ignore the key.
-  const isOfKey = checked.model !== 'log' && checked.partitions.every((each) => each.key === key)
-  const hasSuccess = (isOfKey ? ofKey(events, key) : events).some(
+  const selected = checked.model === 'log' ? [] : ofKey(events, key)
+  const hasSuccess = (selected.length > 0 ? selected : events).some(
     (event) => event.type === 'ok' || (failedCasObserves && isRefusal(event)),
   )
   if (checked.verdict !== 'valid' || hasSuccess) return checked

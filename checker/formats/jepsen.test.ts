@@ -224,3 +224,14 @@ test.each(['add', 'append'])('a read of nil is the empty collection, which is st
   expect([verdictOf(read('nil') + change + read('[3]')), verdictOf(stale)]).toEqual(['valid', 'illegal'])
   expect(verdictOf(stale, { nilReadsMatchAnything: true })).toBe('valid')
 })
+
+test('the joined histories of two tests are refused, but not those of two clients or keys', () => {
+  const write = (process: number, index: number) =>
+    `{:index ${index} :process ${process} :type :invoke :f :write :value 1}
+     {:index ${index + 1} :process ${process} :type :ok :f :write :value 1}\n`
+  expect(() => readHistory(write(0, 0) + write(1, 2) + write(1, 0))).toThrow(
+    'line 5, column 1: this log holds two tests',
+  )
+  expect(verdictOf(write(0, 0) + write(1, 0))).toBe('valid')
+  expect(verdictOf(write(0, 0) + write(0, 4) + write(0, 2))).toBe('valid')
+})

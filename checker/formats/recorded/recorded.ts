@@ -19,7 +19,7 @@ import { Fields, isCount, isNothing } from './fields.ts'
 import { isKafka, kafkaEvents, kafkaRecords, rewindsIn } from './kafka.ts'
 import { hasList, isPoll } from './logs.ts'
 import { isTransaction, meaningOf } from './meaning.ts'
-import { type Notation, type RawRecord, type Records, readRecords } from './records.ts'
+import { type Notation, type RawRecord, type Records, readRecords, twoTests } from './records.ts'
 import { eventTypeIn, isId, isSkipped, outcomeIn, rolesOf } from './roles.ts'
 import { refuseSharedIds, sharedTimes, withSharedTimes } from './split-transactions.ts'
 import { hasParts } from './transactions.ts'
@@ -64,11 +64,23 @@ function opsIn(text: Text, notation: Notation | 'csv', options: ReadOptions) {
   const fields = new Fields(read, found)
   const isLog = fields.has('type') || read.records.length === 0 || areUntimedTransactions(fields)
   const ops = isLog ? eventsIn(fields) : operationsIn(fields)
+  if (isLog && fields.has('index')) refuseSecondTest(ops, read.fail)
   if (!options.separateOperations) refuseSharedIds(read, ops, fields.has('client'))
   // The register of Porcupine's first example, where `op` is true for a read, begins with 0.
   const isFirstExample = read.records.some((record) => typeof fields.value(record, 'f') === 'boolean')
   const notes = [...read.notes, ...assumptionsOfFields({ read, roles: found.roles, fields, ops, isLog })]
   return { ops, isLog, isFirstExample, kafka, finals: all.finals, notes, fail: read.fail }
+}
+
+/**
+ * Where the histories of two tests were joined, the index goes back for a process that has been active, to a range that
+ * is already used. The joined files of single clients or keys have other processes, or other indexes.
+ */
+function refuseSecondTest(ops: readonly Op[], fail: Records['fail']): void {
+  const restart = ops.findIndex(({ index }, place) => index < (ops[place - 1]?.index ?? 0))
+  const [first, second] = [ops.slice(0, Math.max(restart, 0)), ops[restart]]
+  if (second?.type !== 'invoke' || !first.some(({ index }) => index === second.index)) return
+  if (first.some(({ process, index }) => process === second.process && index > second.index)) fail(twoTests, second.at)
 }
 
 /** A spreadsheet saves merged cells as empty ones, apart from the first. They are not a register without a name. */

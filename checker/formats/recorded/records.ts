@@ -51,6 +51,8 @@ export function readRecords(text: Text, notation: Notation, skipping: Skipping):
   return { records: all.records, names: all.names, ids: all.ids, notes: all.notes, fail: reader.fail.bind(reader) }
 }
 
+export const twoTests = 'this log holds two tests or more, and the second begins here; check each test in its own file'
+
 /** An event of Jepsen's nemesis is no operation of the system. */
 export function isNemesis({ fields: { process } }: RawRecord): boolean {
   return typeof process === 'string' && /^:?nemesis/.test(process)
@@ -227,9 +229,7 @@ class RecordReader {
       const fields: MutableFields = {}
       // The values of the nemesis need not be EDN.
       const isOfNemesis = /^:?nemesis/.test(line.slice(prefix[0].length))
-      if (hasTestEnded && !isOfNemesis) {
-        reader.fail('this log holds two tests or more, and the second begins here; check each test in its own file', at)
-      }
+      if (hasTestEnded && !isOfNemesis) reader.fail(twoTests, at)
       for (const name of isOfNemesis ? ['process'] : tuple) this.#readField(fields, name)
       if (reader.at > end) reader.fail('the line ends before the value of its op', at)
       // The error after the value may be in the code page of the machine.
