@@ -5,7 +5,7 @@
  * number: an even one for a single state, an odd one for several.
  */
 import type { Model, StepContext } from '../model.ts'
-import { textOf } from '../model-error.ts'
+import { ModelError, textOf } from '../model-error.ts'
 import type { Operation } from '../operation.ts'
 import { hashOfData, isSameData, mixed } from '../plain-data.ts'
 import { Numbering } from './hash-index.ts'
@@ -39,6 +39,8 @@ export class Machine<S, I, O> {
   #steps = new Int32Array(3 * 64).fill(refused)
   #slots = 64
   #misses = 0
+  /** Whether the steps were examined for the shape `[ok, state]`. */
+  #hasTestedShape = false
 
   constructor(model: Model<S, I, O>, context: StepContext | undefined) {
     this.#model = model
@@ -106,6 +108,7 @@ export class Machine<S, I, O> {
     // `wrapModelErrors` then reports what the step returned.
     if (typeof next === 'string') throw new TypeError("the model's step returned a string")
     if (next.length === 0) return refused
+    if (!this.#hasTestedShape && mayBeOkAndState(next) && !isCoin(next)) this.#testShape(state)
     if (next.length === 1 && next[0] === state) return set
     const found =
       next.length === 1 ? 2 * this.#numberOf(next[0] as S) : this.#setOf(next.map((each) => this.#numberOf(each)))
@@ -118,6 +121,21 @@ export class Machine<S, I, O> {
       : ''
     throw new Error(
       `the model's readOnly is true for ${textOf(input)}, but its step changes the state ${textOf(state)}${advice}`,
+    )
+  }
+
+  /**
+   * Porcupine's `Step` returns `[ok, state]`. As two possible states, that would accept every history. A boolean may also
+   * be a real state, but then some operation of the history returns another shape, as a read does.
+   */
+  #testShape(state: S): void {
+    this.#hasTestedShape = true
+    const results = ({ input, output }: OperationClass<I, O>) => this.#model.step(state, input, output, this.#context)
+    if (!this.#classes.values.every((each) => mayBeOkAndState(results(each)))) return
+    throw new ModelError(
+      "the model's step seems to return [ok, state]; expected a list of the possible next states, " +
+        'such as ok ? [state] : []',
+      { function: 'step' },
     )
   }
 
@@ -157,6 +175,15 @@ export class Machine<S, I, O> {
 /** A 32-bit integer that is equal for states that are the same by the model. */
 export function hashOfState<S, I, O>(model: Model<S, I, O>, state: S): number {
   return hashOfData(model.equal === undefined ? state : model.hash?.(state))
+}
+
+function mayBeOkAndState(next: readonly unknown[]): boolean {
+  return next.length === 2 && typeof next[0] === 'boolean'
+}
+
+/** Both values of a boolean state, which is the usual result of a nondeterministic step. */
+function isCoin([first, second]: readonly unknown[]): boolean {
+  return second === !first
 }
 
 function isSameClass(a: OperationClass<unknown, unknown>, b: OperationClass<unknown, unknown>): boolean {
