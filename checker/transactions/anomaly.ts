@@ -3,6 +3,7 @@
  * dependency rests on facts of the history. An order of writes that the search guessed or derived is never used.
  */
 import type { IsolationLevel } from '../object-model.ts'
+import { precedesInProcess } from '../operation.ts'
 import { withoutOthers } from './definitions.ts'
 import type { Change, Dependencies, Dependency, WrongRead } from './graph/dependency.ts'
 import { Arranger, type Proof, sort } from './graph/order.ts'
@@ -107,12 +108,13 @@ function casesIn(core: TxnHistory, level: IsolationLevel): Pick<Anomaly, 'kind' 
 }
 
 function timesOf(transactions: readonly Transaction[], level: IsolationLevel): readonly Step[] {
-  const { follows: kind } = rules[level]
-  if (kind === 'none') return []
+  const { follows } = rules[level]
+  if (follows === 'none') return []
   return transactions.flatMap((a, from) =>
-    transactions.flatMap((b, to) =>
-      a.return < b.call && (kind === 'time' || sessionOf(a) === sessionOf(b)) ? [{ kind, from, to }] : [],
-    ),
+    transactions.flatMap((b, to): Step[] => {
+      if (follows === 'time' && a.return < b.call) return [{ kind: 'time', from, to }]
+      return sessionOf(a) === sessionOf(b) && precedesInProcess(a, b) ? [{ kind: 'session', from, to }] : []
+    }),
   )
 }
 

@@ -6,7 +6,7 @@
 import { groupBy } from '../group-by.ts'
 import type { Model } from '../model.ts'
 import type { IsolationLevel, Item } from '../object-model.ts'
-import { isPending, type Operation } from '../operation.ts'
+import { isPending, type Operation, precedesInProcess } from '../operation.ts'
 import { rules } from './spec/levels.ts'
 import {
   commonLength,
@@ -45,12 +45,12 @@ export function definitionOf(
   const model: Definition['model'] = {
     init: () => [{ state: store.init() }],
     step(commits, transaction) {
-      const { input, call } = transaction
+      const { input } = transaction
       const output = responseOf(transaction)
       const [next = {}] = store.step(commits.at(-1)?.state ?? {}, input, undefined)
       const canRead = ({ state }: Commit, seen = output) => store.step(state, input, seen).length > 0
       const isEarlier = (other: Transaction) =>
-        follows === 'session' && sessionOf(other) === sessionOf(transaction) && other.return < call
+        follows !== 'none' && sessionOf(other) === sessionOf(transaction) && precedesInProcess(other, transaction)
       const changed = new Set(changesOf([transaction]).map(({ key }) => key))
       const mustBeSeen = ({ by }: Commit) =>
         by !== undefined && (isEarlier(by) || changesOf([by]).some(({ key }) => changed.has(key)))

@@ -77,6 +77,24 @@ test.each<[name: string, history: string, weakestBroken: readonly IsolationLevel
   expect(levels.map((level) => verdictOf(level, historyOf(text)))).toEqual(levels.map(wanted))
 })
 
+test.each<[string, number[], number[], readonly IsolationLevel[]]>([
+  ['one begins when the other ends', [1, 4], [4, 9], ['strong-session-snapshot-isolation']],
+  ['the first has no duration', [4, 4], [4, 9], ['strong-session-snapshot-isolation']],
+  ['the second has no duration', [1, 4], [4, 4], ['strong-session-snapshot-isolation']],
+  ['neither has a duration', [4, 4], [4, 4], []],
+])('a session that misses its own append, where %s, at %j and %j breaks %j', (_name, first, second, broken) => {
+  const timed = (text: string) =>
+    historyOf(text).map((each, place) => {
+      const [call = 0, end = 0] = [first, second][place] ?? []
+      return { ...each, call, return: end }
+    })
+  for (const level of isolationLevels) {
+    const isBroken = broken.some((each) => implies(level, each))
+    expect(verdictOf(level, timed('@0 x+1; @0 x:')), level).toBe(isBroken ? 'illegal' : 'valid')
+    expect(verdictOf(level, timed('@0 x+1; @1 x:')), level).toBe('valid')
+  }
+})
+
 test('dirty reads may show a failed transaction, but not an item that was never written', () => {
   const failed = () => historyOf('x+7 y=8')
   const model = transactions.withIsolation!('read-uncommitted', failed)

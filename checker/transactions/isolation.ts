@@ -3,7 +3,7 @@ import { replayIndexes } from '../check/replay.ts'
 import { search } from '../general/search.ts'
 import type { Model, Procedure } from '../model.ts'
 import type { IsolationLevel } from '../object-model.ts'
-import { isPending } from '../operation.ts'
+import { isPending, precedesInProcess } from '../operation.ts'
 import { type Decision, type Limits, refuseForMemory } from '../procedure.ts'
 import { endOf, type Point } from './graph/graph.ts'
 import { type Arranged, Arranger } from './graph/order.ts'
@@ -68,11 +68,38 @@ function decide(model: Store, history: TxnHistory, level: IsolationLevel, limits
     // Strict serializability is linearizability. With few keys and values, the general search decides it sooner.
     const { stuck, ...found } = search(model, transactions, limits)
     explored = Math.max(explored, Math.min(found.explored, limits.budget))
-    if (isStrict) return { ...found, ...(stuck === undefined ? {} : { stuck }), explored }
-    if (found.verdict === 'valid' && replayIndexes(model, transactions, found.order, 'whole') === undefined)
+    // That search takes transactions that touch for concurrent, so its order may contradict a session.
+    const isUsable =
+      found.verdict !== 'valid' || rules[level].follows === 'none' || keepsSessions(transactions, found.order)
+    if (isUsable && isStrict) return { ...found, ...(stuck === undefined ? {} : { stuck }), explored }
+    if (isUsable && found.verdict === 'valid' && replayIndexes(model, transactions, found.order, 'whole') === undefined)
       return valid()
   }
   return { verdict: 'unknown', order: [], explored, ...(own.reason === undefined ? {} : { reason: own.reason }) }
+}
+
+function keepsSessions(transactions: readonly Transaction[], order: readonly number[]): boolean {
+  const sessions = new Sessions()
+  return order.flatMap((index) => transactions[index] ?? []).every((each) => !sessions.begin(each).hasPassed(each))
+}
+
+/** Follows the sessions through an order of their transactions. */
+class Sessions {
+  /** For each session, the transaction with the latest times that has begun. */
+  readonly #latest = new Map<string, Transaction>()
+
+  begin(transaction: Transaction): this {
+    const session = sessionOf(transaction)
+    const latest = this.#latest.get(session)
+    const isLater = latest === undefined || (transaction.call - latest.call || transaction.return - latest.return) > 0
+    if (isLater) this.#latest.set(session, transaction)
+    return this
+  }
+
+  /** Whether a transaction has begun that must follow this one. */
+  hasPassed(transaction: Transaction): boolean {
+    return precedesInProcess(transaction, this.#latest.get(sessionOf(transaction)) ?? transaction)
+  }
 }
 
 /** The transactions of an order, without the pending ones at its end. */
@@ -97,8 +124,8 @@ function replay(
   if (reads === 'dirty' || reads === 'committed') return
   const store = new Map<string, { readonly value: TxnValue; readonly place: number }>()
   const running = new Map<Transaction, { readonly state: TxnState; readonly place: number }>()
-  /** For each session, or for all of them together, the latest call of a transaction that has begun. */
-  const calls = new Map<string, number>()
+  const sessions = new Sessions()
+  let latestCall = Number.NEGATIVE_INFINITY
   const refuse = ({ id }: Transaction, problem: string): never => {
     throw new Error(`the transaction graph has a wrong order: ${id} ${problem}`)
   }
@@ -106,7 +133,6 @@ function replay(
     const transaction = transactions[point >> 1]
     if (transaction === undefined) continue
     const { input, call } = transaction
-    const group = follows === 'session' ? sessionOf(transaction) : ''
     if (point % 2 === 0) {
       const present: Record<string, TxnValue> = Object.create(null)
       for (const { key } of input.parts) {
@@ -115,10 +141,12 @@ function replay(
       }
       const state = model.step(present, input, responseOf(transaction))[0] ?? refuse(transaction, 'read something else')
       running.set(transaction, { state, place })
-      calls.set(group, Math.max(call, calls.get(group) ?? call))
+      latestCall = Math.max(latestCall, call)
+      if (follows !== 'none') sessions.begin(transaction)
     }
     if (point !== endOf(point >> 1, reads)) continue
-    if (follows !== 'none' && transaction.return < (calls.get(group) ?? call)) refuse(transaction, 'comes too late')
+    if (follows === 'time' && transaction.return < latestCall) refuse(transaction, 'comes too late')
+    if (follows !== 'none' && sessions.hasPassed(transaction)) refuse(transaction, 'comes too late in its session')
     const began = running.get(transaction) ?? refuse(transaction, 'has not begun')
     for (const { f, key } of input.parts) {
       if (f === 'r') continue

@@ -7,7 +7,7 @@
  * - `rw`: the first transaction read a key without the change of the second one.
  * - `update`: like `rw`, and the first transaction changed the key too.
  * - `time`: the first transaction ended before the second one began.
- * - `session`: like `time`, and both belong to one process.
+ * - `session`: both belong to one process, and the first one ended no later than the second one began.
  */
 import type { Item } from '../../object-model.ts'
 

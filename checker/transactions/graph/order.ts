@@ -12,6 +12,7 @@
  */
 import { groupBy } from '../../group-by.ts'
 import type { IsolationLevel } from '../../object-model.ts'
+import { precedesInProcess } from '../../operation.ts'
 import { type Rules, rules } from '../spec/levels.ts'
 import { sessionOf, type Transaction, type TxnHistory } from '../spec/transaction.ts'
 import { conflictsIn } from './conflicts.ts'
@@ -58,7 +59,7 @@ export class Arranger {
     const read = given.wrong[0] ?? (reads === 'committed' ? undefined : given.unrepeatable[0])
     if (read !== undefined) return illegal(() => ({ members: membersOfRead(transactions, read), read }))
     const known = { size: given.size, dependencies: given.known }
-    const edges = follows === 'none' ? known : withTimes(known, follows, spansOf(transactions))
+    const edges = withOrder(known, follows, transactions)
     const { order, cycle } = sort(transactions, edges, level)
     if (cycle !== undefined) {
       return illegal(() => {
@@ -93,7 +94,7 @@ export class Arranger {
     const all = spansOf(transactions)
     const writers = all.filter(({ transaction }) => transaction.input.parts.some(({ f }) => f !== 'r'))
     for (const spans of writers.length < all.length ? [all, writers] : [all]) {
-      const edges = withTimes(own, 'time', spans)
+      const edges = withTimes(own, 'time', [spans])
       const { order, cycle } = sort(transactions, edges, level)
       const found = cycle === undefined ? this.#search(level, edges, order, { budget: 0, isOver }) : undefined
       if (found?.order !== undefined) return found.order
@@ -173,23 +174,50 @@ function spansOf(transactions: readonly Transaction[]): readonly Span[] {
     .sort((a, b) => a.transaction.return - b.transaction.return || 0)
 }
 
-/** Adds the dependencies `time` or `session`, through chains with one junction for each end. */
-function withTimes(given: Edges<Dependency>, kind: 'time' | 'session', all: readonly Span[]): Edges<Dependency> {
+/** Real time implies the order of a session, unless one of its transactions begins at the time when another one ends. */
+function withOrder(given: Edges<Dependency>, follows: Rules['follows'], transactions: readonly Transaction[]) {
+  if (follows === 'none') return given
+  const all = spansOf(transactions)
+  const sessions = [...groupBy(all, ({ transaction }) => sessionOf(transaction)).values()]
+  if (follows === 'session') return withTimes(given, 'session', sessions)
+  return withTimes(withTimes(given, 'time', [all]), 'session', sessions.filter(hasTouching))
+}
+
+function hasTouching(session: readonly Span[]): boolean {
+  const ends = new Set(session.map(({ transaction }) => transaction.return))
+  return session.some(({ transaction }) => ends.has(transaction.call))
+}
+
+/** Adds the dependencies `time` or `session` within each group, through chains with one junction for each end. */
+function withTimes(
+  given: Edges<Dependency>,
+  kind: 'time' | 'session',
+  groups: readonly (readonly Span[])[],
+): Edges<Dependency> {
+  if (groups.length === 0) return given
   const dependencies = [...given.dependencies]
   let { size } = given
-  for (const byEnd of kind === 'time' ? [all] : groupBy(all, ({ transaction }) => sessionOf(transaction)).values()) {
+  const precedes = (first: Transaction, second: Transaction) =>
+    kind === 'time' ? first.return < second.call : precedesInProcess(first, second)
+  for (const group of groups) {
+    const byEnd = kind === 'time' ? group : group.toSorted(earlierEnd)
     for (const [place, { index }] of byEnd.entries()) {
       dependencies.push({ kind, from: index, to: size + place })
       if (place > 0) dependencies.push({ kind, from: size + place - 1, to: size + place })
     }
     let ended = 0
     for (const { index, transaction } of byEnd.toSorted((a, b) => a.transaction.call - b.transaction.call)) {
-      while ((byEnd[ended]?.transaction.return ?? transaction.call) < transaction.call) ended++
+      while (precedes(byEnd[ended]?.transaction ?? transaction, transaction)) ended++
       if (ended > 0) dependencies.push({ kind, from: size + ended - 1, to: index })
     }
     size += byEnd.length
   }
   return { size, dependencies }
+}
+
+/** A transaction without a duration comes after the others with its end. */
+function earlierEnd({ transaction: a }: Span, { transaction: b }: Span): number {
+  return a.return - b.return || a.call - b.call
 }
 
 /** The transactions that these dependencies and conflicts are about. */

@@ -11,7 +11,8 @@ export function isAllowed(level: IsolationLevel, history: TxnHistory): boolean |
   if (level === 'read-uncommitted') return allowsDirtyReads(history)
   const isTimed = level === 'strict-serializable' || level === 'strong-serializable'
   const mustPrecede = (a: Transaction, b: Transaction) =>
-    a.return < b.call && (isTimed || (level.includes('session') && a.process === b.process))
+    (isTimed && a.return < b.call) ||
+    ((isTimed || level.includes('session')) && a.process === b.process && a.return <= b.call && a.call !== b.return)
   const reads = (each: Transaction, log: readonly Transaction[], place: number) => {
     const { parts } = each.input
     const seen = each.output?.[place]

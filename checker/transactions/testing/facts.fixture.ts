@@ -202,7 +202,7 @@ class Facts {
     const count = (...kinds: Edge['kind'][]) => cycle.filter(({ kind }) => kinds.includes(kind)).length
     const isTimed = clauses.includes('had ended')
     if (count('rw', 'update') === 1 && count('time') > 0) return 'stale read'
-    const by = isTimed ? ` by ${clauses.includes(' in process ') ? 'session order' : 'real time'}` : ''
+    const by = isTimed ? ` by ${/ began(?! in process )/.test(clauses) ? 'real time' : 'session order'}` : ''
     if (count('rw', 'update') === 0) {
       if (count('lost') > 0) return 'lost append'
       if (count('wr') > 0) return isTimed ? 'read from the future' : 'circular information flow'
@@ -227,7 +227,8 @@ class Facts {
       const [from = '', to = '', process] =
         match('T had ended before T began(?: in process (\\d+))?', clause) ?? assert.fail(clause)
       const [a, b] = [this.#named(from), this.#named(to)]
-      assert(a.return < b.call && (process === undefined || (`${a.process}` === process && a.process === b.process)))
+      if (process === undefined) assert(a.return < b.call)
+      else assert(a.return <= b.call && a.call < b.return && `${a.process}` === process && a.process === b.process)
       return { kind: 'time', from, to }
     }
     // A read shows the writer only if no other transaction has a change to the same value.
