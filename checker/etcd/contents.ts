@@ -10,13 +10,30 @@ export interface Store {
    * all keys are known. Otherwise, the other keys are known only if an answer showed them.
    */
   readonly knownSince: number
-  /** Ranges in which `entries` has all keys that existed at `knownSince`. Not needed if that is 1. */
-  readonly vacant: readonly Pick<KeyRange, 'start' | 'end'>[]
+  /** Not needed if `knownSince` is 1. */
+  readonly vacant: readonly Vacancy[]
   /** Sorted by key, including deleted keys. */
   readonly entries: readonly Entry[]
-  readonly leases: readonly string[]
+  /** Sorted by ID, including revoked leases. */
+  readonly leases: readonly Lease[]
+  /** The revisions that revokes of old leases made. Each may have deleted any key that was put before the history. */
+  readonly oldRevokes: readonly number[]
   /** Revisions below this one can no longer be read. */
   readonly compacted: number
+  /** The highest revision that a compaction before the history can have reached. */
+  readonly oldCompaction: number
+}
+
+/** A range in which `entries` has all keys that existed at the revision `since` or later. */
+export interface Vacancy extends Pick<KeyRange, 'start' | 'end'> {
+  readonly since: number
+}
+
+export interface Lease {
+  readonly id: string
+  /** Whether it was granted before the history began. */
+  readonly isOld: boolean
+  readonly isRevoked: boolean
 }
 
 /** The state of a key since its `modRevision`. */
@@ -26,6 +43,14 @@ export interface Entry extends Omit<KeyValue, 'value'> {
   readonly isDeleted: boolean
   readonly lease: string
   readonly before: Entry | undefined
+  /** The first revision at which the revoke of an old lease may have deleted the key. */
+  readonly doubtedSince?: number | undefined
+  /** The key is absent, but it may have been deleted before `modRevision`, or may never have existed. */
+  readonly isAssumed?: boolean
+}
+
+export function deleted(key: string, modRevision: number): Entry {
+  return { key, value: '', lease: noLease, modRevision, version: 0, isDeleted: true, before: undefined }
 }
 
 /**
@@ -57,24 +82,28 @@ function learning(store: Store, range: KeyRange, { kvs, count }: Found, revision
   const isCut = last !== undefined && kvs.length === range.limit && count > range.limit
   const shown = new Map(kvs.map((kv) => [kv.key, kv]))
   const learned: Entry[] = []
+  const lastRevoke = store.oldRevokes.at(-1) ?? 0
   let present = 0
   for (const top of store.entries) {
     if (!isIn(range, top.key)) continue
     const entry = entryAt(top, revision)
     const kv = shown.get(top.key)
     shown.delete(top.key)
-    if (kv !== undefined || (entry !== undefined && !entry.isDeleted)) present++
+    const isDoubted = (entry?.doubtedSince ?? Number.POSITIVE_INFINITY) <= revision
+    const mustExist = entry !== undefined && !entry.isDeleted && !isDoubted
+    if (kv !== undefined || mustExist) present++
     if (kv === undefined) {
       const isBeyondLimit = isCut && top.key > last.key
-      if (entry !== undefined && !entry.isDeleted && !isBeyondLimit) return undefined
+      if (mustExist && !isBeyondLimit) return undefined
+      if (isDoubted && !isBeyondLimit) learned.push({ ...deleted(top.key, lastRevoke), before: top, isAssumed: true })
     } else if (entry === undefined ? kv.modRevision > knownSince : entry.isDeleted || !isSame(entry, kv, range)) {
       return undefined
-    } else if (entry === top && entry.value === undefined && !range.keysOnly) {
-      learned.push({ ...entry, value: kv.value })
+    } else if (entry === top && (isDoubted || (entry.value === undefined && !range.keysOnly))) {
+      learned.push({ ...entry, value: range.keysOnly ? entry.value : kv.value, doubtedSince: undefined })
     }
   }
   for (const kv of shown.values()) {
-    if (kv.modRevision > knownSince || isVacant(store, kv.key)) return undefined
+    if (kv.modRevision > knownSince || isVacant(store, kv.key, revision)) return undefined
     const value = range.keysOnly ? undefined : kv.value
     learned.push({ ...kv, value, isDeleted: false, lease: noLease, before: undefined })
   }
@@ -89,7 +118,7 @@ function learning(store: Store, range: KeyRange, { kvs, count }: Found, revision
   const entries = [...store.entries.filter(({ key }) => !learnedKeys.has(key)), ...learned]
   return {
     ...store,
-    vacant: isNew ? [...store.vacant, { start: range.start, end }].sort(byStart) : store.vacant,
+    vacant: isNew ? [...store.vacant, { start: range.start, end, since: lastRevoke }].sort(byStart) : store.vacant,
     entries: entries.sort((a, b) => (a.key < b.key ? -1 : 1)),
   }
 }
@@ -110,19 +139,19 @@ function isSame(entry: Entry, kv: KeyValue, { keysOnly }: KeyRange): boolean {
 }
 
 /** The state of a key at a revision; `undefined` before its first known change. */
-function entryAt(top: Entry, revision: number): Entry | undefined {
+export function entryAt(top: Entry, revision: number): Entry | undefined {
   let entry: Entry | undefined = top
   while (entry !== undefined && entry.modRevision > revision) entry = entry.before
   return entry
 }
 
-function isVacant({ knownSince, vacant }: Store, key: string): boolean {
-  return knownSince === 1 || vacant.some((range) => isIn(range, key))
+function isVacant({ knownSince, vacant }: Store, key: string, revision: number): boolean {
+  return knownSince === 1 || vacant.some((range) => range.since <= revision && isIn(range, key))
 }
 
 /** Returns the current state of a key, or whether the key is absent or unknown. */
 export function held(store: Store, key: string): Entry | 'absent' | 'unknown' {
   const entry = store.entries[placeOf(store.entries, (each) => each.key < key)]
-  if (entry?.key === key) return entry.isDeleted ? 'absent' : entry
-  return isVacant(store, key) ? 'absent' : 'unknown'
+  if (entry?.key === key) return entry.isDeleted ? 'absent' : entry.doubtedSince === undefined ? entry : 'unknown'
+  return isVacant(store, key, store.revision) ? 'absent' : 'unknown'
 }

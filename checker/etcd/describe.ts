@@ -1,5 +1,15 @@
 /** Short descriptions of requests to etcd and their answers, similar to those of etcd's own tests. */
-import type { Action, Condition, EtcdAnswer, EtcdRequest, Found, KeyRange, KeyValue } from './requests.ts'
+import type {
+  Action,
+  Batch,
+  Condition,
+  EtcdAnswer,
+  EtcdRequest,
+  Found,
+  KeyRange,
+  KeyValue,
+  WatchEvent,
+} from './requests.ts'
 
 export function describe(request: EtcdRequest, answer: EtcdAnswer | undefined): string {
   return `${describeRequest(request)} -> ${describeAnswer(answer)}`
@@ -24,6 +34,15 @@ export function describeRequest(request: EtcdRequest): string {
       return `compact ${request.revision}`
     case 'defragment':
       return 'defragment'
+    case 'watch': {
+      const from =
+        request.reached > 0
+          ? ` after revision ${request.reached}`
+          : request.start > 0
+            ? ` from revision ${request.start}`
+            : ''
+      return `watch of ${request.key}${request.isPrefix ? '*' : ''}${from}`
+    }
     default:
       return request satisfies never
   }
@@ -46,7 +65,8 @@ function actionText(action: Action): string {
 
 export function describeAnswer(answer: EtcdAnswer | undefined): string {
   if (answer === undefined) return '?'
-  const { revision, refusal, found, txn } = answer
+  const { revision, refusal, found, txn, batch } = answer
+  if (batch !== undefined) return batchText(batch)
   if (refusal !== undefined) return `refused (${refusal})`
   const failed = txn?.failed === true ? 'conditions failed, ' : ''
   const results = txn?.results.flatMap((each) => (each.count > 0 ? [foundText(each)] : [])) ?? []
@@ -56,6 +76,18 @@ export function describeAnswer(answer: EtcdAnswer | undefined): string {
 }
 
 const maxShown = 5
+
+function batchText({ events, progress }: Batch): string {
+  const more = events.length > maxShown ? [`… (${events.length} events)`] : []
+  const notification = progress === undefined ? [] : [`progress to revision ${progress}`]
+  return [...events.slice(0, maxShown).map(eventText), ...more, ...notification].join(', ') || 'nothing'
+}
+
+/** `create pear=1 (revision 7)` */
+export function eventText({ key, value, revision, isCreate, previous }: WatchEvent): string {
+  const change = value === undefined ? `delete ${key}` : `${isCreate ? 'create' : 'put'} ${key}=${value}`
+  return `${change} (revision ${revision})${previous === undefined ? '' : ` replacing ${keyText(previous)}`}`
+}
 
 function foundText({ kvs, count }: Found): string {
   if (kvs.length === 0) return 'nothing'

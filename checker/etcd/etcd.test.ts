@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import { caseCount } from '../../scripts/case-count.ts'
 import { check } from '../check/check.ts'
+import type { Json } from '../json.ts'
+import { objects } from '../models/objects.ts'
 import { etcd } from './model.ts'
 import { isLegalByBruteForce, operationsIn, randomStore } from './random-stores.fixture.ts'
 
@@ -22,4 +24,14 @@ test('the procedure, the general search and brute force agree on small random st
   }
   expect(counts.unknown).toBe(0)
   expect(Math.min(counts.valid, counts.illegal)).toBeGreaterThan(stores / 10)
+})
+
+test('the exported model has the hints readOnly and lost', () => {
+  const { readOnly, lost, step, init, codec } = objects.etcd
+  const request = (value: Json) => codec.input({ f: 'txn', process: 0, value })
+  const [range, txn] = [request({ Type: 'range' }), request({ Type: 'txn' })]
+  const at = (Revision: number) => codec.output(range, { Revision })
+  expect([readOnly?.(range, at(5)), readOnly?.(txn, undefined)]).toEqual([true, false])
+  const [store] = step(init(), range, at(5))
+  expect([4, 5, 6].map((revision) => lost?.(store, range, at(revision)))).toEqual([true, false, false])
 })

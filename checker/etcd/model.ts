@@ -10,30 +10,37 @@ import { search } from '../general/search.ts'
 import type { Model } from '../model.ts'
 import { type ObjectModel, UnreadableOp } from '../object-model.ts'
 import { placeOf } from '../place-of.ts'
+import { isSameData } from '../plain-data.ts'
 import type { Decision, Limits } from '../procedure.ts'
 import type { Entry, Store } from './contents.ts'
+import { contradictionIn, type EtcdOperation, placesOf, relaxed, viewsOf } from './contradictions.ts'
 import { describe } from './describe.ts'
+import { explain, withLatestChanges } from './explain.ts'
 import {
-  contradictionIn,
-  type EtcdOperation,
-  explain,
-  placesOf,
-  relaxed,
-  viewsOf,
-  withLatestChanges,
-} from './explain.ts'
-import { answerOf, type EtcdAnswer, type EtcdRequest, type KeyValue, requestOf } from './requests.ts'
+  type Action,
+  answerOf,
+  type EtcdAnswer,
+  type EtcdRequest,
+  type KeyValue,
+  requestOf,
+  type WatchEvent,
+} from './requests.ts'
 import { emptyStore, step, unknownStore } from './store.ts'
+import { faultOf } from './watches.ts'
 
 export const etcd: ObjectModel<Store, EtcdRequest, EtcdAnswer> = {
   summary: "a whole etcd store: range, txn, leaseGrant, leaseRevoke, compact, as etcd's robustness tests record them",
-  functions: ['range', 'txn', 'leaseGrant', 'leaseRevoke', 'compact', 'defragment'],
+  functions: ['range', 'txn', 'leaseGrant', 'leaseRevoke', 'compact', 'defragment', 'watch'],
   init: () => unknownStore,
   step,
   equal: isSameStore,
   hash: ({ revision }) => revision,
-  // A range request changes nothing, so a legal history stays legal without it.
-  removable: (operations) => operations.flatMap(({ input }, index) => (input.type === 'range' ? [[index]] : [])),
+  readOnly: ({ type }) => type === 'range' || type === 'watch',
+  // Revisions only increase.
+  lost: ({ revision }, _request, answer) => answer?.revision !== undefined && revision > answer.revision,
+  simplify(operations) {
+    return { model: learningFromReads(this), operations }
+  },
   relax: relaxed,
   explain,
   describeOperation: describe,
@@ -62,9 +69,18 @@ export const etcd: ObjectModel<Store, EtcdRequest, EtcdAnswer> = {
 
 type EtcdModel = Model<Store, EtcdRequest, EtcdAnswer>
 
+/** A range request never changes the store, but it can show unknown contents, which changes the state of the model. */
+function learningFromReads(model: EtcdModel): EtcdModel {
+  return { ...model, readOnly: ({ type }) => type === 'watch' }
+}
+
 function decideRevisions(model: EtcdModel, operations: readonly EtcdOperation[], limits: Limits): Decision {
   const core = contradictionIn(operations)?.pair
   if (core !== undefined) return { verdict: 'illegal', order: [], core, explored: operations.length }
+  const wrong = operations.findIndex(
+    ({ input, output }) => input.type === 'watch' && output?.batch && faultOf(input, output.batch),
+  )
+  if (wrong !== -1) return { verdict: 'illegal', order: [], unconfirmedCore: [wrong], explored: operations.length }
   const indexes = withoutNeedlessCompactions(operations)
   const used = indexes.flatMap((index) => operations[index] ?? [])
   const { stuck: first, order, ...found } = search(withHints(model, operations, true), used, limits)
@@ -109,15 +125,11 @@ function withHints(model: EtcdModel, operations: readonly EtcdOperation[], isAhe
     ({ version, role }) => version === (role === 'write' ? 2 : 1),
   )
   return {
-    ...model,
+    ...(isEmptyAtFirst ? { ...model, init: () => emptyStore } : learningFromReads(model)),
     step: (store, request, answer) => {
       const isPossible = answer !== undefined || request.type === 'compact' || canMake(request, store.revision + 1)
       return isPossible ? model.step(store, request, answer) : []
     },
-    // Revisions only increase.
-    lost: ({ revision }, _request, answer) => answer?.revision !== undefined && revision > answer.revision,
-    // If the first contents are not known, a read can show some of them.
-    ...(isEmptyAtFirst ? { init: () => emptyStore, readOnly: ({ type }: EtcdRequest) => type === 'range' } : {}),
   }
 }
 
@@ -138,6 +150,9 @@ function changesAllowedBy(operations: readonly EtcdOperation[]) {
     }
   }
   const intervals = new Map(Array.from(kept, ([key, known]) => [key, [...known].sort(([a], [b]) => a - b)]))
+  const eventAt = new Map<number, WatchEvent>()
+  for (const { output } of operations)
+    for (const event of output?.batch?.events ?? []) eventAt.set(event.revision, event)
   return (request: EtcdRequest, revision: number): boolean => {
     if (made.has(revision)) return false
     if (request.type !== 'txn') return true
@@ -145,6 +160,10 @@ function changesAllowedBy(operations: readonly EtcdOperation[]) {
     const actions = [...onSuccess, ...onFailure]
     const shown = putAt.get(revision)
     if (shown !== undefined && !actions.some((each) => each.type === 'put' && each.key === shown.key)) return false
+    const event = eventAt.get(revision)
+    const makesEvent = (each: Action) =>
+      each.type !== 'range' && each.key === event?.key && (each.type === 'put' ? each.value : undefined) === event.value
+    if (event !== undefined && !actions.some(makesEvent)) return false
     // Which of the two lists is executed depends on the conditions.
     if (onSuccess.length > 0 && onFailure.length > 0) return true
     return actions.every((each) => {
@@ -161,10 +180,12 @@ function isSameStore(a: Store, b: Store): boolean {
   return (
     a.revision === b.revision &&
     a.compacted === b.compacted &&
+    a.oldCompaction === b.oldCompaction &&
     a.knownSince === b.knownSince &&
     isSameList(a.entries, b.entries, isSameEntry) &&
-    isSameList(a.leases, b.leases, (x, y) => x === y) &&
-    isSameList(a.vacant, b.vacant, (x, y) => x.start === y.start && x.end === y.end)
+    isSameList(a.leases, b.leases, isSameData) &&
+    isSameList(a.oldRevokes, b.oldRevokes, isSameData) &&
+    isSameList(a.vacant, b.vacant, isSameData)
   )
 }
 
@@ -181,6 +202,8 @@ function isSameEntry(a: Entry | undefined, b: Entry | undefined): boolean {
     a.version === b.version &&
     a.isDeleted === b.isDeleted &&
     a.lease === b.lease &&
+    a.doubtedSince === b.doubtedSince &&
+    !a.isAssumed === !b.isAssumed &&
     isSameEntry(a.before, b.before)
   )
 }

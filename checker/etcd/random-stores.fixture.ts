@@ -1,7 +1,7 @@
 /** Small random histories of etcd, some of them damaged, and a brute-force check that tries all orders. */
 import { type Chance, chances } from '../chances.fixture.ts'
 import type { Json } from '../json.ts'
-import type { EtcdOperation } from './explain.ts'
+import type { EtcdOperation } from './contradictions.ts'
 import { answerOf, requestOf } from './requests.ts'
 import { type Recorded, SimulatedStore, simulated } from './simulated-store.fixture.ts'
 

@@ -20,6 +20,35 @@ export type EtcdRequest =
   | { readonly type: 'leaseGrant' | 'leaseRevoke'; readonly lease: string }
   | { readonly type: 'compact'; readonly revision: number }
   | { readonly type: 'defragment' }
+  | Watch
+
+/** One response of a watch is one operation, which continues where the previous response ended. */
+export interface Watch {
+  readonly type: 'watch'
+  readonly key: string
+  readonly isPrefix: boolean
+  /** The revision at which the watch began; 0 if it began at the current one. */
+  readonly start: number
+  /** The revision that its earlier responses have reached; 0 if there were none. */
+  readonly reached: number
+}
+
+export interface Batch {
+  readonly events: readonly WatchEvent[]
+  /** The revision of a progress notification, which promises that all events up to it were delivered. */
+  readonly progress: number | undefined
+}
+
+export interface WatchEvent {
+  readonly key: string
+  /** `undefined` for a delete. */
+  readonly value: EtcdValue | undefined
+  readonly revision: number
+  /** `undefined` in old reports. */
+  readonly isCreate: boolean | undefined
+  /** May be missing even if the watch asked for it, because of a compaction. */
+  readonly previous: KeyValue | undefined
+}
 
 export interface KeyRange {
   readonly start: string
@@ -54,6 +83,8 @@ export interface EtcdAnswer {
   readonly refusal?: 'compacted' | 'future revision'
   /** Only for a range request. */
   readonly found?: Found
+  /** Only for a watch. */
+  readonly batch?: Batch
   /** Only for a transaction: whether its conditions failed, and one result per action. Missing if unknown. */
   readonly txn?: { readonly failed: boolean; readonly results: readonly (Found & { readonly deleted: number })[] }
 }
@@ -85,6 +116,7 @@ export function requestOf(input: Json): EtcdRequest {
     'LeaseRevoke',
     'Defragment',
     'Compact',
+    'Watch',
   ])
   const type = textAt(fields, 'Type')
   switch (type) {
@@ -107,6 +139,12 @@ export function requestOf(input: Json): EtcdRequest {
       return { type, revision: numberAt(fieldsOf(fields.Compact, 'a compact', ['Revision']), 'Revision') }
     case 'defragment':
       return { type }
+    case 'watch': {
+      const known = ['Key', 'Revision', 'WithPrefix', 'WithProgressNotify', 'WithPrevKV', 'Reached']
+      const watch = fieldsOf(fields.Watch, 'a watch', known)
+      const [start, reached] = [numberAt(watch, 'Revision'), numberAt(watch, 'Reached')]
+      return { type, key: textAt(watch, 'Key'), isPrefix: watch.WithPrefix === true, start, reached }
+    }
     default:
       throw new UnreadableOp(
         `the model of etcd does not know requests of the Type ${JSON.stringify(type)}; remove them from the report`,
@@ -173,6 +211,7 @@ const answerFields = [
  */
 export function answerOf(request: EtcdRequest, output: Json): EtcdAnswer | undefined {
   if (output === null) return undefined
+  if (request.type === 'watch') return { revision: undefined, batch: batchOf(output) }
   const fields = fieldsOf(output, 'a response', answerFields)
   if (textAt(fields, 'Error') !== '') return undefined
   const clientError = textAt(fields, 'ClientError')
@@ -201,6 +240,29 @@ export function answerOf(request: EtcdRequest, output: Json): EtcdAnswer | undef
   return { revision, txn: { failed, results } }
 }
 
+/** A response with an `Error` ends its watch, and has no events. */
+function batchOf(output: Json): Batch {
+  const fields = fieldsOf(output, 'the response of a watch', ['Events', 'IsProgressNotify', 'Revision', 'Error'])
+  const progress = fields.IsProgressNotify === true ? numberAt(fields, 'Revision') : undefined
+  return { events: listAt(fields, 'Events').map(eventOf), progress }
+}
+
+function eventOf(value: Json): WatchEvent {
+  const fields = fieldsOf(value, 'an event', ['Type', 'Key', 'Value', 'Revision', 'IsCreate', 'PrevValue'])
+  const [type, key] = [textAt(fields, 'Type'), textAt(fields, 'Key')]
+  if (type !== 'put-operation' && type !== 'delete-operation') {
+    throw new UnreadableOp(`the model of etcd does not know events of the Type ${JSON.stringify(type)}`)
+  }
+  const previous = fieldsOf(fields.PrevValue, 'a PrevValue', ['Value', 'ModRevision', 'Version'])
+  return {
+    key,
+    value: type === 'put-operation' ? recordedValue(fields.Value) : undefined,
+    revision: numberAt(fields, 'Revision'),
+    isCreate: typeof fields.IsCreate === 'boolean' ? fields.IsCreate : undefined,
+    previous: previous === noFields ? undefined : keyValueOf(key, previous),
+  }
+}
+
 function refusalOf(text: string): 'compacted' | 'future revision' {
   if (text.includes('compacted')) return 'compacted'
   if (text.includes('future rev')) return 'future revision'
@@ -210,10 +272,14 @@ function refusalOf(text: string): 'compacted' | 'future revision' {
 function foundOf(fields: Fields): Found {
   const kvs = listAt(fields, 'KVs').map((item) => {
     const kv = fieldsOf(item, 'one of KVs', ['Key', 'Value', 'ModRevision', 'Version'])
-    const [modRevision, version] = [numberAt(kv, 'ModRevision'), numberAt(kv, 'Version')]
-    return { key: textAt(kv, 'Key'), value: recordedValue(kv.Value), modRevision, version }
+    return keyValueOf(textAt(kv, 'Key'), kv)
   })
   return { kvs, count: numberAt(fields, 'Count') }
+}
+
+function keyValueOf(key: string, fields: Fields): KeyValue {
+  const [modRevision, version] = [numberAt(fields, 'ModRevision'), numberAt(fields, 'Version')]
+  return { key, value: recordedValue(fields.Value), modRevision, version }
 }
 
 /**

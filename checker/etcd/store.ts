@@ -4,7 +4,7 @@
  * contradict no answer.
  */
 import { placeOf } from '../place-of.ts'
-import { type Entry, held, type Store, showing } from './contents.ts'
+import { deleted, type Entry, held, type Lease, type Store, showing } from './contents.ts'
 import {
   type Action,
   type Condition,
@@ -14,13 +14,16 @@ import {
   type KeyRange,
   noLease,
 } from './requests.ts'
+import { canDeliver } from './watches.ts'
 
 export const unknownStore: Store = storeAt(0)
 export const emptyStore: Store = storeAt(1)
 
 /** A store of which only the revision is known. At revision 1, a store is empty. */
 function storeAt(revision: number): Store {
-  return { revision, knownSince: revision, vacant: [], entries: [], leases: [], compacted: -1 }
+  const nothing = { vacant: [], entries: [], leases: [], oldRevokes: [] }
+  const oldCompaction = revision === 0 ? Number.POSITIVE_INFINITY : revision === 1 ? -1 : revision
+  return { revision, knownSince: revision, ...nothing, compacted: -1, oldCompaction }
 }
 
 /**
@@ -32,15 +35,19 @@ export function step(store: Store, request: EtcdRequest, answer: EtcdAnswer | un
   const { compacted } = store
   const revision = answer?.revision
   if (revision === undefined) {
+    if (request.type === 'range' && answer?.refusal === 'compacted') return afterRange(store, request, answer)
     // Unknown contents stay unknown after a change.
     if (request.type !== 'compact' || answer?.refusal !== undefined) return [store]
-    const done = request.revision > compacted ? [{ ...store, compacted: request.revision }] : []
+    const done = request.revision > compacted ? [{ ...store, compacted: request.revision, oldCompaction: -1 }] : []
     return answer === undefined ? [store, ...done] : done
   }
   // This is the first answer with a revision. The store had this revision or, if the request made it, the one before.
-  return [revision, revision - 1].flatMap((began) =>
-    began < Math.max(1, compacted) ? [] : applied({ ...storeAt(began), compacted }, request, answer),
-  )
+  return [revision, revision - 1].flatMap((began) => {
+    if (began < Math.max(1, compacted)) return []
+    const first = storeAt(began)
+    const oldCompaction = Math.min(first.oldCompaction, store.oldCompaction)
+    return applied({ ...first, compacted, oldCompaction }, request, answer)
+  })
 }
 
 function applied(store: Store, request: EtcdRequest, answer: EtcdAnswer | undefined): readonly Store[] {
@@ -53,13 +60,17 @@ function applied(store: Store, request: EtcdRequest, answer: EtcdAnswer | undefi
         return afterActions(store, failed ? request.onFailure : request.onSuccess, answer)
       })
     case 'leaseGrant':
-      return withRevisionOf(answer, { ...store, leases: [...store.leases, request.lease].sort() })
+      // IDs are random, so a lease that was used before its grant is not an old one with the same ID.
+      if (leaseOf(store, request.lease)?.isOld) return []
+      return withRevisionOf(answer, withLease(store, { id: request.lease, isOld: false, isRevoked: false }))
     case 'leaseRevoke':
       return afterRevoke(store, request.lease, answer)
     case 'compact':
       return afterCompact(store, request.revision, answer)
     case 'defragment':
       return [store]
+    case 'watch':
+      return answer?.batch === undefined || canDeliver(store, request, answer.batch) ? [store] : []
     default:
       return request satisfies never
   }
@@ -71,19 +82,26 @@ function withRevisionOf(answer: EtcdAnswer | undefined, store: Store): readonly 
 }
 
 function afterRange(
-  store: Store,
+  given: Store,
   { range, revision }: Extract<EtcdRequest, { type: 'range' }>,
   answer: EtcdAnswer | undefined,
 ): readonly Store[] {
-  if (answer === undefined) return [store]
+  if (answer === undefined) return [given]
   const { refusal, found } = answer
-  if (refusal === 'future revision') return revision > store.revision ? [store] : []
-  if (refusal === 'compacted') return revision < store.compacted || store.knownSince > 1 ? [store] : []
-  if (revision > store.revision || (revision > 0 && revision < store.compacted)) return []
+  if (refusal === 'future revision') return revision > given.revision ? [given] : []
+  if (refusal === 'compacted') return revision > 0 ? compactedTo(given, revision + 1) : []
+  if (revision > given.revision || (revision > 0 && revision < given.compacted)) return []
+  const store = revision > 0 && revision < given.oldCompaction ? { ...given, oldCompaction: revision } : given
   if (found === undefined) return withRevisionOf(answer, store)
   if (answer.revision === undefined && revision === 0) return canHaveShown(store, range, found) ? [store] : []
   const readRevision = revision === 0 ? store.revision : revision
   return withRevisionOf(answer, store).flatMap((each) => showing(each, range, found, readRevision) ?? [])
+}
+
+/** Returns the store if it can have been compacted to this revision, perhaps before the history began. */
+function compactedTo(store: Store, revision: number): readonly Store[] {
+  if (revision <= store.compacted) return [store]
+  return revision <= store.oldCompaction ? [{ ...store, compacted: revision }] : []
 }
 
 /** Whether a stale read can return this answer. Stale reads may read any revision up to the current one. */
@@ -122,11 +140,12 @@ function afterActions(store: Store, actions: readonly Action[], answer: EtcdAnsw
       }
       case 'put': {
         const { key, value, lease } = action
-        // A put with an unknown lease fails the whole transaction, unless the lease was granted before the history
-        // began.
-        if (lease !== noLease && !store.leases.includes(lease) && store.knownSince === 1) {
-          return answer === undefined ? [store] : []
-        }
+        const known = leaseOf(draft, lease)
+        // A put with a revoked lease fails the whole transaction.
+        if (known?.isRevoked) return answer === undefined ? [store] : []
+        // A grant makes no revision, so even an empty store can have old leases.
+        if (known === undefined && lease !== noLease)
+          draft = withLease(draft, { id: lease, isOld: true, isRevoked: false })
         const before = held(draft, key)
         const version = before === 'absent' ? 1 : before === 'unknown' || before.version === 0 ? 0 : before.version + 1
         draft = changed(draft, { key, value, lease, modRevision: next, version, isDeleted: false, before: undefined })
@@ -137,8 +156,9 @@ function afterActions(store: Store, actions: readonly Action[], answer: EtcdAnsw
         const before = held(draft, action.key)
         if (result !== undefined && before !== 'unknown' && result.deleted !== (before === 'absent' ? 0 : 1)) return []
         if (before === 'absent' || result?.deleted === 0) break
-        draft = changed(draft, deleted(action.key, next))
-        if (before === 'unknown' && result === undefined) isPerhapsChange = true
+        const isAssumed = before === 'unknown' && result === undefined
+        draft = changed(draft, { ...deleted(action.key, next), isAssumed })
+        if (isAssumed) isPerhapsChange = true
         else isChange = true
         break
       }
@@ -152,10 +172,6 @@ function afterActions(store: Store, actions: readonly Action[], answer: EtcdAnsw
     : withRevisionOf(answer, { ...draft, revision: next - 1 })
 }
 
-function deleted(key: string, modRevision: number): Entry {
-  return { key, value: '', lease: noLease, modRevision, version: 0, isDeleted: true, before: undefined }
-}
-
 function changed(store: Store, entry: Entry): Store {
   const place = placeOf(store.entries, ({ key }) => key < entry.key)
   const top = store.entries[place]
@@ -166,27 +182,44 @@ function changed(store: Store, entry: Entry): Store {
 }
 
 /** Deletes all keys with this lease, at a single revision. */
-function afterRevoke(store: Store, lease: string, answer: EtcdAnswer | undefined): readonly Store[] {
+function afterRevoke(store: Store, id: string, answer: EtcdAnswer | undefined): readonly Store[] {
   const next = store.revision + 1
-  if (!store.leases.includes(lease)) {
-    // The lease may have been granted before the history began. Then its keys are unknown.
-    return [...withRevisionOf(answer, store), ...(store.knownSince > 1 ? withRevisionOf(answer, storeAt(next)) : [])]
-  }
-  const revoked: Store = { ...store, leases: store.leases.filter((each) => each !== lease) }
-  const keys = store.entries.filter((each) => each.lease === lease && !each.isDeleted)
-  if (keys.length === 0) return withRevisionOf(answer, revoked)
-  const left = keys.reduce<Store>((draft, { key }) => changed(draft, deleted(key, next)), revoked)
-  return withRevisionOf(answer, { ...left, revision: next })
+  const { isOld = true, isRevoked = false } = leaseOf(store, id) ?? {}
+  if (isRevoked || id === noLease) return withRevisionOf(answer, store)
+  const revoked = withLease(store, { id, isOld, isRevoked: true })
+  const keys = store.entries.filter((each) => each.lease === id && !each.isDeleted)
+  const left = keys.reduce<Store>((draft, { key }) => changed(draft, deleted(key, next)), {
+    ...revoked,
+    revision: next,
+  })
+  const unchanged = keys.length === 0 ? withRevisionOf(answer, revoked) : []
+  if (isOld && store.knownSince > 1) return [...unchanged, ...withRevisionOf(answer, doubted(left))]
+  return keys.length === 0 ? unchanged : withRevisionOf(answer, left)
+}
+
+/** The leases of keys that were put before the history are unknown, so the latest revision may have deleted each. */
+function doubted(store: Store): Store {
+  const { revision, knownSince } = store
+  const entries = store.entries.map((each) =>
+    each.modRevision > knownSince || each.doubtedSince !== undefined ? each : { ...each, doubtedSince: revision },
+  )
+  return { ...store, entries, oldRevokes: [...store.oldRevokes, revision] }
+}
+
+function leaseOf({ leases }: Store, id: string): Lease | undefined {
+  const lease = leases[placeOf(leases, (each) => each.id < id)]
+  return lease?.id === id ? lease : undefined
+}
+
+function withLease(store: Store, lease: Lease): Store {
+  const place = placeOf(store.leases, ({ id }) => id < lease.id)
+  return { ...store, leases: store.leases.toSpliced(place, Number(store.leases[place]?.id === lease.id), lease) }
 }
 
 function afterCompact(store: Store, revision: number, answer: EtcdAnswer | undefined): readonly Store[] {
   const isDone = revision > store.compacted && revision <= store.revision
   if (answer?.refusal === 'future revision') return revision > store.revision ? [store] : []
-  if (answer?.refusal === 'compacted') {
-    if (revision <= store.compacted) return [store]
-    // The store may have been compacted before the history began.
-    return revision <= store.knownSince && store.knownSince > 1 ? [{ ...store, compacted: revision }] : []
-  }
-  if (isDone) return [{ ...store, compacted: revision }]
+  if (answer?.refusal === 'compacted') return compactedTo(store, revision)
+  if (isDone) return [{ ...store, compacted: revision, oldCompaction: -1 }]
   return answer === undefined ? [store] : []
 }

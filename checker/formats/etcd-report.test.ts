@@ -62,8 +62,8 @@ test.each<[string, string]>([
 test.each<[string, string, string]>([
   [
     'a type of request',
-    request({ Type: 'watch' }, { Revision: 1 }),
-    'the model of etcd does not know requests of the Type "watch"',
+    request({ Type: 'memberAdd' }, { Revision: 1 }),
+    'the model of etcd does not know requests of the Type "memberAdd"',
   ],
   ['a field', request({ ...get, Serializable: true }, {}), 'in a request, the field "Serializable" is not understood'],
   ['a field of the operation', request(get, {}, { Node: 'n1' }), 'the field "Node" is not understood'],

@@ -1,11 +1,13 @@
 /**
- * Reads the reports of etcd's robustness tests: a folder with one `operations.json` for each client. Together, these
- * files are one history of the whole store. Each holds one indented JSON object per request. A file can be larger than
- * the longest string of JavaScript, so it is read in pieces, and only the fields that the etcd model needs are kept.
+ * Reads the reports of etcd's robustness tests: a folder with an `operations.json` and a `watch.json` for each client.
+ * Together, these files are one history of the whole store. Each holds one indented JSON object per request or watch. A
+ * file can be larger than the longest string of JavaScript, so it is read in pieces, and only the fields that the etcd
+ * model needs are kept.
  */
 
 import { answerOf, isDefault, requestOf } from '../etcd/requests.ts'
-import { isFields, type Json, unknownFields } from '../json.ts'
+import { spanOf } from '../etcd/watches.ts'
+import { type Fields, isFields, type Json, unknownFields } from '../json.ts'
 import { UnreadableOp } from '../object-model.ts'
 import type { History, ReadOptions } from './events/history.ts'
 import { type Draft, inOrder, type Timed } from './events/order.ts'
@@ -24,9 +26,10 @@ export function readEtcdReport(files: Iterable<ReportFile>, options: ReadOptions
   const report = new Report(options)
   for (const { name, pieces } of files) {
     let line = 0
+    const client = Number(/(\d+)\D*$/.exec(name)?.[1] ?? 0)
     for (const text of pieces()) {
       try {
-        report.read(text)
+        report.read(text, client)
       } catch (cause) {
         if (!(cause instanceof FormatError)) throw cause
         throw new FormatError(`${name}: ${cause.problem}`, line + cause.line, cause.column, { cause })
@@ -68,11 +71,18 @@ const [closing, newline, opening] = [0x7d, 0x0a, 0x7b]
 /** The largest int64 means that a request never returned. */
 const endOfTime = 2n ** 63n - 1n
 /** 64-bit numbers. `JSON.parse` would round them, so they are put in quotes first. */
-const long = /("(?:LeaseID|Call|Return)": ?)(-?\d{16,})/g
+const long = /("(?:LeaseID|Call|Return|Time)": ?)(-?\d{16,})/g
+
+type Fail = (message: string) => never
+
+const oldWatch =
+  'this response of a watch lacks its Request, so it cannot be checked; remove the files watch.json to check only the requests'
 
 class Report {
   readonly #ignored: readonly string[]
   readonly #operations: Timed[] = []
+  /** The responses of watches that have no time. */
+  readonly #untimed = new Set<Timed>()
   /** Requests that etcd persisted at an unknown revision. */
   #persisted = 0
 
@@ -81,12 +91,13 @@ class Report {
     this.#ignored = ['Metadata', ...ignoredFields]
   }
 
-  read(text: string): void {
+  /** A watch does not name its client, so it gets `client`. */
+  read(text: string, client = 0): void {
     const exact = text.replaceAll(long, '$1"$2"')
     const { length } = this.#operations
     try {
       const requests: readonly Json[] = JSON.parse(`[${exact.replaceAll('}\n{', '},{')}]`)
-      for (const request of requests) this.#readOne(request)
+      for (const request of requests) this.#readOne(request, client)
     } catch {
       // The file has another layout, or it is damaged. This reader is slower, but its errors have a line and a column.
       this.#operations.length = length
@@ -94,7 +105,7 @@ class Report {
       const readOne = () => {
         reader.peek()
         const { at } = reader
-        this.#readOne(reader.value(), (message) => reader.fail(message, at))
+        this.#readOne(reader.value(), client, (message) => reader.fail(message, at))
       }
       if (reader.peek() === '[') for (const start = reader.at++; reader.hasMore(']', start); ) readOne()
       while (!reader.isAtEnd) readOne()
@@ -103,46 +114,75 @@ class Report {
 
   history(): History {
     const note = `${this.#persisted} requests that were persisted at an unknown revision may have taken effect at any time after their call`
-    const events = inOrder(this.#operations)
+    const end = this.#operations.reduce((latest, { call, return: time = call }) => (time > latest ? time : latest), 0n)
+    const timed = this.#operations.map((each) => (this.#untimed.has(each) ? { ...each, call: end, return: end } : each))
+    const events = inOrder(timed)
     return { events, model: 'etcd', initial: null, notes: this.#persisted === 0 ? [] : [note] }
   }
 
-  #readOne(request: Json, fail: (message: string) => never = refuse): void {
-    const { ClientId, Input = null, Call, Output = null, Return, ...others } = isFields(request) ? request : {}
-    const unknown = Object.keys(others).find((name) => !this.#ignored.includes(name))
+  #readOne(record: Json, client: number, fail: Fail = refuse): void {
+    try {
+      if (isFields(record) && ('Request' in record || 'Responses' in record)) this.#readWatch(record, client, fail)
+      else if (isFields(record) && 'Events' in record) fail(oldWatch)
+      else this.#readRequest(record, fail)
+    } catch (cause) {
+      if (cause instanceof UnreadableOp) fail(cause.message)
+      throw cause
+    }
+  }
+
+  /** Each response becomes an operation at the time of its arrival. By then, the store had made all its changes. */
+  #readWatch({ Request, Responses, ...others }: Fields, client: number, fail: Fail): void {
+    this.#refuseUnknown(others, fail)
+    const [request, responses] = [this.#withoutDefaults(Request ?? null), Responses ?? []]
+    if (!isFields(request) || !isList(responses)) fail('a watch should be an object with Request and Responses')
+    let reached = 0
+    for (const response of responses) {
+      if (!isFields(response)) fail('the response of a watch should be an object')
+      const { Time = 0, ...rest } = response
+      if (!isTime(Time)) fail('the Time of a response should be a whole number')
+      const [input, output] = [{ Type: 'watch', Watch: { ...request, Reached: reached } }, this.#withoutDefaults(rest)]
+      const watch = requestOf(input)
+      const { batch } = answerOf(watch, output) ?? {}
+      const last = watch.type === 'watch' && batch !== undefined ? spanOf(watch, batch)[1] : 0
+      const events = last > 0 || batch?.events.length ? this.#eventsOf(input, output) : undefined
+      if (events === undefined) continue
+      reached = Math.max(reached, last)
+      const operation = { client, call: BigInt(Time), return: BigInt(Time), ...events }
+      this.#operations.push(operation)
+      if (Time === 0) this.#untimed.add(operation)
+    }
+  }
+
+  #refuseUnknown(fields: Fields, fail: Fail): void {
+    const unknown = Object.keys(fields).find((name) => !this.#ignored.includes(name))
     if (unknown !== undefined) fail(unknownFields([unknown]))
+  }
+
+  #readRequest(request: Json, fail: Fail): void {
+    const { ClientId, Input = null, Call, Output = null, Return, ...others } = isFields(request) ? request : {}
+    this.#refuseUnknown(others, fail)
     if (typeof ClientId !== 'number' || !isTime(Call) || !isTime(Return)) {
       return fail('a request should be an object with ClientId, Input, Call, Output and Return')
     }
     const [call, end] = [BigInt(Call), BigInt(Return)]
     if (end < call) fail('the request has a Return before its Call')
-    const events = this.#eventsOf(this.#withoutDefaults(Input), this.#withoutDefaults(Output), fail)
+    const events = this.#eventsOf(this.#withoutDefaults(Input), this.#withoutDefaults(Output))
     if (events === undefined) return
     this.#operations.push({ client: ClientId, call, return: end < endOfTime ? end : undefined, ...events })
   }
 
   /** `undefined` if the request cannot change the verdict. */
-  #eventsOf(
-    input: Json,
-    output: Json,
-    fail: (message: string) => never,
-  ): Pick<Timed, 'invocation' | 'completion'> | undefined {
-    try {
-      const request = requestOf(input)
-      if (request.type === 'defragment') return undefined
-      const draft = { index: 0, timeUs: Number.NaN, process: 0, f: request.type }
-      const invocation: Draft = { ...draft, type: 'invoke', value: input }
-      if (answerOf(request, output) !== undefined) {
-        return { invocation, completion: { ...draft, type: 'ok', output } }
-      }
-      // A read without an answer observed nothing. After a grant without an answer, no client knows the lease.
-      if (request.type === 'range' || request.type === 'leaseGrant') return undefined
-      if (isFields(output) && output.Persisted === true) this.#persisted++
-      return { invocation, completion: undefined }
-    } catch (cause) {
-      if (cause instanceof UnreadableOp) return fail(cause.message)
-      throw cause
-    }
+  #eventsOf(input: Json, output: Json): Pick<Timed, 'invocation' | 'completion'> | undefined {
+    const request = requestOf(input)
+    if (request.type === 'defragment') return undefined
+    const draft = { index: 0, timeUs: Number.NaN, process: 0, f: request.type }
+    const invocation: Draft = { ...draft, type: 'invoke', value: input }
+    if (answerOf(request, output) !== undefined) return { invocation, completion: { ...draft, type: 'ok', output } }
+    // A read without an answer observed nothing. After a grant without an answer, no client knows the lease.
+    if (request.type === 'range' || request.type === 'leaseGrant') return undefined
+    if (isFields(output) && output.Persisted === true) this.#persisted++
+    return { invocation, completion: undefined }
   }
 
   /** Removes the fields that have their default value, which are most of them. */
@@ -152,7 +192,8 @@ class Report {
     let kept: { [name: string]: Json } | undefined
     for (const name in value) {
       const field = value[name]
-      if (field === undefined || isDefault(field) || this.#ignored.includes(name)) continue
+      // Old reports lack IsCreate, so there a missing field does not mean false.
+      if (field === undefined || (isDefault(field) && name !== 'IsCreate') || this.#ignored.includes(name)) continue
       kept ??= {}
       kept[name] = this.#withoutDefaults(field)
     }

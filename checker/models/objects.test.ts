@@ -309,8 +309,8 @@ test.each<[ObjectName, Row, string]>([
   ],
   [
     'etcd',
-    ['watch', { Type: 'watch' }, null, 0, 1],
-    'event 0: the model of etcd does not know requests of the Type "watch"',
+    ['memberAdd', { Type: 'memberAdd' }, null, 0, 1],
+    'event 0: the model of etcd does not know requests of the Type "memberAdd"',
   ],
 ])('%s: an invalid operation is an error with its event: %j', (name, row, message) => {
   expect(() => operationsOf(history([row]), objects[name].codec)).toThrow(message)
