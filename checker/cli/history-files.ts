@@ -23,8 +23,7 @@ export async function historyAt(
 ): Promise<ReadHistory> {
   const isFolder = path !== '-' && statSync(path).isDirectory()
   const report = isFolder ? reportIn(path) : []
-  if (report.length > 0)
-    return { format: 'etcd-report', history: withNoteOfWatches(readEtcdReport(report, options), path) }
+  if (report.length > 0) return { format: 'etcd-report', history: readEtcdReport(report, options) }
   const file = path === '-' ? 0 : openSync(isFolder ? fileIn(path) : path, 'r')
   try {
     return historyIn(await chunksOf(file), format, options)
@@ -50,17 +49,12 @@ const unknownFormat =
   'the format of this file is unknown. Any history can be written as one JSON object for each event: ' +
   '{"process":0,"type":"invoke","f":"write","key":"x","value":1}, and the same with the type ok, fail or info when the operation ends. A table (CSV) needs a header such as client,op,key,value,start,end'
 
-/** The files of a report of etcd's robustness tests, one for each client. Empty if the folder is not such a report. */
+/** The files of a report of etcd's robustness tests, up to two for each client. Empty if the folder is not such a report. */
 function reportIn(folder: string): readonly ReportFile[] {
-  const names = readdirSync(folder).map((client) => join(client, 'operations.json'))
+  const names = readdirSync(folder).flatMap((client) => [join(client, 'operations.json'), join(client, 'watch.json')])
   return names
     .filter((name) => existsSync(join(folder, name)))
     .map((name) => ({ name, pieces: () => piecesOf(readFileSync(join(folder, name))) }))
-}
-
-function withNoteOfWatches(history: History, folder: string): History {
-  const hasWatches = readdirSync(folder).some((client) => existsSync(join(folder, client, 'watch.json')))
-  return hasWatches ? { ...history, notes: [...history.notes, 'watches (watch.json) are not checked'] } : history
 }
 
 function fileIn(folder: string): string {

@@ -299,9 +299,14 @@ const timedOut = '[0 :invoke :txn [[:w 1 1]]] [0 :info :txn nil] [0 :invoke :txn
 const aborted = '[0 :invoke :txn [[:w 1 1]]] [0 :fail :txn nil] [1 :invoke :txn [[:r 1 nil]]] [1 :ok :txn [[:r 1 1]]]'
 
 test.each([
-  ['touching transactions', 'jepsen', /^note: .* check the strong-session levels on the original history\n$/, touching],
+  [
+    'touching transactions',
+    'jepsen',
+    /^note: .* check the strong-session and strict levels on the original history\n$/,
+    touching,
+  ],
   ['touching transactions', 'faultline', /^$/, touching],
-  ['a client that goes on after a timeout', 'porcupine', /strong-session levels/, timedOut],
+  ['a client that goes on after a timeout', 'porcupine', /strong-session and strict levels/, timedOut],
   ['a failed transaction', 'porcupine', /^note: .* check read-uncommitted on the original history\n$/, aborted],
   ['a failed transaction', 'jepsen', /^$/, aborted],
   ['completions only', 'porcupine', /not converted: .* has only completions/, '[0 :ok :txn [[:w 1 1]]]'],
@@ -483,8 +488,9 @@ test('the report folder of an etcd robustness test is one history, and its watch
     mkdirSync(join(report, `client-${client}`), { recursive: true })
     writeFileSync(join(report, `client-${client}`, 'operations.json'), put('a', 1 + client, client))
   }
-  writeFileSync(join(report, 'client-1', 'watch.json'), '{}')
   const { code, out } = await run(report)
   expect([code, out]).toEqual([0, expect.stringContaining('valid as etcd (etcd-report; 2 operations')])
-  expect(out).toContain('watches (watch.json) are not checked')
+  const watch = { Request: { Key: 'a', Revision: 2 }, Responses: [{ IsProgressNotify: true, Revision: 3, Time: 50 }] }
+  writeFileSync(join(report, 'client-1', 'watch.json'), JSON.stringify(watch))
+  expect(await run(report)).toMatchObject({ code: 1, out: expect.stringContaining("skipped entry: c1's watch of a") })
 })

@@ -174,12 +174,13 @@ function optionsFor(history: History, read: () => History): readonly string[] | 
   ]
 }
 
-/** The isolation levels at which converted transactions can get another verdict. The default level is never among them. */
+/** The isolation levels at which converted transactions can get another verdict. */
 function lossesOf(history: History, converted: History): readonly string[] {
   const sessionsIn = (each: History) =>
     new Set(checkInputOf(each, 'serializable').operations.map(({ process }) => process)).size
   const hasFailures = ({ events }: History) => events.some(({ type }) => type === 'fail')
-  const sessions = 'some clients became several processes, so check the strong-session levels on the original history'
+  const sessions =
+    'some clients became several processes, so check the strong-session and strict levels on the original history'
   const failures = 'failed transactions were left out, so check read-uncommitted on the original history'
   return [
     ...(sessionsIn(history) === sessionsIn(converted) ? [] : [sessions]),

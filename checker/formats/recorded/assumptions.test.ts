@@ -16,7 +16,7 @@ const statuses = (last: string) => `op,value,start,end,status\nwrite,1,1,2,ok\nw
 const interactive = '[0 :invoke :txn [[:w 1 nil]]] [0 :ok :txn [[:w 1 1]]] '
 
 test.each([
-  ['1 transaction began at the time', lines(txn(1, 0, 5), txn(1, 5, 9)), lines(txn(1, 0, 5), txn(2, 5, 5))],
+  ['2 transactions began and ended', lines(txn(1, 5, 5), txn(1, 5, 5)), lines(txn(1, 0, 5), txn(1, 5, 5))],
   ['0 is bob, 1 is al', lines(txn('bob', 0, 1), txn('al', 2, 3)), lines(txn('c7', 0, 1), txn('c3', 2, 3))],
   ['pass --fields client=session', lines(txn(1, 0, 1, { session: 4 })), lines(txn(1, 0, 1))],
   ['an empty status was read as ok for 1 operation', statuses(''), statuses('ok')],

@@ -1,4 +1,5 @@
 /** Notes about what a verdict assumes, although the history does not say it. */
+import { groupBy } from '../../group-by.ts'
 import { isFields } from '../../json.ts'
 import { balancesIn, transferIn } from '../../models/bank.ts'
 import { plural } from '../../plural.ts'
@@ -78,11 +79,11 @@ function aboutSessions({ read, roles, fields, ops, isLog }: ReadFields): readonl
     const other = read.names.get(client)
     notes.push(`sessions were taken from the field ${other}; for the other one, pass --fields client=${session}`)
   }
-  const touching = isLog ? 0 : countTouching(ops)
-  if (touching > 0) {
+  const simultaneous = isLog ? 0 : countSimultaneous(ops)
+  if (simultaneous > 0) {
     notes.push(
-      `${plural(touching, 'transaction')} began at the time when another one of the same client ended; such two count ` +
-        'as concurrent, also in a session. To check their order, record finer times, or events in their order',
+      `${plural(simultaneous, 'transaction')} began and ended at the same time as another one of the same client, so ` +
+        'they count as concurrent. To check their order, record finer times, or events in their order',
     )
   }
   return notes
@@ -100,16 +101,11 @@ function namesOfProcesses(records: readonly RawRecord[], client: string, fields:
   return [`processes are numbered in the order in which clients appear: ${some.join(', ')}${more}`]
 }
 
-/** The completion of a whole operation follows its invocation. */
-function countTouching(ops: readonly Op[]): number {
-  const momentOf = ({ process, time }: Op) => `${process} ${time}`
-  const ends = new Map<string, number>()
-  for (const op of ops) if (op.type === 'ok') ends.set(momentOf(op), (ends.get(momentOf(op)) ?? 0) + 1)
-  return ops.filter((op, place) => {
-    const next = ops[place + 1]
-    const isInstant = next?.type === 'ok' && next.time === op.time
-    return op.type === 'invoke' && next?.type !== 'fail' && (ends.get(momentOf(op)) ?? 0) > Number(isInstant)
-  }).length
+/** The operations without a duration that share their client and time. A completion follows its invocation. */
+function countSimultaneous(ops: readonly Op[]): number {
+  const instants = ops.filter(({ type, time }, place) => type === 'ok' && ops[place - 1]?.time === time)
+  const groups = [...groupBy(instants, ({ process, time }) => `${process} ${time}`).values()]
+  return groups.reduce((sum, { length }) => sum + (length > 1 ? length : 0), 0)
 }
 
 /** An empty status may mean a timeout, if other operations with the same function say ok. */
