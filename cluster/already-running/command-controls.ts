@@ -1,6 +1,10 @@
 /**
  * Breaks and repairs the nodes of a running cluster by the commands of its definition. A fault is on record from before
  * its command starts until the command that ends it has succeeded.
+ *
+ * No repair waits for another, but one may fail because of another fault: `heal` cannot reach into a dead container, and
+ * `restart` may wait for a quorum. So a repair that fails while another fault is open is postponed, and the run goes on.
+ * It is tried again after each other repair. When only postponed repairs are left, all get their last attempts at once.
  */
 
 import { commandFor } from '../definitions/command-words.ts'
@@ -21,6 +25,8 @@ export interface CommandControlsOptions {
   /** No fault begins after it is aborted. */
   readonly signal: AbortSignal
   node(id: NodeId): DefinedNode
+  /** Whether one of the definition's own faults is open. `retryPostponed` must be called when one has ended. */
+  hasOwnFaults(): boolean
   emit(event: EventWithoutTime): void
   log(text: string): void
 }
@@ -39,8 +45,8 @@ interface OpenDamage {
   readonly outage: Outage
   readonly record: OpenFault
   erase(): void
-  /** Its repair waits for the restart of its node, as commands cannot reach into a dead container. */
-  isPostponed?: boolean
+  /** `active` until its repair has failed, and again during each new attempt. `failed` after the last attempt. */
+  state: 'active' | 'postponed' | 'failed'
   /** The node has responded although it should be down. */
   hasResponded?: boolean
 }
@@ -58,6 +64,8 @@ export class CommandControls {
   /** The commands for a node, or for a link, run one after the other. */
   readonly #queues = new Map<string, Promise<void>>()
   readonly #open = new Map<string, OpenDamage>()
+  /** These repairs run again after the restart of their node, as they may have done nothing while it was dead. */
+  readonly #repairedWhileDead = new Set<Target>()
   /** The nodes that have accepted no connection since their restart, and how to stop waiting for them. */
   readonly #starting = new Map<NodeId, AbortController>()
   readonly #waiting: (() => void)[] = []
@@ -96,15 +104,27 @@ export class CommandControls {
 
   /** Repairs all that is still broken. `signal` must have been aborted. */
   async endAll(): Promise<void> {
-    const finished = (): Promise<void> => new Promise((resolve) => this.whenFinished(resolve))
-    await finished()
-    for (const [node, wait] of this.#starting) {
-      wait.abort()
-      this.#restartAgain(node)
+    for (const { outage } of this.#open.values()) if (outage.control !== 'crash') this.#repair(outage)
+    for (const node of Object.keys(this.#options.definition.nodes)) {
+      const death = deathOf(node)
+      this.#enqueue(death, () =>
+        this.#starting.has(node) && !this.#isDead(node) ? this.#repeat(death) : this.#end(death),
+      )
     }
-    for (const { outage } of this.#open.values()) this.#repair(outage)
-    await finished()
+    await new Promise<void>((resolve) => this.whenFinished(resolve))
     for (const name of this.#open.keys()) warn(`${name} is still active. Run: npx faultline heal`)
+  }
+
+  /** Tries the postponed repairs again. */
+  retryPostponed(): void {
+    const isLast = !this.#hasActiveFaults()
+    for (const damage of this.#open.values()) {
+      if (damage.state !== 'postponed') continue
+      this.#enqueue(damage.outage, async () => {
+        const isStillDue = this.#open.get(nameOf(damage.outage)) === damage && damage.state === 'postponed'
+        if (isStillDue) await this.#end(damage.outage, isLast)
+      })
+    }
   }
 
   whenFinished(done: () => void): void {
@@ -142,13 +162,18 @@ export class CommandControls {
     const { clock, emit, signal } = this.#options
     const { control, node } = target
     this.#enqueue(target, async () => {
-      const open = this.#open.get(nameOf(target))
-      if (open?.outage.brokenUs !== undefined) open.isPostponed = false
-      if (open !== undefined || signal.aborted) return
       const watchesPort = control === 'crash' && (await isOpen(this.#options.node(node)))
+      if (signal.aborted) return
+      const open = this.#open.get(nameOf(target))
+      if (open?.state === 'postponed' && watchesPort) {
+        this.#repaired(open) // Its `restart` has timed out, but has started the node.
+      } else if (open !== undefined) {
+        if (open.state === 'postponed' && open.outage.brokenUs !== undefined) open.state = 'active'
+        return
+      }
       const outage: Outage = { ...target, beganUs: clock.monotonicUs() }
       const record = this.#recordOf(target)
-      this.#open.set(nameOf(target), { outage, record, erase: writeDown(record) })
+      this.#open.set(nameOf(target), { outage, record, state: 'active', erase: writeDown(record) })
       this.outages.push(outage)
       if (control === 'crash') this.#starting.get(node)?.abort()
       const running = this.run(this.#commandsOf(target).begin, this.#placeholdersOf(target))
@@ -178,29 +203,44 @@ export class CommandControls {
     this.#enqueue(target, () => this.#end(target))
   }
 
-  async #end(target: Target): Promise<void> {
+  /** Unless `isLast`, a failure only postpones the repair. */
+  async #end(target: Target, isLast = !this.#hasFaultsBesides(target)): Promise<void> {
     const { clock, emit, log } = this.#options
-    const { control, node, from } = target
     const damage = this.#open.get(nameOf(target))
     if (damage === undefined) return
-    damage.isPostponed = control !== 'crash' && this.#open.has(nameOf(deathOf(node)))
-    if (damage.isPostponed) return
+    damage.state = 'active'
     damage.outage.repairUs ??= clock.monotonicUs()
-    const { isOk, text } = await endFault(damage.record)
+    const wasDead = target.control !== 'crash' && this.#isDead(target.node)
+    const { isOk, text } = await endFault(damage.record, isLast ? undefined : 1)
     log(text)
-    if (!isOk) return emit({ type: 'harness', what: `${nameOf(target)} could not be healed: ${text}` })
-    this.#close(damage)
-    const wasBroken = damage.outage.brokenUs !== undefined
-    if (control === 'crash') {
-      if (wasBroken) emit({ type: 'node-started', node })
-      if (wasBroken || this.#starting.has(node)) void this.#awaitStart(node)
-      for (const { outage, isPostponed } of this.#open.values()) if (isPostponed) this.#repair(outage)
-    } else if (wasBroken) {
-      const link = from === undefined ? undefined : { from, to: node }
-      emit(
-        link ? { type: 'link-healed', link, held: 0, destroyed: 0, isByCommand: true } : { type: 'node-resumed', node },
-      )
+    if (isOk) {
+      if (wasDead) this.#repairedWhileDead.add(target)
+      this.#repaired(damage)
+    } else if (isLast) {
+      damage.state = 'failed'
+      emit({ type: 'harness', what: `${nameOf(target)} could not be healed: ${text}` })
+    } else {
+      damage.state = 'postponed'
+      log(`the repair of ${nameOf(target)} is postponed, because another fault may have kept it from succeeding`)
     }
+    if (isOk || !this.#hasActiveFaults()) this.retryPostponed()
+  }
+
+  #repaired(damage: OpenDamage): void {
+    const { control, node, brokenUs } = damage.outage
+    this.#close(damage)
+    if (brokenUs !== undefined) this.#options.emit(endOf(damage.outage))
+    if (control === 'crash' && (brokenUs !== undefined || this.#starting.has(node))) void this.#awaitStart(node)
+    for (const target of this.#repairedWhileDead) {
+      if (this.#isDead(target.node)) continue
+      this.#repairedWhileDead.delete(target)
+      this.#enqueue(target, () => this.#repeat(target))
+    }
+  }
+
+  /** Runs a repair that has succeeded once more, unless the same fault has begun again. */
+  async #repeat(target: Target): Promise<void> {
+    if (!this.#open.has(nameOf(target))) await this.run(this.#commandsOf(target).end, this.#placeholdersOf(target))
   }
 
   #close({ outage, erase }: OpenDamage): void {
@@ -209,25 +249,38 @@ export class CommandControls {
     this.#open.delete(nameOf(outage))
   }
 
+  #isDead(node: NodeId): boolean {
+    return this.#open.has(nameOf(deathOf(node)))
+  }
+
+  #hasFaultsBesides(target: Target): boolean {
+    return (
+      this.#hasOwnFaults() || [...this.#open].some(([name, { state }]) => name !== nameOf(target) && state !== 'failed')
+    )
+  }
+
+  /** Whether another repair is yet to come, or is running. */
+  #hasActiveFaults(): boolean {
+    return this.#hasOwnFaults() || [...this.#open.values()].some(({ state }) => state === 'active')
+  }
+
+  /** At the end of a run, their repairs have begun too, and might never succeed. */
+  #hasOwnFaults(): boolean {
+    return !this.#options.signal.aborted && this.#options.hasOwnFaults()
+  }
+
   async #awaitStart(node: NodeId): Promise<void> {
     const wait = new AbortController()
     const signal = AbortSignal.any([wait.signal, this.#options.signal])
     this.#starting.set(node, wait)
     if (!(await opensWithin(this.#options.node(node), readyMs, signal)) && !signal.aborted) {
-      this.#restartAgain(node)
+      // `restart` may have started nothing, because the killed process was still there.
+      this.#enqueue(deathOf(node), () => this.#repeat(deathOf(node)))
       await opensWithin(this.#options.node(node), Number.POSITIVE_INFINITY, signal)
     }
     if (signal.aborted) return
     this.#starting.delete(node)
     this.#options.emit({ type: 'node-ready', node })
-  }
-
-  /** `restart` may have started nothing, because the killed process was still there. */
-  #restartAgain(node: NodeId): void {
-    const death = deathOf(node)
-    this.#enqueue(death, async () => {
-      if (!this.#open.has(nameOf(death))) await this.run(this.#commandsOf(death).end, this.#placeholdersOf(death))
-    })
   }
 
   #enqueue(target: Target, work: () => Promise<void>): void {
@@ -289,4 +342,10 @@ function beginOf({ control, node, from }: Target): EventWithoutTime {
   if (from !== undefined) return { type: 'link-cut', link: { from, to: node } }
   if (control === 'pause') return { type: 'node-paused', node }
   return { type: 'node-dead', node, wanted: true, how: 'killed by command' }
+}
+
+function endOf({ control, node, from }: Target): EventWithoutTime {
+  if (from !== undefined)
+    return { type: 'link-healed', link: { from, to: node }, held: 0, destroyed: 0, isByCommand: true }
+  return { type: control === 'pause' ? 'node-resumed' : 'node-started', node }
 }

@@ -35,7 +35,7 @@ export interface OpenFault {
 }
 
 /** Attempts to end a fault, and the pause between them. */
-const attempts = 3
+const defaultAttempts = 3
 const pauseMs = 1000
 
 /** How the name of a file ends while a process ends its fault. */
@@ -77,7 +77,7 @@ export function writeDown(fault: OpenFault): () => void {
   return () => rmSync(path, { force: true })
 }
 
-export async function endFault({ end, directory }: OpenFault): Promise<Ended> {
+export async function endFault({ end, directory }: OpenFault, attempts = defaultAttempts): Promise<Ended> {
   for (let attempt = 1; ; attempt++) {
     const ended = await runCommand(end, directory)
     if (ended.isOk || attempt === attempts) return ended

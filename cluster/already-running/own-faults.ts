@@ -3,6 +3,7 @@ import { dirname } from 'node:path'
 import type { DefinedNode } from '../defined-node.ts'
 import { commandFor } from '../definitions/command-words.ts'
 import type { OwnFault } from '../fault.ts'
+import { warn } from '../warnings.ts'
 import type { ClusterDefinition } from './definition.ts'
 import { endFault, type OpenFault, writeDown } from './open-faults.ts'
 
@@ -11,12 +12,18 @@ export class OwnFaultRecords {
   hasBegun = false
   readonly #addresses: ClusterDefinition['nodes']
   readonly #log: (text: string) => void
+  readonly #onEnded: () => void
   /** The function that erases each record. */
   readonly #open = new Map<OpenFault, () => void>()
 
-  constructor(addresses: ClusterDefinition['nodes'], log: (text: string) => void) {
+  constructor(addresses: ClusterDefinition['nodes'], log: (text: string) => void, onEnded: () => void) {
     this.#addresses = addresses
     this.#log = log
+    this.#onEnded = onEnded
+  }
+
+  get hasOpenFaults(): boolean {
+    return this.#open.size > 0
   }
 
   /** See `NodeAccess.record`. */
@@ -29,14 +36,11 @@ export class OwnFaultRecords {
     return () => this.#erase(record)
   }
 
-  /** Ends the faults that the run has not ended. */
-  async endAll(): Promise<void> {
-    for (const record of [...this.#open.keys()]) {
-      const { isOk, text } = await endFault(record)
-      this.#log(text)
-      if (isOk) this.#erase(record)
-      else console.error(`${record.what} is still active. Run: npx faultline heal`)
-    }
+  /** Ends the faults that the run has not ended, all at once. Those that fail are tried again after `otherRepairs`. */
+  async endAll(otherRepairs: Promise<void>): Promise<void> {
+    await Promise.all([otherRepairs, this.#tryToEnd()])
+    await this.#tryToEnd()
+    for (const { what } of this.#open.keys()) warn(`${what} is still active. Run: npx faultline heal`)
   }
 
   /** The present record for a fault that an earlier run has left, whose command may have been wrong. */
@@ -52,6 +56,16 @@ export class OwnFaultRecords {
     return undefined
   }
 
+  async #tryToEnd(): Promise<void> {
+    await Promise.all(
+      [...this.#open.keys()].map(async (record) => {
+        const { isOk, text } = await endFault(record)
+        this.#log(text)
+        if (isOk) this.#erase(record)
+      }),
+    )
+  }
+
   #recordOf(fault: Pick<OwnFault, 'name' | 'code'>, node: DefinedNode): OpenFault | undefined {
     const { commands, file } = fault.code
     if (commands?.end === undefined) return undefined
@@ -62,6 +76,7 @@ export class OwnFaultRecords {
   #erase(record: OpenFault): void {
     this.#open.get(record)?.()
     this.#open.delete(record)
+    this.#onEnded()
   }
 }
 

@@ -84,10 +84,15 @@ export class RunningSystem implements System {
     this.#faults = new CommandControls({
       ...{ definition, clock, signal: this.#stop.signal },
       node: (id) => this.#node(id),
+      hasOwnFaults: () => this.#ownFaults.hasOpenFaults,
       emit: (event) => this.#emit(event),
       log: (text) => this.#log(text),
     })
-    this.#ownFaults = new OwnFaultRecords(definition.nodes, (text) => this.#log(text))
+    this.#ownFaults = new OwnFaultRecords(
+      definition.nodes,
+      (text) => this.#log(text),
+      () => this.#faults.retryPostponed(),
+    )
     this.access = {
       ...nodeAccess(this.#definition, this.#nodes),
       record: (fault, node) => this.#ownFaults.record(fault, node),
@@ -193,8 +198,7 @@ export class RunningSystem implements System {
     this.#monitor.close()
     this.#probes.close()
     for (const connection of this.#connections) connection.close()
-    await this.#faults.endAll()
-    await this.#ownFaults.endAll()
+    await this.#ownFaults.endAll(this.#faults.endAll())
     await Promise.all(this.#nodes.map((node) => this.#collectLog(node)))
   }
 
