@@ -3,6 +3,7 @@ import { existsSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { $, which } from 'zx'
+import { adminPath } from '../cluster/fixtures/namespaces.ts'
 
 /** Debian's packages, by a program that each one contains. Tests that need a missing one are skipped, and say so. */
 const packages = {
@@ -13,6 +14,9 @@ const packages = {
   strace: 'strace',
   ip: 'iproute2',
   nft: 'nftables',
+  iptables: 'iptables',
+  ssh: 'openssh-client',
+  sshd: 'openssh-server',
   pg_ctlcluster: 'postgresql',
   mariadbd: 'mariadb-server',
   '/usr/share/zookeeper/bin/zkServer.sh': 'zookeeper',
@@ -31,13 +35,16 @@ const zoo = await Promise.all(
     (bug) => sh`node controller/launch.js zoo --simulated 0 --runs 3 --at-least 2 ${bug}`,
   ),
 )
+const asUser = await sh`node scripts/ci-user.ts`
 const summary = await sh`npm run --silent summary`
-const steps = [checked, example, ...zoo, summary]
+const steps = [checked, example, ...zoo, asUser, summary]
 process.exitCode = steps.every(({ ok }) => ok) ? 0 : 1
 
 async function installPackages(): Promise<void> {
   const missing = Object.entries(packages).flatMap(([program, name]) => (isInstalled(program) ? [] : name))
-  if (missing.length > 0) await sh`apt-get update -qq && apt-get install -qqy --no-install-recommends ${missing}`
+  if (missing.length === 0) return
+  if (process.getuid?.() !== 0) return console.log(`Only root can install these missing packages: ${missing.join(' ')}`)
+  await sh`apt-get update -qq && apt-get install -qqy --no-install-recommends ${missing}`
 }
 
 /** Debian has no MongoDB. Only its server goes on PATH, as the environment also has its own openssl and other tools. */
@@ -52,5 +59,5 @@ async function installMongodb(): Promise<void> {
 }
 
 function isInstalled(program: string): boolean {
-  return which.sync(program, { nothrow: true }) !== null
+  return which.sync(program, { nothrow: true, path: adminPath }) !== null
 }
