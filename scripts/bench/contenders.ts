@@ -1,5 +1,5 @@
 /** The checkers that the benchmark compares, and how one of their processes is measured. */
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { join, resolve } from 'node:path'
 import { InvalidArgumentError } from 'commander'
@@ -35,17 +35,9 @@ export function packageIn(folder: string, { name, scratch }: { name: string; scr
   return { name, commandOf: (job) => [process.execPath, ...programs[job.program], ...job.arguments] }
 }
 
-/** Builds `porcupine/main.go` against a checkout of Porcupine. Nothing is downloaded. */
-export async function porcupineIn(checkout: string, { go, scratch }: { go: string; scratch: string }) {
-  const folder = join(scratch, 'porcupine')
-  mkdirSync(folder)
-  cpSync(join(import.meta.dirname, 'porcupine'), folder, { recursive: true })
-  const module = 'github.com/anishathalye/porcupine'
-  const replace = `replace ${module} => ${JSON.stringify(resolve(checkout))}`
-  writeFileSync(join(folder, 'go.mod'), `module bench\ngo 1.19\nrequire ${module} v0.0.0\n${replace}\n`)
-  await $({ cwd: folder })`GOPROXY=off CGO_ENABLED=0 ${go} build -o main .`
-  const commandOf = ({ porcupine }: Job) => porcupine && [join(folder, 'main'), ...porcupine]
-  return { name: 'Porcupine', commandOf } satisfies Contender
+/** Another checker, as a shell command that gets `MODEL FILE...`. "Performance" in `checker/README.md` has its interface. */
+export function peer(command: string): Contender {
+  return { name: 'peer', commandOf: (job) => job.peer && ['sh', '-c', `exec ${command} "$@"`, 'sh', ...job.peer] }
 }
 
 export interface Measurement {

@@ -13,7 +13,7 @@ import {
   type Measurement,
   measure,
   packageIn,
-  porcupineIn,
+  peer,
   thisChecker,
   wholeNumber,
 } from './contenders.ts'
@@ -22,7 +22,7 @@ import { type Job, rows } from './rows.ts'
 interface Options extends Limits {
   readonly release?: string
   readonly porcupine?: string
-  readonly go: string
+  readonly peer?: string
   readonly repeat: number
   readonly keep?: string
 }
@@ -34,8 +34,8 @@ const program = new Command('npm run bench --')
   .description('Measures the checker from file to verdict. Exits with 1 if it misses a verdict or gives a wrong one.')
   .argument('[rows...]', 'names of rows, or their beginnings, such as own- (default: all)')
   .option('--release <folder>', 'also measure the package porcupine-ts in this folder')
-  .option('--porcupine <folder>', 'also measure this checkout of Porcupine, and add the rows of its test data')
-  .option('--go <program>', 'the Go that builds Porcupine, 1.19 or later', 'go')
+  .option('--peer <command>', 'also measure this command, which gets MODEL FILE... and prints FILE: VERDICT for each')
+  .option('--porcupine <folder>', "add the rows of Porcupine's logs, from the test_data in this folder")
   .option('--seconds <n>', 'limit of the processor time of each process', wholeNumber, 120)
   .option('--megabytes <n>', 'limit of the memory of each process', wholeNumber, 4096)
   .option('--repeat <n>', 'measure the checkers in turns, and print the median', wholeNumber, 1)
@@ -47,15 +47,15 @@ const data = process.env.FAULTLINE_DATA ?? join(import.meta.dirname, '../../../s
 
 const selected = program.args.length === 0 ? rows : program.args.flatMap(rowsNamed)
 requireFile('--release', options.release, 'package.json')
-requireFile('--porcupine', options.porcupine, 'go.mod')
+requireFile('--porcupine', options.porcupine, 'test_data')
 if (!(await hasGnuTime())) program.error('The benchmark needs GNU time. On Debian, run: apt-get install time')
 
 const scratch = mkdtempSync(join(tmpdir(), 'bench-'))
 try {
-  const { release, porcupine, go } = options
+  const { release, porcupine } = options
   const contenders = [await thisChecker(scratch)]
   if (release !== undefined) contenders.push(packageIn(release, { name: 'earlier release', scratch }))
-  if (porcupine !== undefined) contenders.push(await porcupineIn(porcupine, { go, scratch }))
+  if (options.peer !== undefined) contenders.push(peer(options.peer))
   const folder = resolve(options.keep ?? scratch)
   mkdirSync(folder, { recursive: true })
   printRow(['row', 'history', ...contenders.map(({ name }) => name)])

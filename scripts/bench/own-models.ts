@@ -1,6 +1,6 @@
 /**
  * A program as a user of the library writes it: `own-models.ts LIBRARY MODEL FILE…`. The models are plain step
- * functions without hints, so the general search decides. `porcupine/main.go` is the same program for Porcupine.
+ * functions without hints, so the general search decides. A peer of the benchmark has the same models.
  */
 import { readFileSync } from 'node:fs'
 import type { Model, Operation } from 'porcupine-ts'

@@ -24,8 +24,8 @@ export interface Job {
   /** The command `porcupine-ts`, or a program of this folder that uses the library. */
   readonly program: 'command' | 'own-models' | 'random' | 'log-speed'
   readonly arguments: readonly string[]
-  /** The arguments of `porcupine/main.go`, if it has a model for the history. */
-  readonly porcupine?: readonly string[]
+  /** The arguments of a peer: a model and its files. Absent if the row is not compared with one. */
+  readonly peer?: readonly string[]
   /** The number of histories with each verdict. */
   readonly expected: { readonly valid?: number; readonly illegal?: number }
 }
@@ -38,7 +38,7 @@ export const rows: readonly Row[] = [
       const history = generate({ object: 'register', operations: 200_000, clients: 100, lost: 0.2 })
       writeEvents(path, history)
       writeOperations(`${path}.json`, history)
-      return { ...command(path), porcupine: ['register', `${path}.json`] }
+      return { ...command(path), peer: ['register', `${path}.json`] }
     },
   },
   written('one-key-calm', 'one key, 20 clients, 1 % lost, 200,000 operations', (path) => {
@@ -72,7 +72,7 @@ export const rows: readonly Row[] = [
     title: '1,000,000 operations on 10,000 keys',
     prepare(path) {
       writeOperations(path, generate({ object: 'register', operations: 1_000_000, clients: 10, keys: 10_000 }))
-      return { ...command(path), porcupine: ['register', path] }
+      return { ...command(path), peer: ['register', path] }
     },
   },
   registersAt('strict-serializable', 'strict'),
@@ -153,7 +153,7 @@ function ownModel(name: string, title: string, shape: Shape): Row {
       writeOperations(path, generate(shape))
       const words = [shape.object, path]
       const expected = shape.isCorrupted ? { illegal: 1 } : { valid: 1 }
-      return { program: 'own-models', arguments: words, porcupine: words, expected }
+      return { program: 'own-models', arguments: words, peer: words, expected }
     },
   }
 }
@@ -177,7 +177,7 @@ function porcupineLogs(model: 'etcd' | 'kv', title: string, expected: Job['expec
     prepare(_, { porcupine }) {
       if (porcupine === undefined) return undefined
       const files = filesIn(join(porcupine, 'test_data', model === 'etcd' ? 'jepsen' : 'kv'))
-      return { program, arguments: [...options, ...files], porcupine: [model, ...files], expected }
+      return { program, arguments: [...options, ...files], peer: [model, ...files], expected }
     },
   })
   return [
