@@ -26,6 +26,12 @@ type Response<Value> = { readonly type: 'ok'; readonly value: Value } | Exclude<
 export function memberRequests(options: MemberRequestsOptions): MemberRequests {
   const { members, nodes } = options
   const change = (response: Response<unknown>): ChangeReply => (response.type === 'ok' ? { type: 'ok' } : response)
+  const about =
+    (name: 'remove' | 'promote'): MemberRequests['remove'] =>
+    (via, { id, node }, done) =>
+      void send(options, name, via, (client) => members[name]?.(client, id, nodeNamed(node, nodes)))
+        .then(change)
+        .then(done)
   return {
     list(via, done) {
       const list = async (client: unknown, node: DefinedNode) => membersIn(await members.list(client, node), nodes)
@@ -38,11 +44,8 @@ export function memberRequests(options: MemberRequestsOptions): MemberRequests {
         .then(change)
         .then(done)
     },
-    remove(via, { id, node }, done) {
-      void send(options, 'remove', via, (client) => members.remove(client, id, nodeNamed(node, nodes)))
-        .then(change)
-        .then(done)
-    },
+    remove: about('remove'),
+    ...(members.promote && { promote: about('promote') }),
   }
 }
 

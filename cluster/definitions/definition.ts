@@ -82,7 +82,7 @@ export interface ListedMember {
   readonly id: string | number
   /** The name of its node (`n3`), or one of that node's addresses, with or without a scheme. */
   readonly node: string
-  /** It does not vote yet. The system must promote it by itself. Default: false. */
+  /** It is not a full member yet. `promote` makes it one, or else the system must do so by itself. Default: false. */
   readonly isLearner?: boolean
 }
 
@@ -100,6 +100,8 @@ export interface Members<Client> {
   add(client: Client, other: DefinedNode): unknown
   /** Removes the member that `list` returned with this id. `other` is its node. */
   remove(client: Client, id: string, other: DefinedNode): unknown
+  /** Makes a learner a full member. It is called again after each list that still shows the learner. */
+  promote?(client: Client, id: string, other: DefinedNode): unknown
 }
 
 export interface SystemDefinition<Client = unknown> {

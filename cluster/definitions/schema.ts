@@ -90,6 +90,7 @@ const members = object({
   list: v.function(),
   add: v.function(),
   remove: v.function(),
+  promote: v.optional(v.function()),
 } satisfies FieldsOf<Members<unknown>>)
 
 const aFault = 'a fault created with defineFault'

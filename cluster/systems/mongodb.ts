@@ -109,9 +109,23 @@ export const mongodb = defineSystem<Client>({
       await kv.findOne({ _id: 'members' }, { readConcern: { level: 'linearizable' } })
       const { commitmentStatus, config } = await configOf(mongo)
       if (!commitmentStatus) throw new Error('the configuration is not committed yet')
-      return config.members.map(({ _id, host }: Document) => ({ id: _id, node: host }))
+      return config.members.map(({ _id, arbiterOnly, host, priority }: Document) => {
+        return { id: _id, node: host, isLearner: priority === 0 && !arbiterOnly }
+      })
     },
-    add: ({ mongo }, other) => reconfigure(mongo, (members) => [...members, memberOf(other)]),
+    // A primary and an arbiter refuse a secondary that could be elected before it has the committed writes. So it joins
+    // with priority 0, and a second change raises that, as `rs.reconfigForPSASet` of mongosh does.
+    add: ({ mongo }, other) =>
+      reconfigure(mongo, (members) => {
+        const hasArbiter = members.some(({ arbiterOnly }) => arbiterOnly)
+        return [...members, { ...memberOf(other), ...(hasArbiter && { priority: 0 }) }]
+      }),
+    async promote({ mongo }, id) {
+      const isLearner = ({ _id }: Document): boolean => String(_id) === id
+      const { members } = await mongo.db('admin').command({ replSetGetStatus: 1 })
+      if (members.find(isLearner)?.stateStr !== 'SECONDARY') throw new SurelyFailed('it is not a secondary yet')
+      await reconfigure(mongo, (all) => all.map((each) => (isLearner(each) ? { ...each, priority: 1 } : each)))
+    },
     async remove({ mongo }, id, other) {
       await stepDownIfAt(mongo, other.address)
       await reconfigure(mongo, (members) => members.filter(({ _id }) => String(_id) !== id))
