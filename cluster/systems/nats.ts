@@ -5,6 +5,11 @@ import { externalSystem } from '../third-party/external-system.ts'
 
 const bucketName = 'faultline'
 const streamName = 'log'
+/**
+ * All replicas serve direct gets as one queue group, so a random one would respond, whichever node the client is connected
+ * to. The routes do not carry these subjects, so each node responds from its own copy, or not at all.
+ */
+const directGets = JSON.stringify([`$JS.API.DIRECT.GET.${streamName}`, `$JS.API.DIRECT.GET.${streamName}.>`])
 /** A poll needs one request for each message, so it returns at most this many. */
 const maxPolled = 10
 
@@ -34,6 +39,7 @@ export const natsSystem = externalSystem(
           listen: "${listen.peer}"
           cluster_advertise: "${shown.peer}"
           routes: [${others.map((node) => `"nats-route://${node.shown.peer}"`).join(', ')}]
+          permissions { import { deny: ${directGets} }, export { deny: ${directGets} } }
         }`,
     }),
     start: () => ['nats-server', '-c', 'node.conf'],
@@ -115,7 +121,7 @@ function subjectOf(key: string): string {
 }
 
 /**
- * Reads with direct gets, which any replica serves from its own copy of the stream. A consumer would add its own state and
+ * Reads with direct gets, which the client's node serves from its own copy of the stream. A consumer would add its own state and
  * redeliveries. Each get returns the next message of the subject, so a lagging replica can only end the list early.
  */
 async function messagesFrom(direct: DirectStreamAPI, subject: string, from: number): Promise<[number, number][]> {

@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, type TestContext, test } from 'vitest'
+import { assert, expect, onTestFinished, type TestContext, test, vi } from 'vitest'
 import { DefinitionError } from '../../cluster/definition-error.ts'
 import { call, start } from '../../cluster/local/fixtures/run.ts'
+import type { ChangeReply, Member } from '../../cluster/members.ts'
 import type { Reply, Request } from '../../cluster/operation.ts'
 import { realClock } from '../../cluster/processes/clock.ts'
 import { readOptions } from '../../cluster/settings.ts'
@@ -198,8 +199,57 @@ test.for(['nats', 'redis-sentinel'] as const)(
   },
 )
 
+test('a poll of NATS is served by the replica of the node that it was sent to', { tags: ['slow'] }, async ({
+  skip,
+}) => {
+  const { system, leader } = await started('nats', skip, { workload: 'log' })
+  const follower = leader === 'n1' ? 'n2' : 'n1'
+  const connections = new Map(system.nodes.map((node) => [node, system.connect(node)]))
+  onTestFinished(() => {
+    for (const connection of connections.values()) connection.close()
+  })
+  const ask = (node: NodeId, request: Request) => call(connections.get(node)!, request, 30_000)
+  const poll = (node: NodeId) => ask(node, { f: 'poll', key: 'topic', value: 0 })
+  const polled = { type: 'ok', output: { value: [[expect.any(Number), 1]] } }
+  await ask(leader, { f: 'send', key: 'topic', value: 1 })
+  for (const node of system.nodes) await expect.poll(() => poll(node)).toMatchObject(polled)
+  // A frozen node keeps its subscriptions, so a poll that was forwarded to it would get no response.
+  for (const node of system.nodes) if (node !== follower) system.controls.pause?.pause(node)
+  for (let count = 0; count < 30; count++) expect(await poll(follower)).toMatchObject(polled)
+})
+
 test('the nodes of NATS without a replica of the bucket do not lead it', { tags: ['slow'] }, async ({ skip }) => {
   await started('nats', skip, { nodes: 6 })
+})
+
+test('MongoDB with an arbiter gets a removed secondary back, which can then lead', {
+  tags: ['slow'],
+  timeout: 240_000,
+}, async ({ skip }) => {
+  const { system, leader } = await started('mongodb', skip, { arbiter: true })
+  const { crash, members } = system.controls
+  assert(crash && members)
+  const node = leader === 'n1' ? 'n2' : 'n1'
+  const via = { node: leader, timeoutMs: 10_000 }
+  const list = () => new Promise<readonly Member[]>((done) => members.list(via, (listed = []) => done(listed)))
+  const entry = async () => (await list()).find((member) => member.node === node)
+  /** Repeats a change, as the fault does, because MongoDB refuses one until the last has reached all members. */
+  const until = (change: (done: (reply: ChangeReply) => void) => void) =>
+    expect.poll(() => new Promise(change), { timeout: 90_000, interval: 200 }).toEqual({ type: 'ok' })
+  const listed = () => vi.waitUntil(entry, { timeout: 30_000 })
+
+  const first = await listed()
+  await until((done) => members.remove(via, first, done))
+  await new Promise<void>((done) => members.wipe(node, done))
+  await until((done) => members.add(via, node, done))
+  const learner = await listed()
+  expect(learner.isLearner).toBe(true)
+  members.join(node, await list())
+  crash.restart(node)
+  await until((done) => members.promote?.(via, learner, done))
+  await expect.poll(entry).toEqual({ id: learner.id, node })
+  crash.kill(leader)
+  await expect.poll(() => system.leader?.(), { timeout: 90_000 }).toBe(node)
 })
 
 test('a master of Redis that refuses writes still answers reads, and a replica never does', { tags: ['slow'] }, async ({
