@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { DirectStreamAPI } from '@nats-io/jetstream'
 import { http } from '../clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
@@ -5,11 +6,12 @@ import { externalSystem } from '../third-party/external-system.ts'
 
 const bucketName = 'faultline'
 const streamName = 'log'
+const directGet = `$JS.API.DIRECT.GET.${streamName}`
 /**
  * All replicas serve direct gets as one queue group, so a random one would respond, whichever node the client is connected
  * to. The routes do not carry these subjects, so each node responds from its own copy, or not at all.
  */
-const directGets = JSON.stringify([`$JS.API.DIRECT.GET.${streamName}`, `$JS.API.DIRECT.GET.${streamName}.>`])
+const directGets = JSON.stringify([directGet, `${directGet}.>`])
 /** A poll needs one request for each message, so it returns at most this many. */
 const maxPolled = 10
 
@@ -51,13 +53,17 @@ export const natsSystem = externalSystem(
       const replicas = Math.min(nodes.length, 5)
       // The bucket and the stream would each have a leader, so a run gets only one of them.
       if (workload?.operations.poll === undefined) await buckets.create(bucketName, { replicas, allow_direct: false })
-      else
+      else {
         await manager.streams.add({
           name: streamName,
           subjects: [subjectOf('>')],
           num_replicas: replicas,
           allow_direct: true,
         })
+        const { cluster } = await manager.streams.info(streamName)
+        const holders = [cluster?.leader, ...(cluster?.replicas ?? []).map(({ name }) => name)]
+        for (const { id, listen } of nodes) if (holders.includes(id)) await awaitDirectGets(listen.client)
+      }
       await connection.close()
     },
     async connect({ listen }) {
@@ -118,6 +124,15 @@ function syncSetting(interval: unknown = 'default'): string {
 
 function subjectOf(key: string): string {
   return `${streamName}.${key}`
+}
+
+/** A follower begins to serve direct gets seconds after the stream was created. Until then it would look like no replica. */
+async function awaitDirectGets(server?: string): Promise<void> {
+  const { connection } = await open(server)
+  const isServed = () => connection.request(directGet, '{"seq":1}', { timeout: 500 }).then(Boolean, () => false)
+  // If the start takes too long, the tester kills the node, which closes the connection.
+  while (!connection.isClosed() && !(await isServed())) await sleep(100)
+  await connection.close()
 }
 
 /**
