@@ -133,11 +133,19 @@ export function conform(shape: Shape, given: unknown, request: Request): unknown
 
 /** Whether a history can store the value without changing it. Fields that are `undefined` count as absent. */
 export function isJson(value: unknown): value is Json {
+  return isJsonWithin(value, maxDepth)
+}
+
+/** A circular value exceeds any depth. */
+const maxDepth = 1000
+
+function isJsonWithin(value: unknown, depth: number): boolean {
   if (typeof value === 'number') return Number.isFinite(value)
   if (typeof value !== 'object' || value === null) return value === null || ['string', 'boolean'].includes(typeof value)
-  if (Array.isArray(value)) return value.every(isJson)
+  if (depth === 0) return false
+  if (Array.isArray(value)) return value.every((each) => isJsonWithin(each, depth - 1))
   const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null
-  return isPlain && Object.values(value).every((each) => each === undefined || isJson(each))
+  return isPlain && Object.values(value).every((each) => each === undefined || isJsonWithin(each, depth - 1))
 }
 
 /** A copy of the value as a stored history has it: with plain objects, and without `-0` or fields that are `undefined`. */

@@ -74,3 +74,24 @@ test.each([
   const { call } = connectionTo({ retries, operations: { write: () => Promise.reject(error) } })
   expect((await call()).type).toBe(type)
 })
+
+const circular: Record<string, unknown> = {}
+circular.left = circular.right = circular
+const unreadable = Object.defineProperty({}, 'value', { enumerable: true, get: () => expect.unreachable() })
+
+test.each([
+  [circular, /^read returned <ref \*1> \{ right: \[Circular \*1\].* stores only JSON/],
+  [[1n], /^read returned \[ 1n \] .* stores only JSON/],
+  [unreadable, /^read returned \{ value: \[Getter\] \}/],
+])('a result that a history cannot store is a mistake of the definition: %#', async (result, message) => {
+  const mistakes: string[] = []
+  const connection = new ClientConnection({
+    workload: { name: 'own', operations: { read: { returns: (given) => given } } },
+    definition: { ports: {}, start: () => [], connect: () => ({}), operations: { read: () => result as never } },
+    node: {} as DefinedNode,
+    clock: realClock(),
+    onMistake: (what) => mistakes.push(what),
+  })
+  await new Promise((resolve) => connection.call({ f: 'read', key: 'a' }, 60_000, resolve))
+  expect(mistakes).toEqual([expect.stringMatching(message)])
+})

@@ -1,13 +1,12 @@
 /** Turns the operations of a definition into the replies that the tester records. */
 
-import { inspect } from 'node:util'
 import { DefinitionError } from '../definition-error.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import type { Clock } from '../env.ts'
 import type { Json, Output, Reply, Request } from '../operation.ts'
 import { readable } from '../processes/foreign-text.ts'
 import type { Connection } from '../system.ts'
-import { describeThrown } from '../user-code.ts'
+import { describeThrown, describeValue } from '../user-code.ts'
 import { asStored, conform, isJson, type StreamSpec, type WorkloadSpec } from '../workload-spec.ts'
 import { ClientStream, isStream } from './client-stream.ts'
 import { callOperation, outputOf } from './signatures.ts'
@@ -173,8 +172,8 @@ class Channel {
       if (isJson(result)) return asStored(result)
       throw new Error('a history stores only JSON. Write a bigint or a date as a string, and a set as a list')
     } catch (error) {
-      const shown = isJson(returned) ? JSON.stringify(returned) : inspect(returned, { breakLength: Infinity, depth: 1 })
-      const why = error instanceof Error ? error.message : String(error)
+      const shown = readable(describeValue(returned), 500)
+      const why = error instanceof Error ? error.message : describeThrown(error)
       throw new DefinitionError(readable(`${request.f} returned ${shown} in the workload ${name}: ${why}`), {
         cause: error,
       })

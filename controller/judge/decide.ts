@@ -63,7 +63,7 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
 }
 
 function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly Matched[]): Anomaly {
-  const { arrows, confirmed = false, damage, kind, operations } = violation
+  const { arrows, confirmed, damage, kind, operations } = violation
   const shown = arrows ? operations : operations.slice(0, maxShown)
   const wanted = new Set(shown.map(({ index }) => index))
   const byIndex = new Map(
@@ -81,6 +81,6 @@ function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly
     core,
     guarantee: text,
     ...(arrows && { arrows }),
-    confirmed,
+    confirmed: confirmed ?? false,
   }
 }

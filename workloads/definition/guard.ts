@@ -1,8 +1,10 @@
 /** Guards the code of a user's workload: if it throws, hangs or returns nonsense, the error names its file. */
 import { DefinitionError } from '../../cluster/definition-error.ts'
-import { describeThrown, isOverTime, withinTime } from '../../cluster/user-code.ts'
-import { asStored, isJson } from '../../cluster/workload-spec.ts'
-import type { Finding, Op } from '../checking/op.ts'
+import { readable } from '../../cluster/processes/foreign-text.ts'
+import { isObject } from '../../cluster/schema.ts'
+import { describeThrown, describeValue, isOverTime, withinTime } from '../../cluster/user-code.ts'
+import { asStored, conform, isJson, type OperationSpec } from '../../cluster/workload-spec.ts'
+import type { Finding, Op, Violation } from '../checking/op.ts'
 import type { DrawnOp, Generator } from '../generators/generator.ts'
 import { isScripted } from '../generators/script.ts'
 import type { Workload } from './workload.ts'
@@ -77,28 +79,89 @@ export function withGuardedClients(workload: Workload, onError: (what: string) =
   }
 }
 
+/** Returns a workload for one run, in which the code that converts a result throws if it does not return in time. */
+export function withGuardedResults(workload: Workload): Workload {
+  if (workload.source === undefined) return workload
+  let hung: Error | undefined
+  const limited = <Result>(part: string, call: () => Result): Result => {
+    if (hung) throw hung // Otherwise the response of each client would block the tester again.
+    try {
+      return withinTime(call, timeLimitsMs.client)
+    } catch (error) {
+      if (!isOverTime(error)) throw error
+      hung = new Error(`${part} did not return within ${timeLimitsMs.client / 1000} s`)
+      throw hung
+    }
+  }
+  const guard = (f: string, { returns, stream, ...spec }: OperationSpec): OperationSpec => ({
+    ...spec,
+    ...(returns && {
+      returns: (given, request) => limited(`\`returns\` of ${f}`, () => conform(returns, given, request)),
+    }),
+    ...(stream && {
+      stream: {
+        ...stream,
+        next: (value, batch) => limited(`\`stream.next\` of ${f}`, () => stream.next(value, batch)),
+      },
+    }),
+  })
+  const operations = Object.entries(workload.operations).map(([f, spec]) => [f, guard(f, spec)])
+  return { ...workload, operations: Object.fromEntries(operations) }
+}
+
 /** Also refuses what is no `Finding`. `true`, a promise or a list must not read as valid or as a violation. */
 export function guardedCheck(workload: Workload, check: (operations: readonly Op[]) => Finding): typeof check {
+  if (workload.source === undefined) return check
   return (operations) =>
     guarded(workload, 'check', () => {
-      const found: unknown = check(operations)
-      if (isFinding(found)) return found
-      const given = found instanceof Promise ? 'a promise' : JSON.stringify(found)?.slice(0, 100)
-      const expected = "{ kind, text, operations }, 'undecided', or undefined for a valid history"
-      throw new WorkloadError(`the check of the workload ${workload.source} returned ${given}; expected ${expected}`)
+      const found = check(operations)
+      const problem = findingProblem(found, operations)
+      if (problem === undefined) return found
+      throw new WorkloadError(`the check of the workload ${workload.source} returned ${problem}`)
     })
 }
 
-function isFinding(found: unknown): found is Finding {
-  if (typeof found !== 'object' || found === null)
-    return found === undefined || (typeof found === 'string' && /^(undecided(: |$)|vacuous: )/.test(found))
-  const { damage = '', kind, operations, text }: Record<string, unknown> = { ...found }
-  const isOp = (op: unknown): boolean => typeof op === 'object' && op !== null && 'index' in op
-  return (
-    [damage, kind, text].every((each) => typeof each === 'string') &&
-    Array.isArray(operations) &&
-    operations.every(isOp)
-  )
+/** Says what a check has returned and what was expected. `undefined` if it is a `Finding` about this history. */
+function findingProblem(found: unknown, history: readonly Op[]): string | undefined {
+  const shown = (value: unknown): string => readable(describeValue(value), 100)
+  if (found === undefined || (isString(found) && /^(undecided(: |$)|vacuous: )/.test(found))) return undefined
+  if (typeof found !== 'object' || found === null || Array.isArray(found) || found instanceof Promise)
+    return `${shown(found)}; expected { kind, text, operations }, 'undecided', or undefined for a valid history`
+  const violation: Record<string, unknown> = { ...found }
+  const { operations } = violation
+  const indexes = new Set<unknown>(history.map(({ index }) => index))
+  const places = new Set<unknown>(Array.isArray(operations) ? operations.keys() : [])
+  const isOp = (op: unknown): boolean => isObject(op) && indexes.has(op.index) && optional(isString)(op.text)
+  const isArrow = (arrow: unknown): boolean =>
+    isObject(arrow) && places.has(arrow.from) && places.has(arrow.to) && isString(arrow.text)
+  const fields: Record<keyof Violation, readonly [Test, string]> = {
+    kind: [isString, 'a string'],
+    text: [isString, 'a string'],
+    operations: [listOf(isOp), 'a list of operations of the history, each with an optional string as `text`'],
+    damage: [optional(isString), 'a string'],
+    key: [optional(isString), 'a string'],
+    notes: [optional(listOf(isString)), 'a list of strings'],
+    arrows: [optional(listOf(isArrow)), 'a list of { from, to, text }, where from and to are places in `operations`'],
+    confirmed: [optional((value) => typeof value === 'boolean'), 'true or false'],
+  }
+  const wrong = Object.entries(fields).find(([name, [isRight]]) => !isRight(violation[name]))
+  if (wrong === undefined) return undefined
+  const [name, [, expected]] = wrong
+  return `a violation whose \`${name}\` is ${shown(violation[name])}; expected ${expected}`
+}
+
+type Test = (value: unknown) => boolean
+
+function isString(value: unknown): value is string {
+  return typeof value === 'string'
+}
+
+function optional(test: Test): Test {
+  return (value) => value === undefined || value === null || test(value)
+}
+
+function listOf(test: Test): Test {
+  return (value) => Array.isArray(value) && Array.from(value).every(test) // `every` alone skips holes.
 }
 
 /** The op gets a copy of its value, so that the client cannot change the history later. */
