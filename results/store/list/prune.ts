@@ -1,5 +1,5 @@
 /** Keeps a directory of runs below a size. Each removed run leaves its line in the list of runs. */
-import { appendFileSync, existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
+import { appendFileSync, existsSync, lstatSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { wrapStoreError } from '../disk.ts'
 import { outcomes } from '../outcome.ts'
@@ -79,12 +79,13 @@ function removeHalfRemoved(root: string): void {
   for (const name of names) wrapStoreError(root, () => rmSync(join(root, name), { recursive: true, force: true }))
 }
 
-function bytesOf(dir: string): number {
-  const entries = readdirSync(dir, { withFileTypes: true, recursive: true }).filter((entry) => entry.isFile())
-  return entries.reduce((sum, { parentPath, name }) => sum + sizeOf(join(parentPath, name)), 0)
-}
-
-/** The space that a file takes on disk. 0 if it has just been removed. */
-function sizeOf(file: string): number {
-  return (statSync(file, { throwIfNoEntry: false })?.blocks ?? 0) * 512
+/** The space that the files below a path take on disk. What has just been removed or cannot be read counts as 0. */
+function bytesOf(path: string): number {
+  try {
+    const found = lstatSync(path)
+    if (!found.isDirectory()) return found.isFile() ? found.blocks * 512 : 0
+    return readdirSync(path).reduce((sum, name) => sum + bytesOf(join(path, name)), 0)
+  } catch {
+    return 0
+  }
 }

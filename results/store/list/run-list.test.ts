@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -197,3 +197,22 @@ describe('a directory is listed as damaged', () => {
 function searched(text: string): string {
   return text.normalize('NFKC').toLowerCase()
 }
+
+test.each([
+  ['a key that is a number', { outcome: 'illegal', anomaly: { key: 5, class: 'x', sentence: 'y', core: [] } }],
+  ['an anomaly without operations', { outcome: 'illegal', anomaly: {} }],
+  ['a title that is an object', { outcome: 'stuck', title: { text: 'x' } }],
+  ['a count that cannot be added', { counts: { ok: { valueOf: 1, toString: 1 } } }],
+])('a run whose outcome has %s is damaged, and the others are listed', (_name, changes) => {
+  makeRun(root, exampleRuns[0]!)
+  const file = join(makeRun(root, exampleRuns[1]!).dir, 'outcome.json')
+  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...changes }))
+  expect(readRows(root).map(({ state }) => state)).toEqual(['judged', 'damaged'])
+})
+
+test('lines of removed runs that are JSON but no row are skipped', () => {
+  const row = { name: 'kept', state: 'judged', outcome: 'valid', cause: '', faults: [] }
+  const lines = [5, {}, { ...row, name: 'a', outcome: 'fine' }, { ...row, name: 'b', seed: 7 }, row]
+  writeFileSync(join(root, 'runs.jsonl'), lines.map((line) => `${JSON.stringify(line)}\n`).join(''))
+  expect(names()).toEqual(['kept'])
+})

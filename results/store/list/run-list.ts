@@ -4,12 +4,13 @@
  */
 
 import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { faultsOf } from '../../../nemesis/plan.ts'
 import { count, duration } from '../../report/figures.ts'
 import { headlineOf } from '../../report/headline.ts'
+import { reasonOf } from '../disk.ts'
 import { DamagedRunError, readSmallFiles } from '../load.ts'
-import type { OutcomeName } from '../outcome.ts'
+import { type OutcomeName, outcomes } from '../outcome.ts'
 import { files, removedRuns } from '../run.ts'
 import type { Counts } from '../statistics.ts'
 
@@ -106,12 +107,20 @@ function removedRows(root: string): RunRow[] {
   const rows = lines.flatMap((line): [string, RunRow][] => {
     try {
       const row: RunRow = JSON.parse(line)
-      return [[row.name, row]]
+      return [[row.name, checked(row)]]
     } catch {
       return []
     }
   })
   return [...new Map(rows).values()]
+}
+
+/** Throws if a list could not show, sort or search the row. */
+function checked(row: RunRow): RunRow {
+  const cells = [row.name, row.cause, searchText(row), ...Object.values(columns).map((textOf) => textOf(row) ?? '')]
+  const isKnown = row.outcome === undefined || Object.hasOwn(outcomes, row.outcome)
+  if (!isKnown || cells.some((cell) => typeof cell !== 'string')) throw new Error('a field has the wrong type')
+  return row
 }
 
 function matcher({ outcomes = [], workload, system, bug, fault, mode, since, text = '' }: RunFilter) {
@@ -203,27 +212,37 @@ export function findRow(root: string, name: string): RunRow | undefined {
   const isVisible = name !== '' && !name.startsWith('.') && !name.includes('/')
   const dir = join(root, name)
   if (!isVisible || lstatSync(dir, { throwIfNoEntry: false })?.isDirectory() !== true) return undefined
-  const isRun = runFiles.some((file) => lstatSync(join(dir, file), { throwIfNoEntry: false }) !== undefined)
-  return isRun ? readRow(root, name) : undefined
+  try {
+    const isRun = runFiles.some((file) => lstatSync(join(dir, file), { throwIfNoEntry: false }) !== undefined)
+    return isRun ? readRow(root, name) : undefined
+  } catch (error) {
+    return damagedRow(dir, error, false) // The directory may belong to another user.
+  }
 }
 
-/** Reads the row of a run that exists. */
+/** Reads the row of a run that exists. Any error makes it `damaged`, so that one run cannot hide all others. */
 export function readRow(root: string, name: string): RunRow {
   const dir = join(root, name)
   const hasReport = lstatSync(join(dir, files.page), { throwIfNoEntry: false })?.isFile() === true
-  let run: ReturnType<typeof readSmallFiles>
   try {
-    run = readSmallFiles(dir)
+    return checked(rowOf(dir, hasReport))
   } catch (error) {
-    if (!(error instanceof DamagedRunError)) throw error
-    const cause = error.message.replace(`${dir}/`, '').replace(dir, name)
-    return { name, state: 'damaged', cause, faults: [], hasReport }
+    return damagedRow(dir, error, hasReport)
   }
-  const { plan, environment, outcome } = run
+}
+
+function damagedRow(dir: string, error: unknown, hasReport: boolean): RunRow {
+  const name = basename(dir)
+  const problem = error instanceof DamagedRunError ? error.message : `its files cannot be read: ${reasonOf(error)}`
+  return { name, state: 'damaged', cause: problem.replace(`${dir}/`, '').replace(dir, name), faults: [], hasReport }
+}
+
+function rowOf(dir: string, hasReport: boolean): RunRow {
+  const { plan, environment, outcome } = readSmallFiles(dir)
   const { system, workload, clients, seed, durationMs } = plan
   const { anomaly, counts, faults } = outcome ?? {}
   return {
-    name,
+    name: basename(dir),
     state: outcome === undefined ? 'open' : 'judged',
     ...(outcome === undefined || outcome.outcome === 'valid' ? {} : { title: headlineOf(outcome).title }),
     cause: outcome?.cause ?? 'no outcome yet',
