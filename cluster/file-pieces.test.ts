@@ -23,6 +23,12 @@ test('a line of gigabytes is refused', () => {
   expect(() => [...fileLines(path)]).toThrow('has a line of more than 512 MB')
 })
 
+test('a line that is longer than asked for is cut, and the others stay whole', () => {
+  const path = fileWith(`a\nbcd${'x'.repeat(1e6)}\ne\nfgh${'x'.repeat(1e6)}`)
+  expect([...fileLines(path, 3)]).toEqual(['a', 'bcd', 'e', 'fgh'])
+  expect([...filePieces(path, 3)].join('').length).toBeLessThan(300_000)
+})
+
 function fileWith(text: string): string {
   const dir = mkdtempSync(join(tmpdir(), 'faultline-pieces-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))

@@ -9,9 +9,10 @@ const longLineLength = 1 << 24
 
 /**
  * Returns the text of a file in pieces. Each but the last ends with a line break; the last has none and may be empty.
- * Throws a `RangeError` at a line that is too long for one string.
+ * Throws a `RangeError` at a line that is too long for one string. With a small `maxLength`, a longer line instead
+ * loses some of its text after that length.
  */
-export function* filePieces(path: string): Generator<string> {
+export function* filePieces(path: string, maxLength = Number.POSITIVE_INFINITY): Generator<string> {
   const file = openSync(path, 'r')
   try {
     const buffer = Buffer.allocUnsafe(chunkBytes)
@@ -23,7 +24,8 @@ export function* filePieces(path: string): Generator<string> {
       const end = text.lastIndexOf('\n') + 1
       if (end > 0) yield unfinished + text.slice(0, end)
       const wasShort = unfinished.length < longLineLength
-      unfinished = end > 0 ? text.slice(end) : unfinished + text
+      if (end > 0) unfinished = text.slice(end)
+      else if (unfinished.length < maxLength) unfinished += text
       offset += length
       const room = constants.MAX_STRING_LENGTH - unfinished.length - chunkBytes
       if (wasShort && unfinished.length >= longLineLength && !endsWithin(file, { offset, room })) {
@@ -36,9 +38,11 @@ export function* filePieces(path: string): Generator<string> {
   }
 }
 
-/** Returns the lines of a file, as `split('\n')` would. */
-export function* fileLines(path: string): Generator<string> {
-  for (const piece of filePieces(path)) yield* (piece.endsWith('\n') ? piece.slice(0, -1) : piece).split('\n')
+/** Returns the lines of a file, as `split('\n')` would. Of a line that is longer than `maxLength`, only the beginning. */
+export function* fileLines(path: string, maxLength = Number.POSITIVE_INFINITY): Generator<string> {
+  for (const piece of filePieces(path, maxLength)) {
+    for (const line of (piece.endsWith('\n') ? piece.slice(0, -1) : piece).split('\n')) yield line.slice(0, maxLength)
+  }
 }
 
 /** Whether the line at this offset ends within `room` bytes. */

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
@@ -118,4 +118,11 @@ test('the logs of an unfinished run are merged, but get no times of the history'
     { node: 'n2', text: '00:54:21.0 a' },
     { node: 'n1', text: '00:54:22.0 b' },
   ])
+})
+
+test('a line that no string can hold is shortened', { tags: ['slow'] }, () => {
+  const file = log('n1', 'first')
+  truncateSync(join(dir, file), 600e6)
+  appendFileSync(join(dir, file), '\nlast\n')
+  expect(read([file]).lines.map(({ text }) => text)).toEqual(['first', `${'\0'.repeat(999)}…`, 'last'])
 })

@@ -28,6 +28,8 @@ export interface Logs {
   readonly lines: readonly LogLine[]
 }
 
+/** The rest of a longer line is not read into memory. */
+export const longestLogLine = 65_536
 const [linesBefore, linesAfter] = [1000, 500]
 const lineLength = 1000
 /** Of a long stack trace, this many lines of its start and of its end are kept. */
@@ -115,7 +117,7 @@ function* entriesOf(path: string, zeroMs: number): Generator<Entry> {
 
 /** The lines that are not empty, without the colours of a terminal. */
 function* linesOf(path: string): Generator<string> {
-  for (const line of fileLines(path)) {
+  for (const line of fileLines(path, longestLogLine)) {
     const text = (line.includes('\u001b') ? stripVTControlCharacters(line) : line).trimEnd()
     if (text !== '') yield text
   }

@@ -13,7 +13,7 @@ import type { Finding } from '../findings/finding.ts'
 import { count, moment, plural, share } from '../report/figures.ts'
 import { headlineOf } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
-import { readLogs } from '../report/logs.ts'
+import { longestLogLine, readLogs } from '../report/logs.ts'
 import { endOfRun } from '../report/page.ts'
 import { coreLanes } from '../report/text.ts'
 import { brokeAt, failureOf } from '../store/messages.ts'
@@ -230,6 +230,6 @@ function seenLines({ sightings, example: { rate } }: Finding): string[] {
 
 function commandsIn(log: string): string[] {
   const commands: string[] = []
-  for (const line of fileLines(log)) if (line.startsWith('$ ')) commands.push(line)
+  for (const line of fileLines(log, longestLogLine)) if (line.startsWith('$ ')) commands.push(line)
   return commands
 }
