@@ -10,6 +10,7 @@ import { commands } from './commands/index.ts'
 import { usageOf } from './commands/parse-error.ts'
 import { allowUserModules } from './plan/user-modules.ts'
 import { version } from './run/environment.ts'
+import { handleUncaught } from './run/uncaught.ts'
 import './commands/safe-output.ts'
 
 const exitUsage = 254
@@ -20,11 +21,22 @@ allowUserModules()
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   // A closed output pipe, as with `| head`, must not change the exit code.
   if (error.code === 'EPIPE' || error.code === 'ECONNRESET') return
-  console.error(`${pc.red('harness:')} the output could not be written: ${error.message}`)
-  process.once('exit', () => {
-    if (process.exitCode !== outcomes.illegal.exitCode) process.exitCode = outcomes.harness.exitCode
-  })
+  failAsHarness(`the output could not be written: ${error.message}`)
 })
+
+let hasUncaughtError = false
+let isCommandOver = false
+// A node has its own handler and exit codes.
+if (process.argv[2] !== 'node') {
+  handleUncaught({
+    onBug: (error) => process.exit(explain(error)),
+    onMistake(what, isInRun) {
+      if (!isInRun && !hasUncaughtError) failAsHarness(what)
+      hasUncaughtError = true
+      if (isCommandOver) exitAfterOutput()
+    },
+  })
+}
 
 const program = new Command('npx faultline')
   .usage('<command> [options]')
@@ -69,6 +81,22 @@ try {
   await program.parseAsync()
 } catch (error) {
   process.exitCode = explain(error)
+}
+isCommandOver = true
+if (hasUncaughtError) exitAfterOutput()
+
+/** Prints a failure outside of a run. It decides the exit code, unless the command finds something worse. */
+function failAsHarness(what: string): void {
+  console.error(`${pc.red('harness:')} ${what}`)
+  process.once('exit', () => {
+    const worse: readonly unknown[] = [outcomes.illegal.exitCode, exitUsage, exitCrash]
+    if (!worse.includes(process.exitCode)) process.exitCode = outcomes.harness.exitCode
+  })
+}
+
+/** Code that has thrown may leave timers or sockets open, which would keep the process running. */
+function exitAfterOutput(): void {
+  process.stdout.write('', () => process.stderr.write('', () => process.exit()))
 }
 
 /** Prints an error and returns the exit code. */

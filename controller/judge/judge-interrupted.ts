@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { crashesIn } from '../../cluster/crashes.ts'
 import { cleanRun } from '../../results/store/clean.ts'
-import { lockDirectory, reasonOf } from '../../results/store/disk.ts'
+import { endsWithinLine, lockDirectory, reasonOf } from '../../results/store/disk.ts'
 import { type RunRow, readRow, readRows } from '../../results/store/list/run-list.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
@@ -17,6 +17,7 @@ import { defineWorkload } from '../../workloads/definition/workload.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { judge } from './judge.ts'
 import { decideKeyValue } from './key-value.ts'
+import { withStoreErrors } from './problems.ts'
 
 /** Reads the list of runs, and judges those that were interrupted. */
 export function readJudgedRows(root: string): RunRow[] {
@@ -62,7 +63,11 @@ function outcomeOfInterrupted(dir: string): Outcome | undefined {
   const workload = plan.workload.isOwn ? unchecked : workloadNamed(plan.workload.name)
   // Without evidence it is not known which faults were active, so the outcome does not say why.
   const known = written.length > 0 ? events : []
-  return judge(plan, workload, { ...result, events: known, isInterrupted: true })
+  // Each line is written in one call. An incomplete one shows a full disk, which may also have crashed the nodes.
+  const incomplete =
+    crashes.length === 0 ? [] : [files.history, files.events].filter((file) => endsWithinLine(join(dir, file)))
+  const errors = incomplete.map((file) => `${file} ends within a line, so the disk was probably full`)
+  return judge(plan, workload, withStoreErrors({ ...result, events: known, isInterrupted: true }, errors))
 }
 
 /**

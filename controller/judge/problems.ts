@@ -61,6 +61,17 @@ export function crashFindings({ crashes }: Pick<SessionResult, 'crashes'>): Find
   })
 }
 
+/**
+ * Adds storage errors of the tester to the result. The nodes use the same disk and may have crashed for the same
+ * reason, so their crashes then count as `harness` too.
+ */
+export function withStoreErrors(result: SessionResult, errors: readonly string[]): SessionResult {
+  if (errors.length === 0) return result
+  const { harness, crashes } = result
+  const deaths = crashes.map((crash) => `a node also exited unexpectedly (${crash})`)
+  return { ...result, harness: [...new Set([...harness, ...errors, ...deaths])], crashes: [] }
+}
+
 /** Nodes that never came back. If commands had to bring them back, the commands may be wrong, and the system correct. */
 export function absenceFindings({ crashes, events, recovery }: SessionResult): Finding[] {
   if (recovery?.absent === undefined) return []

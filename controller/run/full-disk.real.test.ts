@@ -1,8 +1,10 @@
-import { mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
+import { readRows } from '../../results/store/list/run-list.ts'
 import { readRun } from '../../results/store/store.ts'
 import { killAll, processesOf } from '../fixtures/launch.ts'
 
@@ -38,6 +40,22 @@ test('a history that cannot be written ends the run early, with the outcome harn
   expect(outcome).toMatchObject({ outcome: 'harness', verdict: 'valid' })
   expect(history.length).toBeGreaterThan(20)
   expect(readdirSync(realpathSync(join(cwd, 'run', 'latest'))).filter((name) => name.endsWith('.new'))).toEqual([])
+})
+
+test('a run that fills the disk is still harness when there is space again', { tags: ['slow'] }, async ({ skip }) => {
+  mkdirSync(join(cwd, 'small'))
+  const mount = 'mount -t tmpfs -o size=300k tmpfs small'
+  skip(spawnSync('unshare', ['-Urm', 'sh', '-c', mount], { cwd }).status !== 0, 'needs a mount namespace')
+  const script = `${mount}; "$0" "$@"; echo $?; cp -r small/runs copied`
+  const command = [launcher, ...'run --nodes 3 --faults none --time 600 --seed 1 --quiet --root small/runs'.split(' ')]
+  const { stdout } = await execa('unshare', ['-Urm', 'sh', '-c', script, process.execPath, ...command], {
+    cwd,
+    env: { FAULTLINE_TEST: cwd },
+  })
+  expect(stdout.split('\n').at(-1)).toBe('3')
+  expect(readRows(join(cwd, 'copied'))).toMatchObject([
+    { outcome: 'harness', cause: expect.stringContaining('ENOSPC') },
+  ])
 })
 
 test.each([

@@ -12,17 +12,20 @@ import type { System } from '../../cluster/system.ts'
 import type { SystemKind } from '../../cluster/system-kind.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { faultsOf, nodeNames, type Plan, sessionsOf } from '../../nemesis/plan.ts'
-import { count } from '../../results/report/figures.ts'
+import { count, shortened } from '../../results/report/figures.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { cleanAfterDeath, cleanDirectory, cleanRun } from '../../results/store/clean.ts'
 import { type LineFile, lockDirectory, reasonOf } from '../../results/store/disk.ts'
+import { cutLogs, limitLogs, longLogNotes } from '../../results/store/log-limit.ts'
 import { brokeAt, type Failure, isNear, nearest, type StoredMessage } from '../../results/store/messages.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { createRun, maskedOutcome, runName, StoreError } from '../../results/store/store.ts'
 import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'
+import { withGuardedResults } from '../../workloads/definition/guard.ts'
 import { misspellingNotes } from '../../workloads/index.ts'
 import { historyHeader } from '../judge/history-header.ts'
 import { judge } from '../judge/judge.ts'
+import { withStoreErrors } from '../judge/problems.ts'
 import { isolationNotes } from '../plan/expected-isolation.ts'
 import { asUsage, type Parts, partsOf, requireLinux } from '../plan/parts.ts'
 import { Session, type SessionResult } from '../session/session.ts'
@@ -31,6 +34,7 @@ import { requireConsent } from './consent.ts'
 import { type Display, type RunPhase, showRun } from './display.ts'
 import { describeEnvironment, repeatInline, repeatPlan, version } from './environment.ts'
 import { type HistorySize, historyLimits, limitHeapGrowth, limitReached, monitoredLimits } from './history-limits.ts'
+import { onUncaught } from './uncaught.ts'
 
 export interface RunOptions {
   /** Default: those that the plan names. */
@@ -103,6 +107,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     environment,
     repeat: (dir) => repeat ?? (plan.inline ? repeatInline(plan, dir) : repeatPlan('real', `${dir}/plan.json`)),
   })
+  stored.reserveOutcome()
   const unlock = lockDirectory(stored.dir) // Shows other processes that the run is still running.
   const clock = realClock()
   const nodes = nodeNames(plan.system)
@@ -113,16 +118,18 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     logDirectory: stored.logs,
     clock,
     seed: plan.seed,
-    workload,
+    workload: withGuardedResults(workload),
     faults: faultsOf(plan).map(({ fault }) => fault),
     sessions: sessionsOf(plan),
   })
   const dismissCleaner = cleanAfterDeath(stored.dir)
+  const endLogLimit = limitLogs(stored.logs)
   let stopped: Promise<readonly string[]> | undefined
-  /** Stops the nodes and cleans their files, once. Returns notes about files that could not be cleaned. */
+  /** Stops the nodes and cleans their files, once. Returns notes about files that were cut or could not be cleaned. */
   const stop = (): Promise<readonly string[]> => {
     stopped ??= stopSystem(system)
-      .then(() => cleanRun(stored.dir))
+      .then(endLogLimit)
+      .then(() => [...cutLogs(stored.logs), ...cleanRun(stored.dir)])
       .finally(dismissCleaner)
     return stopped
   }
@@ -140,6 +147,13 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     hasFailed = true
     setImmediate(() => fail(reasonOf(error)))
   }
+  /** The first uncaught error. It also counts if it comes while the nodes are stopped. */
+  let uncaught: string | undefined
+  const ignoreUncaught = onUncaught((what) => {
+    if (uncaught !== undefined) return
+    uncaught = what
+    fail(what)
+  })
   let display: Display | undefined
   let interrupt = (): void => undefined
   let clearHistory = (): void => undefined
@@ -187,21 +201,27 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     if (seen.startError instanceof UsageError) throw seen.startError
     const isLeftUp = options.keepRunning && startUs !== undefined && seen.frozen === undefined && hasAddresses(system)
     if (!isLeftUp) display?.enter('stop')
-    const uncleaned = isLeftUp ? cleanDirectory(stored.logs) : await stop()
+    const fileNotes = isLeftUp ? [...longLogNotes(stored.logs), ...cleanDirectory(stored.logs)] : await stop()
     if (!isLeftUp) freeUnusedSpace(stored.nodes)
     display?.enter('check')
-    const judgement = judge(plan, workload, result, {
-      lagMs,
-      audited: system.audited?.(startUs) ?? {},
-      kept: `; their files are in ${basename(stored.nodes)}/ and their logs in ${basename(stored.logs)}/`,
-    })
+    const harness = uncaught === undefined ? result.harness : [...result.harness, uncaught]
+    const judgement = judge(
+      plan,
+      workload,
+      { ...result, harness },
+      {
+        lagMs,
+        audited: system.audited?.(startUs) ?? {},
+        kept: `; their files are in ${basename(stored.nodes)}/ and their logs in ${basename(stored.logs)}/`,
+      },
+    )
     const notes = [
       ...(kind.definitionWarnings?.() ?? []),
       ...isolationNotes(kind, plan),
       ...judgement.notes,
       ...misspellingNotes(workload, kind.operations),
       ...(judgement.outcome === 'illegal' ? settingNotes(plan, kind) : []),
-      ...uncleaned,
+      ...fileNotes,
     ]
     const judged = maskedOutcome({ ...judgement, notes, ...(clientsBeganAt === undefined ? {} : { clientsBeganAt }) })
     display?.enter('report')
@@ -211,16 +231,20 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     let summary: RunSummary
     try {
       stored.writeOutcome(judged)
+      isStored = true
       const broke = brokeAt(judged, result.events, endOfRun(result))
       const messages = judged.outcome === 'valid' ? [] : messagesNear(broke, system, startUs ?? 0)
       if (messages.length > 0) stored.writeMessages(messages)
-      isStored = true
       clearHistory() // The report reads it from its file.
       text = writeReport(stored.dir)
       summary = readSummary(stored.dir)
     } catch (error) {
       const why = reasonOf(error)
-      if (!isStored) outcome = withoutRecord(judged, why)
+      if (!isStored) {
+        outcome = withoutRecord(judged, why)
+        // Without any outcome, the run would be judged again later. The terminal still shows it if this fails too.
+        storeErrors(() => stored.writeOutcome(briefOutcome(outcome, why)))
+      }
       const problem = isStored ? [`The report could not be written: ${why}`] : []
       text = [`${outcome.outcome}: ${outcome.cause}`, ...outcome.notes, stored.dir, ...problem].join('\n')
       summary = summaryOf({
@@ -250,6 +274,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   } finally {
     // In a campaign the signal outlives the run. A remaining listener would keep the whole run in memory.
     options.signal.removeEventListener('abort', interrupt)
+    ignoreUncaught()
     lag.disable()
     unlock?.()
   }
@@ -291,6 +316,12 @@ function withoutRecord(judged: Outcome, why: string): Outcome {
   }
 }
 
+/** The part of an outcome that always fits into the space that `reserveOutcome` has taken. */
+function briefOutcome({ outcome, cause, verdict, counts, checker, faults, notes }: Outcome, why: string): Outcome {
+  const brief = [why, ...notes.filter((note) => note !== why).slice(0, 10)].map((note) => shortened(note, 200))
+  return { outcome, cause: shortened(cause, 1000), verdict, counts, checker, faults, nodes: [], notes: brief }
+}
+
 /** Calls `write` and returns the messages of its storage errors. */
 function storeErrors(write: () => void): string[] {
   try {
@@ -300,17 +331,6 @@ function storeErrors(write: () => void): string[] {
     if (error instanceof StoreError) return [reasonOf(error)]
     throw error
   }
-}
-
-/**
- * Adds storage errors of the tester to the result. The nodes use the same disk and may have crashed for the same
- * reason, so their crashes then count as `harness` too.
- */
-function withStoreErrors(result: SessionResult, errors: readonly string[]): SessionResult {
-  if (errors.length === 0) return result
-  const { harness, crashes } = result
-  const deaths = crashes.map((crash) => `a node also exited unexpectedly (${crash})`)
-  return { ...result, harness: [...new Set([...harness, ...errors, ...deaths])], crashes: [] }
 }
 
 /** Whether the nodes have addresses, so that other programs can use them. */

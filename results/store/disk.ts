@@ -1,5 +1,5 @@
 /** Writes to disk: errors, locks, and files that grow line by line. */
-import { appendFileSync, closeSync, openSync, statSync } from 'node:fs'
+import { appendFileSync, closeSync, openSync, readSync, statSync } from 'node:fs'
 import { createServer } from 'node:net'
 
 /** A run's directory could not be written. This is a failure of the environment, not of the system under test. */
@@ -56,6 +56,20 @@ export function isLocked(dir: string): boolean {
   const unlock = lockDirectory(dir, 0)
   unlock?.()
   return unlock === undefined
+}
+
+/** Whether the last line of a file has no line break. False if the file is empty or missing. */
+export function endsWithinLine(path: string): boolean {
+  const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
+  if (size === 0) return false
+  const last = Buffer.alloc(1)
+  const file = openSync(path, 'r')
+  try {
+    readSync(file, last, 0, 1, size - 1)
+  } finally {
+    closeSync(file)
+  }
+  return last.toString() !== '\n'
 }
 
 /** A file to which one line after another is added. Each is written at once, so a controller that is killed loses none. */

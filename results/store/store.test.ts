@@ -1,4 +1,13 @@
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import type { HistoryEvent } from 'porcupine-ts/formats'
@@ -208,4 +217,16 @@ describe('resolveRun', () => {
     expect(() => resolveRun(root, '2026010')).toThrow('20260107-run')
     expect(() => resolveRun(root, '')).toThrow('given the run ""')
   })
+})
+
+test('the outcome is written into the space that was reserved for it', () => {
+  const stored = create()
+  const { outcome } = illegalRun()
+  stored.reserveOutcome()
+  const { ino } = statSync(join(stored.dir, '.outcome.json.new'))
+  expect(readRun(stored.dir).outcome).toBeUndefined()
+  stored.writeOutcome(outcome!)
+  const file = join(stored.dir, 'outcome.json')
+  expect([statSync(file).ino, readFileSync(file, 'utf8').slice(-2)]).toEqual([ino, '}\n'])
+  expect(readRun(stored.dir).outcome).toEqual(outcome)
 })

@@ -2,7 +2,7 @@
  * Writes the directory of a run while it is running. Plan and environment are written before the system starts, so that
  * a run can be repeated even if it crashes at once.
  */
-import { existsSync, mkdirSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, renameSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, parse, resolve } from 'node:path'
 import { encodeEvent, encodeHeader, type HistoryEvent, type Json } from 'porcupine-ts/formats'
 import { masked } from '../../cluster/secrets.ts'
@@ -26,6 +26,9 @@ export interface RunSetup {
   /** Replaces the environment's `repeat` if that command must name the run's directory. */
   readonly repeat?: (dir: string) => string
 }
+
+/** Enough for most outcomes. */
+const reservedBytes = 16 << 10
 
 /** Start time (UTC), workload, bug or `ok`, and seed: `20260131-142503-register-raft-kv-7`. */
 export function runName({ seed, system, workload }: Plan, environment: Environment): string {
@@ -68,6 +71,11 @@ export function createRun(root: string, name: string, { plan, environment, repea
         dir,
         files.messages,
         messages.map((message) => `${JSON.stringify(message, (_field, value) => maskString(value))}\n`).join(''),
+      ),
+    /** Takes the disk space for the outcome, so that it can be stored even if the run fills the disk. */
+    reserveOutcome: () =>
+      wrapStoreError(join(dir, files.outcome), () =>
+        writeFileSync(freshPath(dir, files.outcome), ' '.repeat(reservedBytes)),
       ),
     writeOutcome: (outcome: Outcome) => writeOutcome(dir, outcome),
   }
@@ -158,13 +166,19 @@ function maskString(value: unknown): unknown {
 /** Writes a file by a rename, so that a reader sees the old content or the new, never a part. Returns its path. */
 export function writeAtomically(dir: string, file: string, text: string): string {
   const path = join(dir, file)
-  const fresh = join(dir, `.${file}.new`)
+  const fresh = freshPath(dir, file)
   try {
-    writeFileSync(fresh, text)
+    // Overwrites reserved space instead of freeing it first.
+    writeFileSync(fresh, text, { flag: existsSync(fresh) ? 'r+' : 'w' })
+    truncateSync(fresh, Buffer.byteLength(text))
     renameSync(fresh, path)
   } catch (cause) {
     rmSync(fresh, { force: true }) // Frees the space if the disk is full.
     throw new StoreError(path, cause)
   }
   return path
+}
+
+function freshPath(dir: string, file: string): string {
+  return join(dir, `.${file}.new`)
 }
