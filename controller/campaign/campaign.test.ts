@@ -1,8 +1,10 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { readFindings } from '../../results/findings/store.ts'
+import { StoreError } from '../../results/store/disk.ts'
+import { makeRun } from '../../results/store/list/runs.fixture.ts'
 import { listRuns, readRun } from '../../results/store/load.ts'
 import { files } from '../../results/store/run.ts'
 import type { RunsOptions } from '../batch/do-runs.ts'
@@ -59,6 +61,47 @@ test('a run whose controller was killed is judged from its history', async () =>
   const notes = ['the run was interrupted before the recovery']
   expect(readRun(dir).outcome).toMatchObject({ outcome: outcome?.outcome, cause: outcome?.cause, notes })
   expect(readdirSync(dir)).toContain(files.page)
+})
+
+test.each([
+  ['', 'node-crash'],
+  ['{"timeUs":', 'harness'],
+])('a run without an outcome whose node died, and whose events end with %j, is %s', (end, outcome) => {
+  const invoke = { index: 0, timeUs: 10, process: 0, type: 'invoke', f: 'read', key: 'k' } as const
+  const stored = makeRun(root, { name: 'full', history: [invoke] })
+  const events = stored.eventsWriter()
+  events.add({ timeUs: 20, type: 'node-dead', node: 'n1', wanted: false, how: 'exit 70' })
+  events.close()
+  appendFileSync(join(stored.dir, files.events), end)
+  expect([judgeInterrupted(stored.dir), readRun(stored.dir).outcome?.outcome]).toEqual([true, outcome])
+})
+
+test.each(['a run', 'the summary'])(
+  'a campaign with an illegal run exits with 1 if %s cannot be stored',
+  { tags: ['slow'] },
+  async (what) => {
+    const exitCode = await campaign('one', () => {
+      if (what === 'a run') throw new StoreError('plan.json', new Error('no space left on device'))
+      rmSync(join(root, 'one'), { recursive: true })
+    })
+    expect(exitCode).toBe(1)
+  },
+)
+
+test('junit.xml has a failure while the first run is in progress, and after its interruption', async () => {
+  const interrupt = new AbortController()
+  const totals: unknown[] = []
+  const look = () => totals.push(/failures="\d+"/.exec(readFileSync(join(root, 'junit.xml'), 'utf8'))?.[0])
+  const doRuns = async (): Promise<void> => {
+    look()
+    interrupt.abort()
+  }
+  const { signal } = interrupt
+  const running = new Campaign({ dir: root, root, signal, system: 'raft-kv', bug, doRuns, modes: ['sim'] })
+  await running.run(planned)
+  expect(running.end()).toBe(2)
+  look()
+  expect(totals).toEqual(['failures="1"', 'failures="1"'])
 })
 
 /** The timeouts that a campaign uses for a system that responds after 200 ms. */

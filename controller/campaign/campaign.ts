@@ -11,6 +11,7 @@ import { readFindings } from '../../results/findings/store.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'
 import { type SituationRow, situationLines } from '../../results/situations/rows.ts'
+import { StoreError } from '../../results/store/disk.ts'
 import { removeRun } from '../../results/store/list/prune.ts'
 import { readRow } from '../../results/store/list/run-list.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
@@ -61,7 +62,7 @@ export class Campaign {
     if (!existsSync(join(options.dir, summaryFiles.json))) this.results.write({ isCutShort: true })
   }
 
-  /** Does a part of the campaign. An error ends this part only; `end` throws it. */
+  /** Does a part of the campaign. An error ends this part only; `end` reports it. */
   async run(planned: PlannedRuns, { forMs = Number.POSITIVE_INFINITY, jobs }: PartOptions = {}): Promise<void> {
     const { root, signal, keepGoing = true } = this.#options
     const { mode } = planned
@@ -99,7 +100,7 @@ export class Campaign {
         },
       })
     } catch (error) {
-      this.#crash ??= error // The results of earlier runs are still reported.
+      this.fail(error)
     } finally {
       progress?.stop()
     }
@@ -110,7 +111,15 @@ export class Campaign {
 
   /** Gives new findings an example, and repeats the examples of known findings that were not seen. */
   review(mode: Mode, times: Pick<ReviewOptions, 'shrinkMs' | 'lookMs'>): Promise<void> {
-    return this.#examples.review(mode, { ...times, onOther: (finished) => this.#add(finished) ?? '' })
+    return this.#examples
+      .review(mode, { ...times, onOther: (finished) => this.#add(finished) ?? '' })
+      .catch((error: unknown) => this.fail(error))
+  }
+
+  /** Keeps an error for `end`, so that the results of earlier runs are still reported. */
+  fail(error: unknown): void {
+    if (error instanceof StoreError) this.#examples.report(error)
+    else this.#crash ??= error
   }
 
   /** Returns the line to print: one for each real run, and one for the first simulated failure of each kind. */
@@ -131,8 +140,8 @@ export class Campaign {
   }
 
   /**
-   * Prints the results, writes the summary and returns the exit code. Throws the error that has ended a part. `next` are
-   * the options that continue the campaign.
+   * Prints the results, writes the summary and returns the exit code. Throws an error that has ended a part, unless it
+   * came from the disk. `next` are the options that continue the campaign.
    */
   end(next?: string): number {
     const { root, signal, dir } = this.#options
@@ -142,14 +151,13 @@ export class Campaign {
         `${Number.isFinite(left) ? `${count(left)} more were not run` : 'interrupted'}; continue with ${next}`,
       )
     const summary = this.#write({ isOver: true })
-    const counts = Object.entries(summary?.outcomes ?? {}).map(([outcome, times]) => `${times} ${outcome}`)
-    if (summary !== undefined)
-      console.log(`${plural(summary.finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}`)
+    const counts = Object.entries(summary.outcomes).map(([outcome, times]) => `${times} ${outcome}`)
+    console.log(`${plural(summary.finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}`)
     printSituations(this.results.situations())
     printFindings(this.results.findings().map((finding) => rowOf(finding, root)))
     for (const problem of this.#examples.problems) console.log(pc.red(problem))
     if (this.#crash !== undefined) throw this.#crash
-    return summary?.exitCode ?? outcomes.harness.exitCode
+    return summary.exitCode
   }
 
   /** Lists real runs in `finished.jsonl`, which other programs can follow. An error is only reported. */
@@ -167,17 +175,18 @@ export class Campaign {
   }
 
   /** Writes the summaries. An error is only reported, so that a full disk does not hide the results. */
-  #write({ isOver = false } = {}): CampaignSummary | undefined {
+  #write({ isOver = false } = {}): CampaignSummary {
     this.#writtenMs = performance.now()
     const codes = [
       ...(this.#examples.problems.length === 0 ? [] : [outcomes.harness.exitCode]),
       ...(this.#crash === undefined ? [] : [crashExitCode]),
     ]
+    const isCutShort = !isOver || this.#options.signal.aborted
     try {
-      return this.results.write({ isCutShort: !isOver || this.#options.signal.aborted, codes })
+      return this.results.write({ isCutShort, codes })
     } catch (error) {
       this.#examples.report(error)
-      return undefined
+      return this.results.summary({ isCutShort, codes: [...codes, outcomes.harness.exitCode] })
     }
   }
 }

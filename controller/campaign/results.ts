@@ -11,9 +11,11 @@ import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import { versionText } from '../../results/store/run.ts'
 import {
+  type CampaignFacts,
   type CampaignOrigin,
   type CampaignSummary,
   type Canary,
+  campaignSummary,
   readCampaign,
   writeCampaignSummaries,
 } from '../../results/summaries/of-campaign.ts'
@@ -33,6 +35,13 @@ export interface ResultsOptions {
   readonly keepGoing?: boolean
   /** Only valid runs with the first so many seeds are listed, to limit the size of the files. */
   readonly validListed?: number
+}
+
+export interface SummaryOptions {
+  /** A campaign that was cut short, or is still running, does not count as passed if runs are left. */
+  readonly isCutShort: boolean
+  /** The exit codes of problems outside of the runs. */
+  readonly codes?: readonly number[]
 }
 
 export class CampaignResults {
@@ -142,11 +151,17 @@ export class CampaignResults {
     return situationRows(runs.reduce((totals, { situations }) => withRun(totals, situations), this.#simulated))
   }
 
-  /**
-   * Writes the summaries. A campaign that `isCutShort`, or still running, does not count as passed if runs are left.
-   * Throws a `StoreError` if they cannot be written.
-   */
-  write({ isCutShort, codes = [] }: { isCutShort: boolean; codes?: readonly number[] }): CampaignSummary {
+  /** Writes the summaries. Throws a `StoreError` if they cannot be written. */
+  write(options: SummaryOptions): CampaignSummary {
+    return writeCampaignSummaries(this.#options.dir, this.#facts(options))
+  }
+
+  /** The summary, without writing it. */
+  summary(options: SummaryOptions): CampaignSummary {
+    return campaignSummary(this.#facts(options))
+  }
+
+  #facts({ isCutShort, codes = [] }: SummaryOptions): CampaignFacts {
     const { dir, root, modes } = this.#options
     const [mode, other] = modes
     const runs = this.runs()
@@ -159,7 +174,7 @@ export class CampaignResults {
     }
     const isOver = this.#isTimed && !isCutShort && this.#ended > 0
     const missing = isOver || !Number.isFinite(this.left) ? 0 : this.left
-    return writeCampaignSummaries(dir, {
+    return {
       name: basename(dir),
       ...this.#origin,
       endedAt: new Date().toISOString(),
@@ -178,7 +193,7 @@ export class CampaignResults {
       onlyCounted: this.#onlyCounted,
       seconds: runs.reduce((sum, { seconds }) => sum + Math.round(seconds * 1e6), this.#onlyCountedUs) / 1e6,
       notRun: this.#idsLeft(Math.min(missing, 1_000)),
-    })
+    }
   }
 
   get #isEndless(): boolean {

@@ -79,17 +79,16 @@ async function nightly(options: NightlyOptions): Promise<number> {
       )
       await night.run(seeds, { forMs: leftMs() / 2 })
     }
-    if (!signal.aborted) {
-      writeDefinition(dir, definition)
-      await night.run(realRuns(definition), { forMs: leftMs() })
-    }
-    let exitCode: number
     try {
+      if (!signal.aborted) {
+        writeDefinition(dir, definition)
+        await night.run(realRuns(definition), { forMs: leftMs() })
+      }
       console.log(prunedText(pruneRoot(root, limit)))
-    } finally {
-      exitCode = night.end()
+    } catch (error) {
+      night.fail(error)
     }
-    return exitCode
+    return night.end()
   })
 }
 

@@ -11,7 +11,7 @@ import { type SituationRow, situationCells, situationHeads } from '../situations
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
 import { files } from '../store/run.ts'
 import { defaultRoot, writeAtomically } from '../store/store.ts'
-import { junitXml } from './junit.ts'
+import { type Case, junitXml, resultOf } from './junit.ts'
 import { escapeAroundCode, escapeMarkdown, linkTarget, quoted, table } from './markdown.ts'
 import { summaryFiles } from './of-run.ts'
 
@@ -60,7 +60,7 @@ export interface CampaignSummary extends CampaignOrigin {
 }
 
 /** What a summary does not compute itself. */
-type CampaignFacts = Omit<CampaignSummary, 'faultline-campaign-summary' | 'passed' | 'finished' | 'outcomes'>
+export type CampaignFacts = Omit<CampaignSummary, 'faultline-campaign-summary' | 'passed' | 'finished' | 'outcomes'>
 
 /** Returns `undefined` if the campaign has just started, or its summary is damaged. */
 export function readCampaign(dir: string): CampaignSummary | undefined {
@@ -123,7 +123,8 @@ export function campaignSummary(facts: CampaignFacts): CampaignSummary {
  * One test case for each finding, which is skipped if a known issue explains it, and one for the other runs of each group. In a campaign that passed, vacuous runs do
  * not count, as they did not make the campaign fail.
  */
-export function campaignJunit({ name, passed, findings = [], runs, planned, finished }: CampaignSummary): string {
+export function campaignJunit(summary: CampaignSummary): string {
+  const { name, passed, findings = [], runs, planned, finished } = summary
   const found = findings.map((row) => ({
     name: row.signature,
     group: 'faultline.findings',
@@ -157,10 +158,21 @@ export function campaignJunit({ name, passed, findings = [], runs, planned, fini
     outcome: 'not-run' as const,
     title: 'the campaign ended before these runs started',
   }
+  const hasFailure = [...found, ...others].some(({ outcome }) => ['failure', 'error'].includes(resultOf(outcome)))
   return junitXml(name, [
     { name: 'findings', cases: found },
     { name: 'runs without a finding', cases: planned === finished ? others : [...others, missing] },
+    ...(passed || hasFailure ? [] : [{ name: 'campaign', cases: [failureOf(summary)] }]),
   ])
+}
+
+/** The test case of a campaign that has not passed although no run failed. Without it, the build would be green. */
+function failureOf({ name, canary, exitCode, finished }: CampaignSummary): Case {
+  const base = { name, group: 'faultline.campaign' }
+  if (exitCode === outcomes.vacuous.exitCode)
+    return { ...base, outcome: 'none', title: `the campaign is incomplete after ${plural(finished, 'run')}` }
+  const title = canary?.isCaught === false ? `canary: ${canary.text}` : 'an error ended the campaign; see its output'
+  return { ...base, outcome: 'harness', title }
 }
 
 /** `root` holds the directories of the runs, as commands take it. With `artifacts`, links lead to this page. */
