@@ -34,6 +34,7 @@ import { tryFault } from '../../nemesis/trial.ts'
 import { plural } from '../../results/report/figures.ts'
 import { cleanDirectory } from '../../results/store/clean.ts'
 import { outcomes } from '../../results/store/outcome.ts'
+import { withGuardedResults } from '../../workloads/definition/guard.ts'
 import { misspellingNotes } from '../../workloads/index.ts'
 import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
 import { refuseUnknownLevels } from '../plan/expected-isolation.ts'
@@ -92,7 +93,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     logDirectory,
     clock,
     seed,
-    workload,
+    workload: withGuardedResults(workload),
   })
   const events: SystemEvent[] = []
   system.subscribe((event) => events.push(event))
