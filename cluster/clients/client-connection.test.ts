@@ -61,6 +61,23 @@ test('a late error of one call does not close the client of the next', async () 
   expect([(await next).type, closed]).toEqual(['ok', [0]])
 })
 
+test.each([
+  [false, []],
+  [true, [0, 1]],
+])('a sure failure with isClientBroken: %s closes the clients %j', async (isClientBroken, expected) => {
+  const closed: unknown[] = []
+  let clients = 0
+  const { call } = connectionTo({
+    connect: () => clients++,
+    close: (client) => closed.push(client),
+    operations: { write: () => Promise.reject(new SurelyFailed('lost', { isClientBroken })) },
+  })
+  const failure = { type: 'fail', error: 'lost' }
+  expect([await call(), await call()]).toEqual([failure, failure])
+  await nextTurn()
+  expect(closed).toEqual(expected)
+})
+
 const refused = Object.assign(new Error('refused'), { code: 'ECONNREFUSED' })
 
 test.each([

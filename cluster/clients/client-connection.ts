@@ -97,6 +97,8 @@ class Channel {
         // No response of a node can cause this error. Most others, such as a `TypeError`, can follow from a fault.
         if (error instanceof ReferenceError) this.#options.onMistake(`${request.f} threw ${describeThrown(error)}`)
         const isDefinite = isSurelyFailed(error, this.#options.definition.retries)
+        const isBroken = error instanceof Error && 'isClientBroken' in error && error.isClientBroken === true
+        if (isBroken && !progress.isOver) this.#drop()
         // If nothing was sent, the client has no connection, so the next call needs a new client.
         if (progress.isSent && isDefinite && this.#stream === undefined) end({ type: 'fail', error: textOf(error) })
         else unclear(textOf(error))

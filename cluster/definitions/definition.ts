@@ -293,4 +293,11 @@ export function defineSystem(definition: object): object {
 export class SurelyFailed extends Error {
   /** Marks the error also if the package is loaded twice. */
   readonly isSurelyFailed = true
+  /** Whether the client cannot be used again. It is then closed, and the next operation gets a new one. */
+  readonly isClientBroken: boolean
+
+  constructor(message?: string, options: ErrorOptions & { readonly isClientBroken?: boolean } = {}) {
+    super(message, options)
+    this.isClientBroken = options.isClientBroken ?? false
+  }
 }

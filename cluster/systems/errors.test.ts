@@ -40,6 +40,23 @@ test.each([
 })
 
 test.each([
+  ['begin', ['rollback'], true],
+  ['append', ['rollback'], true],
+  ['append', [], false],
+])('SQL: an error of %s is reported as a failure, if %j fails too', async (first, others, isClientBroken) => {
+  const sent: string[] = []
+  const query = async (text: string) => {
+    sent.push(text)
+    if ([first, ...others].includes(text)) throw new Error(`error of ${text}`)
+    return []
+  }
+  const sql = { begin: ['begin'], read: '', append: 'append', balances: '', credit: '', rolledBack: [], query }
+  const failure = { isSurelyFailed: true, message: `error of ${first}`, isClientBroken }
+  await expect(transact(sql, [['append', 'x', 1]])).rejects.toMatchObject(failure)
+  expect(sent.slice(-2)).toEqual([first, 'rollback'])
+})
+
+test.each([
   ['NotWritablePrimary', new MongoServerError({ code: 10107 }), 'fail'],
   ['InterruptedDueToReplStateChange', new MongoServerError({ code: 11602 }), 'info'],
   ['a write concern', new MongoWriteConcernError({ ok: 1, writeConcernError: { code: 10107, errmsg: '' } }), 'info'],

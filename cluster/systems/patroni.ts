@@ -78,7 +78,10 @@ export const patroniSystem = externalSystem(
 )
 
 async function atPrimary(sql: SqlTransaction): Promise<SqlTransaction> {
-  if (!(await isPrimary(sql))) throw new SurelyFailed('not_leader')
+  const leads = await isPrimary(sql).catch((error: Error) => {
+    throw new SurelyFailed(error.message, { isClientBroken: true }) // The transaction has not begun.
+  })
+  if (!leads) throw new SurelyFailed('not_leader')
   return sql
 }
 

@@ -69,8 +69,13 @@ async function inTransaction<Result>(sql: SqlTransaction, execute: () => Promise
     for (const statement of sql.begin) await sql.query(statement)
     result = await execute()
   } catch (error) {
-    await sql.query('rollback')
-    throw new SurelyFailed(error instanceof Error ? error.message : String(error))
+    // No commit was sent, so a failed rollback leaves no doubt. But its connection must be closed: it is dead, or the
+    // transaction is still open, and MariaDB's next `begin` would commit it.
+    const isClientBroken = await sql.query('rollback').then(
+      () => false,
+      () => true,
+    )
+    throw new SurelyFailed(error instanceof Error ? error.message : String(error), { isClientBroken })
   }
   try {
     await sql.query('commit')

@@ -254,6 +254,35 @@ test('MongoDB with an arbiter gets a removed secondary back, which can then lead
   await expect.poll(() => system.leader?.(), { timeout: 90_000 }).toBe(node)
 })
 
+test.for(['postgresql', 'mariadb'] as const)(
+  'a transaction on a dead connection to %s fails, and the next one has a new connection',
+  { tags: ['slow'], timeout: 240_000 },
+  async (name, { skip }) => {
+    const { system } = await started(name, skip, { nodes: 1 })
+    const connection = system.connect('n1')
+    onTestFinished(() => connection.close())
+    const append = (item: number) =>
+      call(
+        connection,
+        {
+          f: 'txn',
+          key: 'store',
+          value: [
+            ['append', 'x', item],
+            ['r', 'x', null],
+          ],
+        },
+        30_000,
+      )
+    expect(await append(1)).toMatchObject({ type: 'ok' })
+    system.controls.crash?.kill('n1')
+    system.controls.crash?.restart('n1')
+    await expect.poll(() => system.absentNodes?.(), { timeout: 120_000 }).toEqual([])
+    expect(await append(2)).toMatchObject({ type: 'fail' })
+    expect(await append(3)).toMatchObject({ output: { value: [expect.anything(), ['r', 'x', [1, 3]]] } })
+  },
+)
+
 test('a master of Redis that refuses writes still answers reads, and a replica never does', { tags: ['slow'] }, async ({
   skip,
 }) => {
