@@ -1,16 +1,16 @@
-import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { readFindings } from '../../results/findings/store.ts'
 import { StoreError } from '../../results/store/disk.ts'
 import { makeRun } from '../../results/store/list/runs.fixture.ts'
-import { listRuns, readRun } from '../../results/store/load.ts'
+import { DamagedRunError, listRuns, readRun } from '../../results/store/load.ts'
 import { files } from '../../results/store/run.ts'
 import type { RunsOptions } from '../batch/do-runs.ts'
 import { simulate } from '../batch/finished-run.ts'
 import { realRuns, simulatedRuns } from '../batch/planned-runs.ts'
-import { judgeInterrupted } from '../judge/judge-interrupted.ts'
+import { judgeInterrupted, readJudged } from '../judge/judge-interrupted.ts'
 import { Campaign } from './campaign.ts'
 
 let root = ''
@@ -87,6 +87,14 @@ test.each(['a run', 'the summary'])(
     expect(exitCode).toBe(1)
   },
 )
+
+test('a run whose outcome cannot be shown is refused as damaged', () => {
+  const { dir } = makeRun(root, { name: 'numbered', outcome: 'illegal' })
+  const { outcome } = readJudged(dir)
+  const anomaly = { key: 5, class: 'duplicate id', sentence: 'Two clients got the id 5', core: [] }
+  writeFileSync(join(dir, files.outcome), JSON.stringify({ ...outcome, anomaly }))
+  expect(() => readJudged(dir)).toThrow(DamagedRunError)
+})
 
 test('junit.xml has a failure while the first run is in progress, and after its interruption', async () => {
   const interrupt = new AbortController()

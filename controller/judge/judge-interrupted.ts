@@ -4,7 +4,7 @@
  */
 
 import { existsSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { crashesIn } from '../../cluster/crashes.ts'
 import { cleanRun } from '../../results/store/clean.ts'
 import { endsWithinLine, lockDirectory, reasonOf } from '../../results/store/disk.ts'
@@ -80,6 +80,8 @@ export function readJudged(dir: string): LoadedRun {
   const { header, history, outcome } = run
   if (outcome === undefined && existsSync(join(dir, files.outcome)))
     throw new DamagedRunError(`${join(dir, files.outcome)} is damaged: a new report would say less than the stored one`)
+  const { cause, state } = readRow(dirname(dir), basename(dir))
+  if (state === 'damaged') throw new DamagedRunError(`${dir} is damaged: ${cause}`)
   const { anomaly } = outcome ?? {}
   if (!header || !outcome || !anomaly || anomaly.proof || anomaly.guarantee) return run
   const { proof, core = [] } = decideKeyValue(header.model, history).anomaly ?? {}

@@ -146,7 +146,7 @@ function compared(root: string, name: string): Compared {
   const shown = shownFiles(root, name)
   const isLinked = Object.values(files).some((file) => existsSync(join(dir, file)) && !shown.includes(file))
   try {
-    const run = isLinked ? undefined : readRun(dir)
+    const run = isLinked || readRow(root, name).state === 'damaged' ? undefined : readRun(dir)
     return { name, plan: run?.plan ?? {}, summary: run && summaryOf(run) }
   } catch (error) {
     if (error instanceof DamagedRunError) return { name, plan: {}, summary: undefined }

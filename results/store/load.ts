@@ -7,12 +7,11 @@ import type { SystemEvent } from '../../cluster/system.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { isPlan } from '../../nemesis/plan-schema.ts'
-import { headlineOf } from '../report/headline.ts'
 import { reasonOf } from './disk.ts'
 import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
 import { operationsOf } from './operations.ts'
-import { isOutcome, type Outcome } from './outcome.ts'
+import { isOutcome } from './outcome.ts'
 import {
   type Environment,
   files,
@@ -56,7 +55,7 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
   const evidence = optional(path, files.evidence, isEvidence, notes)?.faults
   if (evidence === undefined)
     notes.push('There is no evidence.json, so it is not known whether the faults took effect.')
-  const outcome = optional(path, files.outcome, isReadableOutcome, notes)
+  const outcome = optional(path, files.outcome, isOutcome, notes)
   if (outcome === undefined) notes.push('There is no outcome: the run was interrupted, or has not been checked yet.')
   return {
     dir: path,
@@ -75,7 +74,7 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
 /** Reads a run without its history, events and evidence. Unlike for `readRun`, a damaged outcome is an error too. */
 export function readSmallFiles(dir: string): Pick<LoadedRun, 'plan' | 'environment' | 'outcome'> {
   const notes: string[] = []
-  const outcome = optional(dir, files.outcome, isReadableOutcome, notes)
+  const outcome = optional(dir, files.outcome, isOutcome, notes)
   const [damage] = notes
   if (damage !== undefined) throw new DamagedRunError(damage)
   return { ...readSetup(dir), ...(outcome === undefined ? {} : { outcome }) }
@@ -216,15 +215,6 @@ function parsed(text: string): unknown {
     return JSON.parse(text)
   } catch {
     return undefined // Callers check the shape of the value, so they reject `undefined`.
-  }
-}
-
-/** Every list and report shows the headline, so an outcome without one is damaged. */
-function isReadableOutcome(value: unknown): value is Outcome {
-  try {
-    return isOutcome(value) && typeof headlineOf(value).title === 'string'
-  } catch {
-    return false
   }
 }
 

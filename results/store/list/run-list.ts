@@ -117,7 +117,13 @@ function removedRows(root: string): RunRow[] {
 
 /** Throws if a list could not show, sort or search the row. */
 function checked(row: RunRow): RunRow {
-  const cells = [row.name, row.cause, searchText(row), ...Object.values(columns).map((textOf) => textOf(row) ?? '')]
+  const cells = [
+    row.name,
+    row.cause,
+    row.title ?? '',
+    searchText(row),
+    ...Object.values(columns).map((textOf) => textOf(row) ?? ''),
+  ]
   const isKnown = row.outcome === undefined || Object.hasOwn(outcomes, row.outcome)
   if (!isKnown || cells.some((cell) => typeof cell !== 'string')) throw new Error('a field has the wrong type')
   return row
