@@ -1,10 +1,14 @@
 /**
  * Guesses a linearization of a bank. Transfers commute, so only the order of the reads matters, and which transfers lie
  * between two reads. These must add up to the difference of the two. The guess goes from read to read, each time to the
- * one that the fewest transfers explain, and backtracks if it is stuck.
+ * one that the fewest transfers explain.
+ *
+ * A wrong move may show only many reads later, and a dead end can have millions of sets of transfers to try. So the search
+ * does not exhaust one position before it backtracks. It shares its work among all positions, and prefers the far ones.
  *
  * It is incomplete: without an order, nothing is known. An order that it finds is replayed against the model.
  */
+import { Agenda } from '../general/agenda.ts'
 
 export interface BankStep {
   /** The position in the partition. */
@@ -44,11 +48,25 @@ interface Position {
   /** The operations that have begun and are not in the order yet. */
   readonly reads: readonly BankRead[]
   readonly transfers: readonly BankTransfer[]
+  /** Transfers that may lie before the first read, which accepts any balances. They go there unless a move needs them. */
+  readonly early: ReadonlySet<BankTransfer>
+}
+
+/** A position that the search has reached, with the moves that it has not tried yet. */
+interface Branch {
+  readonly position: Position
+  readonly parent: Branch | undefined
+  /** The number of reads in the order. */
+  readonly depth: number
+  /** Yields `undefined` from time to time, so that other branches get a turn. */
+  readonly moves: Generator<Move | undefined, undefined>
+  /** The sets of transfers that were tried here, and the moves that were found. */
+  tries: number
+  children: number
+  priority: number
 }
 
 interface Search {
-  /** Transfers that may lie before the first read, which accepts any balances. They go there unless a move needs them. */
-  readonly early: ReadonlySet<BankTransfer>
   /** The most transfers of a move that timed out long before. Each one multiplies the work by their number. */
   readonly maxLate: number
   /** How many more sets of transfers may be tried. */
@@ -73,41 +91,64 @@ export function guessOrder(steps: readonly Step[], isOver: () => boolean): reado
 
 function orderOf(byCall: readonly Step[], maxLate: number, isOver: () => boolean): readonly Step[] | undefined {
   const empty = { move: undefined, begun: 0, latestCall: Number.NEGATIVE_INFINITY, reads: [], transfers: [] }
-  const start = withBegun(empty, byCall)
-  const search = { early: new Set(start.transfers.filter(isAcknowledged)), maxLate, tries: maxTries }
-  const path = [{ position: start, moves: movesFrom(start, search) }]
+  const start = withBegun({ ...empty, early: new Set() }, byCall)
+  const search = { maxLate, tries: maxTries }
+  const agenda = new Agenda<Branch>(Number.POSITIVE_INFINITY)
+  const postpone = (branch: Branch) => agenda.add(Object.assign(branch, { priority: priorityOf(branch) }), 0)
+  const reach = (position: Position, parent?: Branch) => {
+    const depth = parent === undefined ? 0 : parent.depth + 1
+    postpone({ position, parent, depth, moves: movesFrom(position, search), tries: 0, children: 0, priority: 0 })
+  }
+  reach({ ...start, early: new Set(start.transfers.filter(isAcknowledged)) })
   const visited = new Set<string>()
-  let deepest = 1
-  for (let last = path.at(-1); last !== undefined && search.tries > 0 && !isOver(); last = path.at(-1)) {
-    if (last.position.reads.length === 0) {
-      const moves = path.flatMap(({ position }) => position.move ?? [])
-      const left = last.position.transfers.filter(isAcknowledged)
-      return [
-        ...left.filter((each) => search.early.has(each)),
-        ...moves.flatMap(({ transfers, read }) => [...transfers.toSorted(earlierCall), read]),
-        ...left.filter((each) => !search.early.has(each)),
-      ]
-    }
-    const { done, value: move } = last.moves.next()
-    if (done) {
-      path.pop()
-      continue
-    }
-    const position = withBegun(after(last.position, move), byCall)
+  let deepest = 0
+  for (let branch = agenda.take(); branch !== undefined && search.tries > 0 && !isOver(); branch = agenda.take()) {
+    if (branch.position.reads.length === 0) return stepsTo(branch)
+    if (branch.depth > deepest) [deepest, search.tries] = [branch.depth, maxTries]
+    const before = search.tries
+    const { done, value: move } = branch.moves.next()
+    if (done) continue
+    branch.tries += before - search.tries
+    if (move !== undefined) branch.children++
+    postpone(branch)
+    if (move === undefined) continue
+    const position = withBegun(after(branch.position, move), byCall)
     // Positions that differ only in their indeterminate transfers are rarely worth a second visit.
     const open = [...position.reads, ...position.transfers.filter(isAcknowledged)]
     const name = `${position.begun} ${move.read.balances} ${open.map(({ index }) => index)}`
-    if (visited.has(name)) continue
+    if (!visited.has(name)) reach(position, branch)
     visited.add(name)
-    path.push({ position, moves: movesFrom(position, search) })
-    if (path.length > deepest) search.tries = maxTries
-    deepest = Math.max(deepest, path.length)
   }
   return undefined
 }
 
-function after({ begun, latestCall, reads, transfers }: Position, move: Move): Position {
+/**
+ * A branch gets twice the tries of one that is 8 reads behind it. The first move of a position is usually right, so each
+ * move that was found leaves it an eighth of its share. Only the first reads are all equally likely.
+ */
+function priorityOf({ depth, tries, children }: Branch): number {
+  return depth / 8 - Math.log2(100 + tries) - (depth === 0 ? 0 : 3 * children)
+}
+
+/** The whole order, from a branch that has placed all reads. */
+function stepsTo(last: Branch): readonly Step[] {
+  const { early } = last.position
+  const moves: Move[] = []
+  for (let branch: Branch | undefined = last; branch?.position.move; branch = branch.parent)
+    moves.push(branch.position.move)
+  const left = last.position.transfers.filter(isAcknowledged)
+  return [
+    ...left.filter((each) => early.has(each)),
+    ...moves.toReversed().flatMap(({ transfers, read }) => [...transfers.toSorted(earlierCall), read]),
+    ...left.filter((each) => !early.has(each)),
+  ]
+}
+
+function after({ begun, latestCall, reads, transfers, early }: Position, move: Move): Position {
+  // A transfer that began after one of this move had returned cannot lie before the first read.
+  const staysEarly = ({ call }: Step) => move.transfers.every((each) => call <= each.return)
   return {
+    early: [...early].every(staysEarly) ? early : new Set([...early].filter(staysEarly)),
     move,
     begun,
     latestCall: move.transfers.reduce(
@@ -133,11 +174,11 @@ function withBegun(position: Position, byCall: readonly Step[]): Position {
 }
 
 /** The reads that can come next, each with the transfers before it. Likely moves come first. */
-function* movesFrom({ move, latestCall, reads, transfers }: Position, search: Search): Generator<Move, undefined> {
+function* movesFrom({ move, latestCall, reads, transfers, early }: Position, search: Search): Branch['moves'] {
   if (move === undefined) return void (yield* reads.map((read) => ({ transfers: [], read })))
   const previous = move.read
   const acknowledged = transfers.filter((each) => isAcknowledged(each) && each.return >= latestCall)
-  const due = acknowledged.filter((each) => !search.early.has(each))
+  const due = acknowledged.filter((each) => !early.has(each))
   const oldest = [...reads, ...acknowledged].reduce((first, { call }) => Math.min(first, call), previous.call)
   const timedOut = transfers.filter((each) => !isAcknowledged(each))
   const late = new Set(timedOut.filter(({ call }) => call < oldest))
@@ -178,12 +219,25 @@ function* movesFrom({ move, latestCall, reads, transfers }: Position, search: Se
   }
 
   const shortest = reads.map((read) => ({ transfers: closed([], read), read }))
+  const found: Move[] = []
+  // A move that contains the transfers of an earlier one passes the read of that move, which could come first.
+  const passesRead = ({ transfers: all, read }: Move) =>
+    found.some((each) => each.read !== read && each.transfers.every((transfer) => all.includes(transfer)))
+  // That does not hold for a read after which an early transfer could no longer be used.
+  const passesEarly = ({ transfers: all, read }: Move) =>
+    acknowledged.some((each) => !all.includes(each) && [read, ...all].some(({ call }) => each.return < call))
   for (let lateCount = 0; lateCount <= Math.min(search.maxLate, late.size); lateCount++) {
     const candidates = lateCount === 0 ? recent : [...recent, ...late]
     for (let count = 0; count <= recent.length + lateCount; count++) {
       for (const each of shortest) {
         const more = count - each.transfers.length
-        if (more >= 0) yield* extended(each, candidates, [more, lateCount])
+        if (more < 0 || passesRead(each)) continue
+        for (const next of extended(each, candidates, [more, lateCount])) {
+          if (passesRead(next)) continue
+          if (!passesEarly(next)) found.push(next)
+          yield next
+        }
+        if (more > 2) yield undefined
       }
     }
   }

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { caseCount } from '../../scripts/case-count.ts'
 import { type Chance, chances } from '../chances.fixture.ts'
 import { check } from '../check/check.ts'
+import { replayIndexes } from '../check/replay.ts'
 import { isLegal } from '../general/test-objects.fixture.ts'
 import type { Model } from '../model.ts'
 import type { Operation } from '../operation.ts'
@@ -16,18 +17,21 @@ interface Shape {
   /** One in so many transfers times out, and one in so many reads is wrong. 0: none. */
   readonly timeouts: number
   readonly wrongReads: number
+  /** About how many other operations each one overlaps. Default: 10. */
+  readonly overlap?: number
 }
 
-/** Operation n takes effect at time n, and overlaps about ten others. A wrong read is stale or has another total. */
-function history(below: Chance, { size, accounts, timeouts, wrongReads }: Shape): Operation<BankInput, BankOutput>[] {
+/** Operation n takes effect at time n. A wrong read is stale or has another total. */
+function history(below: Chance, shape: Shape): Operation<BankInput, BankOutput>[] {
+  const { size, accounts, timeouts, wrongReads, overlap = 10 } = shape
   const states = [Array.from({ length: accounts }, () => 5)]
   const isOneIn = (count: number) => count > 0 && below(count) === 0
   return Array.from({ length: size }, (_, id) => {
     const base = {
       id,
       process: id,
-      call: id - below(Math.min(10, size / 2)),
-      return: id + below(Math.min(10, size / 2)),
+      call: id - below(Math.min(overlap, size / 2)),
+      return: id + below(Math.min(overlap, size / 2)),
     }
     const present = states.at(-1)!
     if (isOneIn(2)) {
@@ -70,6 +74,15 @@ test('5,000 operations with timeouts are decided without the general search', ()
   const read = operations.findLastIndex(({ input }) => input.f === 'read')
   const damaged = operations.with(read, { ...operations[read]!, output: { 0: 39 } })
   expect(check(bank, damaged).partitions).toMatchObject([{ verdict: 'illegal', engine: 'totals' }])
+})
+
+test.each([2, 3])('50 clients are decided within 50,000 turns of the guess (seed %i)', (seed) => {
+  const operations = history(chances(seed), { size: 300, accounts: 8, timeouts: 0, wrongReads: 0, overlap: 50 })
+  let turns = 0
+  const guess = bank.procedures?.find(({ name }) => name === 'bank order')
+  const decision = guess?.decide(bank, operations, { budget: 0, attempt: 0, isOver: () => ++turns > 50_000 })
+  expect(decision?.verdict).toBe('valid')
+  expect(replayIndexes(bank, operations, decision?.order ?? [], 'whole')).toBeUndefined()
 })
 
 test('a balance is called wrong only in an illegal history, and its operations are illegal alone', () => {
