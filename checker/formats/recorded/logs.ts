@@ -2,7 +2,9 @@
 import { isFields, type Json } from '../../json.ts'
 import { isPosition } from '../../logs/operations.ts'
 import { plainName } from '../events/functions.ts'
-import type { Op } from './answers.ts'
+import type { HistoryEvent } from '../events/history.ts'
+
+type Op = Required<Pick<HistoryEvent, 'type' | 'f' | 'value'>>
 
 /** The names of a field that holds the position of a write. */
 export const positionNames = ['offset', 'position', 'revision', 'rev', 'modrevision']
