@@ -50,6 +50,7 @@ export const mongodb = defineSystem<Client>({
       for (const node of nodes) clients.push(await open(node))
       const primary = await initiate(clients, nodes.map(memberOf))
       await primary.db('test').createCollection('kv', { writeConcern: { w: 'majority' } })
+      if (nodes.some(isArbiter)) await pinDefaultWriteConcern(primary)
     } finally {
       await Promise.all(clients.map((client) => client.close()))
     }
@@ -162,6 +163,13 @@ function isArbiter({ all, index, options }: DefinedNode): boolean {
 function memberOf(node: DefinedNode): Document {
   const { address, all, generation = 0, index } = node
   return { _id: index + generation * all.length, host: address, arbiterOnly: isArbiter(node) }
+}
+
+/** The implicit default depends on the arbiters, and MongoDB refuses a change of members that would alter it. */
+async function pinDefaultWriteConcern(primary: MongoClient): Promise<void> {
+  const admin = primary.db('admin')
+  const { defaultWriteConcern = { w: 1 } } = await admin.command({ getDefaultRWConcern: 1 })
+  await admin.command({ setDefaultRWConcern: 1, defaultWriteConcern, writeConcern: { w: 'majority' } })
 }
 
 /** A primary cannot remove itself. It steps down, so that its successor can. */
