@@ -8,7 +8,7 @@ import { freePorts } from '../network/free-ports.ts'
 import type { Reply, Request } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
 import type { SystemEvent } from '../system.ts'
-import { type ClusterDefinition, clusterTemplate } from './definition.ts'
+import { type ClusterDefinition, clusterNodes, clusterTemplate } from './definition.ts'
 import { endLeftFaults, type OpenFault, stateDirectory, writeDown } from './open-faults.ts'
 import { runCommand } from './run-command.ts'
 import { RunningSystem } from './system.ts'
@@ -193,6 +193,36 @@ operations: { read: { request: 'GET /{key}' } }`,
   writeFileSync(join(directory, 'reachable'), '')
   await new Promise<void>((resolve) => system.stop(resolve))
   expect([openFaults(), existsSync(join(directory, 'half-cut'))]).toEqual([[], false])
+})
+
+test('at the end of a run, own faults are repaired although one waits for another, and that for a restart', {
+  tags: ['slow'],
+}, async () => {
+  const definition = clusterTemplate(
+    `nodes: { a: '127.0.0.1:1' }
+kill: touch dead
+restart: sh -c 'until test -e tried; do sleep 0.05; done; rm dead'
+faults:
+  first: { begin: 'true', end: "sh -c 'until test -e second; do sleep 0.05; done'" }
+  second: { begin: 'true', end: "sh -c 'touch tried; test ! -e dead && touch second'" }
+operations: { read: { request: 'GET /{key}' } }`,
+    directory,
+  )!
+  const system = new RunningSystem({
+    workload,
+    ...{ definition: { ...definition, directory }, options: {} },
+    ...{ logDirectory: join(directory, 'logs'), clock: realClock() },
+  })
+  const [node] = clusterNodes(definition, {})
+  for (const fault of definition.faults ?? []) {
+    if (!('code' in fault)) continue
+    system.access.record?.({ name: fault.name, code: { ...fault.code, file: join(directory, 'cluster.yaml') } }, node!)
+  }
+  system.controls.crash?.kill('a')
+  await new Promise<void>((resolve) => system.commands.whenFinished(resolve))
+  expect(openFaults()).toHaveLength(3)
+  await new Promise<void>((resolve) => system.stop(resolve))
+  expect(openFaults()).toEqual([])
 })
 
 test('a command that is aborted is killed', async () => {
