@@ -53,14 +53,14 @@ interface FaultTargets {
   readonly summary: string
   /** All values that `Target.pick` may have, with their weights. Those of weight 0 occur only if they are chosen. */
   readonly picks: Readonly<Record<string, number>>
-  /** The weights for a system that lacks these targets (`NAME:TARGET`). Default: `picks`. */
-  picksWithout?(without: readonly string[]): Readonly<Record<string, number>>
   /** Those that often have no effect. The first fault of each name is not drawn with one of them. Default: none. */
   readonly rarePicks?: readonly string[]
   /** If a pick says only what happens: the values that `Target.at` may have, each equally likely. */
   readonly places?: readonly Place[]
   /** Whether a target may list nodes by name, in `Target.nodes`. Default: false. */
   readonly takesNodes?: boolean
+  /** The smallest cluster in which it works. Default: 1. */
+  readonly minNodes?: number
   /** Whether a plan with fixed times has it only once. Default: false. */
   readonly isOnce?: boolean
   resolve(target: Target, view: ClusterView): ResolvedTarget

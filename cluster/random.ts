@@ -27,6 +27,24 @@ export function seededRandom(seed: string | number): Random {
   return new Sfc32(hash(emptyHash, String(seed)))
 }
 
+/** Draws one of the values for the decision with this label. A value that is listed twice is twice as likely. */
+export type Picker = <Value>(label: string, values: readonly Value[]) => Value
+
+/**
+ * Consecutive numbers get each value once, in a random order, before any value occurs again. Real runs are slow, and a
+ * short campaign with independent draws would miss some values altogether.
+ */
+export function stratifiedPicker(number: number): Picker {
+  return (label, values) => {
+    const order = seededRandom(Math.floor(number / values.length))
+      .fork(label)
+      .shuffle(values)
+    const value = order[number % values.length]
+    if (value === undefined) throw new RangeError(`no value for ${label}`)
+    return value
+  }
+}
+
 /** An item that `weighted` may draw. */
 export interface Weighted<T> {
   /** Not negative; an item of weight 0 is never drawn. */

@@ -34,7 +34,10 @@ export interface RunSettings {
   readonly recoveryMs?: number
 }
 
-type Scalar = string | number | boolean
+export type Scalar = string | number | boolean
+
+/** The values of a system's or a workload's options, by name. */
+export type Options = Readonly<Record<string, Scalar>>
 
 /** The values from which each run of a campaign draws one. They replace the defaults; the command line replaces them. */
 export interface Variations {
@@ -92,8 +95,6 @@ export function readOptions<Specs extends Readonly<Record<string, OptionSpec>>>(
   })
   return Object.fromEntries(values)
 }
-
-type Options = Readonly<Record<string, number | boolean | string>>
 
 /** The options for a plan. Of `values`, which `readOptions` made from `given`, secrets are stored by name. */
 export function optionsToStore(

@@ -128,6 +128,10 @@ export interface NodeMessage {
   readonly type: string
   /** Summary of its content. */
   readonly text: string
+  /** Only messages of Raft have a term. */
+  readonly term?: number
+  /** True for an accepted append without entries and for its reply. Reports can hide these, as there are many. */
+  readonly isHeartbeat?: boolean
 }
 
 /** A client's connection to one node. */

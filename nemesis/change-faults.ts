@@ -17,6 +17,8 @@ export const membership = defineFault({
   summary: 'remove members, wipe them, and add them again as new members',
   picks: changes,
   rarePicks: ['remove-several'],
+  // With fewer nodes, a removal would leave a single voter.
+  minNodes: 3,
   resolve(target, view) {
     const [named] = target.nodes ?? []
     const { node, text } = named === undefined ? leaderOf(target, view) : { node: named, text: named }
@@ -31,6 +33,7 @@ export const moveLeader = defineFault({
   name: 'move-leader',
   summary: 'ask the leader to transfer its leadership to another member',
   picks: { leader: 1 },
+  minNodes: 2,
   takesNodes: true,
   resolve(target, view) {
     const leader = leaderOf(target, view)

@@ -4,7 +4,6 @@ import { seededRandom } from '../cluster/random.ts'
 import { etcdSystem } from '../cluster/systems/etcd.ts'
 import { raftKvSystem } from '../cluster/systems/raft-kv.ts'
 import { UsageError } from '../cluster/usage.ts'
-import { composites } from './composites.ts'
 import { drawFaults } from './draw.ts'
 import type { PlannedFault } from './plan.ts'
 import { faults } from './registry.ts'
@@ -137,22 +136,6 @@ test('a fault chosen with a target has that target each time, and nothing else c
   )
 })
 
-test('the default faults of a seed do not change between versions', () => {
-  const text = draw('recorded', 12_000, usual).map(
-    ({ id, fault, target, begin, forMs }) =>
-      `${id} ${fault} ${target.pick} ${target.draw} ${JSON.stringify(begin)} ${forMs}`,
-  )
-  expect(text).toMatchInlineSnapshot(`
-    [
-      "f1 kill all 2922391198 {"atMs":1500} 1406",
-      "f2 pause minority 3566920085 {"atMs":3863} 1980",
-      "f3 partition bridge 1922396284 {"atMs":4536} 1080",
-      "f4 kill all 2116774399 {"on":"leader-elected","notBeforeMs":4536,"afterMs":7} 1041",
-      "f5 partition isolate-one 3053710529 {"atMs":8727} 1209",
-    ]
-  `)
-})
-
 describe('intensity', () => {
   const mean = (intensity: number, lengthScale = 1) => {
     const planned = seeds.map((seed) =>
@@ -177,53 +160,14 @@ describe('intensity', () => {
   })
 })
 
-describe('composites', () => {
-  const mixed = (seed: number, names = all, nodes = 5) =>
-    drawFaults({ faults: names, random: seededRandom(seed), durationMs: 30_000, nodes, composites: true })
-  const compositesIn = (planned: readonly PlannedFault[]) =>
-    new Set(planned.flatMap(({ composite }) => composite ?? []))
-
-  test('each composite occurs, next to single faults, and its parts have ids with the same prefix', () => {
-    const planned = seeds.map((seed) => mixed(seed))
-    expect(compositesIn(planned.flat())).toEqual(new Set(Object.keys(composites)))
-    for (const each of planned) {
-      expect(new Set(each.map(({ id }) => id)).size).toBe(each.length)
-      for (const { id, composite } of each) expect(/^f\d+\.\d+$/.test(id)).toBe(composite !== undefined)
-      for (const group of Map.groupBy(each, ({ id }) => id.split('.')[0]).values()) {
-        expect(new Set(group.map(({ composite }) => composite)).size).toBe(1)
-      }
-      expect(each.some(({ composite }) => composite === undefined)).toBe(true)
-    }
-  })
-
-  test('they use only chosen faults, and no fault that was chosen with a target', () => {
-    for (const seed of seeds) {
-      for (const { fault } of mixed(seed, ['kill', 'power'])) expect(['kill', 'power']).toContain(fault)
-      for (const { target } of mixed(seed, ['kill:leader', 'partition'])) expect(target.pick).not.toBe('one')
-    }
-    const of = (names: string[]) => compositesIn(seeds.flatMap((seed) => mixed(seed, names)))
-    expect(of(['kill', 'power'])).toEqual(new Set(['kill-and-power', 'flap']))
-    expect(of(['kill:leader', 'clock:slow'])).toEqual(new Set())
-  })
-
-  test('they end before the time without faults', () => {
-    for (const seed of seeds) {
-      for (const { begin, forMs } of mixed(seed)) {
-        expect(('atMs' in begin ? begin.atMs : begin.notBeforeMs + begin.afterMs) + forMs).toBeLessThanOrEqual(29_000)
-      }
-    }
-  })
-
-  test('there are no composites with two nodes, as one node alone is no majority', () => {
-    for (const seed of seeds) expect(compositesIn(mixed(seed, all, 2))).toEqual(new Set())
-  })
-})
-
 test.each([
   ['a third-party system', etcdSystem, ['after-sync', 'before-rename', 'before-sync', 'before-write']],
   ['a single node of ours', raftKvSystem, ['after-snapshot', 'after-sync', 'before-snapshot', 'before-sync']],
 ])('the crash points of %s are those that it supports', (_system, kind, expected) => {
-  const without = Object.keys(kind.withoutFaults?.({}, 1) ?? {})
+  const targets = Object.keys(faults['crash-point'].picks).map((pick) => `crash-point:${pick}`)
+  // Without strace, the whole fault is not supported.
+  const whyNot = (fault: string) => kind.runtimes.real?.whyNot(fault, { nodes: 1, options: {} })
+  const without = targets.filter((target) => whyNot(target) !== whyNot('crash-point'))
   const options = { faults: ['crash-point'], random: seededRandom('a'), durationMs: 600_000, nodes: 1, without }
   expect([...new Set(drawFaults(options).map(({ target }) => target.pick))].sort()).toEqual(expected)
 })

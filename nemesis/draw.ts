@@ -1,9 +1,7 @@
-/** Draws the faults of a plan from the seed. Each chosen fault occurs; some overlap, and some wait for an event. */
+/** Draws faults at fixed times. Each chosen fault occurs; some overlap, and some wait for an event. */
 
 import { drawTarget } from '../cluster/fault.ts'
-import type { Target } from '../cluster/fault-target.ts'
 import type { Random } from '../cluster/random.ts'
-import { compositesOf, type Part } from './composites.ts'
 import type { PlannedFault, Trigger } from './plan.ts'
 import { type FaultNames, isMembership, parseFault } from './registry.ts'
 
@@ -19,11 +17,6 @@ export interface DrawFaultsOptions extends FaultNames {
   readonly nodes: number
   /** Whether faults may wait for an election. Default: true. */
   readonly reportsLeaders?: boolean | undefined
-  /**
-   * Also draw composites of the chosen faults, if there are at least three nodes. A chosen fault may then occur only as
-   * a part of a composite, or not at all. Default: false.
-   */
-  readonly composites?: boolean
   /** A higher value draws more faults, and more of them overlap. Default: 1. */
   readonly intensity?: number
   /** Factor for the duration of each fault. Default: 1. */
@@ -44,96 +37,94 @@ const triggerSlackMs = 1500
 const shortestMs = 200
 /** Upper bound on the number of slots, for very long main phases. */
 const maxFaults = 10_000
-/** Probability that a slot holds a composite, if composites are drawn at all. */
-const compositeShare = 0.35
 /** Probability that a change of members, except for the first, goes to an isolated leader. */
 const isolatedShare = 0.4
 
 /**
- * Divides the main phase into slots, each with one fault or one composite. Each slot has its own random stream, so only
- * its time depends on earlier slots. Targets contain their random numbers, so a fault can be removed from a plan
- * without changing the others.
+ * Divides the main phase into slots, each with one fault. Each slot has its own random stream, so only its time depends
+ * on earlier slots. Targets contain their random numbers, so a fault can be removed from a plan without changing others.
  */
 export function drawFaults(options: DrawFaultsOptions): PlannedFault[] {
-  const { random, durationMs, nodes, reportsLeaders = true } = options
-  const { calmMs, faultLengthMs, intensity = 1, lengthScale = 1, without = [] } = options
-  const names = [...new Set(options.faults)]
-  const named = names.map((name) => parseFault(name, options))
-  // Composites choose their own targets, so they cannot use a fault for which the user chose a target.
-  const free = new Set(named.filter(({ fixed }) => Object.keys(fixed).length === 0).map(({ name }) => name))
-  const usableComposites = options.composites && nodes >= 3 ? compositesOf(free) : []
+  const { random, durationMs, faultLengthMs, lengthScale = 1 } = options
+  const first = random.fork('order').shuffle([...new Set(options.faults)])
   const endMs = durationMs - quietEndMs
-  if (names.length === 0 || endMs - quietStartMs < shortestMs) return []
   const lengths = {
-    ...lengthsFor((endMs - quietStartMs) / names.length, lengthScale),
+    ...lengthsFor((endMs - quietStartMs) / first.length, lengthScale),
     ...(faultLengthMs === undefined ? {} : { minMs: faultLengthMs, maxMs: faultLengthMs }),
   }
-  const first = random.fork('order').shuffle(names)
-
   const planned: PlannedFault[] = []
-  let previous = { fault: '', beginMs: 0, forMs: 0 }
-  let busyUntilMs = quietStartMs
-  let singles = 0
+  let previous: Slot | undefined
   /** The choices that may still occur. */
-  let open = names
-  for (let slot = 0; slot < maxFaults && open.length > 0; slot++) {
-    const id = `f${slot + 1}`
-    const stream = random.fork(`fault/${slot}`)
-    const others = open.filter((name) => name !== previous.fault)
-    const fault = first[singles] ?? stream.fork('fault').pick(others.length > 0 && stream.chance(0.7) ? others : open)
-    const drawnMs = stream.between(lengths.minMs, lengths.maxMs)
-    const gapMs = calmMs ?? Math.round(stream.between(lengths.minGapMs, lengths.maxGapMs) / intensity)
-    const overlap = 0.2 + 0.6 * stream.fraction()
-    const overlaps =
-      slot > 0 && stream.chance(Math.min(0.9, 0.3 * intensity)) && fault !== previous.fault && calmMs === undefined
-    const beginMs = overlaps
-      ? previous.beginMs + Math.round(previous.forMs * overlap)
-      : busyUntilMs + (slot === 0 ? 0 : gapMs)
-    if (beginMs + shortestMs > endMs) break
-
-    const compositeStream = stream.fork('composite')
-    if (usableComposites.length > 0 && compositeStream.chance(compositeShare)) {
-      const [name, composite] = compositeStream.pick(usableComposites)
-      const parts = clipped(composite.plan(compositeStream, beginMs), endMs)
-      for (const [at, part] of parts.entries()) planned.push({ id: `${id}.${at + 1}`, composite: name, ...part })
-      const untilMs = Math.max(beginMs + shortestMs, ...parts.map(likelyEndMs))
-      previous = { fault: name, beginMs, forMs: untilMs - beginMs }
-      busyUntilMs = Math.max(busyUntilMs, untilMs)
-      continue
-    }
-
-    const forMs = Math.min(drawnMs, endMs - beginMs)
-    const afterMs = stream.between(0, 300)
-    const latestEndMs = beginMs + triggerSlackMs + afterMs + forMs
-    // The first fault of each name begins at a fixed time, because an event may never come.
-    const waitsForEvent =
-      calmMs === undefined &&
-      reportsLeaders &&
-      nodes > 1 &&
-      singles >= first.length &&
-      stream.chance(0.3) &&
-      latestEndMs <= endMs
-    const begin: Trigger = waitsForEvent
-      ? { on: 'leader-elected', notBeforeMs: previous.beginMs, afterMs }
-      : { atMs: beginMs }
-    const choice = parseFault(fault, options)
-    const targets = stream.fork('target')
-    const { rarePicks = [] } = choice.fault
-    const isUnwanted = ({ pick }: Target): boolean =>
-      without.includes(`${choice.name}:${pick}`) || (singles < first.length && rarePicks.includes(pick))
-    const drawable = { ...choice.fault, picks: choice.fault.picksWithout?.(without) ?? choice.fault.picks }
-    let drawn = drawTarget(drawable, targets)
-    while (choice.fixed.pick === undefined && isUnwanted(drawn)) drawn = drawTarget(drawable, targets)
-    const target = { ...drawn, ...choice.fixed }
-    const single = { id, fault: choice.name, target, begin, forMs }
-    const mayIsolate = singles >= first.length && isMembership(fault, options) && free.has('partition')
+  let open = first
+  for (let at = 0; at < maxFaults && open.length > 0; at++) {
+    const stream = random.fork(`fault/${at}`)
+    const others = open.filter((name) => name !== previous?.choice)
+    const choice = first[at] ?? stream.fork('fault').pick(others.length > 0 && stream.chance(0.7) ? others : open)
+    const isRepeat = at >= first.length
+    const slot = drawSlot(stream, { choice, isRepeat, previous, lengths, endMs }, options)
+    if (slot === undefined) break
+    const { name, fault, fixed } = parseFault(choice, options)
+    // The first fault of each name must have an effect.
+    const avoided = [
+      ...(options.without ?? []),
+      ...(isRepeat ? [] : (fault.rarePicks ?? []).map((pick) => `${name}:${pick}`)),
+    ]
+    const picks = Object.entries(fault.picks).filter(([pick]) => fixed.pick ?? !avoided.includes(`${name}:${pick}`))
+    const target = { ...drawTarget({ ...fault, picks: Object.fromEntries(picks) }, stream.fork('target')), ...fixed }
+    const single = { id: `f${at + 1}`, fault: name, target, begin: slot.begin, forMs: slot.forMs }
+    const mayIsolate = isRepeat && isMembership(choice, options) && first.includes('partition')
     planned.push(...(mayIsolate ? perhapsIsolated(single, stream.fork('isolation')) : [single]))
-    singles++
-    if (choice.fault.isOnce) open = open.filter((name) => name !== fault)
-    previous = { fault, beginMs, forMs }
-    busyUntilMs = Math.max(busyUntilMs, waitsForEvent ? latestEndMs - triggerSlackMs : beginMs + forMs)
+    if (fault.isOnce) open = open.filter((other) => other !== choice)
+    previous = slot
   }
   return planned
+}
+
+/** The time of one fault. */
+interface Slot {
+  readonly choice: string
+  readonly begin: Trigger
+  /** When it begins, unless it waits for an event. */
+  readonly beginMs: number
+  readonly forMs: number
+  /** When it and all earlier faults have probably ended. */
+  readonly busyUntilMs: number
+}
+
+interface SlotOptions {
+  readonly choice: string
+  /** A fault of this name has a slot already. */
+  readonly isRepeat: boolean
+  readonly previous: Slot | undefined
+  readonly lengths: Lengths
+  readonly endMs: number
+}
+
+/** Returns `undefined` if the main phase has no room left. */
+function drawSlot(
+  random: Random,
+  { choice, isRepeat, previous, lengths, endMs }: SlotOptions,
+  { calmMs, intensity = 1, nodes, reportsLeaders = true }: DrawFaultsOptions,
+): Slot | undefined {
+  const gapMs = calmMs ?? Math.round(random.between(lengths.minGapMs, lengths.maxGapMs) / intensity)
+  const overlaps = calmMs === undefined && choice !== previous?.choice && random.chance(Math.min(0.9, 0.3 * intensity))
+  const beginMs =
+    previous === undefined
+      ? quietStartMs
+      : overlaps
+        ? previous.beginMs + Math.round(previous.forMs * (0.2 + 0.6 * random.fraction()))
+        : previous.busyUntilMs + gapMs
+  if (beginMs + shortestMs > endMs) return undefined
+  const forMs = Math.min(random.between(lengths.minMs, lengths.maxMs), endMs - beginMs)
+  const afterMs = random.between(0, 300)
+  // The first fault of each name begins at a fixed time, because an event may never come.
+  const mayWait = isRepeat && calmMs === undefined && reportsLeaders && nodes > 1
+  const waits = mayWait && beginMs + triggerSlackMs + afterMs + forMs <= endMs && random.chance(0.3)
+  return {
+    ...{ choice, beginMs, forMs },
+    begin: waits ? { on: 'leader-elected', notBeforeMs: previous?.beginMs ?? 0, afterMs } : { atMs: beginMs },
+    busyUntilMs: Math.max(previous?.busyUntilMs ?? 0, beginMs + forMs + (waits ? afterMs : 0)),
+  }
 }
 
 /** Some changes of members reach a leader that has just been isolated. An overlap by chance comes too late for that. */
@@ -148,32 +139,15 @@ function perhapsIsolated(change: PlannedFault, random: Random): PlannedFault[] {
   ]
 }
 
+type Lengths = Readonly<Record<'minMs' | 'maxMs' | 'minGapMs' | 'maxGapMs', number>>
+
 /**
  * Returns the duration of faults (1 to 4 s) and of the gaps between them (0.3 to 1.5 s). Both are shorter if the main
  * phase would otherwise have no room for one fault of each name.
  */
-function lengthsFor(
-  shareMs: number,
-  scale: number,
-): { minMs: number; maxMs: number; minGapMs: number; maxGapMs: number } {
+function lengthsFor(shareMs: number, scale: number): Lengths {
   const longestMs = Math.round(4000 * scale)
   const maxMs = Math.max(shortestMs, Math.min(longestMs, Math.floor(shareMs * 0.65)))
   const maxGapMs = Math.max(0, Math.min(1500, Math.floor(shareMs) - maxMs))
   return { minMs: Math.min(Math.round(1000 * scale), maxMs), maxMs, minGapMs: Math.min(300, maxGapMs), maxGapMs }
-}
-
-/**
- * Shortens or leaves out parts of a composite that would not end in time. A part that waits for an event is left out if
- * it would not end in time after a late event.
- */
-function clipped(parts: readonly Part[], endMs: number): Part[] {
-  return parts.flatMap((part) => {
-    const { begin, forMs } = part
-    if ('on' in begin) return likelyEndMs(part) + triggerSlackMs <= endMs ? [part] : []
-    return begin.atMs < endMs ? [{ ...part, forMs: Math.min(forMs, endMs - begin.atMs) }] : []
-  })
-}
-
-function likelyEndMs({ begin, forMs }: Part): number {
-  return forMs + ('on' in begin ? begin.notBeforeMs + begin.afterMs : begin.atMs)
 }

@@ -17,7 +17,6 @@ import { interpret } from '../workloads/clients/interpreter.ts'
 import { workloadOptions } from '../workloads/definition/options.ts'
 import { kvWorkloads, workloadNamed } from '../workloads/index.ts'
 import { probesOf } from './baseline.ts'
-import { composites } from './composites.ts'
 import { drawFaults } from './draw.ts'
 import type { FaultEvidence, Recovery } from './plan.ts'
 import { checkRecovery } from './recovery.ts'
@@ -34,7 +33,6 @@ interface Episode {
   readonly durationMs?: number
   /** Default: all faults. */
   readonly faultNames?: readonly string[]
-  readonly composites?: boolean
 }
 
 interface Result {
@@ -48,7 +46,7 @@ interface Result {
 
 function play(episode: Episode): Result {
   const { program, nodes, links = 'peers', options = {}, workload: name, seed, durationMs = 10_000 } = episode
-  const { faultNames = Object.keys(faults), composites = false } = episode
+  const { faultNames = Object.keys(faults) } = episode
   const random = seededRandom(seed)
   const clock = new Scheduler()
   const ids = Array.from({ length: nodes }, (_, index) => `n${index + 1}`)
@@ -82,7 +80,7 @@ function play(episode: Episode): Result {
     },
   })
   const shared = { system, clock, clients: 5, opTimeoutMs: 500, history, leaders }
-  const planned = drawFaults({ faults: faultNames, random: random.fork('nemesis'), durationMs, nodes, composites })
+  const planned = drawFaults({ faults: faultNames, random: random.fork('nemesis'), durationMs, nodes })
   const schedule = new Schedule({ known: faults, faults: planned, system, clock, startUs })
   const main = interpret({
     ...shared,
@@ -175,19 +173,4 @@ test.each(Object.keys(faults))('a correct cluster passes under %s alone, which t
     expect(effective(evidence)).toEqual(new Set([fault]))
     expect(recovery?.caughtUpMs).toBeLessThan(10_000)
   }
-})
-
-test('a correct cluster passes under composites, and every fault and composite takes effect', {
-  tags: ['slow'],
-}, () => {
-  const kinds = new Set<string>()
-  for (const seed of ['1', '2', '3', '4', '5', '6', '7', '8']) {
-    const options = { snapshotEvery: 20, preVote: false, checkQuorum: seed > '4' }
-    const episode = { program: programs['raft-kv'], nodes: 5, options, workload: 'register', composites: true, seed }
-    const { verdict, evidence, recovery, crashes } = play({ ...episode, durationMs: 20_000 })
-    expect([verdict, crashes]).toEqual(['valid', []])
-    expect(recovery?.caughtUpMs).toBeLessThan(10_000)
-    for (const { planned, effect } of evidence) if (effect !== undefined) kinds.add(planned.composite ?? planned.fault)
-  }
-  expect(kinds).toEqual(new Set([...Object.keys(faults), ...Object.keys(composites)]))
 })

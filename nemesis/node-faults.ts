@@ -79,20 +79,17 @@ export function sparedNotes(events: readonly SystemEvent[]): string[] {
   return Array.from(byNode, ([node, spared]) => `in a power cut, ${node} ${keptAnyway} ${spared}`)
 }
 
-/** Our own nodes mark their crash points, and have none at writes and renames. */
+/** No runtime has all of them. The built-in nodes mark theirs in the code, and a tracer finds those of other programs. */
 const crashPoints: Readonly<Record<CrashPoint, number>> = {
-  'before-sync': 22,
-  'after-sync': 22,
+  'before-sync': 26,
+  'after-sync': 18,
   'before-send': 16,
   'after-send': 26,
   'before-snapshot': 7,
   'after-snapshot': 7,
-  'before-write': 0,
-  'before-rename': 0,
+  'before-write': 45,
+  'before-rename': 10,
 }
-
-/** The crash points of third-party programs, which a tracer finds. */
-const tracedCrashPoints = { 'before-write': 45, 'before-sync': 30, 'after-sync': 15, 'before-rename': 10 }
 
 const leaderOrOne: readonly Place[] = ['leader', 'one']
 
@@ -101,10 +98,6 @@ export const crashPoint = defineFault({
   name: 'crash-point',
   summary: 'kill a node right before or after it writes, syncs, renames, sends or takes a snapshot, then restart it',
   picks: crashPoints,
-  picksWithout: (without) =>
-    without.includes('crash-point:before-send') && !without.includes('crash-point:before-write')
-      ? tracedCrashPoints
-      : crashPoints,
   // Nodes take few snapshots and rename few files, so the fault often ends before the next time.
   rarePicks: ['before-snapshot', 'after-snapshot', 'before-rename'],
   places: leaderOrOne,

@@ -78,6 +78,7 @@ const plan = object({
     name: v.string(),
     nodes: v.number(),
     names: v.optional(names),
+    firstNumber: v.optional(amount),
     options,
     bug: v.optional(v.string()),
   }),

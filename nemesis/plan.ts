@@ -4,8 +4,10 @@
  */
 
 import type { ResolvedTarget, Target } from '../cluster/fault-target.ts'
-import type { SessionSettings } from '../cluster/program-api.ts'
+import type { Setup, World } from '../cluster/runtime.ts'
+import type { Options } from '../cluster/settings.ts'
 import type { NodeId } from '../cluster/system.ts'
+import type { WorkloadSpec } from '../cluster/workload-spec.ts'
 import type { Scenarios } from './scenario.ts'
 
 export type { ResolvedTarget }
@@ -28,9 +30,9 @@ export type Trigger =
     }
 
 export interface PlannedFault {
-  /** `f1`, `f2` …; unique in the plan. The parts of a composite fault are `f3.1`, `f3.2` … */
+  /** `f1`, `f2` …; unique in the plan. Faults that belong together are `f3.1`, `f3.2` … */
   readonly id: string
-  /** The name of the scenario or composite that the fault is a part of. */
+  /** The name of the scenario or group that the fault is a part of. */
   readonly composite?: string
   /** The name of a built-in fault, or of one of the user's. */
   readonly fault: string
@@ -40,8 +42,6 @@ export interface PlannedFault {
   readonly forMs: number
 }
 
-type Scalar = number | string | boolean
-
 export interface Plan {
   readonly plan: typeof planVersion
   readonly seed: string
@@ -50,14 +50,16 @@ export interface Plan {
     readonly nodes: number
     /** Their names. Default: `n1`, `n2` … */
     readonly names?: readonly NodeId[]
+    /** The number in the default name of the first node. Default: 1. */
+    readonly firstNumber?: number
     /** All options of the system. */
-    readonly options: Readonly<Record<string, Scalar>>
+    readonly options: Options
     /** The name of a known bug that the nodes have. */
     readonly bug?: string
   }
   readonly workload: {
     readonly name: string
-    readonly options: Readonly<Record<string, Scalar>>
+    readonly options: Options
     /** It is code of the user, even if a built-in workload has the same name. Default: false. */
     readonly isOwn?: boolean
   }
@@ -95,27 +97,22 @@ export function faultsOf({ faults, scenarios }: Plan): readonly Pick<PlannedFaul
   return [...faults, ...steps.filter((step) => step.step === 'begin')]
 }
 
-export function sessionsOf({ opTimeoutMs, sessionTtl }: Plan): SessionSettings | undefined {
-  return sessionTtl === undefined ? undefined : { ttl: sessionTtl, opTimeoutMs }
+/** What a runtime needs to create the system of a plan. */
+export function setupOf(plan: Plan, workload: WorkloadSpec): Setup {
+  const { opTimeoutMs, seed, sessionTtl, system } = plan
+  return {
+    nodes: nodeNames(system),
+    options: { ...system.options, ...(system.bug !== undefined && { bug: system.bug }) },
+    seed,
+    workload,
+    faults: faultsOf(plan).map(({ fault }) => fault),
+    sessions: sessionTtl === undefined ? undefined : { ttl: sessionTtl, opTimeoutMs },
+  }
 }
 
-export function nodeNames({
-  names,
-  nodes,
-  options,
-}: Pick<Plan['system'], 'names' | 'nodes' | 'options'>): readonly NodeId[] {
-  const first = options.maelstromNames === true ? 0 : 1
-  return names ?? Array.from({ length: nodes }, (_none, at) => `n${first + at}`)
-}
-
-/** Settings that only a simulation can control. */
-export interface World {
-  /** Seed of everything but ops and faults: latencies, time-outs, torn writes. Default: the plan's seed. */
-  readonly seed?: string
-  /** Whether messages are encoded as text on their way, as on a real network. Default: drawn. */
-  readonly encodesMessages?: boolean
-  /** Probability that a node is killed at a crash point, each time that it passes one. Default: 0. */
-  readonly crashPoints?: number
+export function nodeNames(system: Pick<Plan['system'], 'names' | 'nodes' | 'firstNumber'>): readonly NodeId[] {
+  const { names, nodes, firstNumber = 1 } = system
+  return names ?? Array.from({ length: nodes }, (_none, at) => `n${firstNumber + at}`)
 }
 
 /** What became of a planned fault. */

@@ -46,7 +46,7 @@ export function faultsWith(system: SystemKind, more: readonly Fault[] = []): Rea
     if (Object.hasOwn(faults, name)) throw new UsageError({ given, expected: 'a name that no built-in fault has' })
     if ((system.faults ?? []).filter((other) => other.name === name).length > 1)
       throw new UsageError({ given, expected: 'a name that no other fault of the definition has' })
-    if (system.warning === undefined || code.commands !== undefined) continue
+    if (system.runtimes.real?.startsNodes !== false || code.commands !== undefined) continue
     throw new UsageError({
       given: `${given} for a running cluster`,
       expected: 'only commands in begin, end and evidence, so that `faultline heal` can undo it if faultline is killed',

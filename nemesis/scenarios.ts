@@ -243,10 +243,10 @@ function handOver(s: Script, first: Outage | undefined, times: number): void {
 
 /** Each scenario that the faults and the number of nodes allow occurs once before any occurs again. There must be at least one fault. */
 export function drawScenarios(options: DrawScenariosOptions): Scenarios {
-  const { calmMs, durationMs, faultLengthMs = 2000, faults, nodes, only, random, slowShare } = options
+  const { among, calmMs, durationMs, faultLengthMs = 2000, faults, nodes, only, random, slowShare } = options
   const count = Math.min(mostScenarios, Math.ceil(durationMs / faultLengthMs))
-  const isPossible = ([, { minNodes = 3, needs }]: Card): boolean =>
-    nodes >= minNodes && needs.every((fault) => allows(faults, fault))
+  const isPossible = ([name, { minNodes = 3, needs }]: Card): boolean =>
+    among?.includes(name) !== false && nodes >= minNodes && needs.every((fault) => allows(faults, fault))
   const changesMembers = faults.some((choice) => isMembership(choice, options))
   const usual = deal(Object.entries(scenarios).filter(isPossible), count, random)
   const deck = changesMembers ? Object.entries(changeScenarios).filter(isPossible) : []

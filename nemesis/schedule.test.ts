@@ -186,7 +186,7 @@ test('leaving one fault out does not change the others', () => {
   }
 })
 
-test('leaving one composite out does not change the others', () => {
+test('leaving one fault out does not change the others', () => {
   const script = {
     nodes: ['n1', 'n2', 'n3', 'n4', 'n5'],
     controls: ['crash', 'pause', 'links', 'weather', 'power', 'disk', 'clock'],
@@ -196,9 +196,8 @@ test('leaving one composite out does not change the others', () => {
     random: seededRandom(3),
     durationMs: 120_000,
     nodes: 5,
-    composites: true,
     // Faults must not overlap here, because overlapping faults share their evidence.
-    intensity: 0.1,
+    calmMs: 8000,
     lengthScale: 0.2,
   })
   const evidence = (planned: readonly PlannedFault[]) => {
@@ -209,10 +208,9 @@ test('leaving one composite out does not change the others', () => {
     return schedule.evidence()
   }
   const whole = evidence(faults)
-  const ids = new Set(faults.flatMap(({ id, composite }) => (composite ? [id.split('.')[0]] : [])))
-  expect(ids.size).toBeGreaterThan(1)
-  for (const compositeId of ids) {
-    const isLeft = ({ id }: PlannedFault) => id.split('.')[0] === compositeId
+  expect(faults.length).toBeGreaterThan(8)
+  for (const left of faults) {
+    const isLeft = ({ id }: PlannedFault) => id === left.id
     expect(evidence(faults.filter((fault) => !isLeft(fault)))).toEqual(whole.filter(({ planned }) => !isLeft(planned)))
   }
 })
@@ -228,7 +226,6 @@ test('everything that is broken at the end of the main phase is repaired after i
       random: seededRandom(seed),
       durationMs: 20_000,
       nodes: 3,
-      composites: true,
       intensity: 4,
     })
     const { system, schedule, at } = run(faults, script)

@@ -20,6 +20,8 @@ export interface DrawScenariosOptions extends FaultNames {
   readonly calmMs?: number | undefined
   /** The names of the only scenarios that are drawn. Default: all that the faults allow. */
   readonly only?: readonly string[] | undefined
+  /** The names of the scenarios that may be drawn. Default: all. */
+  readonly among?: readonly string[] | undefined
   /** The share of scenarios during which all links are slow. */
   readonly slowShare: number
 }
@@ -88,9 +90,8 @@ export class Script {
   drawn(choice = this.random.pick(this.#options.faults), at?: Place): string {
     const { without } = this.#options
     const { fault, fixed, name } = parseFault(choice, this.#options)
-    const picks = fault.picksWithout?.(without) ?? fault.picks
     for (;;) {
-      const target = { ...drawTarget({ ...fault, picks }, this.random), ...fixed, ...(at && { at }) }
+      const target = { ...drawTarget(fault, this.random), ...fixed, ...(at && { at }) }
       const isUsual = !without.includes(`${name}:${target.pick}`) && !fault.rarePicks?.includes(target.pick)
       if (fixed.pick !== undefined || isUsual) return this.#begin(name, target)
     }

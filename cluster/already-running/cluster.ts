@@ -3,7 +3,10 @@
 import { operationNames } from '../clients/signatures.ts'
 import { definitionWarnings } from '../definitions/check-definition.ts'
 import { commandFor } from '../definitions/command-words.ts'
-import type { RealSetup, SystemKind } from '../system-kind.ts'
+import { fixedCluster, noLinks } from '../local/unsupported-faults.ts'
+import { type RealRuntime, type Reasons, reasonIn } from '../runtime.ts'
+import type { Options } from '../settings.ts'
+import { leaderReports, type SystemKind } from '../system-kind.ts'
 import { programVersion } from '../third-party/external-system.ts'
 import { type ClusterDefinition, clusterNodes, commandNames } from './definition.ts'
 import { shown } from './run-command.ts'
@@ -14,19 +17,16 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
   const { defaults, leads, options = {}, retries = false, summary = '' } = definition
   const names = Object.keys(definition.nodes)
   const count = names.length
-  const missing = (...needed: readonly (typeof commandNames)[number][]): string | undefined => {
-    const absent = needed.filter((name) => definition[name] === undefined)
-    return absent.length === 0 ? undefined : `the definition has no command \`${absent.join('` and `')}\``
-  }
   return {
     summary,
+    runtimes: { real: runningRuntime(definition) },
     nodes: { default: count, min: count, max: count },
     names,
-    warning: (given, faults = definition.faults) => warningOf({ ...definition, faults: faults ?? [] }, given),
     options,
     definitionWarnings: () => definitionWarnings(definition),
-    supportsBugs: false,
-    reportsLeaders: leads !== undefined,
+    isBlackBox: true,
+    reports: leads === undefined ? [] : leaderReports,
+    reportingFields: ['leads'],
     ...(defaults && { defaults }),
     ...(definition.faults && { faults: definition.faults }),
     ...(definition.vary && { vary: definition.vary }),
@@ -34,22 +34,36 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
     ...(definition.isolationLevels && { isolationLevels: definition.isolationLevels }),
     operations: operationNames(definition),
     retries,
-    withoutFaults: () => ({
-      kill: missing('kill', 'restart'),
-      pause: missing('pause', 'resume'),
-      partition: count === 1 ? 'a single node has no links to other nodes' : missing('cut', 'heal'),
-      ...{ power: notStarted, disk: notStarted, clock: notStarted, weather: notStarted, 'crash-point': notStarted },
-      membership: 'faultline did not start the nodes, so it cannot wipe one and start it as a new member',
-    }),
-    prepare: (_count, given) => programVersion(definition, given),
-    async real(setup) {
+  }
+}
+
+function runningRuntime(definition: ClusterDefinition): RealRuntime {
+  const missing = (...needed: readonly (typeof commandNames)[number][]): string | undefined => {
+    const absent = needed.filter((name) => definition[name] === undefined)
+    return absent.length === 0 ? undefined : `the definition has no command \`${absent.join('` and `')}\``
+  }
+  const reasons = (nodes: number): Reasons => ({
+    ...fixedCluster,
+    kill: missing('kill', 'restart'),
+    pause: missing('pause', 'resume'),
+    partition: nodes === 1 ? noLinks : missing('cut', 'heal'),
+    ...{ power: notStarted, disk: notStarted, clock: notStarted, weather: notStarted, 'crash-point': notStarted },
+    ...{ restart: notStarted, upgrade: notStarted },
+    membership: 'faultline did not start the nodes, so it cannot wipe one and start it as a new member',
+  })
+  return {
+    startsNodes: false,
+    whyNot: (fault, { nodes }) => reasonIn(reasons(nodes), fault),
+    consent: (options, faults = definition.faults) => warningOf({ ...definition, faults: faults ?? [] }, options),
+    prepare: ({ options }) => programVersion(definition, options),
+    async create(setup) {
       const { RunningSystem } = await import('./system.ts')
       return new RunningSystem({ ...setup, definition })
     },
   }
 }
 
-function warningOf(definition: ClusterDefinition, options: RealSetup['options']): string {
+function warningOf(definition: ClusterDefinition, options: Options): string {
   const nodes = clusterNodes(definition, options)
   const [node, other = node] = nodes
   const commands = commandNames.flatMap((name) => {

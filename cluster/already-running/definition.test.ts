@@ -69,5 +69,7 @@ test.each([
 test('a running cluster refuses members and their fault, and says why', () => {
   const text = "nodes: { a: '127.0.0.1:1' }\noperations: { read: { request: 'GET /{key}' } }\n"
   expect(() => clusterTemplate(`${text}members: {}`, '/')).toThrow('cannot wipe the nodes of a running cluster')
-  expect(runningCluster(clusterTemplate(text, '/')!).withoutFaults?.({}, 1).membership).toContain('cannot wipe')
+  expect(
+    runningCluster(clusterTemplate(text, '/')!).runtimes.real?.whyNot('membership', { nodes: 1, options: {} }),
+  ).toContain('cannot wipe')
 })

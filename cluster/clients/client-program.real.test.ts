@@ -35,7 +35,7 @@ async function readsAndWrites(client: string, build: readonly string[]): Promise
   const definition = loadDefinition(path) as SystemDefinition
   const nodes = ['n1', 'n2', 'n3']
   const setup = { options: { reads: 'any' }, directory, logDirectory: directory, clock: realClock(), seed: 'a' }
-  const system = await externalSystem(definition).real({ workload, ...setup, nodes })
+  const system = await externalSystem(definition).runtimes.real!.create({ workload, ...setup, nodes })
   try {
     // The start tries each operation, and whether the client repeats them.
     await new Promise<void>((resolve, reject) => system.start((error) => (error ? reject(error) : resolve())))

@@ -1,50 +1,42 @@
-/** The faults that do not work on the processes of foreign systems, and why. */
+/** Reasons why faults do not work, which several runtimes share. */
 
 import { whyNoTracing } from '../disk/tracer/traced-disk.ts'
-import type { UnsupportedFaults } from '../system-kind.ts'
+import type { Reasons } from '../runtime.ts'
+import type { OptionSpec, Options } from '../settings.ts'
+import { upgradeOptions } from '../upgrade.ts'
 
 /** For systems whose messages travel over TCP. */
-export const hiddenByTcp: UnsupportedFaults = {
+export const hiddenByTcp: Reasons = {
   'weather:duplicating': 'TCP hides duplicates from programs',
   'weather:reordering': 'TCP hides the order of packets from programs',
 }
 
-/** Functions that find out why a fault does not work, which takes a moment. */
-interface Trials {
-  readonly clock: () => string | undefined
-  readonly power: () => string | undefined
-}
+export const noLinks = 'a single node has no links to other nodes'
+
+/** For systems that cannot change their members or their leader on request. */
+export const fixedCluster = {
+  membership: 'it cannot add and remove nodes without `members` in its definition',
+  'move-leader': 'faultline does not know how to transfer its leadership',
+} satisfies Reasons
 
 const onlyFiles = 'faultline sees only the writes, syncs and renames of a third-party program'
-const noFiles = 'most of these programs keep nothing on disk'
 
-const none: Trials = {
-  clock: () => 'many programs read the clock without a system call, so faultline cannot change it',
-  power: () => 'faultline does not track what these programs sync',
+/** For programs whose disks are controlled from outside, by a tracer. */
+export const tracedProgram: Reasons = {
+  disk: whyNoTracing,
+  'crash-point': whyNoTracing,
+  'crash-point:before-send': onlyFiles,
+  'crash-point:after-send': onlyFiles,
+  'crash-point:before-snapshot': onlyFiles,
+  'crash-point:after-snapshot': onlyFiles,
 }
 
-/** `more`: faults that do not work with this system. */
-export function unsupportedFaults(more: UnsupportedFaults = {}, trials = none): UnsupportedFaults {
-  return {
-    'crash-point:before-send': onlyFiles,
-    'crash-point:after-send': onlyFiles,
-    'crash-point:before-snapshot': onlyFiles,
-    'crash-point:after-snapshot': onlyFiles,
-    'disk:flip': noFiles,
-    'disk:truncate': noFiles,
-    ...more,
-    // Getters run only if a plan needs these faults.
-    get disk() {
-      return more.disk ?? whyNoTracing()
-    },
-    get 'crash-point'() {
-      return more.kill ?? whyNoTracing()
-    },
-    get clock() {
-      return trials.clock()
-    },
-    get power() {
-      return trials.power()
-    },
-  }
+/** The reason against `upgrade` for a system whose definition has no second version, unless the options give one. */
+export function whyNoUpgrade(specs: Readonly<Record<string, OptionSpec>>, options: Options): string | undefined {
+  if (Object.keys(upgradeOptions(options)).length > 0) return undefined
+  const names = Object.keys(specs)
+  const example = `--set upgrade.${names.includes('program') ? 'program' : 'NAME'}=VALUE`
+  const byOptions =
+    names.length === 0 ? '' : `, or give one of its options (${names.join(', ')}) a new value: ${example}`
+  return `it has no second version. Add \`upgrade: { start }\` to its definition${byOptions}`
 }

@@ -18,7 +18,7 @@ let system: System
 beforeAll(async () => {
   const kind = maelstromSystem({ protocol: 'maelstrom', start: () => ['node', program] })
   const setup = { nodes: ['n1', 'n2'], options: {}, directory, logDirectory: directory, clock: realClock(), seed: '1' }
-  system = await kind.real({ ...setup, workload })
+  system = await kind.runtimes.real!.create({ ...setup, workload })
   system.subscribe((event) => events.push(event))
   await start(system)
 })

@@ -5,9 +5,10 @@ import { checkCommands, definitionWarnings } from '../definitions/check-definiti
 import { words } from '../definitions/command-words.ts'
 import type { MaelstromDefinition } from '../definitions/definition.ts'
 import { processSystem } from '../local/system.ts'
-import { unsupportedFaults } from '../local/unsupported-faults.ts'
-import { usualSizes } from '../settings.ts'
-import type { RealSetup, SystemKind } from '../system-kind.ts'
+import { fixedCluster, tracedProgram, whyNoUpgrade } from '../local/unsupported-faults.ts'
+import { type RealRuntime, type Reasons, reasonIn } from '../runtime.ts'
+import { type Options, usualSizes } from '../settings.ts'
+import type { SystemKind } from '../system-kind.ts'
 import { operationsOf } from './operations.ts'
 import { ServedRequests } from './served-requests.ts'
 import { neighbours } from './topology.ts'
@@ -29,25 +30,40 @@ const withReads = { readShare: 0.5 }
 const forgets =
   'a killed node would forget its data, as most programs for Maelstrom keep nothing on disk; if these do, add --set amnesia=false'
 
+const withAmnesia = { kill: forgets, restart: forgets, upgrade: forgets, disk: forgets, 'crash-point': forgets }
+
+const noFiles = 'most of these programs keep nothing on disk'
+
+const unsupported: Reasons = {
+  ...tracedProgram,
+  ...fixedCluster,
+  'disk:flip': noFiles,
+  'disk:truncate': noFiles,
+  'weather:duplicating': 'a correct node executes a forwarded request twice if its message is duplicated',
+  clock: 'many programs read the clock without a system call, so faultline cannot change it',
+  power: 'faultline does not track what these programs sync',
+}
+
+const workloads = Object.keys(operationsOf)
+
 export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
   const { amnesia = true, nodes = 3, options = {}, workload = 'register' } = definition
   const { summary = "programs that speak Maelstrom's protocol" } = definition
-  /** An option of the definition with the same name means something else. */
-  const network = (name: keyof typeof networkOptions, given: RealSetup['options']) =>
-    (name in options ? undefined : given[name]) ?? networkOptions[name].default
-  const workloads = Object.keys(operationsOf)
+  const specs = {
+    ...networkOptions,
+    ...options,
+    maelstromNames: { summary: 'name the nodes from n0, as Maelstrom does, instead of n1', default: false },
+    amnesia: { summary: 'nodes keep nothing on disk, so they are never killed', default: amnesia },
+  }
   return {
     summary,
+    runtimes: { real: maelstromRuntime(definition, specs) },
     nodes: { default: nodes, min: 1, max: maxNodes },
-    options: {
-      ...networkOptions,
-      ...options,
-      maelstromNames: { summary: 'name the nodes from n0, as Maelstrom does, instead of n1', default: false },
-      amnesia: { summary: 'nodes keep nothing on disk, so they are never killed', default: amnesia },
-    },
+    options: specs,
+    firstNumber: (given) => (given.maelstromNames === true ? 0 : 1),
     definitionWarnings: () => definitionWarnings(definition),
-    supportsBugs: false,
-    reportsLeaders: false,
+    isBlackBox: true,
+    reports: [],
     operations: [...new Set(Object.values(operationsOf).flatMap((operations) => Object.keys(operations())))],
     workloads,
     ...(definition.isolation && { isolation: definition.isolation }),
@@ -57,17 +73,26 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
     // Some programs contact other nodes only when a client reads. Stored commands of `broadcast` rely on its default of 0.
     workloadDefaults: { 'g-set': withReads, 'g-counter': withReads, 'pn-counter': withReads },
     vary: { ...(definition.nodes === undefined && { nodes: usualSizes }), ...definition.vary },
-    withoutFaults: ({ amnesia }) =>
-      unsupportedFaults({
-        'weather:duplicating': 'a correct node executes a forwarded request twice if its message is duplicated',
-        ...(amnesia === true ? { kill: forgets, disk: forgets } : {}),
-      }),
-    prepare(count, given) {
-      checkCommands({ ...definition, ports: {} }, given, count)
-      neighbours(String(network('topology', given)), [])
+  }
+}
+
+function maelstromRuntime(definition: MaelstromDefinition, specs: SystemKind['options']): RealRuntime {
+  /** An option of the definition with the same name means something else. */
+  const network = (name: keyof typeof networkOptions, given: Options) =>
+    (name in (definition.options ?? {}) ? undefined : given[name]) ?? networkOptions[name].default
+  return {
+    startsNodes: true,
+    whyNot: (fault, { options }) =>
+      reasonIn(
+        { ...unsupported, upgrade: whyNoUpgrade(specs, options), ...(options.amnesia === true && withAmnesia) },
+        fault,
+      ),
+    prepare({ nodes, options }) {
+      checkCommands({ ...definition, ports: {} }, options, nodes)
+      neighbours(String(network('topology', options)), [])
       return undefined
     },
-    async real({ options: given, ...setup }) {
+    async create({ options: given, ...setup }) {
       const { maelstromRunner } = await import('./runner.ts')
       const { nodes: names } = setup
       const requests = new ServedRequests({ workload: setup.workload.name, workloads, nodes: names })

@@ -2,6 +2,8 @@
  * The code of our own Raft store, as far as the rest of the tester uses it. Only commands that run, simulate or audit it
  * load this file; `../systems/raft-kv.ts` describes it to all others.
  */
+
+export { simulation } from '../sim/simulation.ts'
 export { auditOf, auditTraces } from './audit/audit.ts'
 export type { TracedEvent } from './audit/events.ts'
 export { type LineReader, logEvent } from './audit/log-lines.ts'

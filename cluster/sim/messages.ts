@@ -1,7 +1,7 @@
 /** What observers see of the messages between simulated nodes: their fate, and a brief description. */
 import type { Unreachable } from '../env.ts'
 import type { LogPosition, Message } from '../raft-kv/raft/message.ts'
-import type { NodeId } from '../system.ts'
+import type { NodeId, NodeMessage } from '../system.ts'
 
 /**
  * The fate of a message, with times in simulated microseconds. A duplicated message has two deliveries; one that a cut
@@ -16,6 +16,25 @@ export interface Delivery {
   readonly from: NodeId
   readonly to: NodeId
   readonly message: Message
+}
+
+export function describedMessage({ message, ...delivery }: Delivery): NodeMessage {
+  const { sentUs, receivedUs, lost, from, to } = delivery
+  return {
+    sentUs,
+    ...(receivedUs === undefined ? {} : { receivedUs }),
+    ...(lost === undefined ? {} : { lost }),
+    ...{ from, to, type: message.type, term: message.term, text: describeMessage(message) },
+  }
+}
+
+/** Also marks the heartbeats, which only the other messages reveal. */
+export function describedMessages(deliveries: readonly Delivery[]): NodeMessage[] {
+  const beats = heartbeatsOf(deliveries.map(({ message }) => message))
+  return deliveries.map((delivery, at) => ({
+    ...describedMessage(delivery),
+    ...(beats.has(at) && { isHeartbeat: true }),
+  }))
 }
 
 /** For example `append 12..14 prev 11/3 commit 10`; `11/3` is index 11, term 3. */

@@ -139,7 +139,13 @@ export const etcd = defineSystem({
   install: 'apt-get install etcd-server',
 })
 
-export const etcdSystem = externalSystem(etcd)
+export const etcdSystem = {
+  ...externalSystem(etcd),
+  frequentSnapshots: {
+    options: { 'snapshot-count': 10 },
+    sentOnlyIf: 'it has restarted while a follower was behind',
+  },
+}
 
 /**
  * etcd refuses a change that could cost the quorum, and counts a peer only after 5 s of contact. It does so before it

@@ -32,3 +32,11 @@ export const systems = {
   'redis-sentinel': redisSentinelSystem,
   zookeeper: zookeeperSystem,
 } satisfies Record<string, SystemKind>
+
+/** The system of a command that names none. */
+export const defaultSystem = 'raft-kv'
+
+/** Runs that must be illegal. A nightly campaign that misses its canary proves nothing. */
+export function canaryFor(system: string): { readonly system?: string; readonly bug?: string; durationMs?: number } {
+  return system === defaultSystem ? { bug: 'leader-local-read' } : { system: 'stale-replica', durationMs: 5_000 }
+}

@@ -8,8 +8,8 @@ import { checkDefinition, commandsOf, definitionWarnings, withoutStrayFields } f
 import type { MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
 import { maelstromTemplate, templateDefinition } from '../definitions/yaml/template.ts'
 import { storedOption, storedOptions } from '../secrets.ts'
-import { optionsToUse } from '../settings.ts'
-import type { RealSetup, SystemKind } from '../system-kind.ts'
+import { type Options, optionsToUse } from '../settings.ts'
+import type { SystemKind } from '../system-kind.ts'
 import { warn } from '../warnings.ts'
 
 const codeExtensions = ['.ts', '.mts', '.js', '.mjs', '.cjs', '.cts']
@@ -49,20 +49,40 @@ export function readDefinition(
 
 /** Lets a system take options as plans store them, with secrets by name. The system itself gets their values. */
 export function withSecrets(kind: SystemKind): SystemKind {
-  const { defaults, prepare, warning, withoutFaults } = kind
-  const values = (stored: RealSetup['options']): RealSetup['options'] => optionsToUse(kind.options, stored)
+  const { defaults, runtimes } = kind
+  const { real, sim } = runtimes
+  const values = (stored: Options): Options => optionsToUse(kind.options, stored)
+  const filled = <Given extends { readonly options: Options }>(given: Given): Given => ({
+    ...given,
+    options: values(given.options),
+  })
   const specs = Object.entries(kind.options).map(([name, spec]) => [
     name,
     { ...spec, default: storedOption(name, spec.default, 'DEFAULT') },
   ])
+  const { consent, prepare } = real ?? {}
   return {
     ...kind,
     options: Object.fromEntries(specs),
     ...(defaults?.options && { defaults: { ...defaults, options: storedOptions(defaults.options, 'DEFAULT') } }),
-    ...(warning && { warning: (stored, faults) => warning(values(stored), faults) }),
-    ...(withoutFaults && { withoutFaults: (stored, nodes) => withoutFaults(values(stored), nodes) }),
-    ...(prepare && { prepare: (nodes, stored, faults) => prepare(nodes, values(stored), faults) }),
-    real: (setup) => kind.real({ ...setup, options: values(setup.options) }),
+    runtimes: {
+      ...(real && {
+        real: {
+          ...real,
+          ...(consent && { consent: (stored, faults) => consent(values(stored), faults) }),
+          ...(prepare && { prepare: (cluster) => prepare(filled(cluster)) }),
+          whyNot: (fault, cluster) => real.whyNot(fault, filled(cluster)),
+          create: (setup) => real.create(filled(setup)),
+        },
+      }),
+      ...(sim && {
+        sim: {
+          ...sim,
+          whyNot: (fault, cluster) => sim.whyNot(fault, filled(cluster)),
+          create: (setup) => sim.create(filled(setup)),
+        },
+      }),
+    },
   }
 }
 

@@ -95,7 +95,7 @@ export const postgresql = defineSystem({
 })
 
 /** PostgreSQL. The first node is the primary; further ones are streaming replicas, which answer reads. */
-export const postgresqlSystem = externalSystem(postgresql)
+export const postgresqlSystem = { ...externalSystem(postgresql), lacks: ['failover'] } as const
 
 /**
  * The path of a program of PostgreSQL; its bare name if no server is installed. All programs come from the folder of

@@ -23,7 +23,7 @@ function install(path: string): void {
 }
 
 function versionOf(name: keyof typeof systems, given = {}): string | undefined {
-  return systems[name].prepare?.(3, readOptions(systems[name].options, given))
+  return systems[name].runtimes.real?.prepare?.({ nodes: 3, options: readOptions(systems[name].options, given) })
 }
 
 test('PostgreSQL is the server on PATH, with the programs beside its real file', () => {

@@ -4,10 +4,12 @@
  */
 import { fileURLToPath } from 'node:url'
 import { type HttpBody, type HttpClient, HttpError, http } from '../clients/http.ts'
+import { attemptsPerTimeout } from '../clients/session-client.ts'
 import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
 import type { NodePlace } from '../local/host.ts'
 import type { SystemKind } from '../system-kind.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { externalSystem, processRuntime } from '../third-party/external-system.ts'
+import { blackBoxRuntime } from './raft-kv.ts'
 import { withRetries } from './raft-kv-retries.ts'
 
 const entry = fileURLToPath(new URL('../raft-kv/node/standalone.ts', import.meta.url))
@@ -37,11 +39,19 @@ const definition = defineSystem({
   },
 })
 
+const processes = processRuntime(definition)
+
 export const raftKvBlindSystem: SystemKind = {
   ...externalSystem(definition),
-  blackBoxOf: 'raft-kv',
-  hasSessions: true,
-  real: (setup) => externalSystem(setup.sessions ? withRetries(definition, setup.sessions) : definition).real(setup),
+  sessions: { attempts: attemptsPerTimeout },
+  runtimes: {
+    real: {
+      ...processes,
+      create: (setup) =>
+        (setup.sessions ? processRuntime(withRetries(definition, setup.sessions)) : processes).create(setup),
+    },
+    sim: blackBoxRuntime,
+  },
 }
 
 function memberIdOf({ generation = 0, id }: DefinedNode): string {

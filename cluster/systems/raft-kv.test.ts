@@ -9,7 +9,7 @@ import { raftKvSystem } from './raft-kv.ts'
 test('a system of processes audits the traces that its nodes have written', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'faultline-audited-'))
   const setup = { nodes: ['n1', 'n2'], options: {}, directory, logDirectory: directory, clock: realClock(), seed: '1' }
-  const system = await raftKvSystem.real({ ...setup, workload })
+  const system = await raftKvSystem.runtimes.real!.create({ ...setup, workload })
   for (const node of setup.nodes) {
     const leads = { timeUs: 3_000_000, node, type: 'role', role: 'leader', term: 2 }
     writeFileSync(join(directory, `${node}.trace.jsonl`), `${JSON.stringify(leads)}\n`)

@@ -3,28 +3,47 @@
  * when one of them runs.
  */
 
-import { hiddenByTcp } from '../local/unsupported-faults.ts'
+import { attemptsPerTimeout } from '../clients/session-client.ts'
+import { fixedCluster, hiddenByTcp, noLinks, whyNoUpgrade } from '../local/unsupported-faults.ts'
+import { bugs } from '../raft-kv/bugs/index.ts'
 import { raftKvOptions, staleReplicaOptions } from '../raft-kv/node/options.ts'
-import type { SystemKind, UnsupportedFaults } from '../system-kind.ts'
+import { search } from '../raft-kv/search.ts'
+import { type ClusterSettings, type Reasons, reasonIn, type Search, type SimulatedRuntime } from '../runtime.ts'
+import { allReports, type SystemKind } from '../system-kind.ts'
 
-export { bugs } from '../raft-kv/bugs/index.ts'
-export { drawOptions } from '../raft-kv/node/options.ts'
+export { bugs }
 
 const notMarked = 'these nodes mark their own crash points, and have none at writes and renames'
-const tracedPoints: UnsupportedFaults = {
-  'crash-point:before-write': notMarked,
-  'crash-point:before-rename': notMarked,
+const noSnapshots = bothSnapshotPoints('these nodes take no snapshots')
+const noSignals = 'simulated nodes get no signals, so it needs real processes'
+const notTruncated = {
+  'disk:truncate': 'these nodes cannot distinguish a truncated log from one that a crash left incomplete',
+}
+
+/** The faults that have no effect on a single node. */
+const withoutPeers: Reasons = {
+  partition: noLinks,
+  weather: noLinks,
+  'crash-point:before-send': 'a single node sends no messages',
+  'crash-point:after-send': 'a single node sends no messages',
 }
 
 /** The built-in Raft key-value store, which can have the known bugs. */
-export const raftKvSystem = builtInSystem('raft-kv', 'peers', {
+export const raftKvSystem = builtInSystem({
+  program: 'raft-kv',
+  links: 'peers',
+  unsupported: ({ nodes, options }) => ({
+    ...notTruncated,
+    ...(nodes === 1 && withoutPeers),
+    ...(options.snapshotEvery === 0 && noSnapshots),
+  }),
+  search,
   summary: 'a key-value store replicated by Raft',
   nodes: { default: 5, min: 1, max: 9 },
   options: raftKvOptions,
-  supportsBugs: true,
-  hasMembers: true,
-  movesLeader: true,
-  hasSessions: true,
+  bugs,
+  sessions: { attempts: attemptsPerTimeout },
+  frequentSnapshots: { options: { snapshotEvery: 20, keepEntries: 0 } },
   // Shorter time-outs, as in simulation, would only replace leaders all the time on a busy machine.
   vary: {
     nodes: [3, 3, 5],
@@ -39,54 +58,98 @@ export const raftKvSystem = builtInSystem('raft-kv', 'peers', {
 })
 
 /** One node, trivially correct. It has no peers, so faults cut it off from its clients. */
-export const singleCopySystem = builtInSystem('single-copy', 'clients', {
+export const singleCopySystem = builtInSystem({
+  program: 'single-copy',
+  links: 'clients',
+  unsupported: () => ({ ...fixedCluster, ...hiddenByTcp, ...noSnapshots }),
   summary: 'a single node with a log; trivially correct',
   nodes: { default: 1, min: 1, max: 1 },
   options: {},
-  supportsBugs: false,
-  withoutFaults: () => ({
-    ...hiddenByTcp,
-    ...tracedPoints,
-    'crash-point:before-snapshot': 'the node takes no snapshots',
-    'crash-point:after-snapshot': 'the node takes no snapshots',
-  }),
+  lacks: ['snapshots'],
 })
 
 /** Asynchronous replication, wrong on purpose. */
-export const staleReplicaSystem = builtInSystem('stale-replica', 'peers', {
+export const staleReplicaSystem = builtInSystem({
+  program: 'stale-replica',
+  links: 'peers',
+  unsupported: () => ({ ...fixedCluster, ...notTruncated }),
   summary: 'asynchronous replication with reads from every node; deliberately incorrect',
   nodes: { default: 3, min: 2, max: 9 },
   options: staleReplicaOptions,
-  supportsBugs: false,
+  lacks: ['failover', 'snapshots', 'disk', 'crash points'],
 })
 
-/** The faults that have no effect on a single node. */
-const withoutPeers: UnsupportedFaults = {
-  partition: 'a single node has no links to other nodes',
-  weather: 'a single node has no links to other nodes',
-  'crash-point:before-send': 'a single node sends no messages',
-  'crash-point:after-send': 'a single node sends no messages',
+const onlySyncs = 'a simulated black box has crash points only at syncs'
+const notImitated = 'the simulated black box does not imitate it'
+
+/** Simulates the Raft store, and shows of it only what a definition shows of real processes. */
+export const blackBoxRuntime: SimulatedRuntime = {
+  isImitation: true,
+  whyNot: (fault, { nodes }) =>
+    reasonIn(
+      {
+        ...(nodes === 1 && withoutPeers),
+        ...bothSnapshotPoints(onlySyncs),
+        ...{ 'crash-point:before-send': onlySyncs, 'crash-point:after-send': onlySyncs },
+        ...{ 'crash-point:before-write': onlySyncs, 'crash-point:before-rename': onlySyncs },
+        ...{ clock: notImitated, 'disk:flip': notImitated, 'disk:truncate': notImitated },
+        ...{ restart: noSignals, upgrade: noSignals, 'move-leader': fixedCluster['move-leader'] },
+      },
+      fault,
+    ),
+  async create(setup) {
+    const { programs, simulation } = await import('../raft-kv/index.ts')
+    // An empty `bug` is the default of the definition's option.
+    const options = setup.options.bug === '' ? {} : setup.options
+    return simulation({ ...setup, options, program: programs['raft-kv'], links: 'peers', isBlackBox: true })
+  },
 }
 
-/** A system whose nodes run a program of this project. It works in both modes. */
-function builtInSystem(
-  program: 'raft-kv' | 'single-copy' | 'stale-replica',
-  links: 'peers' | 'clients',
-  rest: Omit<SystemKind, 'real' | 'simulatedLinks' | 'operations'>,
-): SystemKind {
-  return {
-    withoutFaults: (_options, nodes) => ({
-      'disk:truncate': 'these nodes cannot distinguish a truncated log from one that a crash left incomplete',
-      ...tracedPoints,
-      ...(nodes === 1 ? withoutPeers : {}),
-    }),
-    ...rest,
-    operations: ['read', 'write', 'delete', 'append', 'cas', 'txn'],
-    async real(setup) {
-      const { auditTraces, childEntry } = await import('../raft-kv/index.ts')
-      const { realSystem } = await import('../local/program-runner.ts')
-      return realSystem({ ...setup, program, links, childEntry, audit: auditTraces })
-    },
-    simulatedLinks: links,
+interface BuiltIn extends Omit<SystemKind, 'runtimes' | 'operations' | 'isBlackBox' | 'reports'> {
+  readonly program: 'raft-kv' | 'single-copy' | 'stale-replica'
+  /** The links that faults may cut. */
+  readonly links: 'peers' | 'clients'
+  /** The faults that it lacks in both runtimes. */
+  unsupported(cluster: ClusterSettings): Reasons
+  readonly search?: Search
+}
+
+/** A system whose nodes run a program of this project, as processes or in simulation. */
+function builtInSystem({ program, links, unsupported, search, ...kind }: BuiltIn): SystemKind {
+  const whyNot = (fault: string, cluster: ClusterSettings, more: Reasons): string | undefined => {
+    const traced = { 'crash-point:before-write': notMarked, 'crash-point:before-rename': notMarked }
+    return reasonIn({ ...traced, ...unsupported(cluster), ...more }, fault)
   }
+  return {
+    ...kind,
+    operations: ['read', 'write', 'delete', 'append', 'cas', 'txn'],
+    isBlackBox: false,
+    reports: allReports,
+    usualFaults: ['partition', 'kill', 'pause', 'power', 'weather', 'clock', 'disk', 'crash-point'],
+    usualWorkloads: ['register', 'append'],
+    runtimes: {
+      real: {
+        startsNodes: true,
+        statusPath: '/status',
+        whyNot: (fault, cluster) => whyNot(fault, cluster, { upgrade: whyNoUpgrade(kind.options, cluster.options) }),
+        async create(setup) {
+          const { auditTraces, childEntry } = await import('../raft-kv/index.ts')
+          const { realSystem } = await import('../local/program-runner.ts')
+          return realSystem({ ...setup, program, links, childEntry, audit: auditTraces })
+        },
+      },
+      sim: {
+        ...(search && { search }),
+        whyNot: (fault, cluster) => whyNot(fault, cluster, { ...notTruncated, restart: noSignals, upgrade: noSignals }),
+        async create(setup) {
+          const { programs, simulation } = await import('../raft-kv/index.ts')
+          return simulation({ ...setup, program: programs[program], links })
+        },
+      },
+    },
+  }
+}
+
+function bothSnapshotPoints(reason: string): Reasons {
+  return { 'crash-point:before-snapshot': reason, 'crash-point:after-snapshot': reason }
 }

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { doRuns, RunError, type RunsOptions } from './do-runs.ts'
 import { type FinishedRun, simulate } from './finished-run.ts'
 import { type PlannedRun, simulatedRuns } from './planned-runs.ts'
 
-const short = simulatedRuns({ isSwarm: true, durationMs: 2_000, recoveryMs: 5_000 }, 1, 50)
+const short = simulatedRuns({ isVaried: true, durationMs: 2_000, recoveryMs: 5_000, seed: '1' }, 50)
 const { signal } = new AbortController()
 const options = { mode: 'sim', jobs: 2, root: '', signal, isTimeOver: () => false } as const
 
@@ -23,7 +23,7 @@ function inOrder(runs: readonly FinishedRun[]): unknown[] {
 }
 
 test('two threads give the same results as one', { tags: ['slow'] }, async () => {
-  const plan = drawPlan({ seed: '1', durationMs: 4_000, bug: 'leader-local-read' })
+  const plan = planOf({ seed: '1', durationMs: 4_000, bug: 'leader-local-read' })
   const again = (id: string): PlannedRun => ({
     ...{ id, mode: 'sim', group: '', repeat: '' },
     plan: { ...plan, world: { seed: id } },
@@ -31,7 +31,7 @@ test('two threads give the same results as one', { tags: ['slow'] }, async () =>
   const runs = [...['seed 1', 'seed 2', 'seed 3'].map((id) => short.planned(id)), again('4'), again('5')]
   const seen: FinishedRun[] = []
   await doRuns({ ...options, next: each(runs), onFinished: (finished) => seen.push(finished) })
-  expect(inOrder(seen)).toEqual(inOrder(runs.map(simulate)))
+  expect(inOrder(seen)).toEqual(inOrder(await Promise.all(runs.map(simulate))))
   expect(new Set(seen.map(({ run }) => run.seconds)).size).toBe(5)
 })
 

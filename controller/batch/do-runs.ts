@@ -4,10 +4,11 @@ import { rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
+import type { Mode } from '../../cluster/runtime.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { runReal } from '../run/run.ts'
 import { type FinishedRun, finishedRun, simulate, storedSituations } from './finished-run.ts'
-import type { Mode, PlannedRun } from './planned-runs.ts'
+import type { PlannedRun } from './planned-runs.ts'
 
 export interface RunsOptions {
   /** All runs are of this kind. */
@@ -16,7 +17,8 @@ export interface RunsOptions {
   readonly next: () => PlannedRun | undefined
   /** Runs that another machine has not begun by then are dropped. Default: never. */
   readonly isTimeOver?: () => boolean
-  readonly onFinished: (finished: FinishedRun) => void
+  /** May return a promise, for which the next run waits. */
+  readonly onFinished: (finished: FinishedRun) => unknown
   /** The directory of the runs. */
   readonly root: string
   /** Ends a real run early. */
@@ -78,7 +80,7 @@ export async function doRuns(options: RunsOptions, given?: Pick<Threads, 'simula
     for (let planned = next(); planned !== undefined; planned = isOver ? undefined : next()) {
       const finished = mode === 'sim' ? await threads.simulate(at, planned) : await doReal(planned, options)
       if (finished === undefined) return
-      onFinished(finished)
+      await onFinished(finished)
     }
   }
   try {

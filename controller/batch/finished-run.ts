@@ -16,9 +16,9 @@ export interface FinishedRun {
   readonly outcome: Outcome
 }
 
-export function simulate(planned: PlannedRun): FinishedRun {
+export async function simulate(planned: PlannedRun): Promise<FinishedRun> {
   const { plan } = planned
-  const run = runSimulated(plan)
+  const run = await runSimulated(plan)
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   return finishedRun(planned, run.outcome, { seconds: run.seconds, situations })
 }

@@ -1,19 +1,19 @@
 /** The planned runs of a campaign: new seeds without end, or workloads × fault sets × seeds on real processes. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Mode } from '../../cluster/runtime.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { wrapStoreError } from '../../results/store/disk.ts'
 import { isFields } from '../../results/store/fields.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
-import { defaults, drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
-import { withDrawnWorkload } from '../plan/drawn-workload.ts'
+import { defaults, type PlanOptions } from '../plan/options.ts'
 import { systemNamed } from '../plan/parts.ts'
-import { withDrawnSessions } from '../plan/sessions.ts'
-import { drawSimPlan, longestTimeoutMs, planOf, type SimPlanOptions } from '../plan/vary-plan.ts'
-import { repeatCommand, repeatSimulated } from '../run/environment.ts'
-
-export type Mode = 'real' | 'sim'
+import { numberOf, seedAfter, seedText } from '../plan/seed.ts'
+import { planOf } from '../planner/planner.ts'
+import { longestTimeoutMs } from '../planner/ranges.ts'
+import { switchesFor, withCampaignChoices } from '../planner/v1/planner.ts'
+import { repeatCommand } from '../run/environment.ts'
 
 /** One run, ready to be done on any machine. */
 export interface PlannedRun {
@@ -41,26 +41,20 @@ export interface PlannedRuns {
   learn?(plan: Plan, outcome: Pick<Outcome, 'outcome' | 'counts'>): void
 }
 
-/** The runs take `workloads` in turn. Without them, each seed draws one. */
-export function simulatedRuns(
-  options: SimPlanOptions,
-  firstSeed: number,
-  count: number,
-  workloads: readonly string[] = [],
-): PlannedRuns {
+/** `options` has the first seed. The runs take `workloads` in turn. Without them, each seed draws one. */
+export function simulatedRuns(options: PlanOptions, count: number, workloads: readonly string[] = []): PlannedRuns {
   return {
     mode: 'sim',
     system: options.system ?? defaults.system,
     bug: options.bug,
     count,
-    idAt: (index) => `seed ${firstSeed + index}`,
+    idAt: (index) => `seed ${seedAfter(options.seed, index)}`,
     planned(id) {
       const seed = id.slice('seed '.length)
-      const workload = workloads[Number(seed) % workloads.length]
-      const named = { ...options, ...(workload && { workload }) }
-      const asked = options.isSwarm ? withDrawnSessions(named, seed) : named
-      const plan = drawSimPlan(asked, seed)
-      return { id, mode: 'sim', group: asWord(plan.workload.name), plan, repeat: repeatSimulated(asked, seed) }
+      const workload = workloads[numberOf(seed) % workloads.length]
+      const asked = withCampaignChoices({ ...options, ...(workload && { workload }), seed, isSimulated: true })
+      const plan = planOf(asked)
+      return { id, mode: 'sim', group: asWord(plan.workload.name), plan, repeat: repeatCommand(asked) }
     },
   }
 }
@@ -74,7 +68,8 @@ export interface CampaignDefinition {
 }
 
 export interface OpenCampaign extends Pick<CampaignMatrix, 'common'> {
-  readonly firstSeed: number
+  /** A number in the files of 0.2.0. */
+  readonly firstSeed: string | number
   /** The time that `--resume` takes if it is given no `--for`. */
   readonly forMs?: number | undefined
   /** The runs take these in turn. Default: drawn. */
@@ -117,7 +112,7 @@ export function realRuns({ open, runs }: CampaignDefinition): PlannedRuns {
       const asked = options.get(id)
       if (asked === undefined) throw new Error(`the campaign has no run ${id}`)
       const group = id.slice(0, id.lastIndexOf(' '))
-      return { id, mode: 'real', group, plan: drawPlan(asked), repeat: repeatCommand(asked) }
+      return { id, mode: 'real', group, plan: planOf(asked), repeat: repeatCommand(asked) }
     },
   }
 }
@@ -130,15 +125,15 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
     system: common.system ?? defaults.system,
     bug: common.bug,
     count: Number.POSITIVE_INFINITY,
-    idAt: (index) => `run ${firstSeed + index}`,
+    idAt: (index) => `run ${seedAfter(String(firstSeed), index)}`,
     planned(id) {
       const seed = id.slice('run '.length)
-      const index = Number(seed) - firstSeed
+      const index = numberOf(seed) - numberOf(String(firstSeed))
       const faults = faultSets[index % faultSets.length]
       const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
       const named = { ...(faults && { faults }), ...(workload && { workload }) }
-      const varied = { ...common, ...named, seed, isVaried: true, hasScenarios: true }
-      const open = withDrawnSessions(withDrawnWorkload(varied), seed)
+      const switches = switchesFor(seed, { isVaried: true, hasScenarios: true })
+      const open = withCampaignChoices({ ...common, ...named, seed, ...switches })
       const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
       const plan = planOf(asked)
       return { id, mode: 'real', group: asWord(plan.workload.name), plan, repeat: repeatCommand(asked) }
@@ -156,12 +151,11 @@ function asWord(workload: string): string {
   return workload.replaceAll(' ', '%20')
 }
 
-/** `20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
-export function seedOfNow(): number {
+/** `v2-20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
+export function seedOfNow(): string {
   const now = new Date()
-  return (
-    Number(now.toISOString().slice(0, 10).replaceAll('-', '')) * 1e6 + Math.floor((now.getTime() % 86_400_000) / 100)
-  )
+  const day = Number(now.toISOString().slice(0, 10).replaceAll('-', ''))
+  return seedText({ number: day * 1e6 + Math.floor((now.getTime() % 86_400_000) / 100), isVaried: true })
 }
 
 const definitionFile = 'campaign.json'

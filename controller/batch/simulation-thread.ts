@@ -11,4 +11,5 @@ module.enableCompileCache?.()
 const { simulate } = await import('./finished-run.ts')
 module.flushCompileCache?.()
 
-port.on('message', (planned: PlannedRun) => port.postMessage(simulate(planned)))
+// A rejection ends the thread with an error, which the campaign reports.
+port.on('message', async (planned: PlannedRun) => port.postMessage(await simulate(planned)))

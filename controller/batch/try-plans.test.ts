@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { OutcomeName } from '../../results/store/outcome.ts'
-import { drawSimPlan } from '../plan/vary-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { trialsWith } from './trials.fixture.ts'
 import { keepingOthers, type Trials, tryPlans } from './try-plans.ts'
 
 const names: readonly OutcomeName[] = ['valid', 'stuck', 'vacuous', 'node-crash', 'harness', 'node-crash', 'stuck']
-const plans = names.map((_name, at) => drawSimPlan({ isSwarm: false }, String(at)))
+const plans = names.map((_name, at) => planOf({ isVaried: false, seed: String(at), isSimulated: true }))
 
 test('of real runs, only the first hit and the first run that fails in an unknown way keep their files', async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-tries-'))

@@ -20,13 +20,13 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true }))
 
 const bug = 'append-no-prev-check'
-const planned = simulatedRuns({ isSwarm: true, bug }, 3, 1)
+const planned = simulatedRuns({ isVaried: true, bug, seed: '3' }, 1)
 
 async function campaign(name: string, onRun = (): void => undefined): Promise<number> {
   const dir = join(root, name)
   mkdirSync(dir)
   const doRuns = async ({ next, onFinished }: RunsOptions): Promise<void> => {
-    for (let run = next(); run !== undefined; run = next()) onFinished(simulate(run))
+    for (let run = next(); run !== undefined; run = next()) await onFinished(await simulate(run))
     onRun()
   }
   const { signal } = new AbortController()
@@ -115,7 +115,9 @@ test('junit.xml has a failure while the first run is in progress, and after its 
 /** The timeouts that a campaign uses for a system that responds after 200 ms. */
 async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
   const timeouts: { ms: number; isInCommand: boolean | undefined }[] = []
-  const sample = simulate(simulatedRuns({ isSwarm: false, durationMs: 1000, faults: [] }, 1, 1).planned('seed 1'))
+  const sample = await simulate(
+    simulatedRuns({ isVaried: false, durationMs: 1000, faults: [], seed: '1' }, 1).planned('seed 1'),
+  )
   const vacuous = { ...sample.outcome, outcome: 'vacuous', counts: { ...sample.outcome.counts, info: 900 } } as const
   const doRuns = async ({ next, onFinished }: RunsOptions): Promise<void> => {
     while (timeouts.length < 9) {

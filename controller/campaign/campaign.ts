@@ -5,6 +5,7 @@
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
+import type { Mode } from '../../cluster/runtime.ts'
 import { type CampaignRun, isExplained } from '../../results/findings/findings.ts'
 import { type FindingRow, findingsText, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
 import { readFindings } from '../../results/findings/store.ts'
@@ -19,7 +20,7 @@ import type { CampaignSummary, Canary } from '../../results/summaries/of-campaig
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { doRuns, type RunsOptions } from '../batch/do-runs.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
-import type { Mode, PlannedRuns } from '../batch/planned-runs.ts'
+import type { PlannedRuns } from '../batch/planned-runs.ts'
 import { annotate, showProgress, wrapped } from '../run/display.ts'
 import { Examples, type ExamplesOptions, type ReviewOptions } from './examples.ts'
 import { CampaignResults, type ResultsOptions } from './results.ts'
@@ -97,6 +98,7 @@ export class Campaign {
           isOver ||= broken >= mostBrokenRuns && !Number.isFinite(planned.count)
           isOver ||=
             !keepGoing && isFailure(finished.run.outcome) && !isExplained(finished.run, this.results.findings())
+          return this.#examples.storeFirsts()
         },
       })
     } catch (error) {

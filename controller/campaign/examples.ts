@@ -2,6 +2,7 @@
 
 import { existsSync, rmSync } from 'node:fs'
 import { basename } from 'node:path'
+import type { Mode } from '../../cluster/runtime.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { causeOf, findingNamed } from '../../results/findings/causes.ts'
@@ -13,7 +14,6 @@ import { readWithoutHistory } from '../../results/store/load.ts'
 import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { StoreError } from '../../results/store/store.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
-import type { Mode } from '../batch/planned-runs.ts'
 import { keepingOthers, type Trials } from '../batch/try-plans.ts'
 import { realExample, repeated, simulatedExample } from '../findings/example.ts'
 import { checkedPlan } from '../plan/read-plan.ts'
@@ -48,6 +48,7 @@ export class Examples {
   /** The signatures of findings that have an example, and the runs that were stored at once as the first of their kind. */
   readonly #seen = new Set<string>()
   readonly #first = new Map<string, string>()
+  readonly #unstored: { readonly found: Finding; readonly finished: FinishedRun }[] = []
   /** For each finding, the shortest simulated failure, as it is the easiest to understand. */
   readonly #shortest = new Map<string, FinishedRun>()
 
@@ -58,28 +59,42 @@ export class Examples {
 
   /**
    * Stores the first failure of each finding at once, so that it is known even if the campaign is killed. Returns whether
-   * this run was the first.
+   * this run was the first. A simulated run has to be repeated for that, which `storeFirsts` does.
    */
   addFirst(finished: FinishedRun): boolean {
-    const { run, plan } = finished
-    const { signature, mode, repeat = '' } = run
+    const { signature, mode, seconds, dir } = finished.run
     if (signature === undefined) return false
     const shortest = this.#shortest.get(signature)?.run ?? { seconds: Number.POSITIVE_INFINITY }
-    if (mode === 'sim' && run.seconds < shortest.seconds) this.#shortest.set(signature, finished)
+    if (mode === 'sim' && seconds < shortest.seconds) this.#shortest.set(signature, finished)
     if (this.#seen.has(signature)) return false
     this.#seen.add(signature)
     const found = this.#results.findings().find((finding) => finding.signature === signature)
     if (found === undefined) return true // Runs with a worse outcome have the same cause.
     if (found.example.run !== undefined) return true // A known finding has an example already.
-    const { root } = this.#options
-    try {
-      const dir = run.dir ?? storeSimulated(plan, runSimulated(plan), { root, repeat }).dir
-      if (mode === 'sim') this.#first.set(signature, dir)
-      storeFindings(root, [{ ...found, example: { ...found.example, run: basename(dir), plan } }])
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error // The end of this part tries again, and reports the error.
-    }
+    if (dir === undefined) this.#unstored.push({ found, finished })
+    else this.#storeFinding(found, finished.plan, dir)
     return true
+  }
+
+  async storeFirsts(): Promise<void> {
+    const { root } = this.#options
+    for (const { found, finished } of this.#unstored.splice(0)) {
+      const { plan, run } = finished
+      const stored = await storeSimulated(plan, await runSimulated(plan), { root, repeat: run.repeat ?? '' }).catch(
+        ignoreStoreError,
+      )
+      if (stored === undefined) continue
+      this.#first.set(found.signature, stored.dir)
+      this.#storeFinding(found, plan, stored.dir)
+    }
+  }
+
+  #storeFinding(found: Finding, plan: Plan, dir: string): void {
+    try {
+      storeFindings(this.#options.root, [{ ...found, example: { ...found.example, run: basename(dir), plan } }])
+    } catch (error) {
+      ignoreStoreError(error)
+    }
   }
 
   /** Gives new findings an example, and repeats the examples of known findings that were not seen. */
@@ -149,6 +164,11 @@ export class Examples {
     const problem = `a result could not be stored: ${reasonOf(error)}`
     if (!this.problems.includes(problem)) this.problems.push(problem)
   }
+}
+
+/** The end of this part of the campaign tries again, and reports the error. */
+function ignoreStoreError(error: unknown): undefined {
+  if (!(error instanceof StoreError)) throw error
 }
 
 interface LookOptions {

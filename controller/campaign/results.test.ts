@@ -78,9 +78,9 @@ describe('a campaign on real processes', () => {
     expect([begun().left, todo(begun())]).toEqual([6, ids.slice(2)])
   })
 
-  test('keeps its situations when it continues, and counts a repeated run once', () => {
-    const { situations } = simulate(
-      simulatedRuns({ isSwarm: false, faults: [], durationMs: 1000 }, 1, 1).planned('seed 1'),
+  test('keeps its situations when it continues, and counts a repeated run once', async () => {
+    const { situations } = (
+      await simulate(simulatedRuns({ isVaried: false, faults: [], durationMs: 1000, seed: '1' }, 1).planned('seed 1'))
     ).run
     const reached = (id: string, outcome: OutcomeName, times: number): CampaignRun => ({
       ...finished(id, outcome),
@@ -219,7 +219,7 @@ describe('a usage error is thrown for', () => {
 describe('a simulated campaign', () => {
   const begun = (count: number, validListed = 2, firstSeed = 1): CampaignResults => {
     const results = resultsOf({ modes: ['sim'], validListed })
-    results.begin(simulatedRuns({ isSwarm: true }, firstSeed, count))
+    results.begin(simulatedRuns({ isVaried: true, seed: String(firstSeed) }, count))
     return results
   }
 
@@ -275,7 +275,7 @@ describe('a simulated campaign', () => {
 describe('a night', () => {
   test('has one finding for what both the simulation and the real runs have seen, and begins with the worst', () => {
     const results = resultsOf({ modes: ['sim', 'real'] })
-    results.begin(simulatedRuns({ isSwarm: true }, 1, Number.POSITIVE_INFINITY), { isTimed: true })
+    results.begin(simulatedRuns({ isVaried: true, seed: '1' }, Number.POSITIVE_INFINITY), { isTimed: true })
     for (const [at, outcome] of (['stuck', 'illegal', 'valid'] as const).entries())
       results.add(finished(`seed ${at}`, outcome, 'sim'))
     results.begin(realRuns(planCampaign({ workloads: ['register'], faultSets: [[]], seeds: ['1'], common: {} })))
@@ -339,13 +339,13 @@ function withoutTimes(text: string): string {
   return text.replace(/\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:[\d.]+Z)?/g, 'TIME')
 }
 
-test('simulated runs reach all situations, also those runs that the summary only counts', () => {
+test('simulated runs reach all situations, also those runs that the summary only counts', async () => {
   const systemOptions = { snapshotEvery: 20, keepEntries: 0 }
   const faults = ['pause:leader', 'power', 'disk:slow', 'crash-point']
-  const planned = simulatedRuns({ isSwarm: false, nodes: 3, faults, systemOptions }, 1, 3)
+  const planned = simulatedRuns({ isVaried: false, nodes: 3, faults, systemOptions, seed: '1' }, 3)
   const results = resultsOf({ modes: ['sim'], validListed: 1 })
   results.begin(planned)
-  for (let run = results.next(); run !== undefined; run = results.next()) results.add(simulate(run).run)
+  for (let run = results.next(); run !== undefined; run = results.next()) results.add((await simulate(run)).run)
   const { situations = [], onlyCounted } = results.write({ isCutShort: false })
   expect(onlyCounted).toBeGreaterThan(0)
   expect(situations.map(({ runs, advice }) => [runs, advice])).toEqual(Array(7).fill([3, undefined]))

@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
+import type { Mode } from '../../cluster/runtime.ts'
 import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
 import type { Finding } from '../../results/findings/finding.ts'
 import { type CampaignRun, findingsOf, isExplained, signatureOf } from '../../results/findings/findings.ts'
@@ -20,7 +21,8 @@ import {
   writeCampaignSummaries,
 } from '../../results/summaries/of-campaign.ts'
 import { storedSituations } from '../batch/finished-run.ts'
-import type { Mode, PlannedRun, PlannedRuns } from '../batch/planned-runs.ts'
+import type { PlannedRun, PlannedRuns } from '../batch/planned-runs.ts'
+import { numberOf } from '../plan/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
 
 export interface ResultsOptions {
@@ -118,7 +120,7 @@ export class CampaignResults {
     const { situations, ...listed } = run
     if (mode === 'sim') this.#simulated = withRun(this.#simulated, situations)
     const { validListed = 10_000 } = this.#options
-    if (mode === 'sim' && outcome === 'valid' && seedOf(id) - seedOf(this.#planned?.idAt(0)) >= validListed) {
+    if (mode === 'sim' && outcome === 'valid' && numberOf(id) - numberOf(this.#planned?.idAt(0) ?? '') >= validListed) {
       this.#onlyCounted++
       this.#onlyCountedUs += Math.round(seconds * 1e6)
     } else this.#runs.set(id, mode === 'sim' ? listed : run)
@@ -127,7 +129,7 @@ export class CampaignResults {
   /** The results, without the valid runs that are only counted: simulated runs first, then by seed. */
   runs(): CampaignRun[] {
     const isReal = ({ mode }: CampaignRun): number => Number(mode === 'real')
-    return [...this.#runs.values()].sort((a, b) => isReal(a) - isReal(b) || seedOf(a.id) - seedOf(b.id))
+    return [...this.#runs.values()].sort((a, b) => isReal(a) - isReal(b) || numberOf(a.id) - numberOf(b.id))
   }
 
   get finished(): number {
@@ -208,11 +210,6 @@ export class CampaignResults {
     }
     return ids
   }
-}
-
-/** Ids end with the seed. */
-function seedOf(id = ''): number {
-  return Number(id.slice(id.lastIndexOf(' '))) || 0
 }
 
 /**

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/usage.ts'
 import { createRun } from '../../results/store/store.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import { auditCommand } from './audit.ts'
 
@@ -41,7 +41,7 @@ test('names the first broken invariant, for files and for the directory of a run
 })
 
 test('reads the logs of a run of etcd, by its name or as latest', () => {
-  const plan = drawPlan({ seed: '1', nodes: 3, faults: [] })
+  const plan = planOf({ seed: '1', nodes: 3, faults: [] })
   const { logs } = createRun(run, 'of-etcd', { plan, environment: describeEnvironment('real') })
   for (const node of ['n1', 'n2']) {
     writeFileSync(join(logs, `${node}.log`), `raft2026/01/31 14:25:03 INFO: a${node[1]} became leader at term 2\n`)

@@ -3,7 +3,6 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../cluster/usage.ts'
-import { workloadsWith } from '../../nemesis/swarm.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import {
   type CampaignDefinition,
@@ -15,8 +14,12 @@ import {
 } from '../batch/planned-runs.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
-import { defaults, drawPlan, whyUnsupported } from '../plan/draw-plan.ts'
-import { systemNamed, usualWorkloads } from '../plan/parts.ts'
+import { defaults } from '../plan/options.ts'
+import { usualWorkloads, workloadsWithOptions } from '../plan/parts.ts'
+import { seedAfter, withVariation } from '../plan/seed.ts'
+import { subjectOf, supportOf } from '../plan/subject.ts'
+import { planOf } from '../planner/planner.ts'
+import { switchesFor } from '../planner/v1/planner.ts'
 import {
   addCampaign,
   addChanges,
@@ -85,37 +88,39 @@ function isOpenEnded({ for: forMs, seeds }: CampaignCommandOptions): boolean {
 
 /** Plans the runs. Throws a `UsageError` for invalid options. */
 export function campaignFrom(options: CampaignCommandOptions): CampaignDefinition {
-  const { faults: faultSets, ...setup } = options
+  const { faults: faultSets, firstSeed, ...setup } = options
   const { seed: _seed, ...common } = planOptionsFrom(setup)
   if (isOpenEnded(options)) {
-    const { firstSeed, for: forMs, workloads } = options
+    const { for: forMs, workloads } = options
+    const switches = switchesFor(firstSeed, { hasChanges: faultSets === undefined })
     const open: CampaignDefinition = {
       campaign: 1,
       runs: [],
-      open: { firstSeed, forMs, workloads, faultSets, common: { hasChanges: faultSets === undefined, ...common } },
+      open: { firstSeed, forMs, workloads, faultSets, common: { ...switches, ...common } },
     }
     const { idAt, planned } = realRuns(open)
     for (let index = 0; index < trialPlans; index++) planned(idAt(index))
     return open
   }
   const [workload] = options.workloads ?? []
-  const { system } = drawPlan({ ...common, ...(workload && { workload }), seed: '', faults: [] })
-  const kind = systemNamed(system.name)
-  const { defaults: usual, simulatedLinks, withoutFaults } = kind
-  // Our own systems get the same workloads as in simulation.
-  const supported = simulatedLinks ? workloadsWith(common.workloadOptions) : usualWorkloads(kind)
-  const unsupported = withoutFaults?.(system.options, system.nodes) ?? {}
+  const first = withVariation(firstSeed, false)
+  const { system } = planOf({ ...common, ...(workload && { workload }), seed: first, faults: [] })
+  const subject = subjectOf(common)
+  const { kind } = subject
+  const { defaults: usual } = kind
+  const supported = workloadsWithOptions(kind, usualWorkloads(kind), common.workloadOptions)
+  const whyNot = supportOf(subject, system)
   const usualFaults = (usual?.faults?.length ? usual.faults : defaults.faults).filter(
-    (name) => whyUnsupported(name, unsupported) === undefined,
+    (name) => whyNot(name) === undefined,
   )
   const definition = planCampaign({
     workloads: options.workloads ?? (usual?.workload === undefined ? supported : [usual.workload]),
     faultSets: faultSets ?? [...(usualFaults.length > 1 ? usualFaults.map((name) => [name]) : []), usualFaults],
-    seeds: Array.from({ length: options.seeds ?? defaultSeeds }, (_none, at) => String(options.firstSeed + at)),
+    seeds: Array.from({ length: options.seeds ?? defaultSeeds }, (_none, at) => seedAfter(first, at)),
     common,
   })
   // Draws every plan once, so that a wrong option is reported now and not after hours.
-  for (const { asked: planOptions } of definition.runs) drawPlan(planOptions)
+  for (const { asked: planOptions } of definition.runs) planOf(planOptions)
   return definition
 }
 

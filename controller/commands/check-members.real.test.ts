@@ -28,7 +28,7 @@ async function tried(members: Members<unknown>, limitMs: number) {
   })
   const nodes = ['n1', 'n2', 'n3']
   const setup = { workload, nodes, options: {}, directory, logDirectory: directory, clock: realClock(), seed: 'a' }
-  const system = await externalSystem(definition).real(setup)
+  const system = await externalSystem(definition).runtimes.real!.create(setup)
   onTestFinished(async () => {
     await new Promise<void>((resolve) => system.stop(resolve))
     rmSync(directory, { recursive: true })

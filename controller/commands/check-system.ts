@@ -30,16 +30,18 @@ import {
   unservedNote,
 } from '../../nemesis/baseline.ts'
 import { nodeNames } from '../../nemesis/plan.ts'
+import { restartFaults } from '../../nemesis/registry.ts'
 import { tryFault } from '../../nemesis/trial.ts'
 import { plural } from '../../results/report/figures.ts'
 import { cleanDirectory } from '../../results/store/clean.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { withGuardedResults } from '../../workloads/definition/guard.ts'
 import { misspellingNotes } from '../../workloads/index.ts'
-import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
 import { refuseUnknownLevels } from '../plan/expected-isolation.ts'
-import { asUsage, partsOf } from '../plan/parts.ts'
-import { supportedRestarts } from '../plan/restarts.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { asUsage, partsOf, runtimeOf } from '../plan/parts.ts'
+import { subjectOf, supportOf } from '../plan/subject.ts'
+import { planOf } from '../planner/planner.ts'
 import { requireConsent } from '../run/consent.ts'
 import { repeatCommand } from '../run/environment.ts'
 import { tryMembers } from './check-members.ts'
@@ -74,19 +76,21 @@ export function checkSystemCommand(): Command {
 
 async function checkSystem(name: string, options: SetupOptions & { readonly yes: boolean }): Promise<number> {
   const { seed, ...given } = { ...planOptionsFrom({ ...options, with: {} }), system: name }
-  const plan = drawPlan({ seed, ...given })
+  const plan = planOf({ seed, ...given, faults: [] })
+  const subject = subjectOf(given)
   const { system: kind, workload, faults: allFaults } = partsOf(plan)
   const { nodes: count, options: values } = plan.system
   refuseUnknownLevels(kind, plan.system)
-  const version = asUsage(name, () => kind.prepare?.(count, values))
+  const runtime = runtimeOf(name, kind, 'real')
+  const version = asUsage(name, () => runtime.prepare?.(plan.system))
   say(true, `the definition is complete${version === undefined ? '' : `; ${version}`}`)
-  if (kind.network) say(true, kind.network([]))
-  await requireConsent(name, kind.warning?.(values), { isGiven: options.yes, mayAsk: true })
+  if (runtime.network) say(true, runtime.network([]))
+  await requireConsent(name, runtime.consent?.(values), { isGiven: options.yes, mayAsk: true })
   const logDirectory = mkdtempSync(join(tmpdir(), 'faultline-check-'))
   const directory = join(logDirectory, 'nodes')
   const nodes = nodeNames(plan.system)
   const clock = realClock()
-  const system = await kind.real({
+  const system = await runtime.create({
     nodes,
     options: values,
     directory,
@@ -119,7 +123,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     const probes = { system, clock, ...probesOf(plan, workload, kind.operations) }
     if (!tellBaseline(await new Promise((done) => measureBaseline({ ...probes, done }))))
       return outcomes.harness.exitCode
-    if (kind.warning !== undefined && (read ?? change)) await askEach(system, read ? [read, ...known] : known)
+    if (!runtime.startsNodes && (read ?? change)) await askEach(system, read ? [read, ...known] : known)
     let isNodeLost = false
     if (system.commands === undefined) {
       const areCut = await cutLinks(system, events, known)
@@ -133,14 +137,15 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       return outcomes.harness.exitCode
     }
     const pace = paceFor(events)
-    const restarts = supportedRestarts({ kind, known: allFaults, system: plan.system }).flatMap(
-      (each) => allFaults[each] ?? [],
+    const whyNot = supportOf(subject, plan.system)
+    const restarts = Object.values(restartFaults).filter(
+      (fault) => allFaults[fault.name] === fault && whyNot(fault.name) === undefined,
     )
     const faults = [...(kind.faults ?? []), ...restarts]
     if (!isNodeLost) works = (await tryFaults(faults, system, clock)) && works
     else if (faults.length > 0)
       say(false, `these faults were not tried, as a node is down: ${faults.map((fault) => fault.name).join(', ')}`)
-    if (kind.hasMembers && !system.absentNodes?.().length) {
+    if (runtime.whyNot('membership', plan.system) === undefined && !system.absentNodes?.().length) {
       await untilRecovered(system)
       works = (await tryMembers(system, say)) && works
     }

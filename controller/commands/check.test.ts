@@ -7,7 +7,7 @@ import { createRun } from '../../results/store/store.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
 import { workloadNamed, type workloads } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import { check } from './check.ts'
 
@@ -32,7 +32,7 @@ function stored(
       { ...event, type: 'ok', index: 2 * at + 1, timeUs: at * 1e6 + 1, output },
     ] as HistoryEvent[]
   })
-  const drawn = drawPlan({ seed: '1', faults })
+  const drawn = planOf({ seed: '1', faults })
   const plan = { ...drawn, workload: { name: workload, options: workloadOptions(workloadNamed(workload), options) } }
   const { modelName: model } = workloadNamed(workload)
   const run = createRun(root, `run-${++runs}-${workload}`, { plan, environment: describeEnvironment('real') })

@@ -15,7 +15,7 @@ import { createRun } from '../../results/store/store.ts'
 import { olderNode } from '../../scripts/older-node.ts'
 import { workloads } from '../../workloads/index.ts'
 import { eventually, launch, processesOf, sharedProcess } from '../fixtures/launch.ts'
-import { defaults } from '../plan/draw-plan.ts'
+import { defaults } from '../plan/options.ts'
 import { tasks } from './index.ts'
 
 /** Tests of the command line. No command here starts a node. */
@@ -145,7 +145,7 @@ describe('a usage error exits with 254 and says what was given, what was expecte
     ['run --plan absent.json', '--plan absent.json: ENOENT', '--plan results/runs/latest/plan.json'],
     ['run --plan absent.json --time 5', "'--plan <file>' cannot be used with option '--time <s>'", 'run --help'],
     ['simulate --runs 0', "'--runs <n>' argument '0'", 'faultline simulate --help'],
-    ['simulate --first-seed 9007199254740993', "'--first-seed <n>' argument '9007199254740993'", 'simulate --help'],
+    ['simulate --first-seed 9007199254740993', "'--first-seed <seed>' argument '9007199254740993'", 'simulate --help'],
     ['simulate --runs 2 --root /etc/passwd', 'a root that cannot be created', '--root results/runs'],
     ['simulate --time 1e300 --seed 1 --faults none', "'--time <s>' argument '1e300'", 'faultline simulate --help'],
     ['run --time 604801', "'--time <s>' argument '604801'", 'faultline run --help'],
@@ -155,7 +155,7 @@ describe('a usage error exits with 254 and says what was given, what was expecte
     ['simulate --jobs 1000000000', "'--jobs <n>' argument '1000000000'", 'faultline simulate --help'],
     ['simulate --for 9999999999h', "'--for <duration>' argument '9999999999h'", 'faultline simulate --help'],
     ['campaign --seeds 9007199254740991', "'--seeds <n>' argument '9007199254740991'", 'faultline campaign --help'],
-    ['campaign --first-seed 9007199254740991', "'--first-seed <n>' argument", 'faultline campaign --help'],
+    ['campaign --first-seed 9007199254740991', "'--first-seed <seed>' argument", 'faultline campaign --help'],
     ['campaign --root /etc/passwd', 'a root that cannot be created', '--root results/runs'],
     ['runs --since 99999999999d', "'--since <when>' argument '99999999999d'", 'faultline runs --help'],
     ['simulate --jobs 0', "'--jobs <n>' argument '0'", 'faultline simulate --help'],

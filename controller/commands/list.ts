@@ -4,8 +4,8 @@ import { formats } from 'porcupine-ts/formats'
 import { models, objects } from 'porcupine-ts/models'
 import type { Fault } from '../../cluster/fault.ts'
 import type { OptionSpec } from '../../cluster/settings.ts'
+import type { SystemKind } from '../../cluster/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
-import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { builtInFaults } from '../../nemesis/registry.ts'
 import { workloads } from '../../workloads/index.ts'
 import { systemNamed } from '../plan/parts.ts'
@@ -32,7 +32,7 @@ function listText(): string {
   section(lines, 'systems (--system NAME, options with --set)', systems)
   section(lines, 'workloads (--workload NAME, options with --with)', workloads)
   section(lines, 'faults (--faults NAME,NAME)', builtInFaults)
-  section(lines, 'bugs (--bug NAME)', bugs)
+  section(lines, 'bugs (--bug NAME)', Object.assign({}, ...Object.values<SystemKind>(systems).map(({ bugs }) => bugs)))
   lines.push('models (--model NAME)', ...Object.keys(models).map((name) => `  ${name}`), '')
   section(lines, 'objects (--model NAME, for histories that are not from a key-value store)', objects)
   lines.push('history formats (--format NAME)', ...Object.keys(formats).map((name) => `  ${name}`))

@@ -1,14 +1,17 @@
 /** `faultline nightly`: the one command of a night: known findings, simulation, real runs, canaries and retention. */
 import { Command, Option } from 'commander'
+import type { Mode } from '../../cluster/runtime.ts'
+import { canaryFor } from '../../cluster/systems/index.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Canary } from '../../results/summaries/of-campaign.ts'
-import { type Mode, realRuns, seedOfNow, simulatedRuns, writeDefinition } from '../batch/planned-runs.ts'
+import { realRuns, seedOfNow, simulatedRuns, writeDefinition } from '../batch/planned-runs.ts'
 import { type Trials, tryPlans } from '../batch/try-plans.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
-import { defaults, drawPlan } from '../plan/draw-plan.ts'
+import { defaults } from '../plan/options.ts'
 import { systemNamed } from '../plan/parts.ts'
-import { drawSimPlan } from '../plan/vary-plan.ts'
+import { seedText } from '../plan/seed.ts'
+import { planOf } from '../planner/planner.ts'
 import { campaignFrom } from './campaign.ts'
 import {
   addChanges,
@@ -49,7 +52,8 @@ export function nightlyCommand(): Command {
 async function nightly(options: NightlyOptions): Promise<number> {
   const { root, limit, system = defaults.system, bug } = options
   const endMs = performance.now() + options.for
-  const isSimulated = systemNamed(system).simulatedLinks !== undefined
+  const { sim } = systemNamed(system).runtimes
+  const isSimulated = sim !== undefined && !sim.isImitation
   // Reports invalid options now, and not after the simulation.
   const definition = campaignFrom({ ...options, firstSeed: seedOfNow() })
   return inCampaign(options, async (place) => {
@@ -70,13 +74,8 @@ async function nightly(options: NightlyOptions): Promise<number> {
       text: tried.map(({ text }) => text).join('; '),
     }
     if (isSimulated && !signal.aborted) {
-      const { seed: _seed, ...planOptions } = planOptionsFrom(options)
-      const seeds = simulatedRuns(
-        { hasChanges: true, ...planOptions, isSwarm: true, hasScenarios: true },
-        seedOfToday(),
-        Number.POSITIVE_INFINITY,
-        options.workloads,
-      )
+      const first = planOptionsFrom({ ...options, seed: seedOfToday() })
+      const seeds = simulatedRuns(first, Number.POSITIVE_INFINITY, options.workloads)
       await night.run(seeds, { forMs: leftMs() / 2 })
     }
     try {
@@ -92,21 +91,20 @@ async function nightly(options: NightlyOptions): Promise<number> {
   })
 }
 
-/** `20260131000000` on 31 January 2026 (UTC). The simulated seeds of a night follow it, so that they can be repeated. */
-function seedOfToday(): number {
-  return Number(new Date().toISOString().slice(0, 10).replaceAll('-', '')) * 1e6
+/** `v2-20260131000000` on 31 January 2026 (UTC). The simulated seeds of a night follow it, so that they can be repeated. */
+function seedOfToday(): string {
+  return seedText({ number: Number(new Date().toISOString().slice(0, 10).replaceAll('-', '')) * 1e6, isVaried: true })
 }
 
-const canarySeeds = ['1', '2', '3', '4', '5']
-
-/**
- * Runs with a known bug, which a night must catch. If it does not, its valid runs prove nothing. The nodes of `raft-kv` can have a bug. For other systems, one that is wrong on purpose stands in.
- */
-function canaries(system: string, mode: 'real' | 'sim'): Plan[] {
-  const wrong =
-    system === defaults.system ? { bug: 'leader-local-read' } : { system: 'stale-replica', durationMs: 5_000 }
-  return canarySeeds.map((seed) =>
-    mode === 'real' ? drawPlan({ ...wrong, seed }) : drawSimPlan({ ...wrong, isSwarm: false }, seed),
+/** Runs with a known bug, which a night must catch. If it does not, its valid runs prove nothing. */
+function canaries(system: string, mode: Mode): Plan[] {
+  return [1, 2, 3, 4, 5].map((number) =>
+    planOf({
+      ...canaryFor(system),
+      seed: seedText({ number, isVaried: false }),
+      isSimulated: mode === 'sim',
+      hasScenarios: false,
+    }),
   )
 }
 

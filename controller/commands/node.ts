@@ -11,7 +11,8 @@ import { programs } from '../../cluster/raft-kv/index.ts'
 import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { lockDirectory } from '../../results/store/disk.ts'
 import { createRoot } from '../../results/store/store.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { subjectOf } from '../plan/subject.ts'
+import { checkedSystem } from '../plan/validate.ts'
 import { setOption } from './options.ts'
 
 interface Peer extends Address {
@@ -81,15 +82,9 @@ function startNode(options: NodeCommandOptions): void {
       type: '--peers n1=HOST:PORT,n2=HOST:PORT',
     })
   }
-  // `drawPlan` checks the options and the bug, and reports mistakes as it does for a run.
-  const { system } = drawPlan({
-    seed: id,
-    system: program,
-    isSimulated: true, // A single node without faults runs on every platform, like a simulation.
-    faults: [],
-    systemOptions: set,
-    ...(bug === undefined ? {} : { bug }),
-  })
+  // A single node without faults runs on every platform, like a simulation.
+  const subject = subjectOf({ system: program, isSimulated: true, ...(bug === undefined ? {} : { bug }) })
+  const { values } = checkedSystem(subject, { nodes: subject.kind.nodes.default, systemOptions: set })
   let isReady = false
   process.on('uncaughtException', (error) => {
     console.error(isReady ? `${id}: invariant broken: ${error.stack}` : `${id} cannot run: ${error.message}`)
@@ -108,7 +103,7 @@ function startNode(options: NodeCommandOptions): void {
       nodes,
       addresses: Object.fromEntries(addresses),
       peerAddresses: Object.fromEntries([{ id, ...peer }, ...peers].map((at) => [at.id, `${at.host}:${at.port}`])),
-      options: { ...system.options, ...(bug === undefined ? {} : { bug }) },
+      options: { ...values, ...(bug === undefined ? {} : { bug }) },
     },
     directory: data,
     peerListen: peer,

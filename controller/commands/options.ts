@@ -1,10 +1,10 @@
 /** Options that several commands share, and the parsers of their values. */
-import { randomInt } from 'node:crypto'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { storedOptions } from '../../cluster/secrets.ts'
 import { longestMs } from '../../nemesis/plan-schema.ts'
 import { defaultRoot } from '../../results/store/store.ts'
-import { defaults, type PlanOptions } from '../plan/draw-plan.ts'
+import { defaults, type PlanOptions } from '../plan/options.ts'
+import { firstSeed, parseSeed, randomSeed } from '../plan/seed.ts'
 
 /** The settings of a run as they were typed. */
 export interface SetupOptions {
@@ -110,7 +110,7 @@ export function addYes(command: Command): Command {
 }
 
 export interface CampaignOptions extends SetupOptions {
-  readonly firstSeed: number
+  readonly firstSeed: string
   readonly for?: number
   readonly name?: string
   readonly database?: string
@@ -120,10 +120,10 @@ export interface CampaignOptions extends SetupOptions {
 export function addCampaign(command: Command, setup?: { isSwarm: boolean }): Command {
   command
     .option(
-      '--first-seed <n>',
+      '--first-seed <seed>',
       `first of the consecutive seeds${setup ? '' : '; a new one if --for is given without --seeds'}`,
-      seedNumber,
-      1,
+      countedSeed,
+      firstSeed,
     )
     .option(
       '--for <duration>',
@@ -169,8 +169,10 @@ function numberIf(isValid: (value: number, text: string) => boolean, expected: s
   }
 }
 
-/** Seeds are counted up from this number, so it must be far below 2^53, where a double skips whole numbers. */
-export const seedNumber = whole(0, 1e15)
+/** Seeds are counted up from this one, so its number must be far below 2^53, where a double skips whole numbers. */
+export function countedSeed(text: string): string {
+  return parseSeed(text) === undefined ? String(whole(0, 1e15)(text)) : text
+}
 
 /** Number of worker threads. */
 export const jobCount = whole(1, 1_024)
@@ -203,10 +205,10 @@ function assignment(text: string, before: Readonly<Record<string, unknown>>): Re
   return { ...before, [text.slice(0, at)]: text.slice(at + 1) }
 }
 
-/** Converts the options of a command to those of `drawPlan`. Chooses a random seed if none is given. */
+/** Converts the options of a command to those of the planner. Chooses a random seed if none is given. */
 export function planOptionsFrom(options: SetupOptions): PlanOptions {
   return {
-    seed: options.seed ?? String(randomInt(1_000_000_000)),
+    seed: options.seed ?? randomSeed(),
     systemOptions: storedOptions(options.set),
     workloadOptions: options.with,
     ...(options.system === undefined ? {} : { system: options.system }),
@@ -222,7 +224,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.sessions === undefined ? {} : { sessionTtl: options.sessions }),
     ...(options.availability === undefined ? {} : { availability: options.availability }),
     ...(options.recovery === undefined ? {} : { recoveryMs: options.recovery }),
-    ...(options.scenarios && { hasScenarios: true }),
+    ...(options.scenarios !== undefined && { hasScenarios: options.scenarios }),
     ...(options.changes !== undefined && { hasChanges: options.changes }),
     ...(options.vary && { isVaried: true }),
   }

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import type { LoadedRun } from '../../results/store/run.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { differences, inOtherWorld } from './replay.ts'
 
-const run = runSimulated(drawPlan({ seed: '3', faults: ['kill'], durationMs: 6000, workloadOptions: { rate: 5 } }))
+const run = await runSimulated(planOf({ seed: '3', faults: ['kill'], durationMs: 6000, workloadOptions: { rate: 5 } }))
 
 /** The run, as read from its files. */
 function recorded(): Pick<LoadedRun, 'history' | 'events' | 'evidence' | 'outcome'> {
@@ -53,7 +53,7 @@ describe('a run differs', () => {
 })
 
 test('another world seed changes neither ops nor faults', () => {
-  const plan = drawPlan({ seed: '7', faults: ['kill'] })
+  const plan = planOf({ seed: '7', faults: ['kill'] })
   expect(plan.faults.length).toBeGreaterThan(0)
   expect(inOtherWorld(plan, '3')).toEqual({ ...plan, world: { seed: '7/3' } })
   const swarm = { ...plan, world: { seed: 'x', crashPoints: 0.1, encodesMessages: true } }

@@ -10,7 +10,8 @@ import type { LoadedRun } from '../../results/store/run.ts'
 import { createRun, readRun } from '../../results/store/store.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { killAll, launch, processesOf } from '../fixtures/launch.ts'
-import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { planOf } from '../planner/planner.ts'
 import { repeatCommand } from '../run/environment.ts'
 
 /** Tests of `faultline replay` with runs on real processes. Only the first run is a real one, the others are written. */
@@ -103,7 +104,7 @@ describe('with --simulate, the failure of a real run', () => {
   /** Stores a run on real processes that never took place, with the given outcome. */
   function asIf(root: string, changed: Partial<Outcome>): string {
     const stored = createRun(join(cwd, root), 'real', {
-      plan: drawPlan(planOptions),
+      plan: planOf(planOptions),
       environment: { ...exampleEnvironment, repeat: repeatCommand(planOptions) },
     })
     stored.writeOutcome({ ...validRun().outcome!, ...changed })

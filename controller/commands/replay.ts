@@ -17,7 +17,7 @@ import { defaultRoot, files, readRun, readWithoutHistory, resolveRun } from '../
 import { doRuns } from '../batch/do-runs.ts'
 import { type Trials, tryPlans } from '../batch/try-plans.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
-import { asUsage, requireObjects, requireSimulated, systemNamed } from '../plan/parts.ts'
+import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
 import { showProgress } from '../run/display.ts'
 import { interruptSignal } from '../run/interrupt.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -51,7 +51,7 @@ export function replayCommand(): Command {
       const run = readWithoutHistory(resolveRun(options.root, given))
       requireObjects(run.plan, {}, join(run.dir, files.plan))
       refuseUnusedOptions(run, options, (name) => command.getOptionValueSource(name) === 'cli')
-      if (run.environment.mode === 'sim') process.exitCode = replaySimulated(readRun(run.dir))
+      if (run.environment.mode === 'sim') process.exitCode = await replaySimulated(readRun(run.dir))
       else process.exitCode = await (options.simulate ? searchSimulation : replayReal)(run, options)
     })
 }
@@ -77,8 +77,8 @@ function refuseUnusedOptions(
 }
 
 /** Repeats a simulated run and prints any difference: a bug in the simulation, or the run is of another version. */
-function replaySimulated(run: LoadedRun): number {
-  const again = runSimulated(run.plan)
+async function replaySimulated(run: LoadedRun): Promise<number> {
+  const again = await runSimulated(run.plan)
   const different = differences(run, again)
   for (const { what, recorded, now } of different)
     console.log(`${pc.red('not the same')}: ${what} differs\n  recorded: ${recorded}\n  now:      ${now}`)
@@ -122,18 +122,19 @@ async function replayReal(run: RunWithoutHistory, { times, root }: ReplayOptions
 
 /** Says how the installed system differs from that of the stored run; `undefined` if it does not, or none was stored. */
 export function versionChange({ plan, environment }: Pick<LoadedRun, 'plan' | 'environment'>): string | undefined {
-  const { name, nodes, options } = plan.system
+  const { name } = plan.system
   const stored = environment.systemVersion
   if (stored === undefined) return undefined
-  const installed = asUsage(name, () => systemNamed(name).prepare?.(nodes, options))
+  const installed = asUsage(name, () => systemNamed(name).runtimes.real?.prepare?.(plan.system))
   if (installed === stored) return undefined
   return `the outcome may differ from that of the stored run\n  stored:    ${stored}\n  installed: ${installed ?? 'unknown'}`
 }
 
 /** Simulates the plan with other timings until a run fails in the same way. */
 async function searchSimulation(run: RunWithoutHistory, { runs, jobs, root }: ReplayOptions): Promise<number> {
-  requireSimulated(run.plan.system.name)
-  const wanted = signatureOf(run.plan.system.name, failureOf(run))
+  const { name } = run.plan.system
+  runtimeOf(name, systemNamed(name), 'sim') // Throws if there is none.
+  const wanted = signatureOf(name, failureOf(run))
   const seen: OutcomeName[] = []
   const { signal } = interruptSignal()
   const progress = showProgress(() => `looking for ${wanted}: ${plural(seen.length, 'run')}`)
@@ -158,8 +159,8 @@ async function searchSimulation(run: RunWithoutHistory, { runs, jobs, root }: Re
     return worstOf([exitCodeOfRuns('drawn', seen), ...(isCutShort ? [outcomes.vacuous.exitCode] : [])])
   }
   const { plan } = first
-  const simulated = runSimulated(plan)
-  const { text } = storeSimulated(plan, simulated, { root })
+  const simulated = await runSimulated(plan)
+  const { text } = await storeSimulated(plan, simulated, { root })
   console.log(`${text}\nreproduced in simulation: ${wanted}, after ${plural(Number(first.run.id), 'run')}`)
   return outcomes[simulated.outcome.outcome].exitCode
 }

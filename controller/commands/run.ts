@@ -3,7 +3,7 @@ import { Command, Option } from 'commander'
 import type { Plan } from '../../nemesis/plan.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { run } from '../library/run.ts'
-import { defaults } from '../plan/draw-plan.ts'
+import { defaults } from '../plan/options.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { annotateRun, coloured } from '../run/display.ts'
 import { interruptSignal } from '../run/interrupt.ts'
@@ -33,10 +33,10 @@ export function runCommand(): Command {
       nameList,
     )
     .option('--bug <name>', 'enable a known bug, with the settings that expose it (default: none)')
-    .option('--seed <text>', 'seed for operations and faults (default: random)')
+    .option('--seed <text>', 'seed for the plan and the operations, such as v2-7 (default: random)')
     .option(
       '--scenarios',
-      'trigger faults on events, such as an election (default: on, unless the system sets its faults or --seed, --bug, --faults, --fault-length or --calm is given)',
+      'trigger faults on events, such as an election (default: on, unless the system sets its faults or --bug, --faults, --fault-length or --calm is given)',
     )
     .option('--no-scenarios', 'inject faults at fixed times (default: see --scenarios)')
     .option('--vary', 'randomize the settings that are not given, as a campaign does', false)
@@ -48,7 +48,7 @@ export function runCommand(): Command {
     )
     .option('--keep-running', 'keep the cluster running after the test, until Ctrl-C', false)
     .option('--fail-fast', 'stop at the first violation, freeze all nodes and keep their files', false)
-  addYes(addChanges(command, 'on with --vary, unless --seed is given'))
+  addYes(addChanges(command, 'in a quarter of the runs with random settings'))
     .option('--quiet', 'hide the progress', false)
     .addOption(
       new Option('--json', 'print only the JSON summary, as in summary.json').default(false).conflicts('keepRunning'),
@@ -59,19 +59,19 @@ export function runCommand(): Command {
 }
 
 async function runInTerminal(options: RunCommandOptions): Promise<number> {
-  const { plan, root, failFast, yes, seed, scenarios, json = false, quiet = false, keepRunning = false } = options
+  const { plan, root, failFast, yes, json = false, quiet = false, keepRunning = false } = options
   const interrupt = interruptSignal()
-  const settings = plan === undefined ? { ...planOptionsFrom(options), seed, hasScenarios: scenarios } : { plan }
+  const settings = plan === undefined ? planOptionsFrom(options) : { plan }
   const onEnded = async (ended: EndedRun, { system }: Plan): Promise<void> => {
     if (json) return void process.stdout.write(safeJson(`${JSON.stringify(ended.summary, undefined, 2)}\n`))
     console.log(`\n${coloured(ended.text, ended.outcome.outcome)}`)
     annotateRun(ended.outcome)
     const addresses = Object.entries(ended.addresses)
     if (addresses.length === 0) return
-    const isOurs = systemNamed(system.name).simulatedLinks !== undefined
-    console.log(`\nThe cluster is still running. Press Ctrl-C to stop it.${isOurs ? ' Try:' : ''}`)
+    const { statusPath } = systemNamed(system.name).runtimes.real ?? {}
+    console.log(`\nThe cluster is still running. Press Ctrl-C to stop it.${statusPath ? ' Try:' : ''}`)
     for (const [node, address] of addresses)
-      console.log(isOurs ? `  curl ${address}/status   # ${node}` : `  ${node}: ${address}`)
+      console.log(statusPath ? `  curl ${address}${statusPath}   # ${node}` : `  ${node}: ${address}`)
     await interrupt.next()
   }
   const { outcome } = await run(

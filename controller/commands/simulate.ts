@@ -6,10 +6,13 @@ import { outcomes } from '../../results/store/outcome.ts'
 import { simulatedRuns } from '../batch/planned-runs.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
+import type { PlanOptions } from '../plan/options.ts'
 import { readPlan } from '../plan/read-plan.ts'
-import { drawSimPlan, type SimPlanOptions } from '../plan/vary-plan.ts'
+import { seedAfter, withVariation } from '../plan/seed.ts'
+import { planOf } from '../planner/planner.ts'
+import { switchesFor } from '../planner/v1/planner.ts'
 import { annotateRun, coloured } from '../run/display.ts'
-import { repeatPlan, repeatSimulated } from '../run/environment.ts'
+import { repeatCommand, repeatPlan } from '../run/environment.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { traceTable } from '../simulate/trace-table.ts'
@@ -62,7 +65,11 @@ export function simulateCommand(): Command {
       ).conflicts([...manySeeds, ...settings, 'plain', 'world']),
     )
     .option('--plain', 'use the defaults of `npx faultline run` instead of random settings', false)
-    .option('--scenarios', 'trigger faults on events, such as an election, in most runs; with --plain, in all', false)
+    .option(
+      '--scenarios',
+      'trigger faults on events, such as an election (default: in some runs; with --plain, as for `run`)',
+    )
+    .option('--no-scenarios', 'inject faults at fixed times (default: see --scenarios)')
     .option(
       '--world <text>',
       'seed for everything except operations and faults, such as latencies (default: the seed of the run)',
@@ -96,15 +103,12 @@ export function simulateCommand(): Command {
       '--bug <names>',
       'enable a known bug, with the options that expose it; each seed picks one from a comma-separated list (default: none)',
     )
-  addChanges(command, 'in half of the runs, unless --seed, --first-seed, --bug or --plain is given')
+  addChanges(command, 'in some of the runs, unless --bug or --plain is given')
   return addCampaign(command, { isSwarm: true }).action(async (options: SimulateOptions) => {
     const isOne = options.seed !== undefined || options.plan !== undefined
     if (!isOne && options.trace) throw needsOne('--trace, --from or --until', '--trace')
     if (!isOne && options.failFast) throw needsOne('--fail-fast')
-    // A command with a seed keeps the plans that it had before there were changes.
-    const isOpen =
-      command.getOptionValueSource('firstSeed') === 'default' && !options.plain && !options.bug && !options.faults
-    process.exitCode = isOne ? simulateOne(options) : await simulateSeeds({ changes: isOpen, ...options })
+    process.exitCode = await (isOne ? simulateOne(options) : simulateSeeds(options))
   })
 }
 
@@ -117,50 +121,43 @@ function needsOne(given: string, flag = given): UsageError {
 }
 
 async function simulateSeeds(options: SimulateOptions): Promise<number> {
-  const { for: forMs, runs = forMs === undefined ? defaultRuns : Number.POSITIVE_INFINITY, firstSeed, jobs } = options
-  const planOptions = simPlanOptionsFrom(options)
-  drawSimPlan(planOptions, String(firstSeed)) // Reports invalid options now, and not after hours.
-  const planned = simulatedRuns(planOptions, firstSeed, runs)
+  const { for: forMs, runs = forMs === undefined ? defaultRuns : Number.POSITIVE_INFINITY, jobs } = options
+  const first = simulatedOptionsFrom(options)
+  planOf(first) // Reports invalid options now, and not after hours.
+  const planned = simulatedRuns(first, runs)
   return inCampaign(options, async (place) => {
     const { system, bug } = planned
     const campaign = new Campaign({ ...place, system, bug, modes: ['sim'], keepGoing: options.keepGoing })
     await campaign.run(planned, { forMs, jobs })
     // Workers on other machines drop seeds that they have not simulated yet, so no seed separates old from new.
-    return campaign.end(
-      options.database === undefined
-        ? `--first-seed ${firstSeed + campaign.results.finished}${options.changes ? ' --changes' : ''}`
-        : undefined,
-    )
+    const next = seedAfter(first.seed, campaign.results.finished)
+    return campaign.end(options.database === undefined ? `--first-seed ${next}` : undefined)
   })
 }
 
-function simPlanOptionsFrom(options: SimulateOptions): SimPlanOptions {
-  const { seed: _seed, ...planOptions } = planOptionsFrom(options)
+/** The options of the planner for the only seed, or for the first one. */
+export function simulatedOptionsFrom(options: SimulateOptions): PlanOptions {
+  const { firstSeed, plain, world } = options
+  const seed = withVariation(options.seed ?? firstSeed, plain ? false : undefined)
   return {
-    ...planOptions,
-    isSwarm: !options.plain,
-    ...(options.world === undefined ? {} : { worldSeed: options.world }),
+    ...planOptionsFrom({ ...options, seed }),
+    ...switchesFor(seed, { isVaried: !plain }),
+    isSimulated: true,
+    ...(world === undefined ? {} : { worldSeed: world }),
   }
 }
 
-function simulateOne(options: SimulateOptions): number {
-  const {
-    plan: file,
-    seed = '',
-    root,
-    trace,
-    from = Number.NEGATIVE_INFINITY,
-    until = Number.POSITIVE_INFINITY,
-  } = options
-  const planOptions = simPlanOptionsFrom(options)
-  const plan = file === undefined ? drawSimPlan(planOptions, seed) : readPlan(file)
+async function simulateOne(options: SimulateOptions): Promise<number> {
+  const { plan: file, root, trace, from = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = options
+  const planOptions = simulatedOptionsFrom(options)
+  const plan = file === undefined ? planOf(planOptions) : readPlan(file)
   if (trace) {
-    console.log(traceTable(plan, { fromS: from, untilS: until }))
+    console.log(await traceTable(plan, { fromS: from, untilS: until }))
     return 0
   }
-  const run = runSimulated(plan, { hashes: true, failFast: options.failFast })
-  const repeat = file === undefined ? repeatSimulated(planOptions, seed) : repeatPlan('sim', file)
-  const { text } = storeSimulated(plan, run, { root, repeat })
+  const run = await runSimulated(plan, { hashes: true, failFast: options.failFast })
+  const repeat = file === undefined ? repeatCommand(planOptions) : repeatPlan('sim', file)
+  const { text } = await storeSimulated(plan, run, { root, repeat })
   const { outcome } = run.outcome
   console.log(
     pc.dim(

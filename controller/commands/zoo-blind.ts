@@ -8,12 +8,13 @@ import { headlineOf } from '../../results/report/headline.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { doRuns, doRunsHere } from '../batch/do-runs.ts'
 import { type PlannedRuns, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
+import { switchesFor } from '../planner/v1/planner.ts'
 
 export interface BlindOptions {
   /** The time that each bug gets: simulated, and on real processes. */
   readonly simulatedFor: number
   readonly realFor: number
-  readonly firstSeed: number
+  readonly firstSeed: string
   readonly root: string
   readonly signal: AbortSignal
 }
@@ -29,8 +30,9 @@ export async function blindRows(bugs: ReadonlyMap<string, string>, options: Blin
   const { firstSeed, realFor, signal, simulatedFor } = options
   const rows: (readonly [name: string, simulated: Search, real: Search])[] = []
   for (const [name, bug] of bugs) {
-    const common = { system: 'raft-kv-blind', systemOptions: { bug }, hasChanges: true }
-    const seeds = simulatedRuns({ ...common, isSwarm: true, hasScenarios: true }, firstSeed, Number.POSITIVE_INFINITY)
+    const common = { system: 'raft-kv-blind', systemOptions: { bug }, ...switchesFor(firstSeed, { hasChanges: true }) }
+    const switches = switchesFor(firstSeed, { isVaried: true, hasScenarios: true })
+    const seeds = simulatedRuns({ ...common, ...switches, seed: firstSeed }, Number.POSITIVE_INFINITY)
     const simulated = await search(seeds, simulatedFor, options)
     const real = await search(realRuns({ campaign: 1, runs: [], open: { firstSeed, common } }), realFor, options)
     if (signal.aborted) break

@@ -11,15 +11,17 @@ import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/store.ts'
 import { doRuns } from '../batch/do-runs.ts'
 import { type PlannedRuns, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
+import { firstSeed, seedAfter, withVariation } from '../plan/seed.ts'
+import { switchesFor } from '../planner/v1/planner.ts'
 import { showProgress } from '../run/display.ts'
 import { interruptSignal } from '../run/interrupt.ts'
-import { above0, duration, seedNumber, whole } from './options.ts'
+import { above0, countedSeed, duration, whole } from './options.ts'
 import { blindRows } from './zoo-blind.ts'
 
 interface ZooOptions {
   readonly runs: number
   readonly simulated: number
-  readonly firstSeed: number
+  readonly firstSeed: string
   readonly atLeast?: number
   readonly time?: number
   readonly write?: string
@@ -39,7 +41,7 @@ export function zooCommand(): Command {
     .argument('[bugs...]', `names of bugs, or ${noBug} for correct nodes (default: all bugs)`)
     .option('--runs <n>', 'real runs per bug, with the settings that expose it', whole(0), 10)
     .option('--simulated <n>', 'simulated runs per bug, with random settings and faults', whole(0), 100)
-    .option('--first-seed <n>', 'first of the consecutive seeds', seedNumber, 1)
+    .option('--first-seed <seed>', 'first of the consecutive seeds', countedSeed, firstSeed)
     .option(
       '--at-least <n>',
       `exit with 1 unless this many real runs find each bug; for ${noBug}, this many must be valid and no run may fail (default: no check)`,
@@ -85,7 +87,8 @@ async function zoo(names: readonly string[], options: ZooOptions): Promise<numbe
   let exitCode = 0
   for (const name of names) {
     const sessionTtl = name === noBug ? 0 : (lookUp<KnownBug>('bug', bugs, name).sessionTtl ?? 0)
-    const seeds = simulatedRuns({ isSwarm: true, ...withBug(name), sessionTtl }, options.firstSeed, options.simulated)
+    const first = { seed: options.firstSeed, ...switchesFor(options.firstSeed, { isVaried: true }) }
+    const seeds = simulatedRuns({ ...first, ...withBug(name), sessionTtl }, options.simulated)
     const simulated = await outcomesOf(name, seeds, options.root, signal)
     const real = await outcomesOf(name, runsWith(name, options), options.root, signal)
     if (signal.aborted) {
@@ -127,8 +130,8 @@ async function outcomesOf(
 }
 
 function runsWith(name: string, { runs, firstSeed, time }: ZooOptions): PlannedRuns {
-  const common = { ...withBug(name), ...(time === undefined ? {} : { durationMs: time * 1000 }) }
-  const seeds = Array.from({ length: runs }, (_none, at) => String(firstSeed + at))
+  const common = { ...withBug(name), hasScenarios: false, ...(time === undefined ? {} : { durationMs: time * 1000 }) }
+  const seeds = Array.from({ length: runs }, (_none, at) => seedAfter(withVariation(firstSeed, false), at))
   return realRuns({
     campaign: 1,
     runs: seeds.map((seed) => ({ id: `${name} seed ${seed}`, asked: { seed, ...common } })),

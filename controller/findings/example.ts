@@ -35,11 +35,11 @@ export async function simulatedExample(
 ): Promise<Example | undefined> {
   const { trials, forMs } = search
   const smallest = await shrink(plan, signature, search)
-  const run = runSimulated(smallest)
+  const run = await runSimulated(smallest)
   if (signatureOf(smallest.system.name, run.outcome) !== signature) return undefined
   // The file of `--plan` may be removed, such as that of an older run. The example has a plan of its own.
   const own = smallest === plan && !repeat.includes(' --plan ') ? { repeat } : {}
-  const { dir } = storeSimulated(smallest, run, { root: trials.root, ...own })
+  const { dir } = await storeSimulated(smallest, run, { root: trials.root, ...own })
   const example = exampleOf({ mode: 'sim', plan: smallest, outcome: run.outcome, dir, ...own })
   return forMs === 0 ? example : { ...example, rate: await simulatedRate(smallest, signature, trials, forMs / 4) }
 }

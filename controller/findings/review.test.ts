@@ -3,10 +3,10 @@ import type { Finding } from '../../results/findings/finding.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { trialsWith } from '../batch/trials.fixture.ts'
 import { reviewFindings } from '../campaign/examples.ts'
-import { drawSimPlan } from '../plan/vary-plan.ts'
+import { planOf } from '../planner/planner.ts'
 
 const sighting = { campaign: 'tonight', status: 'not seen', hits: 0, runs: 9, groups: {}, bugs: {} } as const
-const plan = drawSimPlan({ isSwarm: false }, '1')
+const plan = planOf({ isVaried: false, seed: '1', isSimulated: true })
 const stuck: Finding = {
   signature: 'raft-kv/stuck',
   outcome: 'stuck',

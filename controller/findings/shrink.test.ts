@@ -2,12 +2,12 @@ import { expect, test } from 'vitest'
 import type { Plan } from '../../nemesis/plan.ts'
 import { trialsWith } from '../batch/trials.fixture.ts'
 import type { Trials } from '../batch/try-plans.ts'
-import { drawSimPlan } from '../plan/vary-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { simulatedRate } from './example.ts'
 import { shrink } from './shrink.ts'
 
 const signature = 'raft-kv/stuck'
-const plan = drawSimPlan({ isSwarm: false, durationMs: 60_000 }, '1')
+const plan = planOf({ isVaried: false, durationMs: 60_000, seed: '1', isSimulated: true })
 
 /** Trials of a system that gets stuck exactly if the plan meets the condition. */
 function stuckIf(isStuck: (plan: Plan) => boolean): Trials {

@@ -2,7 +2,7 @@
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
 import { type Trials, tryPlans } from '../batch/try-plans.ts'
-import { defaults } from '../plan/draw-plan.ts'
+import { defaults } from '../plan/options.ts'
 import { partsOf } from '../plan/parts.ts'
 
 export interface Search {

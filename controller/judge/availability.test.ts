@@ -4,13 +4,12 @@ import type { SystemEvent } from '../../cluster/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { planProblem } from '../../nemesis/plan-schema.ts'
 import { checkedOptions } from '../library/options.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
-import { planOf } from '../plan/vary-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { repeatCommand } from '../run/environment.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { availabilityOf } from './availability.ts'
 
-const plan = drawPlan({ seed: '1', faults: [], durationMs: 20_000, availability: 'total' })
+const plan = planOf({ seed: '1', faults: [], durationMs: 20_000, availability: 'total' })
 
 /** A write that takes 0.1 s. It fails if it has an error. */
 function request(node: string, seconds: number, error?: string): Matched {
@@ -150,16 +149,16 @@ test('a share outside of 0 to 1 is refused', () => {
   expect(() => checkedOptions({ availability: 95 })).toThrow("'total', or a number from 0 to 1")
 })
 
-test('clients keep asking an isolated node, and a run whose history is valid fails', () => {
+test('clients keep asking an isolated node, and a run whose history is valid fails', async () => {
   const options = { seed: '1', isSimulated: true, faults: ['partition:isolate-one'], durationMs: 5000, clients: 2 }
-  const { history, outcome } = runSimulated(drawPlan({ ...options, nodes: 3, availability: 0.9 }))
+  const { history, outcome } = await runSimulated(planOf({ ...options, nodes: 3, availability: 0.9 }))
   expect(outcome).toMatchObject({ outcome: 'illegal', verdict: 'valid', anomaly: { class: 'unavailable' } })
   const sent = history.filter(({ type, timeUs }) => type === 'invoke' && timeUs < 5e6)
   const counts = [...Map.groupBy(sent, ({ node }) => node).values()].map(({ length }) => length / sent.length)
   expect(counts.filter((share) => share > 0.2)).toHaveLength(3)
 })
 
-test.each(['kill', 'pause', 'partition', 'weather'])('a single node is totally available under %s', (fault) => {
+test.each(['kill', 'pause', 'partition', 'weather'])('a single node is totally available under %s', async (fault) => {
   const options = { seed: '1', isSimulated: true, system: 'single-copy', faults: [fault], durationMs: 10_000 }
-  expect(runSimulated(drawPlan({ ...options, availability: 'total' })).outcome.outcome).toBe('valid')
+  expect((await runSimulated(planOf({ ...options, availability: 'total' }))).outcome.outcome).toBe('valid')
 })

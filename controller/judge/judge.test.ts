@@ -4,11 +4,11 @@ import type { NodeStatus } from '../../cluster/system.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { workloads } from '../../workloads/index.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import type { SessionResult } from '../session/session.ts'
 import { type Conditions, judge } from './judge.ts'
 
-const plan = drawPlan({ seed: '1', nodes: 3 })
+const plan = planOf({ seed: '1', nodes: 3 })
 const calm: Conditions = { lagMs: 4.4 }
 
 const events = served(60)

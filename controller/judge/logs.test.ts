@@ -1,13 +1,13 @@
 import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { workloads } from '../../workloads/index.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { watcherOf } from '../session/watcher.ts'
 import { judge } from './judge.ts'
 
 type Step = readonly [f: string, value: Json, result: Json]
 
-const plan = { ...drawPlan({ seed: '1', nodes: 3 }), faults: [] }
+const plan = { ...planOf({ seed: '1', nodes: 3 }), faults: [] }
 const pairs = Array.from({ length: 60 }, (_, position) => [position, 100 + position] as const)
 const sends = pairs.map(([position, value]): Step => ['send', value, position])
 const withHole = pairs.toSpliced(7, 1)

@@ -2,16 +2,17 @@ import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { nodeNames } from '../../nemesis/plan.ts'
 import { workloadNamed } from '../../workloads/index.ts'
-import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { planOf } from '../planner/planner.ts'
 import type { SessionResult } from '../session/session.ts'
 import { judge } from './judge.ts'
 
 /** An add with its amount, or a final read with its result. */
 type Row = readonly [node: string, f: string, value: Json, type?: 'fail']
 
-function planOf(workload: string, options: Partial<PlanOptions> = {}) {
+function maelstromPlan(workload: string, options: Partial<PlanOptions> = {}) {
   const systemOptions = { command: 'node', ...options.systemOptions }
-  return drawPlan({ seed: '1', system: 'maelstrom', workload, faults: [], ...options, systemOptions })
+  return planOf({ seed: '1', system: 'maelstrom', workload, faults: [], ...options, systemOptions })
 }
 
 function notesOf(workload: string, rows: readonly Row[], more: Partial<SessionResult> = {}): string {
@@ -25,7 +26,7 @@ function notesOf(workload: string, rows: readonly Row[], more: Partial<SessionRe
   const traffic = { betweenNodes: 0, withServices: 0, ops: 1, perOp: 0 }
   const none = { events: [], evidence: [], nodes: [], unread: [], crashes: [], harness: [], recovery: undefined }
   const result = { ...none, history, traffic, isInterrupted: false, ...more }
-  return judge(planOf(workload), workloadNamed(workload), result).notes.join('\n')
+  return judge(maelstromPlan(workload), workloadNamed(workload), result).notes.join('\n')
 }
 
 test.each<[workload: string, reads: Json[], isNoted: boolean]>([
@@ -63,8 +64,8 @@ test('messages to a node that does not exist get a note, also in an illegal run'
 })
 
 test('nodes are named from n0 only on request, and faults can then name n0', () => {
-  expect(nodeNames(planOf('echo').system)).toEqual(['n1', 'n2', 'n3'])
-  const plan = planOf('echo', { systemOptions: { maelstromNames: true }, faults: ['pause:n0'] })
+  expect(nodeNames(maelstromPlan('echo').system)).toEqual(['n1', 'n2', 'n3'])
+  const plan = maelstromPlan('echo', { systemOptions: { maelstromNames: true }, faults: ['pause:n0'] })
   expect(nodeNames(plan.system)).toEqual(['n0', 'n1', 'n2'])
   expect(plan.faults[0]?.target.nodes).toEqual(['n0'])
 })
@@ -75,6 +76,6 @@ test.each([
   ['pn-counter', 0.5],
   ['broadcast', 0],
 ])('%s has the read share %d for programs for Maelstrom', (workload, readShare) => {
-  expect(planOf(workload).workload.options).toMatchObject({ rate: 2, readShare })
-  expect(planOf(workload, { workloadOptions: { readShare: 0.1 } }).workload.options.readShare).toBe(0.1)
+  expect(maelstromPlan(workload).workload.options).toMatchObject({ rate: 2, readShare })
+  expect(maelstromPlan(workload, { workloadOptions: { readShare: 0.1 } }).workload.options.readShare).toBe(0.1)
 })

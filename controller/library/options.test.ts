@@ -4,10 +4,9 @@ import { join } from 'node:path'
 import { defineCluster, defineFault, type RunOptions, run, UsageError } from 'faultline'
 import { etcd } from 'faultline/systems'
 import { afterAll, expect, test } from 'vitest'
-import { drawPlan } from '../plan/draw-plan.ts'
 import { named } from '../plan/inline.ts'
 import { partsOf } from '../plan/parts.ts'
-import { planOf } from '../plan/vary-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import notes from './fixtures/notes.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-options-'))
@@ -15,7 +14,7 @@ const root = join(folder, 'runs')
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const faultNamed = (name: string) => defineFault({ name, begin: () => 'done' })
-const plan = drawPlan({ seed: '1' })
+const plan = planOf({ seed: '1' })
 
 test.each<[unknown, string]>([
   [{ durationMS: 5 }, "given the option 'durationMS'; expected one of system, "],
@@ -62,8 +61,8 @@ test('a cluster that already runs is not touched without consent', async () => {
 })
 
 test('a built-in definition keeps its name, and a changed one makes the plan inline', () => {
-  const planFor = (system: object) => drawPlan({ seed: '1', ...named({ system, faults: ['kill'] }) })
-  expect(planFor(etcd)).toEqual(drawPlan({ seed: '1', system: 'etcd', faults: ['kill'] }))
+  const planFor = (system: object) => planOf({ seed: '1', ...named({ system, faults: ['kill'] }) })
+  expect(planFor(etcd)).toEqual(planOf({ seed: '1', system: 'etcd', faults: ['kill'] }))
   expect(planFor({ ...etcd, nodes: 5 })).toMatchObject({ system: { name: 'inline', nodes: 5 }, inline: ['system'] })
 })
 

@@ -8,9 +8,9 @@ import { nearest, UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { longestMs } from '../../nemesis/plan-schema.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
-import type { PlanOptions } from '../plan/draw-plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
 
-type Settings = Omit<PlanOptions, 'seed' | 'system' | 'workload' | 'faults' | 'isSimulated' | 'inline'>
+type Settings = Omit<PlanOptions, 'seed' | 'system' | 'workload' | 'faults' | 'isSimulated' | 'worldSeed' | 'inline'>
 
 interface Given extends Settings {
   /** A definition, its file, or the name of a built-in system. Default: `raft-kv`. */

@@ -1,5 +1,4 @@
 /** `run`: one run on real processes, for a test or a script. The command `faultline run` calls it too. */
-import { randomInt } from 'node:crypto'
 import { masked, storedOptions } from '../../cluster/secrets.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { collectingWarnings } from '../../cluster/warnings.ts'
@@ -7,11 +6,12 @@ import type { Plan } from '../../nemesis/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 import type { RunSummary } from '../../results/summaries/of-run.ts'
-import { defaults, type PlanOptions } from '../plan/draw-plan.ts'
 import { type Named, named } from '../plan/inline.ts'
-import { partsOf, systemNamed } from '../plan/parts.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { partsOf } from '../plan/parts.ts'
 import { checkedPlan, readPlan } from '../plan/read-plan.ts'
-import { planOf } from '../plan/vary-plan.ts'
+import { randomSeed } from '../plan/seed.ts'
+import { planOf } from '../planner/planner.ts'
 import { repeatCommand, repeatPlan } from '../run/environment.ts'
 import { type EndedRun, runReal } from '../run/run.ts'
 import { type CheckedOptions, checkedOptions, inOptions, type RunOptions } from './options.ts'
@@ -82,18 +82,10 @@ function drawn(names: Named, settings: Settings): Planned {
   const options: PlanOptions = {
     ...settings,
     ...names,
-    seed: String(settings.seed ?? randomInt(1_000_000_000)),
+    seed: String(settings.seed ?? randomSeed()),
     systemOptions: storedOptions(settings.systemOptions ?? {}),
-    hasScenarios: settings.hasScenarios ?? leavesFaultsOpen(names, settings),
-    hasChanges: settings.hasChanges ?? (settings.isVaried === true && settings.seed === undefined),
   }
   return { plan: planOf(options), repeat: repeatCommand(options) }
-}
-
-/** A seed alone means faults with fixed times, so that each repeat command that was ever printed gives the same plan. */
-function leavesFaultsOpen(names: Named, { bug, calmMs, faultLengthMs, seed }: Settings): boolean {
-  if ([bug, calmMs, faultLengthMs, names.faults, seed].some((given) => given !== undefined)) return false
-  return systemNamed(names.system ?? defaults.system, names.inline).defaults?.faults === undefined
 }
 
 function read(stored: string | Plan, names: Named, settings: Settings): Planned {

@@ -5,8 +5,9 @@ import { isolationLevels } from 'porcupine-ts'
 import { afterAll, expect, test } from 'vitest'
 import type { Plan } from '../../nemesis/plan.ts'
 import { checkSystemCommand } from '../commands/check-system.ts'
-import { drawPlan, type PlanOptions } from './draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { isolationNotes } from './expected-isolation.ts'
+import type { PlanOptions } from './options.ts'
 import { systemNamed } from './parts.ts'
 import { readPlan } from './read-plan.ts'
 
@@ -18,8 +19,8 @@ function written(name: string, content: object): string {
   return join(directory, name)
 }
 
-const planOf = (options: Omit<PlanOptions, 'seed'>): Plan =>
-  drawPlan({ seed: '1', faults: [], workload: 'transactions', ...options })
+const transactionsPlan = (options: Omit<PlanOptions, 'seed'>): Plan =>
+  planOf({ seed: 'v2-plain-1', faults: [], workload: 'transactions', ...options })
 const notesOf = (plan: Plan): string[] => isolationNotes(systemNamed(plan.system.name), plan)
 
 test.each([
@@ -41,26 +42,26 @@ test.each([
   ['mongodb', 3, { w: '1' }, 'read-committed'],
   ['raft-kv', 3, {}, 'strict-serializable'],
 ])('%s with %i nodes and %j is held to %s', (system, nodes, systemOptions, level) => {
-  expect(planOf({ system, nodes, systemOptions }).workload.options.isolation).toBe(level)
+  expect(transactionsPlan({ system, nodes, systemOptions }).workload.options.isolation).toBe(level)
 })
 
 test('the report says which level was expected, and why', () => {
-  expect(notesOf(planOf({ system: 'postgresql', systemOptions: { isolation: 'repeatable read' } }))).toEqual([
+  expect(notesOf(transactionsPlan({ system: 'postgresql', systemOptions: { isolation: 'repeatable read' } }))).toEqual([
     'the level snapshot-isolation was expected: PostgreSQL implements repeatable read as snapshot isolation',
   ])
-  expect(notesOf(planOf({ system: 'mongodb', workload: 'register' }))).toEqual([])
+  expect(notesOf(transactionsPlan({ system: 'mongodb', workload: 'register' }))).toEqual([])
 })
 
 test('a given level overrides the promise, also in a stored plan', () => {
-  const plan = planOf({ system: 'mariadb', workloadOptions: { isolation: 'strict-serializable' } })
+  const plan = transactionsPlan({ system: 'mariadb', workloadOptions: { isolation: 'strict-serializable' } })
   expect(readPlan(written('plan.json', plan))).toEqual(plan)
   expect(notesOf(plan).join()).toMatch(/strict-serializable was expected because --with.*promise read-committed/)
 })
 
 test('a setting that promises no known level needs a given one', () => {
   const options = { system: 'mariadb', systemOptions: { isolation: 'snapshot' } }
-  expect(() => planOf(options)).toThrow('promises no known isolation level')
-  const plan = planOf({ ...options, workloadOptions: { isolation: 'read-committed' } })
+  expect(() => transactionsPlan(options)).toThrow('promises no known isolation level')
+  const plan = transactionsPlan({ ...options, workloadOptions: { isolation: 'read-committed' } })
   expect(plan.workload.options.isolation).toBe('read-committed')
 })
 
@@ -73,7 +74,7 @@ test.each([
   let count = 0
   const levelOf = (isolation: unknown, systemOptions = {}) => {
     const system = written(`${name}-${count++}.json`, { ...definition, isolation })
-    return planOf({ system, systemOptions }).workload.options.isolation
+    return transactionsPlan({ system, systemOptions }).workload.options.isolation
   }
   const levels = { fast: 'read-committed', safe: 'serializable' }
   for (const level of isolationLevels) expect(levelOf(level)).toBe(level)
@@ -90,5 +91,5 @@ test.each([
 
 test('a program for Maelstrom is held to the level that its definition promises', () => {
   const system = written('maelstrom.json', { protocol: 'maelstrom', start: 'true', isolation: 'read-committed' })
-  expect(planOf({ system, workload: 'txn-rw-register' }).workload.options.isolation).toBe('read-committed')
+  expect(transactionsPlan({ system, workload: 'txn-rw-register' }).workload.options.isolation).toBe('read-committed')
 })

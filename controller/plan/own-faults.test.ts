@@ -4,11 +4,10 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { faultsOf } from '../../nemesis/plan.ts'
 import { judge } from '../judge/judge.ts'
+import { planOf } from '../planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
-import { drawPlan } from './draw-plan.ts'
 import { faultsFor, partsOf, systemNamed } from './parts.ts'
 import { checkedPlan } from './read-plan.ts'
-import { planOf } from './vary-plan.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-own-faults-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -35,13 +34,13 @@ test.each([
   ['disk:n2', { nodes: ['n2'] }],
   ['clock:back:follower', { pick: 'back', at: 'follower' }],
   ['crash-point:after-sync:n1', { pick: 'after-sync', nodes: ['n1'] }],
-])('%s hits only that node, at fixed times and in scenarios', (choice, target) => {
+])('%s hits only that node, at fixed times and in scenarios', async (choice, target) => {
   for (const hasScenarios of [false, true]) {
     const options = { seed: '1', isSimulated: true, nodes: 3, clients: 2, durationMs: 6000, hasScenarios }
-    const plan = drawPlan({ ...options, faults: [choice], workloadOptions: { rate: 5 } })
+    const plan = planOf({ ...options, faults: [choice], workloadOptions: { rate: 5 } })
     expect(checkedPlan(JSON.parse(JSON.stringify(plan)))).toEqual(plan)
     for (const planned of faultsOf(plan)) expect(planned.target).toMatchObject(target)
-    const { evidence, events } = runSimulated(plan)
+    const { evidence, events } = await runSimulated(plan)
     const [{ beganUs = 0, resolved } = {}] = evidence
     const leader = events.findLast(
       (each) => each.timeUs < beganUs && each.type === 'trace' && 'role' in each.event && each.event.role === 'leader',
@@ -63,13 +62,13 @@ test.each([
   ['flush:leeder', "given fault 'flush:leeder'"],
   ['flsh', 'Try: --faults flush'],
 ])('--faults %s is refused', (choice, text) => {
-  expect(() => drawPlan({ seed: '1', system, faults: [choice] })).toThrow(text)
+  expect(() => planOf({ seed: '1', system, faults: [choice] })).toThrow(text)
 })
 
 test('an own fault is drawn with its targets, or with the one that is chosen, and its plan can be read again', () => {
   const picks = (choice: string) =>
     seeds.flatMap((seed) => {
-      const plan = drawPlan({ seed, system, faults: [choice] })
+      const plan = planOf({ seed, system, faults: [choice] })
       expect(checkedPlan(plan)).toEqual(plan)
       return plan.faults.map(({ target }) => target.nodes?.join() ?? target.pick)
     })
@@ -89,12 +88,12 @@ test('campaigns draw the faults of a definition, and scenarios begin them during
       return before.flatMap((step) => (step.step === 'begin' && !isEnded(step.as) ? step.fault : []))
     })
   expect(overlapped).toEqual(expect.arrayContaining(['partition', 'kill', 'pause']))
-  expect(faultsOf(drawPlan({ seed: '1', system })).map(({ fault }) => fault)).not.toContain('flush')
+  expect(faultsOf(planOf({ seed: '1', system })).map(({ fault }) => fault)).not.toContain('flush')
 })
 
-test('an anomaly in a run whose fault threw is a note, and no finding', () => {
-  const plan = drawPlan({ seed: '1', system: 'stale-replica', isSimulated: true, durationMs: 4000, faults: ['pause'] })
-  const result = runSimulated(plan)
+test('an anomaly in a run whose fault threw is a note, and no finding', async () => {
+  const plan = planOf({ seed: '1', system: 'stale-replica', isSimulated: true, durationMs: 4000, faults: ['pause'] })
+  const result = await runSimulated(plan)
   expect(result.outcome.outcome).toBe('illegal')
   const evidence = result.evidence.map((each) => ({ ...each, mistake: 'it threw' })).slice(0, 1)
   const { cause, notes, outcome } = judge(plan, partsOf(plan).workload, { ...result, evidence, harness: ['it threw'] })
@@ -118,19 +117,19 @@ test.each([
   ["{ 'a,b': { begin: x } }", 'a fault has the name "a,b"'],
   ['{ kill: { begin: x } }', 'expected a name that no built-in fault has'],
 ])('faults: %s is refused', (faults, text) => {
-  expect(() => drawPlan({ seed: '1', system: yaml(`faults: ${faults}`), faults: ['a'] })).toThrow(text)
+  expect(() => planOf({ seed: '1', system: yaml(`faults: ${faults}`), faults: ['a'] })).toThrow(text)
 })
 
 test.each([
   ['{ request: POST /x }', 'expected only commands in begin, end and evidence'],
   ["'x {hots}'", '{hots} is unknown; did you mean {host}?'],
 ])('a running cluster refuses a fault that begins with %s', (begin, text) => {
-  expect(() => drawPlan({ seed: '1', system: yaml(`faults: { a: { begin: ${begin} } }`, running) })).toThrow(text)
+  expect(() => planOf({ seed: '1', system: yaml(`faults: { a: { begin: ${begin} } }`, running) })).toThrow(text)
 })
 
 test('the user of a running cluster is shown the commands of its faults', () => {
   const kind = systemNamed(yaml("faults: { slow: { begin: 'throttle {id}', end: 'free {id}' } }", running))
-  expect(kind.warning?.({})).toContain('slow (begin) throttle a\n  slow (end) free a')
+  expect(kind.runtimes.real?.consent?.({})).toContain('slow (begin) throttle a\n  slow (end) free a')
 })
 
 test('the faults in the manual load, and its example is the file that the calibration runs', () => {

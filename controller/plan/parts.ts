@@ -6,6 +6,7 @@ import { isCluster } from '../../cluster/already-running/definition.ts'
 import { DefinitionError } from '../../cluster/definition-error.ts'
 import type { Fault } from '../../cluster/fault.ts'
 import { maelstromSystem } from '../../cluster/maelstrom/system.ts'
+import type { Mode } from '../../cluster/runtime.ts'
 import { isObject } from '../../cluster/schema.ts'
 import type { SystemKind } from '../../cluster/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
@@ -117,8 +118,18 @@ export function workloadFor({ listed = [] }: SystemPart, name: string, inline: I
 }
 
 /** The names of the workloads that a system runs if none is chosen. The first one is its default. */
-export function usualWorkloads({ listed = [], operations }: SystemPart): string[] {
-  return listed.length > 0 ? listed.map(({ name }) => name) : usualWorkloadsFor(operations)
+export function usualWorkloads({ listed = [], operations, usualWorkloads }: SystemPart): readonly string[] {
+  return listed.length > 0 ? listed.map(({ name }) => name) : (usualWorkloads ?? usualWorkloadsFor(operations))
+}
+
+/** Those of the workloads that have all these options. If there are none, all of them, so that a check names the option. */
+export function workloadsWithOptions(
+  kind: SystemPart,
+  names: readonly string[],
+  options: object = {},
+): readonly string[] {
+  const fit = names.filter((name) => Object.keys(options).every((option) => option in workloadFor(kind, name).options))
+  return fit.length > 0 ? fit : names
 }
 
 /** Checks a user's workload and guards its code. Returns a built-in one as it is. `place` says where it was given. */
@@ -160,19 +171,27 @@ export function faultsFor(system: SystemKind, inline: Inline = {}): Parts['fault
   return faultsWith(system, Object.values(inline.faults ?? {}))
 }
 
-/**
- * Returns the links that faults may cut in a simulation of the system. Throws a `UsageError` if it runs only as real
- * processes.
- */
-export function requireSimulated(name: string): 'peers' | 'clients' {
-  const { blackBoxOf, simulatedLinks } = systemNamed(name)
-  if (blackBoxOf !== undefined) return requireSimulated(blackBoxOf)
-  if (simulatedLinks !== undefined) return simulatedLinks
-  throw new UsageError({
-    given: `a simulation of ${name}`,
-    expected: 'a system that is implemented in faultline; third-party systems run only on real processes',
-    type: `npx faultline run --system ${name}`,
-  })
+/** Throws a `UsageError` if the system has no runtime for this mode. */
+export function runtimeOf<Of extends Mode>(
+  name: string,
+  { runtimes }: SystemKind,
+  mode: Of,
+): NonNullable<SystemKind['runtimes'][Of]> {
+  const runtime = runtimes[mode]
+  if (runtime !== undefined) return runtime
+  throw new UsageError(
+    mode === 'sim'
+      ? {
+          given: `a simulation of ${name}`,
+          expected: 'a system that is implemented in faultline; third-party systems run only on real processes',
+          type: `npx faultline run --system ${name}`,
+        }
+      : {
+          given: `a run of ${name} on real processes`,
+          expected: 'a simulation, as this system has no other runtime',
+          type: `npx faultline simulate --system ${name}`,
+        },
+  )
 }
 
 /** Throws a `UsageError` on machines without the files by which the tester finds processes and connections. */

@@ -4,15 +4,14 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/usage.ts'
 import { isPlan } from '../../nemesis/plan-schema.ts'
-import { drawPlan } from './draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { readPlan } from './read-plan.ts'
-import { drawSimPlan } from './vary-plan.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'faultline-plan-'))
 afterAll(() => rmSync(dir, { recursive: true }))
 
 const file = join(dir, 'plan.json')
-const plan = drawPlan({ seed: '7', bug: 'leader-local-read', durationMs: 60_000 })
+const plan = planOf({ seed: '7', bug: 'leader-local-read', durationMs: 60_000 })
 const fault = { ...plan.faults[0]!, id: 'f1' }
 
 function readBack(text: string): ReturnType<typeof readPlan> {
@@ -40,7 +39,7 @@ test('a stored plan is read back unchanged', () => {
 
 test('a stored plan of the simulation is read back unchanged', () => {
   for (const seed of ['1', '2', '3', '4', '5']) {
-    const swarm = drawSimPlan({ isSwarm: true, worldSeed: 'w' }, seed)
+    const swarm = planOf({ isVaried: true, worldSeed: 'w', seed, isSimulated: true })
     expect(readBack(JSON.stringify(swarm))).toEqual(swarm)
   }
 })

@@ -39,11 +39,11 @@ export async function distribute(queue: Queue, options: RunsOptions): Promise<vo
     return true
   }
   let atOnce = mode === 'real' ? 1 : firstRuns
-  const onResult = (result: Result): void => {
+  const onResult = async (result: Result): Promise<void> => {
     if ('crashed' in result) throw new RunError(result.crashed, result.crashed.cause)
     if (mode === 'sim') atOnce = (jobMs * result.finished.length) / result.ms
     for (const { run, ...others } of result.finished) {
-      onFinished({
+      await onFinished({
         ...others,
         run: result.packed === undefined ? run : { ...run, dir: receiveRun(root, result.packed) },
       })
@@ -65,7 +65,7 @@ export async function distribute(queue: Queue, options: RunsOptions): Promise<vo
       throw new Error(`no worker could execute this run: ${JSON.stringify(why)}`)
     }
     const done = jobs.filter(({ state }) => state === 'completed')
-    if (await remove(done.map(({ id }) => id))) for (const job of done) onResult(unpack<Result>(outputOf(job)))
+    if (await remove(done.map(({ id }) => id))) for (const job of done) await onResult(unpack<Result>(outputOf(job)))
     return jobs.filter((job) => !done.includes(job))
   }
   try {

@@ -3,17 +3,17 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { files, readRun } from '../../results/store/store.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { packRun, receiveRun } from './queue.ts'
 
-test('a run arrives with its files', () => {
+test('a run arrives with its files', async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-packed-'))
   try {
-    const plan = drawPlan({ system: 'stale-replica', faults: [], durationMs: 2_000, seed: '1' })
+    const plan = planOf({ system: 'stale-replica', faults: [], durationMs: 2_000, seed: '1' })
     const worker = join(root, 'worker')
-    const { dir } = storeSimulated(plan, runSimulated(plan), { root: worker, repeat: 'run' })
+    const { dir } = await storeSimulated(plan, await runSimulated(plan), { root: worker, repeat: 'run' })
     const runs = join(root, 'runs')
     const received = receiveRun(runs, packRun(dir))
     expect({ ...readRun(received), dir, name: basename(dir) }).toEqual(readRun(dir))

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import type { kvWorkloads } from '../../workloads/index.ts'
-import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { planOf } from '../planner/planner.ts'
 import { type EndedRun, runReal } from './run.ts'
 
 /** Tests the tester on real processes: a correct system must always pass, and a wrong one must always fail. */
@@ -12,7 +13,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 function run(planOptions: PlanOptions, { failFast = false } = {}): Promise<EndedRun> {
   const signal = new AbortController().signal
-  return runReal(drawPlan(planOptions), {
+  return runReal(planOf(planOptions), {
     root,
     repeat: 'test',
     signal,

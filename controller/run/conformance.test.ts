@@ -4,7 +4,7 @@ import { systems } from '../../cluster/systems/index.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { kvWorkloads } from '../../workloads/index.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 
 /** Tests the tester in simulation: correct systems pass under all faults, and a wrong one always fails. */
@@ -16,10 +16,10 @@ const durationMs = 8_000
 describe.each(workloadNames)('%s', (workload) => {
   test.each(faultSets.map((set) => [set.join('+') || 'no fault', set] as const))(
     'single-copy is valid under %s, and every fault takes effect',
-    (_name, set) => {
+    async (_name, set) => {
       for (const seed of seeds) {
-        const { outcome } = runSimulated(
-          drawPlan({ isSimulated: true, seed, system: 'single-copy', workload, faults: set, durationMs }),
+        const { outcome } = await runSimulated(
+          planOf({ isSimulated: true, seed, system: 'single-copy', workload, faults: set, durationMs }),
         )
         expect([outcome.outcome, outcome.cause]).toEqual(['valid', expect.stringContaining('single copy')])
         expect(outcome.counts.ok).toBeGreaterThan(200)
@@ -29,19 +29,19 @@ describe.each(workloadNames)('%s', (workload) => {
 
   test.each(faultSets.map((set) => [set.join('+') || 'no fault', set] as const))(
     'raft-kv is valid under %s, and recovers',
-    (_name, set) => {
+    async (_name, set) => {
       for (const seed of seeds) {
-        const { outcome } = runSimulated(drawPlan({ isSimulated: true, seed, workload, faults: set, durationMs }))
+        const { outcome } = await runSimulated(planOf({ isSimulated: true, seed, workload, faults: set, durationMs }))
         expect([outcome.outcome, outcome.cause]).toEqual(['valid', expect.stringContaining('single copy')])
         expect(outcome.recovery?.caughtUpMs).toBeLessThan(5_000)
       }
     },
   )
 
-  test('stale-replica is illegal even without faults', () => {
+  test('stale-replica is illegal even without faults', async () => {
     for (const seed of seeds) {
-      const { outcome } = runSimulated(
-        drawPlan({ isSimulated: true, seed, system: 'stale-replica', workload, faults: [], durationMs }),
+      const { outcome } = await runSimulated(
+        planOf({ isSimulated: true, seed, system: 'stale-replica', workload, faults: [], durationMs }),
       )
       expect([outcome.outcome, outcome.anomaly?.confirmed]).toEqual(['illegal', true])
     }
@@ -49,22 +49,20 @@ describe.each(workloadNames)('%s', (workload) => {
 })
 
 /** External systems run only as real processes. */
-const simulated = Object.entries<SystemKind>(systems).flatMap(([name, { simulatedLinks }]) =>
-  simulatedLinks ? [name] : [],
-)
+const simulated = Object.entries<SystemKind>(systems).flatMap(([name, { runtimes }]) => (runtimes.sim ? [name] : []))
 
-test.each(simulated)('%s: the same seed gives the same history, and another seed another one', (system) => {
-  const run = (seed: string) => runSimulated(drawPlan({ isSimulated: true, seed, system, durationMs: 5_000 }))
-  const [first, second, other] = [run('7'), run('7'), run('8')]
+test.each(simulated)('%s: the same seed gives the same history, and another seed another one', async (system) => {
+  const run = async (seed: string) => await runSimulated(planOf({ isSimulated: true, seed, system, durationMs: 5_000 }))
+  const [first, second, other] = [await run('7'), await run('7'), await run('8')]
   expect(second.history).toEqual(first.history)
   expect(second.events).toEqual(first.events)
   expect(other.history).not.toEqual(first.history)
 })
 
-test('op k of client c is the same under all faults', () => {
-  const invocations = (faultNames: readonly string[]): string[][] => {
-    const { history } = runSimulated(
-      drawPlan({ isSimulated: true, seed: '7', durationMs: 6_000, faults: faultNames, workload: 'append' }),
+test('op k of client c is the same under all faults', async () => {
+  const invocations = async (faultNames: readonly string[]): Promise<string[][]> => {
+    const { history } = await runSimulated(
+      planOf({ isSimulated: true, seed: '7', durationMs: 6_000, faults: faultNames, workload: 'append' }),
     )
     const clients: string[][] = Array.from({ length: 10 }, () => [])
     for (const { type, f, key, value, client, timeUs } of history) {
@@ -72,8 +70,8 @@ test('op k of client c is the same under all faults', () => {
     }
     return clients
   }
-  const calm = invocations([])
-  const stormy = invocations(['partition', 'kill', 'pause'])
+  const calm = await invocations([])
+  const stormy = await invocations(['partition', 'kill', 'pause'])
   for (const [client, ops] of calm.entries()) {
     const common = Math.min(ops.length, stormy[client]!.length)
     expect(common).toBeGreaterThan(20)

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { quoted } from '../../results/summaries/markdown.ts'
-import type { SimPlanOptions } from '../plan/vary-plan.ts'
-import { repeatCommand, repeatPlan, repeatSimulated, typedCommand } from './environment.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { repeatCommand, repeatPlan, typedCommand } from './environment.ts'
 
 const simulate = 'npx faultline simulate'
 
@@ -50,13 +50,13 @@ test('the command that repeats a real run has all of its options and its seed', 
   )
 })
 
-test.each<[string, SimPlanOptions, string]>([
-  ['with drawn settings', { isSwarm: true }, '--seed 7'],
-  ['without faults', { isSwarm: true, faults: [] }, '--faults none --seed 7'],
-  ['with default settings', { isSwarm: false, clients: 3 }, '--plain --clients 3 --seed 7'],
-  ['with another world seed', { isSwarm: true, worldSeed: '7/2' }, '--seed 7 --world 7/2'],
+test.each<[string, Omit<PlanOptions, 'seed'>, string]>([
+  ['with drawn settings', { isVaried: true }, '--seed 7'],
+  ['without faults', { isVaried: true, faults: [] }, '--faults none --seed 7'],
+  ['with default settings', { isVaried: false, clients: 3 }, '--clients 3 --plain --seed 7'],
+  ['with another world seed', { isVaried: true, worldSeed: '7/2' }, '--seed 7 --world 7/2'],
 ])('the command that repeats a simulated run %s has its seed', (_title, planOptions, words) => {
-  expect(repeatSimulated(planOptions, '7')).toBe(`${simulate} ${words}`)
+  expect(repeatCommand({ ...planOptions, seed: '7', isSimulated: true })).toBe(`${simulate} ${words}`)
 })
 
 test('a path with spaces is quoted in the command that runs its plan', () => {

@@ -6,8 +6,9 @@ import { masked, storedOption, storedOptions } from '../../cluster/secrets.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
-import type { PlanOptions } from '../plan/draw-plan.ts'
-import type { SimPlanOptions } from '../plan/vary-plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { parseSeed, withVariation } from '../plan/seed.ts'
+import { flagsOfV1 } from '../planner/v1/planner.ts'
 
 /** The version of faultline. */
 export const { version }: { readonly version: string } = JSON.parse(
@@ -60,18 +61,9 @@ export function typedCommand(words: readonly string[] = process.argv.slice(2)): 
   return ['npx faultline', ...shown.map(quoted)].join(' ')
 }
 
-/** The command that runs the same plan again, on any machine with the same version. Without a seed, a random plan. */
+/** The command that draws the same plan again, on any machine. Without a seed, it draws a random plan. */
 export function repeatCommand(options: Partial<PlanOptions>): string {
-  return [realRun, ...setupWords(options)].join(' ')
-}
-
-/** The command that repeats a simulated run exactly, on any machine with the same version. */
-export function repeatSimulated({ isSwarm, worldSeed, ...options }: SimPlanOptions, seed: string): string {
-  return [
-    ...(isSwarm ? [simulatedRun] : [simulatedRun, '--plain']),
-    ...setupWords({ ...options, seed }),
-    ...(worldSeed === undefined ? [] : ['--world', quoted(worldSeed)]),
-  ].join(' ')
+  return [options.isSimulated ? simulatedRun : realRun, ...setupWords(options)].join(' ')
 }
 
 /** The command that runs the plan in a file. Its path is relative if possible, so that it works on other machines. */
@@ -113,9 +105,13 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   for (const [name, value] of Object.entries(storedOptions(options.systemOptions ?? {})))
     add('--set', `${name}=${value}`)
   for (const [name, value] of Object.entries(options.workloadOptions ?? {})) add('--with', `${name}=${value}`)
-  if (options.isVaried) words.push('--vary')
-  if (options.hasScenarios) words.push('--scenarios')
-  if (options.hasChanges) words.push('--changes')
-  add('--seed', options.seed)
+  const { seed, hasScenarios, hasChanges, isVaried } = options
+  if (seed !== undefined && parseSeed(seed) === undefined) words.push(...flagsOfV1(options))
+  else {
+    if (hasScenarios !== undefined) words.push(hasScenarios ? '--scenarios' : '--no-scenarios')
+    if (hasChanges !== undefined) words.push(hasChanges ? '--changes' : '--no-changes')
+  }
+  add('--seed', seed === undefined ? undefined : withVariation(seed, isVaried))
+  add('--world', options.worldSeed)
   return words
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { readRun } from '../../results/store/load.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { historyLimits } from './history-limits.ts'
 import { runReal } from './run.ts'
 
@@ -12,7 +12,7 @@ test('a run whose history reaches its limit stops early, reads all keys, and is 
 }, async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-long-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
-  const plan = drawPlan({ seed: '1', system: 'single-copy', faults: [], durationMs: 3_600_000 })
+  const plan = planOf({ seed: '1', system: 'single-copy', faults: [], durationMs: 3_600_000 })
   const limits = { ...historyLimits, bytes: 50_000 }
   const { outcome, dir, text } = await runReal(plan, { root, limits, signal: new AbortController().signal })
   expect(outcome).toMatchObject({ outcome: 'valid', recovery: { servedMs: expect.any(Number) } })

@@ -1,10 +1,12 @@
 /** Small programs for Maelstrom with the habits and mistakes of real solutions. Each file says what it does. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/usage.ts'
-import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { planOf } from '../planner/planner.ts'
 import { runReal } from './run.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-programs-'))
@@ -14,7 +16,7 @@ const slow = { tags: ['slow'] }
 const programs = join(import.meta.dirname, '../../cluster/maelstrom/fixtures')
 
 function run(program: string, workload: string, options: Partial<PlanOptions> = {}) {
-  const plan = drawPlan({
+  const plan = planOf({
     ...{ seed: '1', system: 'maelstrom', workload, nodes: 1, faults: [], durationMs: 2_000 },
     ...options,
     systemOptions: { command: `node ${programs}/${program}.js`, ...options.systemOptions },

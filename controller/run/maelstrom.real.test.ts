@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/usage.ts'
 import { launch } from '../fixtures/launch.ts'
-import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { planOf } from '../planner/planner.ts'
 import { runReal } from './run.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-runs-'))
@@ -33,7 +34,7 @@ test.concurrent.each<Case>([
 ])(title, { tags: ['slow'] }, runs)
 
 async function runs(...[workload, program, fault, anomaly]: Case): Promise<void> {
-  const plan = drawPlan({
+  const plan = planOf({
     seed: '1',
     system: 'maelstrom',
     systemOptions: { command: `node ${programs}/${program}` },
@@ -58,7 +59,7 @@ async function runs(...[workload, program, fault, anomaly]: Case): Promise<void>
 function runProgram(program: string, options: Partial<PlanOptions>) {
   const systemOptions = { command: `node ${programs}/${program}`, ...options.systemOptions }
   const usual = { seed: '1', system: 'maelstrom', nodes: 2, faults: [], durationMs: 1_000 }
-  return runReal(drawPlan({ ...usual, ...options, systemOptions }), { root, signal: new AbortController().signal })
+  return runReal(planOf({ ...usual, ...options, systemOptions }), { root, signal: new AbortController().signal })
 }
 
 test.concurrent.each([

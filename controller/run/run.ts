@@ -9,15 +9,15 @@ import { realClock } from '../../cluster/processes/clock.ts'
 import { storedOptions } from '../../cluster/secrets.ts'
 import { changedOptions } from '../../cluster/settings.ts'
 import type { System } from '../../cluster/system.ts'
-import type { SystemKind } from '../../cluster/system-kind.ts'
+import { reportsLeaders, type SystemKind } from '../../cluster/system-kind.ts'
 import { UsageError } from '../../cluster/usage.ts'
-import { faultsOf, nodeNames, type Plan, sessionsOf } from '../../nemesis/plan.ts'
+import { faultsOf, type Plan, setupOf } from '../../nemesis/plan.ts'
 import { count, shortened } from '../../results/report/figures.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { cleanAfterDeath, cleanDirectory, cleanRun } from '../../results/store/clean.ts'
 import { type LineFile, lockDirectory, reasonOf } from '../../results/store/disk.ts'
 import { cutLogs, limitLogs, longLogNotes } from '../../results/store/log-limit.ts'
-import { brokeAt, type Failure, isNear, nearest, type StoredMessage } from '../../results/store/messages.ts'
+import { brokeAt, messagesAround } from '../../results/store/messages.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { createRun, maskedOutcome, runName, StoreError } from '../../results/store/store.ts'
 import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'
@@ -27,7 +27,7 @@ import { historyHeader } from '../judge/history-header.ts'
 import { judge } from '../judge/judge.ts'
 import { withStoreErrors } from '../judge/problems.ts'
 import { isolationNotes } from '../plan/expected-isolation.ts'
-import { asUsage, type Parts, partsOf, requireLinux } from '../plan/parts.ts'
+import { asUsage, type Parts, partsOf, requireLinux, runtimeOf } from '../plan/parts.ts'
 import { Session, type SessionResult } from '../session/session.ts'
 import { watcherOf } from '../session/watcher.ts'
 import { requireConsent } from './consent.ts'
@@ -83,15 +83,10 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   const parts = options.parts ?? partsOf(plan)
   const { system: kind, workload } = parts
   const failFast = options.failFast === true ? { failFast: watcherOf(workload, plan) } : {}
-  const systemOptions = { ...plan.system.options, ...(plan.system.bug === undefined ? {} : { bug: plan.system.bug }) }
-  const systemVersion = asUsage(plan.system.name, () =>
-    kind.prepare?.(
-      plan.system.nodes,
-      systemOptions,
-      faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`),
-    ),
-  )
-  await requireConsent(plan.system.name, kind.warning?.(systemOptions, Object.values(parts.faults)), {
+  const runtime = runtimeOf(plan.system.name, kind, 'real')
+  const setup = setupOf(plan, withGuardedResults(workload))
+  const systemVersion = asUsage(plan.system.name, () => runtime.prepare?.({ ...plan.system, options: setup.options }))
+  await requireConsent(plan.system.name, runtime.consent?.(setup.options, Object.values(parts.faults)), {
     isGiven: options.mayTouch === true,
     mayAsk: !options.isLibrary,
   })
@@ -100,7 +95,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
     ...describeEnvironment('real', repeat),
     ...(options.isLibrary && { command: 'a program that called run' }),
     ...(systemVersion === undefined ? {} : { systemVersion }),
-    ...(kind.network && { network: kind.network(faultsOf(plan).map(({ fault }) => fault)) }),
+    ...(runtime.network && { network: runtime.network(faultsOf(plan).map(({ fault }) => fault)) }),
   }
   const stored = createRun(options.root, runName(plan, environment), {
     plan,
@@ -110,18 +105,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
   stored.reserveOutcome()
   const unlock = lockDirectory(stored.dir) // Shows other processes that the run is still running.
   const clock = realClock()
-  const nodes = nodeNames(plan.system)
-  const system = await kind.real({
-    nodes,
-    options: systemOptions,
-    directory: stored.nodes,
-    logDirectory: stored.logs,
-    clock,
-    seed: plan.seed,
-    workload: withGuardedResults(workload),
-    faults: faultsOf(plan).map(({ fault }) => fault),
-    sessions: sessionsOf(plan),
-  })
+  const system = await runtime.create({ ...setup, directory: stored.nodes, logDirectory: stored.logs, clock })
   const dismissCleaner = cleanAfterDeath(stored.dir)
   const endLogLimit = limitLogs(stored.logs)
   let stopped: Promise<readonly string[]> | undefined
@@ -181,10 +165,10 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
         },
         ...failFast,
         comparesReplicas: true,
-        thirdParty: kind.simulatedLinks ? undefined : kind,
+        kind,
         done: resolve,
       })
-      if (options.isShown) display = showRun(titlesOf(plan), describeWork(session, kind.reportsLeaders !== false))
+      if (options.isShown) display = showRun(titlesOf(plan), describeWork(session, reportsLeaders(kind)))
       interrupt = () => session.interrupt()
       fail = (what) => session.fail(what)
       clearHistory = () => session.history?.clear()
@@ -233,7 +217,7 @@ export async function runReal(given: Plan, options: RunOptions): Promise<EndedRu
       stored.writeOutcome(judged)
       isStored = true
       const broke = brokeAt(judged, result.events, endOfRun(result))
-      const messages = judged.outcome === 'valid' ? [] : messagesNear(broke, system, startUs ?? 0)
+      const messages = judged.outcome === 'valid' ? [] : messagesAround(broke, system.messages?.() ?? [], startUs ?? 0)
       if (messages.length > 0) stored.writeMessages(messages)
       clearHistory() // The report reads it from its file.
       text = writeReport(stored.dir)
@@ -336,19 +320,6 @@ function storeErrors(write: () => void): string[] {
 /** Whether the nodes have addresses, so that other programs can use them. */
 function hasAddresses(system: System): boolean {
   return Object.keys(system.addresses()).length > 0
-}
-
-/** The messages between nodes around a moment of the history, whose clock was 0 at `startUs`. */
-function messagesNear(broke: Failure, system: System, startUs: number): StoredMessage[] {
-  const onClock = (system.messages?.() ?? []).map(({ sentUs, receivedUs, ...message }) => ({
-    sentUs: sentUs - startUs,
-    ...(receivedUs === undefined ? {} : { receivedUs: receivedUs - startUs }),
-    ...message,
-  }))
-  return nearest(
-    onClock.filter((message) => isNear(broke, message)),
-    broke,
-  )
 }
 
 function stopSystem(system: System): Promise<void> {

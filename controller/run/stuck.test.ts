@@ -6,7 +6,7 @@ import { faults } from '../../nemesis/registry.ts'
 import { type Answer, type Call, type Script, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { Session, type SessionResult } from '../session/session.ts'
 
 interface Cluster extends Partial<Pick<Script, 'nodes' | 'status' | 'hasOneLeader'>> {
@@ -60,14 +60,14 @@ function run(describe: (isLate: () => boolean) => Cluster) {
       },
     }
   }
-  const drawn = drawPlan({ seed: '1', faults: [], durationMs: 5000, ...(latencyMs && { opTimeoutMs: latencyMs / 2 }) })
+  const drawn = planOf({ seed: '1', faults: [], durationMs: 5000, ...(latencyMs && { opTimeoutMs: latencyMs / 2 }) })
   const { options } = workloadNamed(workload)
   const defaults = Object.fromEntries(Object.entries(options).map(([name, spec]) => [name, spec.default]))
   const plan = { ...drawn, workload: { name: workload, options: defaults } }
   let result: SessionResult | undefined
   new Session({
     parts: { workload: workloadNamed(workload), faults },
-    ...{ plan, system, clock: scheduler, thirdParty: { operations } },
+    ...{ plan, system, clock: scheduler, kind: { isBlackBox: true, operations } },
     ...{ onHistory: () => undefined, onSystem: () => undefined },
     onPhase: (phase) => (isLate ||= phase === 'recover'),
     done: (ended) => (result = ended),

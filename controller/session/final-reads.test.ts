@@ -5,7 +5,7 @@ import { faults } from '../../nemesis/registry.ts'
 import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { Session, type SessionResult } from './session.ts'
 
 const [durationMs, recoveryMs] = [5000, 2000]
@@ -24,10 +24,10 @@ function run(refuses: (call: Call) => boolean) {
   const system = new ScriptedSystem({ nodes: ['n1', 'n2', 'n3'], scheduler: clock, answer })
   const workload = workloadNamed('log')
   const settings = { seed: '1', faults: [], clients: 3, durationMs, recoveryMs, workloadOptions: { opsPerKey: 5 } }
-  const plan = drawPlan({ ...settings, system: 'nats', workload: 'log' })
+  const plan = planOf({ ...settings, system: 'nats', workload: 'log' })
   let result: SessionResult | undefined
   new Session({
-    ...{ plan, system, clock, parts: { workload, faults }, thirdParty: { operations: ['send', 'poll'] } },
+    ...{ plan, system, clock, parts: { workload, faults }, kind: { isBlackBox: true, operations: ['send', 'poll'] } },
     ...{ onHistory: () => undefined, onSystem: () => undefined, onPhase: () => undefined },
     done: (ended) => (result = ended),
   }).start()

@@ -3,6 +3,7 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Clock } from '../../cluster/env.ts'
 import { seededRandom } from '../../cluster/random.ts'
 import { type System, servingNodesOf } from '../../cluster/system.ts'
+import type { SystemKind } from '../../cluster/system-kind.ts'
 import { type Baseline, probesOf, refusingCount } from '../../nemesis/baseline.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { keyValueModelOf } from '../../workloads/definition/guarantee.ts'
@@ -19,11 +20,8 @@ export interface FinalReadsOptions {
   readonly clock: Clock
   /** Read every key at every node at the end. Not in simulations, since those of earlier versions must repeat exactly. */
   readonly comparesReplicas?: boolean
-  /**
-   * The operations of a third-party system. Absent for the nodes of this project. The session observes such a system
-   * before the first fault, and repeats final reads until the recovery time is over.
-   */
-  readonly thirdParty?: { readonly operations: readonly string[] } | undefined
+  /** The session observes a black box before the first fault, and repeats its final reads until the recovery time is over. */
+  readonly kind: Pick<SystemKind, 'operations' | 'isBlackBox'>
 }
 
 /** Maximum duration of one round of final ops, unless the history has more keys than one batch. */
@@ -52,7 +50,7 @@ export class FinalReads {
 
   /** The whole final phase. `baseline` says how many nodes refused requests before the first fault. */
   run(baseline: Baseline | undefined, done: () => void): void {
-    const { clock, plan, thirdParty } = this.#options
+    const { clock, plan, kind } = this.#options
     const { final, readsEveryNode = false } = this.#workload
     const { events, opsByKey } = this.#clients.history
     const [before, wanted] = [events.length, [...opsByKey.keys()]]
@@ -68,7 +66,7 @@ export class FinalReads {
         keys.size === 0 && readsEveryNode
           ? unreadNodes(this.#withoutChanges(reads), refusingCount(baseline))
           : [...keys]
-      if (!thirdParty || unread.length === 0 || clock.monotonicUs() >= untilUs) {
+      if (!kind.isBlackBox || unread.length === 0 || clock.monotonicUs() >= untilUs) {
         this.unread = unread
         return this.#compareReplicas(done)
       }
@@ -117,8 +115,8 @@ export class FinalReads {
 
   /** Campaigns draw timeouts that a healthy system may not meet. Like the probes, the final reads wait longer. */
   #timeoutMs(): number | undefined {
-    const { plan, thirdParty } = this.#options
-    return thirdParty && probesOf(plan, this.#workload, thirdParty.operations).timeoutMs
+    const { plan, kind } = this.#options
+    return kind.isBlackBox ? probesOf(plan, this.#workload, kind.operations).timeoutMs : undefined
   }
 
   /**

@@ -8,7 +8,7 @@ import { workloadOptions } from '../../workloads/definition/options.ts'
 import { readWorkload } from '../../workloads/definition/read-workload.ts'
 import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { judge } from '../judge/judge.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { Session, type SessionResult } from './session.ts'
 
 const tickets = defineWorkload({
@@ -46,11 +46,11 @@ function run(changes: Partial<WorkloadDefinition> = {}, answer = server()) {
   const workload = readWorkload({ ...tickets, ...changes }, 'tickets.ts')
   const clock = new Scheduler()
   const system = new ScriptedSystem({ nodes: ['n1', 'n2'], scheduler: clock, answer })
-  const drawn = drawPlan({ seed: '1', faults: [], durationMs: 3000, clients: 3, opTimeoutMs: 100 })
+  const drawn = planOf({ seed: '1', faults: [], durationMs: 3000, clients: 3, opTimeoutMs: 100 })
   const plan = { ...drawn, workload: { name: workload.name, options: workloadOptions(workload) } }
   let result: SessionResult | undefined
   new Session({
-    ...{ plan, system, clock, parts: { workload, faults }, thirdParty: { operations: ['take', 'peek'] } },
+    ...{ plan, system, clock, parts: { workload, faults }, kind: { isBlackBox: true, operations: ['take', 'peek'] } },
     ...{ onHistory: () => undefined, onSystem: () => undefined, onPhase: () => undefined },
     done: (ended) => (result = ended),
   }).start()

@@ -11,8 +11,9 @@ import { workloadOptions } from '../../workloads/definition/options.ts'
 import { keysPerBatch } from '../../workloads/generators/generator.ts'
 import { workloadNamed, workloads } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
-import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
-import { partsOf, requireSimulated } from '../plan/parts.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { partsOf } from '../plan/parts.ts'
+import { planOf } from '../planner/planner.ts'
 import { finalMs } from './final-reads.ts'
 import { type Phase, Session, type SessionResult } from './session.ts'
 
@@ -318,13 +319,13 @@ function began(
   over: Partial<Plan> = {},
   { program: changed, without = (all) => all, hasOpenFaults = () => false, delayUs }: Changes = {},
 ) {
-  const plan: Plan = { ...drawPlan({ seed: '5', ...planOptions }), ...over }
+  const plan: Plan = { ...planOf({ seed: '5', ...planOptions }), ...over }
   const program = changed ?? programs[plan.system.name as keyof typeof programs]
   const clock = new Scheduler()
   const random = seededRandom(plan.seed).fork('world')
   const nodes = Array.from({ length: plan.system.nodes }, (_none, at) => `n${at + 1}`)
   const { options } = plan.system
-  const links = requireSimulated(plan.system.name)
+  const links = plan.system.name === 'single-copy' ? 'clients' : 'peers'
   const inner = new SimSystem({ program, nodes, options, scheduler: clock, random, links })
   const listeners = new Set<Parameters<System['subscribe']>[0]>()
   const cut = new Set<string>()
@@ -363,6 +364,7 @@ function began(
   const results: SessionResult[] = []
   const session = new Session({
     parts: partsOf(plan),
+    kind: partsOf(plan).system,
     plan,
     system,
     clock,

@@ -7,7 +7,6 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import { crashesIn } from '../../cluster/crashes.ts'
 import type { Cancel } from '../../cluster/env.ts'
 import { LeaderTracker } from '../../cluster/events.ts'
-import { apiOperations } from '../../cluster/program-api.ts'
 import { seededRandom } from '../../cluster/random.ts'
 import { type MessageCounts, membersOf, type NodeId, type NodeStatus, type SystemEvent } from '../../cluster/system.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
@@ -136,8 +135,8 @@ export class Session {
         this.#harness = [`the system did not start: ${error.message}`]
         return this.#finish([])
       }
-      const { clock, system, thirdParty } = this.#options
-      if (thirdParty === undefined) return this.#main()
+      const { clock, system, kind } = this.#options
+      if (!kind.isBlackBox) return this.#main()
       const done = (baseline: Baseline): void => {
         this.#baseline = baseline
         this.#main()
@@ -284,13 +283,12 @@ export class Session {
     reads?.run(this.#baseline, () => this.#sweep(reads, 1))
   }
 
-  /** Our own nodes have all operations of a key-value store. */
   #probes(): ReturnType<typeof probesOf> {
-    const { plan, thirdParty } = this.#options
-    const probes = probesOf(plan, this.#workload, thirdParty?.operations ?? Object.keys(apiOperations))
+    const { plan, kind } = this.#options
+    const probes = probesOf(plan, this.#workload, kind.operations)
     // A probe that failed before any fault says nothing about the recovery.
     if (this.#baseline?.unserved !== undefined) return { ...probes, probes: () => [] }
-    return thirdParty ? probes : { ...probes, timeoutMs: 1000 }
+    return kind.isBlackBox ? probes : { ...probes, timeoutMs: 1000 }
   }
 
   /** Kills the leader, reads all keys from its successor, and restarts the killed node. One round for each node. */
@@ -299,7 +297,7 @@ export class Session {
     const leader = this.leaders.newest
     const { crash } = system.controls
     // A third-party system that never changed its leader may not be able to.
-    const mayFailOver = this.#options.thirdParty === undefined || this.leaders.previous !== undefined
+    const mayFailOver = !this.#options.kind.isBlackBox || this.leaders.previous !== undefined
     if (!plan.sweep || !mayFailOver || !crash || leader === undefined || this.#isInterrupted)
       return this.#collectStatuses()
     const members = membersOf(system)
@@ -392,7 +390,7 @@ export class Session {
     this.#schedule?.stop()
     this.#unsubscribe()
     const onlyLeader = this.leaders.previous === undefined ? this.leaders.newest : undefined
-    const mayExitIfRemoved = this.#options.thirdParty !== undefined
+    const mayExitIfRemoved = this.#options.kind.isBlackBox
     // The error of a failed start already describes its crashes.
     const crashes = this.#startError ? [] : crashesIn(this.#events, { mayExitIfRemoved })
     this.#options.done({

@@ -1,16 +1,15 @@
 import { expect, test } from 'vitest'
 import { workloads } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
-import { drawSimPlan } from '../plan/vary-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import type { SessionResult } from '../session/session.ts'
 import { runSimulated } from './simulate.ts'
 
-const buggy = drawSimPlan({ bug: 'leader-local-read', isSwarm: false, durationMs: 20_000 }, '1')
+const buggy = planOf({ bug: 'leader-local-read', isVaried: false, durationMs: 20_000, seed: '1', isSimulated: true })
 
-test('a run of nodes with a bug is frozen within a second after the first violation, and is illegal', () => {
-  const whole = runSimulated(buggy)
-  const { outcome, history, events, frozen } = runSimulated(buggy, { failFast: true })
+test('a run of nodes with a bug is frozen within a second after the first violation, and is illegal', async () => {
+  const whole = await runSimulated(buggy)
+  const { outcome, history, events, frozen } = await runSimulated(buggy, { failFast: true })
   expect([whole.outcome.outcome, outcome.outcome]).toEqual(['illegal', 'illegal'])
   const { alarm, timeUs } = frozen!
   expect(alarm).toMatchObject({ isExact: true, key: outcome.anomaly!.key })
@@ -33,9 +32,9 @@ test('a run of nodes with a bug is frozen within a second after the first violat
 
 test.each(['register', 'append'])(
   'checking the history of a correct run of %s during the run does not change it',
-  (workload) => {
-    const plan = drawSimPlan({ workload, isSwarm: true, durationMs: 8_000 }, '7')
-    const [plain, watched] = [runSimulated(plan), runSimulated(plan, { failFast: true })]
+  async (workload) => {
+    const plan = planOf({ workload, isVaried: true, durationMs: 8_000, seed: '7', isSimulated: true })
+    const [plain, watched] = [await runSimulated(plan), await runSimulated(plan, { failFast: true })]
     expect(watched.history).toEqual(plain.history)
     expect(watched.events).toEqual(plain.events)
     expect(watched.outcome.outcome).toBe(plain.outcome.outcome)
@@ -43,7 +42,7 @@ test.each(['register', 'append'])(
 )
 
 test('an alarm during a run whose history is valid after all is a failure of the tester', () => {
-  const plan = drawPlan({ seed: '1' })
+  const plan = planOf({ seed: '1' })
   const quiet: SessionResult = {
     history: [],
     events: [],

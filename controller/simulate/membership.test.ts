@@ -3,26 +3,26 @@ import type { Target } from '../../cluster/fault-target.ts'
 import type { SystemEvent } from '../../cluster/system.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../nemesis/plan.ts'
 import { memberHistory } from '../../results/report/members.ts'
-import { drawPlan, type PlanOptions } from '../plan/draw-plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
 import { checkedPlan } from '../plan/read-plan.ts'
-import { drawSimPlan, planOf } from '../plan/vary-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 
-test('a replaced node is wiped only after its removal, and returns as a learner under a new id', () => {
-  const run = simulate([fault('membership', 'replace', 1000, 2000, { from: ['n2'] })], { sweep: true })
+test('a replaced node is wiped only after its removal, and returns as a learner under a new id', async () => {
+  const run = await simulate([fault('membership', 'replace', 1000, 2000, { from: ['n2'] })], { sweep: true })
   expect(run.outcome.outcome).toBe('valid')
   expect(statesOf(run, 'n2')).toEqual(['leaving', 'removed', 'wiped', 'joining', 'learner', 'member'])
   expect(run.evidence[0]?.effect).toBe('removed n2; added n2')
   expect(memberHistory(run.events, 1e8).periods.map(({ members }) => members.length)).toEqual([5, 4, 5])
 })
 
-test('a removed node keeps running, but other faults, the recovery and the final reads leave it out', () => {
+test('a removed node keeps running, but other faults, the recovery and the final reads leave it out', async () => {
   const faults = [
     fault('membership', 'remove', 1000, 500, { from: ['n2'] }),
     fault('pause', 'all', 2000, 100),
     fault('pause', 'minority', 2500, 100),
   ]
-  const run = simulate(faults, { sweep: true })
+  const run = await simulate(faults, { sweep: true })
   expect(run.outcome.outcome).toBe('valid')
   expect(run.evidence[1]?.resolved?.nodes).toEqual(['n1', 'n3', 'n4', 'n5'])
   expect(run.evidence[2]?.resolved?.nodes).toHaveLength(1)
@@ -32,8 +32,8 @@ test('a removed node keeps running, but other faults, the recovery and the final
   expect((lastAtRemoved?.timeUs ?? 0) / 1000).toBeLessThanOrEqual(durationMs)
 })
 
-test('removals that an isolated leader never commits wipe no node, and leave the run vacuous', () => {
-  const run = simulate([
+test('removals that an isolated leader never commits wipe no node, and leave the run vacuous', async () => {
+  const run = await simulate([
     fault('partition', 'isolate-leader', 1000, 2000),
     fault('membership', 'remove-several', 1010, 1000),
   ])
@@ -56,16 +56,16 @@ test.each([
     [fault('membership', 'remove', 600, 200, { from: ['n2'] }), fault('membership', 'grow', 1000, 5)],
     ['leaving', 'removed', 'wiped', 'joining', 'learner', 'member'],
   ],
-] as const)('a %s that has timed out is noticed when it commits', (_name, pick, before, states) => {
+] as const)('a %s that has timed out is noticed when it commits', async (_name, pick, before, states) => {
   const late = [fault('pause', 'all', 1500, 2500), fault('membership', pick, 1510, 100, { from: ['n2'] })]
-  const run = simulate([...before, ...late], { durationMs: 5000 })
+  const run = await simulate([...before, ...late], { durationMs: 5000 })
   expect(run.evidence.at(-1)?.unconfirmed).toContain('time-out')
   expect(statesOf(run, 'n2')).toEqual(states)
   expect(run.recovery?.behind).toEqual([])
 })
 
-test('a node that joins while another fault keeps it dead starts when that fault ends', () => {
-  const run = simulate([
+test('a node that joins while another fault keeps it dead starts when that fault ends', async () => {
+  const run = await simulate([
     fault('kill', 'these', 900, 2000, { nodes: ['n2'] }),
     fault('membership', 'replace', 1000, 1500, { from: ['n2'] }),
   ])
@@ -74,30 +74,29 @@ test('a node that joins while another fault keeps it dead starts when that fault
   expect([run.outcome.outcome, statesOf(run, 'n2').at(-1)]).toEqual(['valid', 'member'])
 })
 
-test('move-leader hands over to the named node', () => {
-  const run = simulate(
+test('move-leader hands over to the named node', async () => {
+  const run = await simulate(
     ['n2', 'n3'].map((node, at) => fault('move-leader', 'these', 1000 * (at + 1), 900, { nodes: [node] })),
   )
   expect(run.evidence[1]?.effect).toMatch(/^n3 took over from/)
   expect(run.events.findLast(isElection)).toMatchObject({ node: 'n3' })
 })
 
-test.each(['1', '2', '3'])('correct nodes survive the scenarios of seed %s, which repeat exactly', (seed) => {
+test.each(['1', '2', '3'])('correct nodes survive the scenarios of seed %s, which repeat exactly', async (seed) => {
   const faults = ['membership', 'move-leader', 'partition', 'kill', 'pause', 'power', 'weather', 'disk']
-  const plan = drawSimPlan(
-    {
-      isSwarm: false,
-      hasScenarios: true,
-      faults,
-      clients: 3,
-      durationMs: 15_000,
-      systemOptions: { snapshotEvery: 20 },
-    },
+  const plan = planOf({
+    isVaried: false,
+    hasScenarios: true,
+    faults,
+    clients: 3,
+    durationMs: 15_000,
+    systemOptions: { snapshotEvery: 20 },
     seed,
-  )
-  const run = runSimulated(plan, { hashes: true })
+    isSimulated: true,
+  })
+  const run = await runSimulated(plan, { hashes: true })
   expect(run.outcome.outcome).toBe('valid')
-  expect(runSimulated(checkedPlan(JSON.parse(JSON.stringify(plan))), { hashes: true }).digest).toBe(run.digest)
+  expect((await runSimulated(checkedPlan(JSON.parse(JSON.stringify(plan))), { hashes: true })).digest).toBe(run.digest)
 })
 
 test.each<[Partial<PlanOptions>, string[]]>([
@@ -115,16 +114,16 @@ test.each<[Partial<PlanOptions>, string[]]>([
 test.each<[Partial<PlanOptions>, string]>([
   [{ faults: ['membership'], nodes: 2 }, 'at least 3 nodes'],
   [{ faults: ['membership'], system: 'stale-replica' }, 'cannot add and remove nodes'],
-  [{ faults: ['move-leader'], nodes: 1 }, 'no successor'],
+  [{ faults: ['move-leader'], nodes: 1 }, 'at least 2 nodes'],
 ])('%j is refused', (options, text) => {
-  expect(() => drawPlan({ seed: '1', isSimulated: true, ...options })).toThrow(text)
+  expect(() => planOf({ seed: '1', isSimulated: true, ...options })).toThrow(text)
 })
 
 const durationMs = 4000
 
-function simulate(faults: readonly Omit<PlannedFault, 'id'>[], more: Partial<Plan> = {}): SimulatedRun {
-  const plan = drawPlan({ seed: '1', isSimulated: true, faults: [], clients: 3, durationMs })
-  return runSimulated({ ...plan, faults: faults.map((each, at) => ({ id: `f${at + 1}`, ...each })), ...more })
+async function simulate(faults: readonly Omit<PlannedFault, 'id'>[], more: Partial<Plan> = {}): Promise<SimulatedRun> {
+  const plan = planOf({ seed: '1', isSimulated: true, faults: [], clients: 3, durationMs })
+  return await runSimulated({ ...plan, faults: faults.map((each, at) => ({ id: `f${at + 1}`, ...each })), ...more })
 }
 
 function fault(name: string, pick: string, atMs: number, forMs: number, more: Partial<Target> = {}) {

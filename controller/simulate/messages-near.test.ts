@@ -6,7 +6,7 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { failureOf } from '../../results/store/messages.ts'
 import { readRun } from '../../results/store/store.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 import { messagesNear, storeSimulated } from './store-simulated.ts'
 
@@ -18,15 +18,15 @@ afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 /** Any run that shows the bug, searched once. */
 let found: { readonly plan: Plan; readonly run: SimulatedRun } | undefined
-function failing() {
-  found ??= findFailing()
+async function failing() {
+  found ??= await findFailing()
   return found
 }
 
-function findFailing(): { plan: Plan; run: SimulatedRun } {
+async function findFailing(): Promise<{ plan: Plan; run: SimulatedRun }> {
   for (let seed = 1; seed <= 40; seed++) {
-    const plan = drawPlan({ seed: String(seed), bug: 'leader-local-read', durationMs: 6_000 })
-    const run = runSimulated(plan)
+    const plan = planOf({ seed: String(seed), bug: 'leader-local-read', durationMs: 6_000 })
+    const run = await runSimulated(plan)
     if (run.outcome.anomaly) return { plan, run }
   }
   throw new Error('the bug was not seen')
@@ -34,9 +34,9 @@ function findFailing(): { plan: Plan; run: SimulatedRun } {
 
 const options = () => ({ root, command: 'faultline simulate', repeat: 'faultline simulate --seed 1' })
 
-test('the messages around a failure are stored, on the history’s clock and in order, and the page shows them', () => {
-  const { plan, run } = failing()
-  const { dir } = storeSimulated(plan, run, options())
+test('the messages around a failure are stored, on the history’s clock and in order, and the page shows them', async () => {
+  const { plan, run } = await failing()
+  const { dir } = await storeSimulated(plan, run, options())
   const loaded = readRun(dir)
   const { messages = [] } = loaded
   const failedUs = run.outcome.anomaly!.core.at(-1)!.returnUs!
@@ -50,42 +50,42 @@ test('the messages around a failure are stored, on the history’s clock and in 
   expect(readFileSync(join(dir, 'report.html'), 'utf8')).toContain('<section class="panel" id="messages">')
 })
 
-test('recording the messages does not change a run', () => {
-  const { plan, run } = failing()
+test('recording the messages does not change a run', async () => {
+  const { plan, run } = await failing()
   let seen = 0
-  const watched = runSimulated(plan, { hashes: true, onMessage: () => seen++ })
-  expect(watched.digest).toBe(runSimulated(plan, { hashes: true }).digest)
+  const watched = await runSimulated(plan, { hashes: true, onMessage: () => seen++ })
+  expect(watched.digest).toBe((await runSimulated(plan, { hashes: true })).digest)
   expect(watched.history).toEqual(run.history)
   expect(watched.startUs).toBe(run.startUs)
   expect(seen).toBeGreaterThan(1000)
 })
 
-test('for a valid run no messages are stored', () => {
-  const plan = drawPlan({ seed: '1', durationMs: 2_000, faults: [] })
-  const run = runSimulated(plan)
+test('for a valid run no messages are stored', async () => {
+  const plan = planOf({ seed: '1', durationMs: 2_000, faults: [] })
+  const run = await runSimulated(plan)
   expect(run.outcome.outcome).toBe('valid')
-  const { dir } = storeSimulated(plan, run, options())
+  const { dir } = await storeSimulated(plan, run, options())
   expect(existsSync(join(dir, 'messages.jsonl'))).toBe(false)
   expect(readRun(dir).messages).toBeUndefined()
 })
 
-test('without an anomaly the messages of the last two seconds are stored', () => {
-  const plan = drawPlan({ seed: '1', durationMs: 2_000, faults: [] })
-  const run = runSimulated(plan)
+test('without an anomaly the messages of the last two seconds are stored', async () => {
+  const plan = planOf({ seed: '1', durationMs: 2_000, faults: [] })
+  const run = await runSimulated(plan)
   const endUs = endOfRun(run)
-  const messages = messagesNear(plan, run, failureOf(run.outcome, run.events, endUs))
+  const messages = await messagesNear(plan, run, failureOf(run.outcome, run.events, endUs))
   const times = messages.map(({ sentUs }) => sentUs)
   expect(Math.min(...times)).toBeGreaterThan(endUs - 2_010_000)
   expect(Math.max(...times)).toBeLessThanOrEqual(endUs + 200_000)
   expect(messages.some(({ isHeartbeat }) => isHeartbeat === true)).toBe(true)
 })
 
-test('messages and events use the same clock: a leader sends its first append when it is elected', () => {
-  const plan = drawPlan({ seed: '1', durationMs: 2_000, faults: [] })
-  const run = runSimulated(plan)
+test('messages and events use the same clock: a leader sends its first append when it is elected', async () => {
+  const plan = planOf({ seed: '1', durationMs: 2_000, faults: [] })
+  const run = await runSimulated(plan)
   const elected = run.events.find(
     (event) => event.type === 'trace' && event.event.type === 'role' && event.event.role === 'leader',
   )
-  const messages = messagesNear(plan, run, { timeUs: elected!.timeUs + 1_000, what: '' })
+  const messages = await messagesNear(plan, run, { timeUs: elected!.timeUs + 1_000, what: '' })
   expect(messages.find(({ type }) => type === 'append-request')?.sentUs).toBe(elected!.timeUs)
 })

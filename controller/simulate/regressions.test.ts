@@ -34,8 +34,8 @@ describe.each(files)('%s', (file) => {
   const regression = read(file)
   const { plan } = regression
 
-  test('has the expected outcome', () => {
-    const run = runSimulated(plan)
+  test('has the expected outcome', async () => {
+    const run = await runSimulated(plan)
     expect([run.outcome.outcome, run.outcome.cause]).toEqual([regression.expect.outcome, expect.any(String)])
     expect(run.outcome.invariant?.name).toBe(regression.expect.invariant)
     expect(refusedIn(run)).toBeGreaterThanOrEqual(regression.expect.appendsRefused ?? 0)
@@ -44,9 +44,9 @@ describe.each(files)('%s', (file) => {
 
   if (plan.system.bug === undefined) return
 
-  test('is valid without the bug', { tags: ['slow'] }, () => {
+  test('is valid without the bug', { tags: ['slow'] }, async () => {
     const { bug: _bug, ...system } = plan.system
-    const run = runSimulated({ ...plan, system })
+    const run = await runSimulated({ ...plan, system })
     const promise = guaranteeOf(workloadNamed(plan.workload.name), plan.workload.options).text
     expect([run.outcome.outcome, run.outcome.cause]).toEqual(['valid', expect.stringContaining(promise)])
     if (regression.expect.appendsRefused !== undefined) {
@@ -55,8 +55,8 @@ describe.each(files)('%s', (file) => {
   })
 })
 
-test('the status of the nodes counts elections, appends, snapshots and truncated entries', () => {
-  const { nodes } = runSimulated(read('bug-heartbeat-stale-prev-term.json').plan)
+test('the status of the nodes counts elections, appends, snapshots and truncated entries', async () => {
+  const { nodes } = await runSimulated(read('bug-heartbeat-stale-prev-term.json').plan)
   const counters = nodes.flatMap((node) => Object.entries(node.counters))
   expect([...new Set(counters.filter(([, count]) => count > 0).map(([name]) => name))].sort()).toEqual([
     'appendsRefused',

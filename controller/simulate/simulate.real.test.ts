@@ -6,8 +6,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { readRun } from '../../results/store/store.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { eventually, launch, sharedProcess } from '../fixtures/launch.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
-import { drawSimPlan } from '../plan/vary-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { runSimulated } from './simulate.ts'
 
 /** Tests of `faultline simulate`, and of `faultline replay` with simulated runs. */
@@ -39,7 +38,7 @@ function outcomeIn(root: string) {
 
 test('a campaign runs its seeds on two threads, and ends with a report', { tags: ['slow'] }, async () => {
   const { code, out } = await typed('simulate', ...calm, '--runs', '6', '--jobs', '2', '--root', 'six')
-  expect(out).toMatch(/^6 of 6 runs left, from seed 1; the campaign is in /)
+  expect(out).toMatch(/^6 of 6 runs left, from seed v2-1; the campaign is in /)
   expect(out).toMatch(/^6 runs: 6 valid; summaries in /m)
   expect(code).toBe(0)
 })
@@ -132,7 +131,7 @@ test('with --for, a campaign begins no run after that time', async () => {
   const startMs = performance.now()
   const { code, out } = await typed('simulate', '--for', '1s', '--jobs', '1', ...calm)
   expect(performance.now() - startMs).toBeLessThan(20_000)
-  expect([code, out]).toEqual([0, expect.stringMatching(/^starting from seed 1; .*\n(.*\n)*\d+ runs?: \d+ valid/)])
+  expect([code, out]).toEqual([0, expect.stringMatching(/^starting from seed v2-1; .*\n(.*\n)*\d+ runs?: \d+ valid/)])
 })
 
 test('after Ctrl-C a campaign finishes its current runs and prints its report, but has not passed', {
@@ -154,7 +153,10 @@ test('a seed gives the same events in every process', async () => {
   const digests = new Set<string>()
   for (let seed = 1; seed <= caseCount(16); seed++) {
     const { out } = await typed('simulate', '--seed', `${seed}`, '--time', '2', '--root', 'same')
-    const { digest } = runSimulated(drawSimPlan({ isSwarm: true, durationMs: 2_000 }, `${seed}`), { hashes: true })
+    const { digest } = await runSimulated(
+      planOf({ isVaried: true, durationMs: 2_000, seed: `${seed}`, isSimulated: true }),
+      { hashes: true },
+    )
     expect(out).toContain(`fingerprint ${digest}`)
     digests.add(digest)
   }
@@ -163,8 +165,8 @@ test('a seed gives the same events in every process', async () => {
 
 test('for a single seed the whole report is printed, with the fingerprint of its events', async () => {
   const { code, out } = await typed('simulate', '--seed', '1', ...calm, '--root', 'one')
-  const plan = drawSimPlan({ isSwarm: true, faults: ['kill'], durationMs: 5_000 }, '1')
-  const { digest, steps } = runSimulated(plan, { hashes: true })
+  const plan = planOf({ isVaried: true, faults: ['kill'], durationMs: 5_000, seed: '1', isSimulated: true })
+  const { digest, steps } = await runSimulated(plan, { hashes: true })
   expect([code, outcomeIn('one').outcome]).toEqual([0, 'valid'])
   expect(digest).toMatch(/^[0-9a-f]{16}$/)
   expect(out).toContain(`${steps.toLocaleString('en-US')} events, fingerprint ${digest}`)
@@ -175,9 +177,9 @@ test('for a single seed the whole report is printed, with the fingerprint of its
 })
 
 test('with --plan, the plan in the file is simulated unchanged', async () => {
-  const plan = drawPlan({ seed: '2', bug: 'leader-local-read', durationMs: 10_000 })
+  const plan = planOf({ seed: '2', bug: 'leader-local-read', durationMs: 10_000 })
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify(plan))
-  const { outcome, cause } = runSimulated(plan).outcome
+  const { outcome, cause } = (await runSimulated(plan)).outcome
   const { code, out } = await typed('simulate', '--plan', 'plan.json', '--root', 'plan')
   expect([code, outcomeIn('plan')]).toEqual([outcome === 'illegal' ? 1 : 0, { outcome, cause }])
   expect(out).toContain('npx faultline simulate --plan plan.json')

@@ -1,9 +1,8 @@
 /** Writes the directory of a simulated run. It has the same files as that of a real run, so all commands work on both. */
 
-import { type Delivery, describeMessage, heartbeatsOf } from '../../cluster/sim/messages.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
-import { brokeAt, type Failure, isNear, nearest, type StoredMessage } from '../../results/store/messages.ts'
+import { brokeAt, type Failure, isNear, messagesAround, type StoredMessage } from '../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { createRun, runName, writeAtomically } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
@@ -18,11 +17,11 @@ export interface StoreOptions {
   readonly repeat?: string
 }
 
-export function storeSimulated(
+export async function storeSimulated(
   plan: Plan,
   run: SimulatedRun,
   { root, repeat }: StoreOptions,
-): { dir: string; text: string } {
+): Promise<{ dir: string; text: string }> {
   const environment = describeEnvironment('sim', repeat)
   const stored = createRun(root, runName(plan, environment), {
     plan,
@@ -38,7 +37,7 @@ export function storeSimulated(
   stored.writeEvidence(run.evidence)
   stored.writeOutcome(run.outcome)
   if (run.outcome.outcome !== 'valid')
-    stored.writeMessages(messagesNear(plan, run, brokeAt(run.outcome, run.events, endOfRun(run))))
+    stored.writeMessages(await messagesNear(plan, run, brokeAt(run.outcome, run.events, endOfRun(run))))
   if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
   return { dir: stored.dir, text: writeReport(stored.dir) }
 }
@@ -52,29 +51,8 @@ function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }:
 }
 
 /** Finds the messages around the failure of a simulated run, by repeating the run. */
-export function messagesNear(plan: Plan, run: SimulatedRun, failure: Failure): StoredMessage[] {
-  const near: Delivery[] = []
-  runSimulated(plan, {
-    onMessage({ sentUs, receivedUs, ...rest }) {
-      const delivery = {
-        ...rest,
-        sentUs: sentUs - run.startUs,
-        ...(receivedUs === undefined ? {} : { receivedUs: receivedUs - run.startUs }),
-      }
-      if (isNear(failure, delivery)) near.push(delivery)
-    },
-  })
-  const kept = nearest(near, failure)
-  const beats = heartbeatsOf(kept.map(({ message }) => message))
-  return kept.map(({ message, sentUs, receivedUs, lost, from, to }, at) => ({
-    sentUs,
-    ...(receivedUs === undefined ? {} : { receivedUs }),
-    ...(lost === undefined ? {} : { lost }),
-    from,
-    to,
-    type: message.type,
-    term: message.term,
-    text: describeMessage(message),
-    ...(beats.has(at) ? { isHeartbeat: true } : {}),
-  }))
+export async function messagesNear(plan: Plan, { startUs }: SimulatedRun, failure: Failure): Promise<StoredMessage[]> {
+  const onItsClock = { ...failure, timeUs: failure.timeUs + startUs }
+  const { messages } = await runSimulated(plan, { keepsMessage: (times) => isNear(onItsClock, times) })
+  return messagesAround(failure, messages, startUs)
 }

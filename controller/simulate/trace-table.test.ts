@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Plan, planVersion } from '../../nemesis/plan.ts'
-import { drawPlan } from '../plan/draw-plan.ts'
+import { planOf } from '../planner/planner.ts'
 import { traceTable } from './trace-table.ts'
 
 /** All options are given, so that the transcript does not change with the defaults. */
@@ -8,7 +8,7 @@ const plan: Plan = {
   plan: planVersion,
   seed: '1',
   system: { name: 'raft-kv', nodes: 2, options: {} },
-  workload: { name: 'register', options: drawPlan({ seed: '1', workload: 'register' }).workload.options },
+  workload: { name: 'register', options: planOf({ seed: '1', workload: 'register' }).workload.options },
   clients: 1,
   durationMs: 1_000,
   opTimeoutMs: 500,
@@ -16,8 +16,8 @@ const plan: Plan = {
   faults: [],
 }
 
-test('the table shows an election line by line, with times on the history’s clock', () => {
-  expect(`\n${traceTable(plan, { fromS: 0.45, untilS: 0.453 })}\n`).toMatchInlineSnapshot(`
+test('the table shows an election line by line, with times on the history’s clock', async () => {
+  expect(`\n${await traceTable(plan, { fromS: 0.45, untilS: 0.453 })}\n`).toMatchInlineSnapshot(`
     "
        time (s)  node  peer      what
        0.450000  n1              timer
@@ -45,19 +45,21 @@ test('the table shows an election line by line, with times on the history’s cl
   `)
 })
 
-test('a window contains the same lines as the whole table for this time', () => {
-  const [head, ...lines] = traceTable(plan, {
-    fromS: Number.NEGATIVE_INFINITY,
-    untilS: Number.POSITIVE_INFINITY,
-  }).split('\n')
+test('a window contains the same lines as the whole table for this time', async () => {
+  const [head, ...lines] = (
+    await traceTable(plan, {
+      fromS: Number.NEGATIVE_INFINITY,
+      untilS: Number.POSITIVE_INFINITY,
+    })
+  ).split('\n')
   const within = lines.filter((line) => Number.parseFloat(line) >= 0.4 && Number.parseFloat(line) <= 0.7)
   expect(within.length).toBeGreaterThan(30)
-  expect(traceTable(plan, { fromS: 0.4, untilS: 0.7 }).split('\n')).toEqual([head, ...within])
+  expect((await traceTable(plan, { fromS: 0.4, untilS: 0.7 })).split('\n')).toEqual([head, ...within])
   expect(Number.parseFloat(lines[0]!)).toBeLessThan(0)
   expect(lines.map(Number.parseFloat)).toEqual(lines.map(Number.parseFloat).sort((a, b) => a - b))
 })
 
-test('a lost message is listed at its sender, with the reason', () => {
+test('a lost message is listed at its sender, with the reason', async () => {
   const kill = {
     id: 'f1',
     fault: 'kill',
@@ -65,14 +67,17 @@ test('a lost message is listed at its sender, with the reason', () => {
     begin: { atMs: 600 },
     forMs: 400,
   } as const
-  const table = traceTable({ ...plan, faults: [kill], system: { ...plan.system, nodes: 3 } }, { fromS: 0.6, untilS: 1 })
+  const table = await traceTable(
+    { ...plan, faults: [kill], system: { ...plan.system, nodes: 3 } },
+    { fromS: 0.6, untilS: 1 },
+  )
   expect(table).toMatch(
     / n\d {4}✕ n\d {6}pre-vote for me\? last \S+ · term \d · lost \(refused\), sent [\d.]+ (ms|µs) earlier\n/,
   )
 })
 
-test('a window without events gives a message instead of a table', () => {
-  expect(traceTable(plan, { fromS: 0.0001, untilS: 0.0002 })).toBe(
+test('a window without events gives a message instead of a table', async () => {
+  expect(await traceTable(plan, { fromS: 0.0001, untilS: 0.0002 })).toBe(
     'nothing happened from 0.0001 s to 0.0002 s of the history',
   )
 })

@@ -3,8 +3,7 @@
  * would be more than half of the table.
  */
 
-import { type Delivery, describeMessage } from '../../cluster/sim/messages.ts'
-import type { SystemEvent } from '../../cluster/system.ts'
+import type { NodeMessage, SystemEvent } from '../../cluster/system.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { duration } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'
@@ -29,8 +28,8 @@ interface Row {
 const maxLines = 200_000
 
 /** Returns a header and one line for each event. */
-export function traceTable(plan: Plan, { fromS, untilS }: TraceWindow): string {
-  const { startUs } = runSimulated(plan) // The run repeats exactly, so time 0 is the same below.
+export async function traceTable(plan: Plan, { fromS, untilS }: TraceWindow): Promise<string> {
+  const { startUs } = await runSimulated(plan) // The run repeats exactly, so time 0 is the same below.
   const rows: Row[] = []
   let left = 0
   const put = (row: Row): void => {
@@ -46,8 +45,8 @@ export function traceTable(plan: Plan, { fromS, untilS }: TraceWindow): string {
     if (!isTick) put(row)
   }
   /** The message that the next event of the trace is about. */
-  let message: Delivery | undefined
-  runSimulated(plan, {
+  let message: NodeMessage | undefined
+  await runSimulated(plan, {
     onTrace(us, node, what) {
       const timeUs = us - startUs
       if (message !== undefined) add(messageRow(message, timeUs, startUs))
@@ -70,8 +69,8 @@ export function traceTable(plan: Plan, { fromS, untilS }: TraceWindow): string {
   return lines.join('\n')
 }
 
-function messageRow({ from, to, message, sentUs, lost }: Delivery, timeUs: number, startUs: number): Row {
-  const text = `${describeMessage(message)} · term ${message.term}`
+function messageRow({ from, to, sentUs, lost, ...message }: NodeMessage, timeUs: number, startUs: number): Row {
+  const text = message.term === undefined ? message.text : `${message.text} · term ${message.term}`
   const ago = duration(timeUs + startUs - sentUs)
   return lost === undefined
     ? { timeUs, node: to, peer: `← ${from}`, what: `${text} · took ${ago}` }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { reasonIn } from '../../cluster/runtime.ts'
 import type { SystemKind } from '../../cluster/system-kind.ts'
 import { etcd } from '../../cluster/systems/etcd.ts'
 import { systems } from '../../cluster/systems/index.ts'
@@ -10,7 +11,10 @@ import { noSituations, situationCells, situationRows, withRun } from './rows.ts'
 
 const { plan } = illegalRun()
 const { leads: _leads, logEvents: _logEvents, ...bare } = etcd
-const supported = (kind: SystemKind, unsupported = {}): SystemKind => ({ ...kind, withoutFaults: () => unsupported })
+const supported = (kind: SystemKind, unsupported = {}): SystemKind => ({
+  ...kind,
+  runtimes: { real: { ...kind.runtimes.real!, whyNot: (fault) => reasonIn(unsupported, fault) } },
+})
 const full = supported(systems.etcd)
 
 /** A run in which nothing happened. Its faults are only in the evidence. */
@@ -33,7 +37,7 @@ const elections = supported(externalSystem({ ...bare, logEvents: { 'leader-elect
 test.each<[SituationName, RunSituations, RegExp]>([
   ['leader-change', quiet(externalSystem(bare)), /^cannot be observed \| {2}\| Add `leads` to the definition\.$/],
   ['leader-change', quiet(externalSystem(bare), { nodes: 1 }), /^cannot be observed.*`leads`.*`--nodes 3`/],
-  ['leader-change', quiet(systems.maelstrom), /^cannot be observed.*Maelstrom/],
+  ['leader-change', quiet(systems.maelstrom), /^cannot be observed.*cannot report their leader/],
   ['leader-change', quiet(full, { nodes: 1 }), /^never.*`--nodes 3`/],
   ['leader-change', quiet(elections), /^never.*`campaign --faults kill:leader`.*`vary.faults`/],
   ['leader-change', quiet(supported(full, { kill: 'no' })), /--faults partition:isolate-leader/],

@@ -1,5 +1,6 @@
 /** The situations of one run. For each that it has not reached, names the change that would reach it. */
-import type { SystemKind } from '../../cluster/system-kind.ts'
+import type { Mode } from '../../cluster/runtime.ts'
+import type { Report, SystemKind } from '../../cluster/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { countSituations, type Recording, type SituationName, situationNames } from './count.ts'
@@ -18,7 +19,7 @@ export interface Miss {
 export const obstacles = ['nodes', 'system', 'faults', 'chance'] as const
 
 export interface RecordedRun extends Recording {
-  readonly mode: 'real' | 'sim'
+  readonly mode: Mode
   readonly plan: Plan
   readonly kind: SystemKind
   readonly evidence: readonly FaultEvidence[]
@@ -28,7 +29,7 @@ export interface RecordedRun extends Recording {
 const pollUs = 250_000
 
 export function situationsOf(run: RecordedRun): RunSituations {
-  const counts = countSituations(run, run.kind.simulatedLinks ? 0 : pollUs)
+  const counts = countSituations(run, run.kind.isBlackBox ? pollUs : 0)
   const entries = situationNames.map((name) => {
     const unobserved = whyUnobserved(name, run)
     if (unobserved === undefined) return [name, counts[name] || missOf(name, run)]
@@ -55,47 +56,46 @@ const needs: Readonly<Record<SituationName, Needs>> = {
   'crash-point': { hasPeers: false, faults: ['crash-point'] },
 }
 
-const noSnapshots = 'These nodes take no snapshots.'
-const noFailover = 'The leader of this system never changes.'
+type Lack = NonNullable<SystemKind['lacks']>[number]
 
-/** The situations that built-in systems cannot reach, and why. */
-const unreachable: Readonly<Record<string, Partial<Record<SituationName, string>>>> = {
-  postgresql: { 'leader-change': noFailover, 'deposed-leader': noFailover },
-  'single-copy': { 'snapshot-taken': noSnapshots, 'snapshot-installed': noSnapshots },
-  'stale-replica': {
-    'leader-change': noFailover,
-    'deposed-leader': noFailover,
-    'snapshot-taken': noSnapshots,
-    'snapshot-installed': noSnapshots,
-    'unsynced-power-cut': 'These nodes keep nothing on disk.',
-    'crash-point': 'These nodes have no crash points.',
-  },
+/** What a system must do for a run to reach a situation. */
+const abilities: Readonly<Partial<Record<SituationName, Lack>>> = {
+  'leader-change': 'failover',
+  'deposed-leader': 'failover',
+  'snapshot-taken': 'snapshots',
+  'snapshot-installed': 'snapshots',
+  'unsynced-power-cut': 'disk',
+  'crash-point': 'crash points',
 }
 
-/** Options with which built-in systems take snapshots often, and keep few entries. */
-const snapshotOptions: Readonly<Record<string, Readonly<Record<string, number>>>> = {
-  'raft-kv': { snapshotEvery: 20, keepEntries: 0 },
-  etcd: { 'snapshot-count': 10 },
+const lackTexts: Readonly<Record<Lack, string>> = {
+  failover: 'The leader of this system never changes.',
+  snapshots: 'These nodes take no snapshots.',
+  disk: 'These nodes keep nothing on disk.',
+  'crash points': 'These nodes have no crash points.',
+}
+
+/** The events that show a situation. A log that names only elections does not show when the old leader stepped down. */
+const shownBy: Readonly<Partial<Record<SituationName, readonly Report[]>>> = {
+  'leader-change': ['leader-elected'],
+  'deposed-leader': ['leader-elected', 'leader-deposed'],
+  'snapshot-taken': ['snapshot-taken'],
+  'snapshot-installed': ['snapshot-installed'],
 }
 
 /** Returns how to make the system report the situation; `undefined` if it does. */
 function whyUnobserved(name: SituationName, { kind, plan }: RecordedRun): string | undefined {
-  if (kind.simulatedLinks) return undefined
-  const { reports = kind.reportsLeaders ? ['leads'] : [] } = kind
+  if ((shownBy[name] ?? []).every((report) => kind.reports.includes(report))) return undefined
+  const { reportingFields = [] } = kind
   const add = (field: string): string =>
     isDefinitionFile(plan.system.name)
       ? `Add \`${field}\` to the definition.`
       : `The built-in definition has no \`${field}\`. Your own definition can have it.`
-  if (name === 'snapshot-taken' || name === 'snapshot-installed') {
-    if (reports.includes(name)) return undefined
-    if (kind.reports) return add(`logEvents.${name}`)
-    return 'Only a definition that starts its nodes, and is not for Maelstrom, can have `logEvents`.'
-  }
-  if (name !== 'leader-change' && name !== 'deposed-leader') return undefined
-  // A log that names only elections does not show when the old leader stepped down.
-  const isInLog = reports.includes('leader-elected') && (name === 'leader-change' || reports.includes('leader-deposed'))
-  if (isInLog || reports.includes('leads')) return undefined
-  return kind.reports || kind.names ? add('leads') : 'Programs for Maelstrom do not report their leader.'
+  if (abilities[name] === 'failover')
+    return reportingFields.includes('leads') ? add('leads') : 'These nodes cannot report their leader.'
+  return reportingFields.includes('logEvents')
+    ? add(`logEvents.${name}`)
+    : 'Only a definition that starts its nodes, and is not for Maelstrom, can have `logEvents`.'
 }
 
 function tooFewNodes(name: SituationName, { kind, plan }: RecordedRun): string | undefined {
@@ -107,12 +107,11 @@ function missOf(name: SituationName, run: RecordedRun): Miss {
   const { mode, plan, kind, evidence } = run
   const nodes = tooFewNodes(name, run)
   if (nodes !== undefined) return { obstacle: 'nodes', advice: nodes }
-  const known = unreachable[plan.system.name]?.[name]
-  if (known !== undefined) return { obstacle: 'system', advice: known }
+  const lack = kind.lacks?.find((each) => each === abilities[name])
+  if (lack !== undefined) return { obstacle: 'system', advice: lackTexts[lack] }
   const { faults } = needs[name]
-  if (faults.length === 0) return snapshotMiss(name, plan.system)
-  const unsupported = mode === 'sim' ? {} : (kind.withoutFaults?.(plan.system.options, plan.system.nodes) ?? {})
-  const whyNot = (fault: string): string | undefined => unsupported[fault] ?? unsupported[withoutTarget(fault)]
+  if (faults.length === 0) return snapshotMiss(name, run)
+  const whyNot = (fault: string): string | undefined => kind.runtimes[mode]?.whyNot(fault, plan.system)
   const fault = faults.find((each) => whyNot(each) === undefined)
   if (fault === undefined) {
     const reasons = faults.map((each) => `The fault ${withoutTarget(each)} is not supported here: ${whyNot(each)}.`)
@@ -122,14 +121,14 @@ function missOf(name: SituationName, run: RecordedRun): Miss {
     ({ planned, beganUs }) => beganUs !== undefined && planned.fault === withoutTarget(fault),
   )
   if (hasBegun) return { obstacle: 'chance', advice: harderFault(name, fault, run) }
-  const vary = isDefinitionFile(plan.system.name) && (kind.reports || kind.names)
+  const vary = isDefinitionFile(plan.system.name)
   const advice = `This needs ${faults.length > 1 ? 'a fault such as' : 'the fault'} ${withoutTarget(fault)}. Use \`${commandWith(fault, run)}\``
   return { obstacle: 'faults', advice: `${advice}${vary ? ', or add it to `vary.faults` in the definition' : ''}.` }
 }
 
-function snapshotMiss(name: SituationName, system: Plan['system']): Miss {
+function snapshotMiss(name: SituationName, { kind, plan: { system } }: RecordedRun): Miss {
   const isTaken = name === 'snapshot-taken'
-  const wanted = snapshotOptions[system.name]
+  const { options: wanted, sentOnlyIf } = kind.frequentSnapshots ?? {}
   if (wanted === undefined) {
     const change = isTaken ? 'take snapshots more often' : 'keep a shorter log, and use the fault kill'
     const advice = `No line of the logs matched \`logEvents.${name}\`. Set an option in \`vary.options\` that makes the nodes ${change}.`
@@ -140,8 +139,7 @@ function snapshotMiss(name: SituationName, system: Plan['system']): Miss {
   )
   if (flags.length > 0)
     return { obstacle: 'system', advice: `Use \`${flags.join(' ')}\`${isTaken ? '' : ' with the fault kill'}.` }
-  const rarely =
-    system.name === 'etcd' ? ' The leader sends one only if it has restarted while a follower was behind.' : ''
+  const rarely = sentOnlyIf === undefined ? '' : ` The leader sends one only if ${sentOnlyIf}.`
   return {
     obstacle: 'chance',
     advice: isTaken ? 'Use a longer `--time`.' : `Use more runs with the fault kill.${rarely}`,
@@ -165,11 +163,8 @@ function harderFault(name: SituationName, fault: string, run: RecordedRun): stri
 }
 
 /** `nightly` takes no faults, so the advice names the command. */
-function commandWith(fault: string, { mode, plan, kind }: RecordedRun): string {
-  if (mode === 'real') return `campaign --faults ${fault}`
-  // The simulation draws no crash points for a single node of raft-kv.
-  const nodes = fault === 'crash-point' && plan.system.nodes === 1 && kind.nodes.max > 1 ? ' --nodes 3' : ''
-  return `simulate${nodes} --faults ${fault}`
+function commandWith(fault: string, { mode }: RecordedRun): string {
+  return `${mode === 'real' ? 'campaign' : 'simulate'} --faults ${fault}`
 }
 
 function withoutTarget(fault: string): string {

@@ -4,12 +4,7 @@ import type { NodeMessage, SystemEvent } from '../../cluster/system.ts'
 import type { Outcome } from './outcome.ts'
 
 /** Its times are on the history's clock. */
-export interface StoredMessage extends NodeMessage {
-  /** Only messages of Raft have a term. */
-  readonly term?: number
-  /** True for an accepted append without entries and for its reply. Reports can hide these, as there are many. */
-  readonly isHeartbeat?: boolean
-}
+export type StoredMessage = NodeMessage
 
 export interface Failure {
   readonly timeUs: number
@@ -55,6 +50,19 @@ export function isNear(
   { sentUs, receivedUs }: Pick<StoredMessage, 'sentUs' | 'receivedUs'>,
 ): boolean {
   return sentUs <= timeUs + afterUs && (receivedUs ?? sentUs) >= timeUs - beforeUs
+}
+
+/** The messages to store for a failure. Those given have the times of a clock on which the history began at `startUs`. */
+export function messagesAround(failure: Failure, messages: readonly NodeMessage[], startUs: number): StoredMessage[] {
+  const onClock = messages.map(({ sentUs, receivedUs, ...message }) => ({
+    sentUs: sentUs - startUs,
+    ...(receivedUs === undefined ? {} : { receivedUs: receivedUs - startUs }),
+    ...message,
+  }))
+  return nearest(
+    onClock.filter((message) => isNear(failure, message)),
+    failure,
+  )
 }
 
 /** The messages nearest to a failure, in the order they were sent. */

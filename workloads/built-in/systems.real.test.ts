@@ -28,7 +28,7 @@ async function started(
   const kind: SystemKind = systems[name]
   const options = readOptions(kind.options, given)
   try {
-    kind.prepare?.(count, options)
+    kind.runtimes.real?.prepare?.({ nodes: count, options })
   } catch (error) {
     if (error instanceof DefinitionError && error.message.includes('is not installed')) skip(error.message)
     throw error
@@ -39,7 +39,7 @@ async function started(
   const tested = ['register', 'transactions', 'bank', 'lock', 'unique-ids']
   const others = Object.fromEntries(tested.flatMap((each) => Object.entries(workloadNamed(each).operations)))
   const workload = { ...usual, operations: { ...others, ...usual.operations } }
-  const system = await kind.real({
+  const system = await kind.runtimes.real!.create({
     workload,
     nodes,
     options,
@@ -53,7 +53,7 @@ async function started(
     rmSync(directory, { recursive: true })
   })
   await start(system)
-  if (kind.reportsLeaders === false) return { system, leader: nodes[0] ?? '' }
+  if (!kind.reports.includes('leader-elected')) return { system, leader: nodes[0] ?? '' }
   await expect.poll(() => system.hasOneLeader?.() && system.leader?.(), { timeout: 30_000 }).toBeOneOf(nodes)
   return { system, leader: system.leader?.() ?? '' }
 }

@@ -1,6 +1,5 @@
 /** The options of our own systems. Plans, the command line and simulated swarms can set them. */
 
-import type { Random } from '../../random.ts'
 import type { OptionSpec } from '../../settings.ts'
 
 export const raftKvOptions = {
@@ -39,23 +38,3 @@ export type RaftKvOptions = {
 export const staleReplicaOptions = {
   lagMs: { summary: 'delay before a change is sent to the replicas, in ms', default: 100 },
 } as const satisfies Record<string, OptionSpec>
-
-/** Draws unusual options, as many bugs show only while some feature is off. */
-export function drawOptions(random: Random): Partial<RaftKvOptions> {
-  const draw = (label: string): Random => random.fork(`option ${label}`)
-  const heartbeatTicks = draw('heartbeatTicks').pick([1, 2, 3, 3, 4])
-  // At least three heartbeats must be lost before an election starts, or leaders would be replaced all the time.
-  const electionTicks = Math.max(6, heartbeatTicks * draw('electionTicks').between(3, 6))
-  return {
-    tickMs: draw('tickMs').pick([10, 25, 25, 40]),
-    heartbeatTicks,
-    electionTicks,
-    voteTimeoutTicks: draw('voteTimeoutTicks').between(2, Math.max(2, Math.floor(electionTicks / 2))),
-    preVote: draw('preVote').chance(0.6),
-    checkQuorum: draw('checkQuorum').chance(0.6),
-    maxEntriesPerAppend: draw('maxEntriesPerAppend').pick([1, 4, 64]),
-    snapshotEvery: draw('snapshotEvery').pick([0, 20, 60, 500]),
-    snapshotChunk: draw('snapshotChunk').pick([50, 500, 65536]),
-    keepEntries: draw('keepEntries').pick([0, 10, 50]),
-  }
-}

@@ -1,27 +1,27 @@
 import { expect, test } from 'vitest'
+import { fixedCluster } from '../../cluster/local/unsupported-faults.ts'
+import { reasonIn } from '../../cluster/runtime.ts'
 import { externalSystem } from '../../cluster/third-party/external-system.ts'
+import { planOf } from '../planner/planner.ts'
 import { inlineSystem } from './parts.ts'
 import { checkedPlan } from './read-plan.ts'
-import { planOf } from './vary-plan.ts'
 
 /** A system without members that counts its trials of the fault `clock`. */
 function countingSystem() {
   const counts = { trials: 0 }
-  const system = {
-    ...externalSystem({
-      ports: { http: 'both' },
-      start: () => ['sh'],
-      connect() {},
-      operations: { read() {}, write() {} },
-    }),
-    withoutFaults: () => ({
-      get clock() {
-        counts.trials++
-        return 'it has no clock'
-      },
-    }),
+  const kind = externalSystem({
+    ports: { http: 'both' },
+    start: () => ['sh'],
+    connect() {},
+    operations: { read() {}, write() {} },
+  })
+  const clock = () => {
+    counts.trials++
+    return 'it has no clock'
   }
-  return { counts, options: { seed: '1', system: inlineSystem, inline: { system } } }
+  const whyNot = (fault: string) => reasonIn({ ...fixedCluster, clock }, fault)
+  const system = { ...kind, runtimes: { real: { ...kind.runtimes.real!, whyNot } } }
+  return { counts, options: { seed: 'v2-1', system: inlineSystem, inline: { system } } }
 }
 
 test.each([false, true])('only a plan that needs a fault runs its trial (varied: %s)', (isVaried) => {

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,10 +7,10 @@ import { signatureOf } from '../../results/findings/findings.ts'
 import { realRuns } from '../batch/planned-runs.ts'
 import { campaignFrom } from '../commands/campaign.ts'
 import { shrink } from '../findings/shrink.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { readPlan } from '../plan/read-plan.ts'
 import { runSimulated } from '../simulate/simulate.ts'
-import type { PlanOptions } from './draw-plan.ts'
-import { readPlan } from './read-plan.ts'
-import { drawSimPlan, planOf } from './vary-plan.ts'
+import { planOf } from './planner.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-vary-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -37,9 +36,7 @@ ${more}`,
   )
 
 const plansOf = (options: Omit<PlanOptions, 'seed'>): Plan[] =>
-  Array.from({ length: 60 }, (_none, seed) =>
-    planOf({ ...options, seed: `${seed}`, isVaried: true, hasScenarios: true }),
-  )
+  Array.from({ length: 60 }, (_none, seed) => planOf({ ...options, seed: `v2-${seed}` }))
 const valuesOf = (plans: readonly Plan[], of: (plan: Plan) => unknown) => [...new Set(plans.flatMap(of))].sort()
 const kindsOf = (plan: Plan) => faultsOf(plan).map(({ fault }) => fault)
 
@@ -85,7 +82,7 @@ test('what the definition or the user names is never drawn', () => {
   const plans = plansOf({ system, ...given })
   expect([valuesOf(plans, settings), valuesOf(plans, kindsOf)]).toEqual([['4,append,77,5,2'], ['kill']])
   const paused = plansOf({ system, faults: ['pause'] })
-  expect([valuesOf(paused, kindsOf), valuesOf(paused, ({ sweep }) => sweep)]).toEqual([['pause'], [false]])
+  expect([valuesOf(paused, kindsOf), valuesOf(paused, ({ sweep }) => sweep)]).toEqual([['pause'], [undefined]])
 })
 
 test.each([
@@ -112,13 +109,13 @@ test('a wrong flag is not blamed on `vary`', () => {
   expect(() => plansOf({ system, workloadOptions: { key: 2 } })).toThrow(/^given option 'key'.*--with/)
 })
 
-const typed = { root, set: {}, with: {}, firstSeed: 7 }
+const typed = { root, set: {}, with: {}, firstSeed: 'v2-7' }
 
-test('a campaign for a time has no end, and its repeat commands name what was drawn', () => {
+test('a campaign for a time has no end, and draws the faults of the definition', () => {
   const runs = realRuns(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }))
   const planned = Array.from({ length: 30 }, (_none, at) => runs.planned(runs.idAt(at)))
   expect(runs.count).toBe(Infinity)
-  expect(planned[1]?.repeat).toBe('npx faultline run --system zookeeper --vary --scenarios --changes --seed 8')
+  expect(planned[1]?.repeat).toBe('npx faultline run --system zookeeper --seed v2-8')
   expect(
     valuesOf(
       planned.map(({ plan }) => plan),
@@ -127,14 +124,23 @@ test('a campaign for a time has no end, and its repeat commands name what was dr
   ).toEqual(['kill', 'pause', 'restart'])
 })
 
+test.each<[Partial<PlanOptions>, number]>([
+  [{ system: 'etcd' }, 20],
+  [{ system: 'etcd', workload: 'bank' }, 0],
+  [{ system: 'etcd', workloadOptions: { cas: 0 } }, 0],
+  [{ system: 'raft-kv' }, 0],
+])('of 60 runs with %j, %d use the workload watch', (options, count) => {
+  expect(plansOf(options).filter(({ workload }) => workload.name === 'watch')).toHaveLength(count)
+})
+
 test('a campaign for a time stores that time, so that it also ends when it is resumed', () => {
   expect(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }).open?.forMs).toBe(1000)
 })
 
 test('a campaign that names its seeds runs exactly those, by default with the faults of the definition', () => {
   const ids = (more: object) => campaignFrom({ ...typed, system: 'zookeeper', ...more }).runs.map(({ id }) => id)
-  expect(ids({ seeds: 2, faults: [['kill']], for: 1000 })).toEqual(['g-set kill 7', 'g-set kill 8'])
-  expect(ids({ seeds: 1 })).toEqual(['g-set pause 7', 'g-set kill 7', 'g-set pause+kill 7'])
+  expect(ids({ seeds: 2, faults: [['kill']], for: 1000 })).toEqual(['g-set kill v2-plain-7', 'g-set kill v2-plain-8'])
+  expect(ids({ seeds: 1 })).toEqual(['g-set pause v2-plain-7', 'g-set kill v2-plain-7', 'g-set pause+kill v2-plain-7'])
 })
 
 test('a campaign for a system that supports no fault runs without faults', () => {
@@ -142,19 +148,18 @@ test('a campaign for a system that supports no fault runs without faults', () =>
     `nodes: { a: '127.0.0.1:1' }\noperations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}' } }`,
     'yaml',
   )
-  expect(campaignFrom({ ...typed, system, seeds: 1 }).runs.map(({ id }) => id)).toEqual(['register none 7'])
+  expect(campaignFrom({ ...typed, system, seeds: 1 }).runs.map(({ id }) => id)).toEqual(['register none v2-plain-7'])
 })
 
-test('seeds without scenarios give the plans of version 0.1.0', () => {
-  const plans = Array.from({ length: 50 }, (_none, seed) => drawSimPlan({ isSwarm: true }, `${seed}`))
-  const parts = plans.map(({ system, workload, clients, durationMs, opTimeoutMs, faults, sweep, world }) => {
-    return [system, workload, clients, durationMs, opTimeoutMs, faults, sweep, world]
+const blind = (bug: string, seed: number, version = 'v2-') =>
+  planOf({
+    system: 'raft-kv-blind',
+    systemOptions: { bug },
+    seed: `${version}${seed}`,
+    isVaried: true,
+    hasScenarios: true,
+    isSimulated: true,
   })
-  expect(createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 16)).toBe('efa107c29cabc777')
-})
-
-const blind = (bug: string, seed: number) =>
-  drawSimPlan({ system: 'raft-kv-blind', systemOptions: { bug }, isSwarm: true, hasScenarios: true }, `${seed}`)
 
 test('the plans of a black box do not depend on its bug', () => {
   for (let seed = 1; seed <= 20; seed++) {
@@ -166,14 +171,16 @@ test('the plans of a black box do not depend on its bug', () => {
 test('a finding of scenarios repeats exactly from its stored plan, and shrinks to one scenario', {
   tags: ['slow'],
 }, async () => {
-  const drawn = blind('leader-local-read', 3)
+  const drawn = blind('leader-local-read', 3, '')
   const [single, sleeper] = ['single', 'sleeper'].map(
     (name) => drawn.scenarios!.list.find((each) => each.name === name)!,
   )
   const plan = { ...drawn, durationMs: 8000, scenarios: { ...drawn.scenarios!, list: [sleeper!, single!] } }
-  const run = runSimulated(plan, { hashes: true })
+  const run = await runSimulated(plan, { hashes: true })
   expect([run.outcome.outcome, run.outcome.invariant]).toEqual(['illegal', undefined])
-  expect(runSimulated(readPlan(written(JSON.stringify(plan), 'json')), { hashes: true }).digest).toBe(run.digest)
+  expect((await runSimulated(readPlan(written(JSON.stringify(plan), 'json')), { hashes: true })).digest).toBe(
+    run.digest,
+  )
   const stop = new AbortController()
   const signature = signatureOf(plan.system.name, run.outcome)
   const smallest = await shrink(plan, signature, {
@@ -182,7 +189,7 @@ test('a finding of scenarios repeats exactly from its stored plan, and shrinks t
     onSmaller: ({ scenarios }) => scenarios?.list.length === 1 && stop.abort(),
   })
   expect(smallest.scenarios?.list).toHaveLength(1)
-  expect(signatureOf(plan.system.name, runSimulated(smallest).outcome)).toBe(signature)
+  expect(signatureOf(plan.system.name, (await runSimulated(smallest)).outcome)).toBe(signature)
 })
 
 test.each([

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest'
-import { seededRandom } from '../../cluster/random.ts'
 import { UsageError } from '../../cluster/usage.ts'
+import { faultsOf } from '../../nemesis/plan.ts'
 import { faultNamed, faults } from '../../nemesis/registry.ts'
-import { drawFaultMix } from '../../nemesis/swarm.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
 import { workloadNamed } from '../../workloads/index.ts'
-import { drawSimPlan, type SimPlanOptions } from './vary-plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { planOf } from './planner.ts'
 
-type SwarmOptions = Omit<SimPlanOptions, 'isSwarm'>
+type SwarmOptions = Partial<PlanOptions>
 
-const draw = (seed: number, options?: SwarmOptions) => drawSimPlan({ ...options, isSwarm: true }, String(seed))
+const draw = (seed: number, options?: SwarmOptions) => planOf({ ...options, seed: `v2-${seed}`, isSimulated: true })
 const seeds = Array.from({ length: 400 }, (_, seed) => seed)
 const swarm = seeds.map((seed) => draw(seed))
-const mixes = seeds.map((seed) => drawFaultMix(seededRandom(seed), Object.keys(faults)))
+const timed = seeds.map((seed) => draw(seed, { hasScenarios: false, nodes: 5 }))
 
 test('the same seed draws the same run, and another seed draws another one', () => {
   expect(draw(7)).toEqual(draw(7))
@@ -28,7 +28,7 @@ test('a run is plain data with complete and valid options', () => {
     for (const { fault, target } of run.faults) {
       expect(Object.keys(faultNamed(fault).picks)).toContain(target.pick)
     }
-    expect(run.faults.length).toBeGreaterThan(0)
+    expect(faultsOf(run).length).toBeGreaterThan(0)
     expect(run.recoveryMs).toBe(15_000)
   }
 })
@@ -57,43 +57,50 @@ describe('over many seeds', () => {
       ({ system: { options } }) => `${options.preVote} ${options.checkQuorum}`,
       ['true true', 'true false', 'false true', 'false false'],
     ],
-    ['sweep', (run) => run.sweep, [true, false]],
+    ['sweep', (run) => run.sweep === true, [true, false]],
+    ['scenarios', (run) => 'scenarios' in run, [true, false]],
+    ['sessions', (run) => run.sessionTtl, [undefined, 10, 20, 50, 1000]],
     ['encoding', (run) => run.world?.encodesMessages, [true, false]],
     ['crash points by chance', (run) => (run.world?.crashPoints ?? 0) > 0, [true, false]],
     ['background weather', (run) => run.faults.some(({ id }) => id === 'f0'), [true, false]],
   ])('every value of %s occurs', (_what, of, expected) => expect(values(of)).toEqual(new Set(expected)))
 
-  test('every intensity occurs, and runs with and without composites', () => {
-    expect(new Set(mixes.map(({ intensity }) => intensity))).toEqual(new Set([0.3, 0.6, 1, 1.5, 2.5, 4]))
-    expect(new Set(mixes.map(({ composites }) => composites))).toEqual(new Set([true, false]))
+  test('some runs have many more faults than others', () => {
+    const counts = timed.map((run) => run.faults.length)
+    expect(Math.max(...counts)).toBeGreaterThan(10 * Math.min(...counts))
   })
 
-  test.each(Object.keys(faults))('%s is in about half of the runs', (fault) => {
-    const share = mixes.filter((mix) => mix.faults.includes(fault)).length / mixes.length
+  test.each(Object.keys(faults))('%s is in about half of the runs with fixed times', (fault) => {
+    const share = timed.filter((run) => run.faults.some((each) => each.fault === fault)).length / timed.length
     expect(share).toBeGreaterThan(0.4)
     expect(share).toBeLessThan(0.6)
   })
 })
 
 test('a run without snapshots has no crash points of snapshots', () => {
-  for (const { system, faults } of swarm) {
-    if (system.options.snapshotEvery !== 0) continue
-    for (const { target } of faults) expect(target.pick).not.toContain('snapshot')
+  for (const run of swarm) {
+    if (run.system.options.snapshotEvery !== 0) continue
+    for (const { target } of faultsOf(run)) expect(target.pick).not.toContain('snapshot')
   }
 })
 
 test('a single node gets only faults that need no other nodes', () => {
   for (const seed of seeds) {
-    const { faults, world } = draw(seed, { nodes: 1 })
-    for (const { fault } of faults) expect(['kill', 'pause', 'power', 'clock', 'disk']).toContain(fault)
-    expect(world?.crashPoints).toBe(0)
+    const run = draw(seed, { nodes: 1 })
+    for (const { fault, target } of faultsOf(run))
+      expect(`${fault}:${target.pick}`).not.toMatch(/partition|weather|send/)
+    expect(run.world?.crashPoints).toBe(0)
   }
 })
 
 describe('given values', () => {
   test.each<[string, SwarmOptions, (run: (typeof swarm)[number]) => object]>([
     ['clients', { clients: 4 }, (run) => ({ ...run, clients: 4 })],
-    ['a bug', { bug: 'ack-before-fsync' }, (run) => ({ ...run, system: { ...run.system, bug: 'ack-before-fsync' } })],
+    [
+      'a bug',
+      { bug: 'ack-before-fsync', hasChanges: true },
+      (run) => ({ ...run, system: { ...run.system, bug: 'ack-before-fsync' } }),
+    ],
     [
       'an option of the system',
       { systemOptions: { preVote: false } },
@@ -110,9 +117,9 @@ describe('given values', () => {
 
   test('limit the faults to a subset of the list', () => {
     for (const seed of seeds.slice(0, 50)) {
-      const options = { faults: ['kill:leader', 'pause'], nodes: 3 }
+      const options = { faults: ['kill:leader', 'pause'], nodes: 3, hasScenarios: false }
       const { faults } = draw(seed, options)
-      expect(drawFaultMix(seededRandom(seed), options.faults).faults.length).toBeGreaterThan(0)
+      expect(faults.length).toBeGreaterThan(0)
       for (const { fault, target } of faults) expect(fault === 'kill' ? target.pick : fault).toMatch(/^(leader|pause)$/)
       expect(draw(seed, { faults: [] }).faults).toEqual([])
     }

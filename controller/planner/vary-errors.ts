@@ -4,20 +4,23 @@
  */
 import type { Variations } from '../../cluster/settings.ts'
 import { UsageError } from '../../cluster/usage.ts'
+import type { Subject } from '../plan/subject.ts'
 
-/** Returns `draw(vary)`. If a value in `vary` makes it throw a `UsageError`, the error names its field. */
-export function namingVary<Result>(system: string, vary: Variations, draw: (vary: Variations) => Result): Result {
+/** Returns `draw(subject)`. If a value in `vary` makes it throw a `UsageError`, the error names its field. */
+export function namingVary<Result>(subject: Subject, draw: (subject: Subject) => Result): Result {
   try {
-    return draw(vary)
+    return draw(subject)
   } catch (cause) {
-    if (!(cause instanceof UsageError) || errorOf(() => draw({})) !== undefined) throw cause
-    const entries = Object.entries(vary)
+    const errorWith = (vary: Variations): string | undefined =>
+      errorOf(() => draw({ ...subject, kind: { ...subject.kind, vary } }))
+    if (!(cause instanceof UsageError) || errorWith({}) !== undefined) throw cause
+    const entries = Object.entries(subject.kind.vary ?? {})
     const without = (field: string): Variations => Object.fromEntries(entries.filter(([name]) => name !== field))
-    const field = Object.keys(vary).find((name) => errorOf(() => draw(without(name))) !== cause.message)
+    const [field] = entries.find(([name]) => errorWith(without(name)) !== cause.message) ?? []
     if (field === undefined) throw cause
     const { given, expected } = cause.usage
     throw new UsageError(
-      { given: `the system ${system}: vary.${field} gives ${given.replace(/^--[\w-]+ /, '')}`, expected },
+      { given: `the system ${subject.name}: vary.${field} gives ${given.replace(/^--[\w-]+ /, '')}`, expected },
       { cause },
     )
   }

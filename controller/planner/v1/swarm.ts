@@ -1,18 +1,12 @@
-/**
- * Draws the settings and faults of a run for swarm testing: each run has a different random subset of features and
- * faults, because many bugs show only while some other feature is off (Groce et al., Swarm Testing, ISSTA 2012). Each
- * decision has its own random stream, so fixing one value does not change the others.
- */
+/** Version 1 of the random settings and faults of a varied plan. Each decision has its own random stream. */
 
-import assert from 'node:assert/strict'
-import { drawTarget } from '../cluster/fault.ts'
-import { type Random, seededRandom } from '../cluster/random.ts'
-import { kvWorkloads } from '../workloads/index.ts'
-import { drawFaults } from './draw.ts'
-import { weather } from './link-faults.ts'
-import type { Plan, PlannedFault, World } from './plan.ts'
-import { type FaultNames, isExtra, isMembership, nameIn } from './registry.ts'
-import { drawScenarios } from './scenarios.ts'
+import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../../cluster/random.ts'
+import { drawBackgroundWeather } from '../../../nemesis/draw-nemesis.ts'
+import type { Plan, PlannedFault } from '../../../nemesis/plan.ts'
+import { type FaultNames, isExtra, isMembership, nameIn } from '../../../nemesis/registry.ts'
+import { drawScenarios } from '../../../nemesis/scenarios.ts'
+import { scenarioNames } from './faults.ts'
+import { drawFaults } from './timed-faults.ts'
 
 type Scalars = Readonly<Record<string, unknown>>
 
@@ -37,25 +31,12 @@ export interface Settings {
   readonly workloadOptions: Scalars
 }
 
-/** Draws one of the values for the decision with this label. A value that is listed twice is twice as likely. */
-export type Picker = <Value>(label: string, values: readonly Value[]) => Value
-
 export function independentPicker(random: Random): Picker {
   return (label, values) => random.fork(label).pick(values)
 }
 
-/**
- * Consecutive seeds get each value once, in a random order, before any value occurs again. Real runs are slow, and a
- * short campaign with independent draws would miss some values altogether.
- */
-export function stratifiedPicker(seed: string): Picker {
-  const number = /^\d+$/.test(seed) ? Number(seed) : seededRandom(seed).uint32()
-  return (label, values) => {
-    const order = seededRandom(Math.floor(number / values.length))
-      .fork(label)
-      .shuffle(values)
-    return order[number % values.length] ?? assert.fail(`no value for ${label}`)
-  }
+export function pickerOf(seed: string): Picker {
+  return stratifiedPicker(/^\d+$/.test(seed) ? Number(seed) : seededRandom(seed).uint32())
 }
 
 export function drawSettings(pick: Picker, ranges: Ranges): Settings {
@@ -74,17 +55,6 @@ export function drawSettings(pick: Picker, ranges: Ranges): Settings {
 /** Draws one value for each name. */
 export function drawEach(pick: Picker, label: string, values: Readonly<Record<string, readonly unknown[]>>): Scalars {
   return Object.fromEntries(Object.entries(values).map(([name, all]) => [name, pick(`${label} ${name}`, all)]))
-}
-
-/**
- * Returns the workloads that have all these options. If no workload has them, returns all workloads: checking the
- * options of any of them then reports the unknown one.
- */
-export function workloadsWith(options: Scalars = {}): readonly string[] {
-  const fit = Object.entries(kvWorkloads).filter(([, workload]) =>
-    Object.keys(options).every((name) => Object.hasOwn(workload.options, name)),
-  )
-  return fit.length === 0 ? Object.keys(kvWorkloads) : fit.map(([name]) => name)
 }
 
 export interface FaultRanges extends FaultNames {
@@ -113,7 +83,12 @@ export function drawNemesis(
     const faults = ranges.faults.filter(
       (name) => takesOut(name) || isExtra(name) || pick(isWeather(name) ? 'links' : 'machines', [true, false]),
     )
-    const drawn = { ...common, faults: faults.length > 0 ? faults : ranges.faults, slowShare: 0.6 }
+    const drawn = {
+      ...common,
+      faults: faults.length > 0 ? faults : ranges.faults,
+      among: scenarioNames,
+      slowShare: 0.6,
+    }
     return { faults: [], scenarios: drawScenarios({ ...drawn, random: random.fork('scenarios') }) }
   }
   const drawnMix = drawFaultMix(random, ranges.faults)
@@ -122,7 +97,6 @@ export function drawNemesis(
     ...drawnMix,
     faults: [...new Set([...drawnMix.faults, ...ranges.faults.filter((name) => isMembership(name, ranges))])],
   }
-  // Scenarios replace composites. Those remain for the seeds of swarms without scenarios.
   const composites = mix.composites && !hasScenarios
   // Without a majority that serves meanwhile, dense faults would keep real nodes down for the whole run.
   const intensity = hasScenarios && nodes < 3 ? Math.min(mix.intensity, 0.3) : mix.intensity
@@ -167,24 +141,4 @@ function withoutSnapshots(planned: PlannedFault): PlannedFault {
   const { fault, target } = planned
   if (fault !== 'crash-point') return planned
   return { ...planned, target: { ...target, pick: target.pick.replace('snapshot', 'sync') } }
-}
-
-/** In some runs, a mild `weather` fault lasts for the whole main phase. */
-function drawBackgroundWeather(random: Random, durationMs: number): PlannedFault[] {
-  if (!random.chance(0.4)) return []
-  const target = {
-    ...drawTarget(weather, random),
-    pick: 'unsettled',
-    at: 'all',
-    draw: random.below(0x80000000) * 2 + 1,
-  } as const
-  return [{ id: 'f0', fault: 'weather', target, begin: { atMs: 0 }, forMs: durationMs }]
-}
-
-/** Random kills at crash points are so rare that a majority of nodes is up most of the time. */
-export function drawWorld(random: Random, nodes: number): World {
-  return {
-    encodesMessages: random.fork('encoding').chance(0.125),
-    crashPoints: nodes > 1 ? random.fork('crash points').pick([0, 0, 0, 0.00003, 0.0001, 0.0003]) : 0,
-  }
 }

@@ -1,26 +1,48 @@
 import { describe, expect, test } from 'vitest'
+import { reasonIn } from '../../cluster/runtime.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { UsageError } from '../../cluster/usage.ts'
 import { faultsOf } from '../../nemesis/plan.ts'
 import { faults as allFaults } from '../../nemesis/registry.ts'
 import { workloads } from '../../workloads/index.ts'
-import { drawPlan, type PlanOptions, refuseUnsupported } from './draw-plan.ts'
-import { requireLinux } from './parts.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { requireLinux } from '../plan/parts.ts'
+import { refuseUnsupported } from '../plan/subject.ts'
+import * as planner from './planner.ts'
+
+/** Faults at fixed times are easier to count than scenarios. */
+const planOf = ({ seed, ...options }: PlanOptions) =>
+  planner.planOf({ hasScenarios: false, ...options, seed: `v2-plain-${seed}` })
+
+test.each<[Partial<PlanOptions>, boolean]>([
+  [{}, true],
+  [{ system: 'etcd' }, true],
+  [{ hasScenarios: false }, false],
+  [{ faults: ['kill'] }, false],
+  [{ faults: ['kill'], hasScenarios: true }, true],
+  [{ system: 'zookeeper' }, false],
+  [{ bug: 'leader-local-read' }, false],
+  [{ calmMs: 1000 }, false],
+])('with %j, the faults are scenarios: %s', (options, expected) => {
+  expect('scenarios' in planner.planOf({ seed: 'v2-plain-1', ...options })).toBe(expected)
+})
 
 test('a fault for which the main phase is too short is refused', () => {
-  expect(() => drawPlan({ seed: '1', faults: ['kill'], durationMs: 2_000 })).toThrow('too short for kill')
-  expect(drawPlan({ seed: '1', faults: [], durationMs: 2_000 }).faults).toEqual([])
+  expect(() => planOf({ seed: '1', faults: ['kill'], durationMs: 2_000 })).toThrow('too short for kill')
+  expect(planOf({ seed: '1', faults: [], durationMs: 2_000 }).faults).toEqual([])
 })
 
 test('a fault that the user chose is refused with the reason if the system does not support it', () => {
-  const usage = usageOf(() => refuseUnsupported(['pause', 'kill:leader'], { kill: 'nodes keep no data' }))
+  const usage = usageOf(() =>
+    refuseUnsupported(['pause', 'kill:leader'], (fault) => reasonIn({ kill: 'nodes keep no data' }, fault)),
+  )
   expect(usage.given).toContain('nodes keep no data')
   expect(usage.type).toBe('--faults pause')
 })
 
 test("a system's options for its default workload do not reach a workload that lacks one of them", () => {
-  const optionsOf = (system: string, workload: string) => drawPlan({ seed: '1', system, workload }).workload.options
+  const optionsOf = (system: string, workload: string) => planOf({ seed: '1', system, workload }).workload.options
   expect(optionsOf('nats', 'register')).toMatchObject({ rate: 0, keys: 1, cas: 60 })
   expect(optionsOf('nats', 'log')).toMatchObject({ rate: 20, keys: 4 })
   expect(optionsOf('mongodb', 'bank')).toMatchObject({ rate: 10 })
@@ -31,32 +53,32 @@ test('a machine without a table of processes is refused', () => {
 })
 
 test('a default fault that the system does not support is left out, with the reason', () => {
-  const plan = drawPlan({ seed: '1', system: 'etcd', nodes: 1 })
+  const plan = planOf({ seed: '1', system: 'etcd', nodes: 1 })
   expect(plan.leftOut).toEqual({ partition: 'a single node has no links to other nodes' })
   expect(new Set(plan.faults.map(({ fault }) => fault))).toEqual(new Set(['kill', 'pause']))
 })
 
 test('a target that the system does not support is not drawn, and refused if the user chose it', () => {
-  const { faults } = drawPlan({ seed: '1', system: 'etcd', faults: ['weather'], durationMs: 600_000 })
+  const { faults } = planOf({ seed: '1', system: 'etcd', faults: ['weather'], durationMs: 600_000 })
   const picks = new Set(faults.map(({ target }) => target.pick))
   expect(picks).toEqual(new Set(['lossy', 'slow', 'crawling', 'foul', 'unsettled']))
-  const refused = () => drawPlan({ seed: '1', system: 'etcd', faults: ['weather:duplicating', 'kill'] })
+  const refused = () => planOf({ seed: '1', system: 'etcd', faults: ['weather:duplicating', 'kill'] })
   expect(usageOf(refused).type).toBe('--faults kill')
 })
 
 test('a node without data on its disk is not killed by default', () => {
-  const { faults, leftOut, workload } = drawPlan({ seed: '1', system: 'maelstrom' })
+  const { faults, leftOut, workload } = planOf({ seed: '1', system: 'maelstrom' })
   expect(workload.options.rate).toBe(2)
   expect(new Set(faults.map(({ fault }) => fault))).toEqual(new Set(['partition', 'pause']))
   expect(leftOut?.kill).toContain('would forget its data')
-  expect(drawPlan({ seed: '1', system: 'maelstrom', systemOptions: { amnesia: false } })).not.toHaveProperty('leftOut')
+  expect(planOf({ seed: '1', system: 'maelstrom', systemOptions: { amnesia: false } })).not.toHaveProperty('leftOut')
 })
 
 test('everything that is not given has its default', () => {
-  const { faults, ...plan } = drawPlan({ seed: '1' })
+  const { faults, ...plan } = planOf({ seed: '1' })
   expect(plan).toEqual({
     plan: 1,
-    seed: '1',
+    seed: 'v2-plain-1',
     system: { name: 'raft-kv', nodes: 5, options: defaultsOf(systems['raft-kv'].options) },
     workload: { name: 'register', options: defaultsOf(workloads.register.options) },
     clients: 10,
@@ -69,33 +91,33 @@ test('everything that is not given has its default', () => {
 
 test('by default a long run has all faults, and a short one some that depend on the seed', () => {
   const drawn = (seed: string, durationMs: number) =>
-    new Set(drawPlan({ seed, durationMs }).faults.map(({ fault }) => fault))
+    new Set(planOf({ seed, durationMs }).faults.map(({ fault }) => fault))
   expect(drawn('1', 60_000)).toEqual(new Set(Object.keys(allFaults)))
   expect(drawn('1', 7_000).size).toBe(2)
   expect(drawn('2', 7_000)).not.toEqual(drawn('1', 7_000))
 })
 
 test('a single node has no faults that need others', () => {
-  const { faults, leftOut } = drawPlan({ seed: '1', nodes: 1, durationMs: 600_000 })
+  const { faults, leftOut } = planOf({ seed: '1', nodes: 1, durationMs: 600_000 })
   expect(Object.keys(leftOut ?? {})).toEqual(['partition', 'weather'])
   expect(faults.map(({ target }) => target.pick)).not.toContain('before-send')
 })
 
 test('equal options give equal plans, and another seed gives other faults', () => {
-  const planOptions: PlanOptions = { seed: 'a', bug: 'commit-old-term', durationMs: 60_000 }
-  expect(drawPlan(planOptions)).toEqual(drawPlan({ ...planOptions }))
-  expect(drawPlan({ ...planOptions, seed: 'b' }).faults).not.toEqual(drawPlan(planOptions).faults)
+  const planOptions: PlanOptions = { seed: '4', bug: 'commit-old-term', durationMs: 60_000 }
+  expect(planOf(planOptions)).toEqual(planOf({ ...planOptions }))
+  expect(planOf({ ...planOptions, seed: '5' }).faults).not.toEqual(planOf(planOptions).faults)
 })
 
 test('the settings of clients and nodes do not change the faults', () => {
-  const plain = drawPlan({ seed: '3' })
-  const other = drawPlan({ seed: '3', workload: 'append', clients: 3, opTimeoutMs: 50, systemOptions: { tickMs: 5 } })
+  const plain = planOf({ seed: '3' })
+  const other = planOf({ seed: '3', workload: 'append', clients: 3, opTimeoutMs: 50, systemOptions: { tickMs: 5 } })
   expect(other.faults).toEqual(plain.faults)
 })
 
 describe('a bug', () => {
   test.each(Object.entries(bugs))('%s sets the options that make it visible', (bug, { reproduction }) => {
-    const plan = drawPlan({ seed: '1', bug })
+    const plan = planOf({ seed: '1', bug })
     expect(plan.system.bug).toBe(bug)
     expect(plan.workload.name).toBe(reproduction.workload ?? 'register')
     expect(plan.system.options).toMatchObject(reproduction.options ?? {})
@@ -111,7 +133,7 @@ describe('a bug', () => {
       options: { checkQuorum: false },
     })
     const planOptions = { workload: 'append', nodes: 7, faults: ['kill'], durationMs: 9_000 }
-    const plan = drawPlan({
+    const plan = planOf({
       seed: '1',
       bug: 'leader-local-read',
       ...planOptions,
@@ -197,7 +219,7 @@ describe('invalid options cause a usage error that says what was given, what was
       { given: 'keys=0', expected: 'number from 1 to', type: 'keys=4' },
     ],
   ])('%s', (_title, planOptions, expected) => {
-    const usage = usageOf(() => drawPlan({ seed: '1', ...planOptions }))
+    const usage = usageOf(() => planOf({ seed: '1', ...planOptions }))
     for (const field of ['given', 'expected', 'type'] as const) expect(usage[field]).toContain(expected[field])
   })
 })

@@ -1,19 +1,20 @@
 import { describe, expect, test } from 'vitest'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { UsageError } from '../../cluster/usage.ts'
-import type { Plan } from '../../nemesis/plan.ts'
-import { drawPlan } from './draw-plan.ts'
-import { drawSimPlan, type SimPlanOptions } from './vary-plan.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { planOf } from './planner.ts'
 
-const swarm: SimPlanOptions = { isSwarm: true }
-const seeds = Array.from({ length: 60 }, (_none, at) => String(at + 1))
-const plansOf = (planOptions: SimPlanOptions): Plan[] => seeds.map((seed) => drawSimPlan(planOptions, seed))
+const swarm: Omit<PlanOptions, 'seed'> = { isVaried: true }
+const seeds = Array.from({ length: 60 }, (_none, at) => `v2-${at + 1}`)
+const plansOf = (planOptions: Omit<PlanOptions, 'seed'>): Plan[] =>
+  seeds.map((seed) => planOf({ ...planOptions, seed, isSimulated: true }))
 
 test('in a swarm, each seed draws other values for all options that are not given', () => {
   const plans = plansOf(swarm)
   const distinct = (what: (plan: Plan) => unknown): number =>
     new Set(plans.map((plan) => JSON.stringify(what(plan)))).size
-  expect(distinct(({ faults }) => faults)).toBe(seeds.length)
+  expect(distinct(({ faults, scenarios }) => [faults, scenarios])).toBe(seeds.length)
   expect(distinct(({ system }) => system.nodes)).toBeGreaterThan(2)
   expect(distinct(({ system }) => system.options)).toBeGreaterThan(50)
   expect(distinct(({ workload }) => workload.name)).toBe(2)
@@ -31,8 +32,8 @@ test('the same seed gives the same plan, which can be stored as JSON', () => {
 })
 
 test('given options are the same for all seeds', () => {
-  const planOptions: SimPlanOptions = {
-    isSwarm: true,
+  const planOptions: Omit<PlanOptions, 'seed'> = {
+    isVaried: true,
     nodes: 3,
     clients: 4,
     durationMs: 7_000,
@@ -52,8 +53,7 @@ test('given options are the same for all seeds', () => {
       opTimeoutMs: 333,
       recoveryMs: 4_444,
     })
-    // Composites choose their own targets.
-    expect(plan.faults.filter(({ composite, fault }) => composite === undefined && fault !== 'kill')).toEqual([])
+    expect(new Set(faultsOf(plan).map(({ fault }) => fault))).toEqual(new Set(['kill']))
   }
   expect(new Set(plansOf(planOptions).map(({ system }) => system.options.snapshotEvery)).size).toBeGreaterThan(1)
 })
@@ -65,7 +65,7 @@ test.each([
 ] as const)(
   'if only an option of a workload is given, a workload with that option is drawn: %s',
   (option, value, workloads) => {
-    const plans = plansOf({ isSwarm: true, workloadOptions: { [option]: value } })
+    const plans = plansOf({ isVaried: true, workloadOptions: { [option]: value } })
     expect(Array.from(new Set(plans.map(({ workload }) => workload.name))).toSorted()).toEqual(workloads)
     expect(new Set(plans.map(({ workload }) => workload.options[option]))).toEqual(new Set([value]))
   },
@@ -81,41 +81,40 @@ describe('a bug', () => {
 
   test('can be masked by a given option', () => {
     expect(bugs['leader-local-read']?.reproduction.options).toEqual({ checkQuorum: false })
-    const plan = drawSimPlan({ ...swarm, bug: 'leader-local-read', systemOptions: { checkQuorum: true } }, '1')
+    const plan = planOf({
+      ...swarm,
+      bug: 'leader-local-read',
+      systemOptions: { checkQuorum: true },
+      seed: 'v2-1',
+      isSimulated: true,
+    })
     expect(plan.system.options.checkQuorum).toBe(true)
   })
 })
 
-describe('the plan has the same defaults as that of a real run', () => {
-  test.each<[string, SimPlanOptions]>([
-    ['without swarm testing', { isSwarm: false, nodes: 3 }],
-    ['without swarm testing, with a bug', { isSwarm: false, bug: 'leader-local-read' }],
-    ['for single-copy, which does not support swarm testing', { isSwarm: true, system: 'single-copy' }],
-    [
-      'for stale-replica, which does not support swarm testing',
-      { isSwarm: true, system: 'stale-replica', durationMs: 5_000 },
-    ],
-  ])('%s', (_title, planOptions) => {
-    const { isSwarm: _isSwarm, ...rest } = planOptions
-    // Only the simulation has all targets of each fault.
-    expect(drawSimPlan(planOptions, '9')).toEqual(drawPlan({ ...rest, seed: '9', isSimulated: true }))
-  })
-})
+test.each<Partial<PlanOptions>>([{ nodes: 3 }, { bug: 'leader-local-read' }, { system: 'stale-replica' }])(
+  'a plain plan with %j is the same for both runtimes',
+  (options) => {
+    expect(planOf({ ...options, seed: 'v2-plain-9', isSimulated: true })).toEqual(
+      planOf({ ...options, seed: 'v2-plain-9' }),
+    )
+  },
+)
 
-test.each([true, false])('another world seed changes neither ops nor faults (swarm: %s)', (isSwarm) => {
-  const plan = drawSimPlan({ isSwarm }, '4')
-  const other = drawSimPlan({ isSwarm, worldSeed: '4/2' }, '4')
+test.each([true, false])('another world seed changes neither ops nor faults (swarm: %s)', (isVaried) => {
+  const plan = planOf({ isVaried, seed: 'v2-4', isSimulated: true })
+  const other = planOf({ isVaried, worldSeed: '4/2', seed: 'v2-4', isSimulated: true })
   expect(other).toEqual({ ...plan, world: { ...plan.world, seed: '4/2' } })
 })
 
 test('each seed draws one of several bugs', () => {
-  const bugs = ['1', '2', '3', '4'].map(
-    (seed) => drawSimPlan({ isSwarm: false, bug: 'leader-local-read,commit-minority' }, seed).system.bug,
+  const bugs = seeds.map(
+    (seed) => planOf({ isVaried: false, bug: 'leader-local-read,commit-minority', seed, isSimulated: true }).system.bug,
   )
   expect(new Set(bugs)).toEqual(new Set(['leader-local-read', 'commit-minority']))
 })
 
-test.each<[string, Partial<SimPlanOptions>]>([
+test.each<[string, Partial<Omit<PlanOptions, 'seed'>>]>([
   ['an unknown bug', { bug: 'vote-no-check' }],
   ['an unknown bug among several', { bug: 'leader-local-read,vote-no-check' }],
   ['an unknown option', { systemOptions: { tick: 5 } }],
@@ -124,5 +123,5 @@ test.each<[string, Partial<SimPlanOptions>]>([
   ['an option that no workload has', { workloadOptions: { classik: true } }],
   ['options of two workloads', { workloadOptions: { classic: true, appends: 10 } }],
 ])('%s is a usage error', (_title, planOptions) => {
-  expect(() => drawSimPlan({ ...swarm, ...planOptions }, '1')).toThrow(UsageError)
+  expect(() => planOf({ ...swarm, ...planOptions, seed: 'v2-1', isSimulated: true })).toThrow(UsageError)
 })

@@ -1,13 +1,12 @@
 /**
- * Composites: several faults at fixed times. Scenarios replace them: only swarms without scenarios draw them, so that
- * their seeds keep their plans. In a plan, a composite is a list of ordinary planned faults. Parts that must hit the same
- * node have the same draw.
+ * Composites: several faults at fixed times, which version 1 draws in varied plans without scenarios. In a plan, a
+ * composite is a list of ordinary planned faults. Parts that must hit the same node have the same draw.
  */
 
-import type { Target } from '../cluster/fault-target.ts'
-import { type Random, weighted } from '../cluster/random.ts'
-import type { PlannedFault } from './plan.ts'
-import type { faults } from './registry.ts'
+import type { Target } from '../../../cluster/fault-target.ts'
+import { type Random, weighted } from '../../../cluster/random.ts'
+import type { PlannedFault } from '../../../nemesis/plan.ts'
+import type { faults } from '../../../nemesis/registry.ts'
 
 /** One fault of a composite. */
 export type Part = Omit<PlannedFault, 'id' | 'composite'>

@@ -1,0 +1,52 @@
+/**
+ * A seed names its planner, so a system and a seed are enough to repeat a run. `v2-7` draws every setting that is left
+ * open, as a campaign does. `v2-plain-7` keeps the default settings. Any other string is a seed of version 1.
+ */
+import { randomInt } from 'node:crypto'
+import { UsageError } from '../../cluster/usage.ts'
+
+const version = 2
+
+/** A seed of the current planner. */
+export interface Seed {
+  readonly number: number
+  readonly isVaried: boolean
+}
+
+export function seedText({ number, isVaried }: Seed): string {
+  return `v${version}-${isVaried ? '' : 'plain-'}${number}`
+}
+
+/** Returns `undefined` for a seed of version 1. Throws a `UsageError` for one of a later version. */
+export function parseSeed(text: string): Seed | undefined {
+  const [, itsVersion = '1', plain, digits] = /^v([1-9]\d*)-(plain-)?(0|[1-9]\d{0,14})$/.exec(text) ?? []
+  if (Number(itsVersion) < version) return undefined
+  if (Number(itsVersion) === version) return { number: Number(digits), isVaried: plain === undefined }
+  throw new UsageError({
+    given: `the seed ${text}, which is for a later version of faultline`,
+    expected: `a seed such as v${version}-1, or a newer faultline`,
+  })
+}
+
+export function randomSeed(): string {
+  return seedText({ number: randomInt(1_000_000_000), isVaried: false })
+}
+
+/** Applies `--vary` or `--plain` to a seed. Seeds of version 1 cannot express it, and stay as they are. */
+export function withVariation(text: string, isVaried: boolean | undefined): string {
+  const seed = parseSeed(text)
+  return seed === undefined || isVaried === undefined ? text : seedText({ ...seed, isVaried })
+}
+
+/** The seed that comes `count` after one that ends in a number. */
+export function seedAfter(first: string, count: number): string {
+  return first.replace(/\d+$/, (number) => String(Number(number) + count))
+}
+
+/** The number at the end of a seed, or of the id of a run; 0 if there is none. */
+export function numberOf(text: string): number {
+  return Number(/\d+$/.exec(text)?.[0] ?? 0)
+}
+
+/** The first seed of a command that names none. */
+export const firstSeed = seedText({ number: 1, isVaried: true })

@@ -1,0 +1,85 @@
+/** The subject of a plan: a system in one of its runtimes, perhaps with a known bug. Decides which faults it supports. */
+
+import type { Fault } from '../../cluster/fault.ts'
+import type { ClusterSettings, Mode, Runtime } from '../../cluster/runtime.ts'
+import type { KnownBug, RunSettings } from '../../cluster/settings.ts'
+import { lookUp, UsageError } from '../../cluster/usage.ts'
+import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
+import { defaults, type PlanOptions } from './options.ts'
+import { faultsFor, type Inline, requireLinux, runtimeOf, type SystemPart, systemNamed } from './parts.ts'
+
+export interface Subject {
+  readonly name: string
+  readonly kind: SystemPart
+  readonly mode: Mode
+  readonly runtime: Runtime
+  readonly bug: (KnownBug & { readonly name: string }) | undefined
+  /** The settings that the bug or else the system asks for. */
+  readonly preset: RunSettings
+  /** All faults that its plans may name. */
+  readonly known: Readonly<Record<string, Fault>>
+  readonly inline: Inline
+}
+
+/** Throws a `UsageError` for an unknown system or bug, or for a system without such a runtime. */
+export function subjectOf(options: Pick<PlanOptions, 'system' | 'bug' | 'isSimulated' | 'inline'>): Subject {
+  const { system: name = defaults.system, inline = {} } = options
+  const mode = options.isSimulated ? 'sim' : 'real'
+  if (mode === 'real') requireLinux()
+  const kind = systemNamed(name, inline)
+  const runtime = runtimeOf(name, kind, mode)
+  if (options.bug !== undefined && kind.bugs === undefined) {
+    throw new UsageError({
+      given: `--bug ${options.bug} with --system ${name}`,
+      expected: `a system that supports bugs, such as ${defaults.system}`,
+      type: `--bug ${options.bug}`,
+    })
+  }
+  const bug =
+    options.bug === undefined ? undefined : { ...lookUp('bug', kind.bugs ?? {}, options.bug), name: options.bug }
+  const preset = bug?.reproduction ?? kind.defaults ?? {}
+  return { name, kind, mode, runtime, bug, preset, known: faultsFor(kind, inline), inline }
+}
+
+/** Returns why a fault, given as `NAME`, `NAME:TARGET` or `NAME:TARGET:PLACE`, does not work; `undefined` if it does. */
+export type WhyNot = (fault: string) => string | undefined
+
+export function supportOf({ known, mode, runtime }: Subject, cluster: ClusterSettings): WhyNot {
+  return (choice) => {
+    const name = nameIn(choice)
+    // An own fault may have replaced the built-in one of its name.
+    if (known[name] !== builtInFaults[name]) return mode === 'sim' ? 'its code needs real processes' : undefined
+    const { minNodes = 1 } = known[name] ?? {}
+    const tooFew = cluster.nodes < minNodes ? `it needs at least ${minNodes} nodes` : undefined
+    return runtime.whyNot(choice.split(':', 2).join(':'), cluster) ?? tooFew
+  }
+}
+
+/** Throws a `UsageError` if one of the faults is not supported. */
+export function refuseUnsupported(faults: readonly string[], whyNot: WhyNot): void {
+  const refused = faults.find((fault) => whyNot(fault) !== undefined)
+  if (refused === undefined) return
+  const isSupported = (fault: string): boolean => whyNot(fault) === undefined
+  const supported = (faults.some(isSupported) ? faults : defaults.faults).filter(isSupported)
+  throw new UsageError({
+    given: `the fault ${refused}, which this system does not support: ${whyNot(refused)}`,
+    expected: 'faults that the system supports',
+    type: `--faults ${supported.join(',') || 'none'}`,
+  })
+}
+
+/** The field of a plan that names the wanted faults which are not supported. */
+export function leftOutOf(wanted: readonly string[], whyNot: WhyNot): { leftOut?: Record<string, string> } {
+  const leftOut = wanted.flatMap((name) => {
+    const reason = whyNot(name)
+    return reason === undefined ? [] : [[name, reason]]
+  })
+  return leftOut.length === 0 ? {} : { leftOut: Object.fromEntries(leftOut) }
+}
+
+/** The targets of these faults that are not supported, as `NAME:TARGET`. */
+export function unsupportedTargets({ known }: Subject, faults: readonly string[], whyNot: WhyNot): string[] {
+  const names = [...new Set(faults.map(nameIn))]
+  const targets = names.flatMap((name) => Object.keys(known[name]?.picks ?? {}).map((pick) => `${name}:${pick}`))
+  return targets.filter((target) => whyNot(target) !== undefined)
+}

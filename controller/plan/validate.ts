@@ -1,0 +1,158 @@
+/** The third step of the planner: checks drawn settings and stored plans, and fills in the defaults of their options. */
+
+import { optionsToStore, readOptions } from '../../cluster/settings.ts'
+import { withUpgradeSpecs } from '../../cluster/upgrade.ts'
+import { lookUp, UsageError } from '../../cluster/usage.ts'
+import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
+import { isExtra } from '../../nemesis/registry.ts'
+import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'
+import { promisedIsolation } from './expected-isolation.ts'
+import { defaults, type PlanOptions } from './options.ts'
+import { asWorkloadUsage, type Inline, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
+import { refuseUnsupported, type Subject, subjectOf, supportOf } from './subject.ts'
+
+type Drawn = 'seed' | 'nodes' | 'workload' | 'clients' | 'durationMs' | 'opTimeoutMs' | 'sessionTtl'
+
+export type Settings = Required<Pick<PlanOptions, Drawn>> &
+  Pick<PlanOptions, 'availability' | 'recoveryMs' | 'systemOptions' | 'workloadOptions'>
+
+/** Upper bound on the number of clients. More clients find no further bugs, but slow the tester down. */
+const maxClients = 10_000
+
+/** Checks a plan of the right shape against its system, and fills in missing options. Throws a `UsageError`. */
+export function validPlan(plan: Plan, inline: Inline): Plan {
+  const { bug, name, nodes, options } = plan.system
+  const { real, sim } = systemNamed(name, inline).runtimes
+  const subject = subjectOf({ system: name, ...(bug !== undefined && { bug }), isSimulated: !real, inline })
+  const checked = planWithoutFaults(subject, {
+    ...plan,
+    nodes,
+    systemOptions: options,
+    workload: plan.workload.name,
+    workloadOptions: plan.workload.options,
+    sessionTtl: plan.sessionTtl ?? 0,
+  })
+  checkTargets(subject, { ...plan, system: checked.system })
+  const faults = faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`)
+  // A plan may have been drawn for the other runtime. A run skips the basic faults that its runtime lacks, with a note.
+  refuseUnsupported(real && sim ? faults.filter(isExtra) : faults, supportOf(subject, checked.system))
+  return { ...plan, system: checked.system, workload: checked.workload, ...inlineOf(inline) }
+}
+
+/** Returns the plan with these settings and no faults. Throws a `UsageError` for an invalid setting. */
+export function planWithoutFaults(subject: Subject, settings: Settings): Plan {
+  const { seed, clients, durationMs, opTimeoutMs, sessionTtl, availability } = settings
+  const { stored, values } = checkedSystem(subject, settings)
+  if (clients > maxClients) {
+    throw new UsageError({
+      given: `--clients ${clients}`,
+      expected: `at most ${maxClients} clients`,
+      type: `--clients ${defaults.clients}`,
+    })
+  }
+  if (sessionTtl > 0 && !subject.kind.sessions) {
+    throw new UsageError({
+      given: `--sessions ${sessionTtl} with --system ${subject.name}`,
+      expected: `a system with client sessions, such as ${defaults.system}`,
+      type: 'the command without --sessions',
+    })
+  }
+  return {
+    plan: planVersion,
+    seed,
+    system: stored,
+    workload: checkedWorkload(subject, settings, { ...stored, options: values }),
+    clients,
+    durationMs,
+    opTimeoutMs,
+    ...(sessionTtl > 0 && { sessionTtl }),
+    ...(availability !== undefined && { availability: availability === 'total' ? 1 : availability }),
+    recoveryMs: settings.recoveryMs ?? subject.preset.recoveryMs ?? defaults.recoveryMs,
+    faults: [],
+    ...inlineOf(subject.inline),
+  }
+}
+
+/** Returns the system as a plan stores it, with secrets by name, and the values of its options. */
+export function checkedSystem(
+  { bug, kind, mode, name, preset }: Subject,
+  { nodes, systemOptions }: Pick<Settings, 'nodes' | 'systemOptions'>,
+): { readonly stored: Plan['system']; readonly values: Plan['system']['options'] } {
+  const { min, max } = kind.nodes
+  if (!Number.isInteger(nodes) || nodes < min || nodes > max) {
+    throw new UsageError({
+      given: `--nodes ${nodes}`,
+      expected: `${min === max ? min : `${min} to ${max}`} ${max === 1 ? 'node' : 'nodes'} for ${name}`,
+      type: `--nodes ${kind.nodes.default}`,
+    })
+  }
+  const written = { ...preset.options, ...systemOptions }
+  const specs = mode === 'sim' ? kind.options : withUpgradeSpecs(kind.options, written)
+  const values = readOptions(specs, written, { owner: `system '${name}'`, flag: '--set' })
+  const options = optionsToStore(specs, written, values)
+  const firstNumber = kind.firstNumber?.(values) ?? 1
+  return {
+    stored: {
+      name,
+      nodes,
+      ...(kind.names && { names: kind.names }),
+      ...(firstNumber !== 1 && { firstNumber }),
+      options,
+      ...(bug && { bug: bug.name }),
+    },
+    values,
+  }
+}
+
+function checkedWorkload(subject: Subject, settings: Settings, system: Plan['system']): Plan['workload'] {
+  const { bug, inline, kind, preset } = subject
+  const { workload: name, workloadOptions: given = {} } = settings
+  if (kind.workloads?.includes(name) === false) {
+    throw new UsageError({
+      given: `the workload '${name}' for the system '${subject.name}'`,
+      expected: `one of ${kind.workloads.join(', ')}`,
+      type: `--workload ${kind.workloads.find((each) => each.endsWith(name)) ?? kind.workloads[0]}`,
+    })
+  }
+  const workload = workloadFor(kind, name, inline)
+  const usual = usualWorkloads(kind)
+  const { workloadOptions: presetOptions = {} } = preset
+  // Defaults with an option that only the system's default workload has were chosen for that workload.
+  const isForOther =
+    !bug &&
+    name !== (preset.workload ?? usual[0]) &&
+    Object.keys(presetOptions).some((option) => !Object.hasOwn(workload.options, option))
+  const promised = given.isolation === undefined ? promisedIsolation(kind, system, workload) : {}
+  const all = { ...kind.workloadDefaults?.[name], ...(isForOther ? {} : presetOptions), ...given, ...promised }
+  const options = asWorkloadUsage(name, () =>
+    workloadOptions(workload, optionsFor(workload, { operations: kind.operations, others: usual }, all)),
+  )
+  return { name, options, ...(workload.source !== undefined && { isOwn: true }) }
+}
+
+function checkTargets({ known }: Subject, plan: Plan): void {
+  const names = nodeNames(plan.system)
+  const areKnown = (nodes: unknown): boolean =>
+    Array.isArray(nodes) && nodes.length > 0 && nodes.every((node) => names.includes(node))
+  const steps = (plan.scenarios?.list ?? []).flatMap(({ id, steps }) =>
+    steps.flatMap((step) => (step.step === 'begin' ? { ...step, id } : [])),
+  )
+  for (const planned of [...plan.faults, ...steps]) {
+    const { id, fault, target } = planned
+    const { picks: weights, places, takesNodes } = lookUp('fault', known, fault, '--faults')
+    const picks = Object.keys(weights)
+    const namesNodes = target.pick === 'these' && takesNodes && !places && ('on' in planned || areKnown(target.nodes))
+    if (picks.includes(target.pick) || namesNodes) continue
+    throw new UsageError({
+      given: `${id}: target '${target.pick}' of ${fault}`,
+      expected: `one of ${picks.join(', ')}, or 'these' with a list of nodes`,
+      type: `${picks[0]}`,
+    })
+  }
+}
+
+/** The field of a plan that names the parts which were objects. */
+function inlineOf(objects: Inline): Pick<Plan, 'inline'> {
+  const inline = (['system', 'workload', 'faults'] as const).filter((part) => objects[part] !== undefined)
+  return inline.length === 0 ? {} : { inline }
+}

@@ -1,0 +1,35 @@
+/** Plans the runs of a command line without running them. */
+import type { Plan } from '../../nemesis/plan.ts'
+import { type PlannedRun, type PlannedRuns, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
+import { campaignCommand, campaignFrom } from '../commands/campaign.ts'
+import { planOptionsFrom } from '../commands/options.ts'
+import { runCommand } from '../commands/run.ts'
+import { simulateCommand, simulatedOptionsFrom } from '../commands/simulate.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { repeatCommand } from '../run/environment.ts'
+import { planOf } from './planner.ts'
+
+type Planned = Pick<Required<PlannedRun>, 'plan' | 'repeat'>
+
+/** `count` is the number of runs to plan of a campaign without an end. */
+export function runsOfCommand([name, ...words]: readonly string[], count = 1): Planned[] {
+  const command = name === 'run' ? runCommand() : name === 'simulate' ? simulateCommand() : campaignCommand()
+  command.action(() => undefined).parse(words, { from: 'user' })
+  if (name === 'campaign') return firstOf(realRuns(campaignFrom(command.opts())), count)
+  if (name === 'run') return [one(planOptionsFrom(command.opts()))]
+  const options = simulatedOptionsFrom(command.opts())
+  return words.includes('--seed') ? [one(options)] : firstOf(simulatedRuns(options, count), count)
+}
+
+export function plansOfCommand(words: readonly string[], count = 1): Plan[] {
+  return runsOfCommand(words, count).map(({ plan }) => plan)
+}
+
+function one(options: PlanOptions): Planned {
+  return { plan: planOf(options), repeat: repeatCommand(options) }
+}
+
+function firstOf(runs: PlannedRuns, count: number): Planned[] {
+  const length = Number.isFinite(runs.count) ? runs.count : count
+  return Array.from({ length }, (_none, at) => runs.planned(runs.idAt(at)))
+}

@@ -1,0 +1,29 @@
+/** Turns options and a seed into a plan. Equal options give equal plans. */
+
+import { seededRandom } from '../../cluster/random.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { parseSeed, withVariation } from '../plan/seed.ts'
+import { subjectOf } from '../plan/subject.ts'
+import { drawPlan } from './draw-plan.ts'
+import { rangesOf } from './ranges.ts'
+import { planOfV1 } from './v1/planner.ts'
+import { namingVary } from './vary-errors.ts'
+
+/** Throws a `UsageError` for invalid options. */
+export function planOf(given: PlanOptions): Plan {
+  const options = withOneBug({ ...given, seed: withVariation(given.seed, given.isVaried) })
+  const subject = subjectOf(options)
+  const seed = parseSeed(options.seed)
+  const plan = namingVary(subject, (each) =>
+    seed === undefined ? planOfV1(each, options) : drawPlan(rangesOf(each, options, seed.isVaried), seed),
+  )
+  return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }
+}
+
+function withOneBug(options: PlanOptions): PlanOptions {
+  if (options.bug === undefined || !options.isSimulated) return options
+  const bugs = options.bug.split(',')
+  for (const bug of bugs) subjectOf({ ...options, bug }) // Reports an unknown one with every seed.
+  return { ...options, bug: seededRandom(options.seed).fork('bug').pick(bugs) }
+}

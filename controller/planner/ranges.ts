@@ -1,0 +1,232 @@
+/**
+ * The first step of the planner: resolves the options to the ranges from which a seed draws. A given value is a range of
+ * one. The command line comes first, then `vary`, then the settings of the bug or the system, and last the defaults.
+ */
+
+import type { Search } from '../../cluster/runtime.ts'
+import type { RunSettings, Variations } from '../../cluster/settings.ts'
+import { lookUp } from '../../cluster/usage.ts'
+import { changes, nameIn } from '../../nemesis/registry.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
+import { additionalWorkloadsFor, workloads } from '../../workloads/index.ts'
+import { defaults, type PlanOptions } from '../plan/options.ts'
+import { usualWorkloads, workloadFor, workloadsWithOptions } from '../plan/parts.ts'
+import type { Subject } from '../plan/subject.ts'
+
+type Values = Readonly<Record<string, readonly unknown[]>>
+
+/** A value that is listed twice is twice as likely. */
+export interface Ranges extends SettingRanges, FaultRanges {
+  readonly subject: Subject
+  /** The settings that are never drawn, and the options that take precedence over drawn ones. */
+  readonly given: PlanOptions
+}
+
+interface SettingRanges {
+  readonly nodes: readonly number[]
+  /** The sizes for runs that change their members. */
+  readonly nodesForMembership: readonly number[]
+  readonly workloads: readonly string[]
+  readonly durationsMs: readonly number[]
+  readonly clients: readonly number[]
+  readonly opTimeoutsMs: readonly number[]
+  /** Whether the timeout is that of one attempt, so that retries in a session need a multiple of it. */
+  readonly isTimeoutPerAttempt: boolean
+  readonly sessionTtls: readonly number[]
+  readonly systemOptions: Values
+  workloadOptions(workload: Workload): Values
+  /** Draws further options and the world of a simulation. */
+  readonly search?: Search
+}
+
+interface FaultRanges {
+  faults(workload: Workload): WantedFaults
+  /** Whether the faults that change the cluster are added. */
+  readonly changes: readonly boolean[]
+  /** Whether the faults are scenarios. Otherwise they have fixed times. */
+  readonly scenarios: readonly boolean[]
+  /** The names of the only scenarios that are drawn. Default: all. */
+  readonly onlyScenarios?: readonly string[] | undefined
+  readonly faultLengthMs: number | undefined
+  readonly calmMs: number | undefined
+  readonly sweeps: readonly boolean[]
+}
+
+export interface WantedFaults {
+  readonly names: readonly string[]
+  /** Which of them a run uses: all, as many as fit into its main phase, or a random subset. */
+  readonly subset: 'all' | 'fitting' | 'random'
+}
+
+/** The longest timeout of an operation that is drawn on real processes. */
+export const longestTimeoutMs = 1000
+
+/** The faults of a campaign for a system that names none. A correct store has to survive each of them. */
+const campaignFaults = [...defaults.faults, 'power', 'weather:slow', 'weather:crawling', 'disk:slow', 'crash-point']
+
+/** A quarter of the runs use sessions. With the small values, they expire during a failover. */
+const sessionTtls = [10, 20, 50, 1000, ...Array<number>(12).fill(0)]
+
+export function rangesOf(subject: Subject, given: PlanOptions, isVaried: boolean): Ranges {
+  const open = isVaried ? variedRanges(subject, given) : plainRanges(subject, given)
+  const { clients, durationMs, nodes, opTimeoutMs, sessionTtl = subject.bug?.sessionTtl, workload } = given
+  return {
+    ...open,
+    subject,
+    given,
+    ...(nodes !== undefined && { nodes: [nodes], nodesForMembership: [nodes] }),
+    ...(workload !== undefined && { workloads: [workload] }),
+    ...(durationMs !== undefined && { durationsMs: [durationMs] }),
+    ...(clients !== undefined && { clients: [clients] }),
+    ...(opTimeoutMs !== undefined && { opTimeoutsMs: [opTimeoutMs], isTimeoutPerAttempt: false }),
+    ...(sessionTtl !== undefined && { sessionTtls: [sessionTtl] }),
+    ...(given.faultLengthMs !== undefined && { faultLengthMs: given.faultLengthMs }),
+    ...(given.calmMs !== undefined && { calmMs: given.calmMs }),
+  }
+}
+
+/** The default settings. The seed draws only the faults. */
+function plainRanges({ bug, kind, preset }: Subject, given: PlanOptions): SettingRanges & FaultRanges {
+  const nodes = [preset.nodes ?? kind.nodes.default]
+  const onlyScenarios = given.faults ? undefined : bug?.scenarios
+  // Faults and lengths that were chosen are played as they are.
+  const isOpen = [given.faults ?? preset.faults, given.faultLengthMs, given.calmMs].every((each) => each === undefined)
+  return {
+    ...{ nodes, nodesForMembership: nodes },
+    workloads: [preset.workload ?? usualWorkloads(kind)[0] ?? defaults.workload],
+    durationsMs: [preset.timeLimitS ? preset.timeLimitS * 1000 : defaults.durationMs],
+    clients: [defaults.clients],
+    opTimeoutsMs: [preset.opTimeoutMs ?? defaults.opTimeoutMs],
+    isTimeoutPerAttempt: false,
+    sessionTtls: [0],
+    systemOptions: {},
+    workloadOptions: () => ({}),
+    faults(workload) {
+      const names = given.faults ?? preset.faults ?? workload.faults
+      if (names === undefined && kind.usualFaults) return { names: kind.usualFaults, subset: 'fitting' }
+      return { names: names ?? defaults.faults, subset: 'all' }
+    },
+    changes: [given.hasChanges === true && given.faults === undefined],
+    scenarios: [onlyScenarios !== undefined || (given.hasScenarios ?? (isOpen && bug === undefined))],
+    onlyScenarios,
+    faultLengthMs: preset.faultLengthMs,
+    calmMs: preset.calmMs,
+    sweeps: [false],
+  }
+}
+
+/** Swarm testing: each run has different settings and faults. */
+function variedRanges(subject: Subject, given: PlanOptions): SettingRanges & FaultRanges {
+  const { bug, kind, mode } = subject
+  const search = mode === 'sim' ? kind.runtimes.sim?.search : undefined
+  // Simulated runs are cheap, so with a bug only the options of the nodes are fixed.
+  const preset = search ? {} : subject.preset
+  const vary = search || bug ? {} : (kind.vary ?? {})
+  const chosen = given.faults ?? vary.faults
+  const needsChanges = bug?.reproduction.faults?.some((name) => Object.hasOwn(changes, nameIn(name))) === true
+  const mayChange = chosen === undefined && (given.hasChanges ?? bug === undefined)
+  const settings = search ? searchedSettings(subject, given, search) : variedSettings(subject, given, { preset, vary })
+  return {
+    ...settings,
+    // A healthy system may not meet a drawn timeout, which the check of availability would blame on it.
+    ...(given.availability !== undefined && { opTimeoutsMs: [preset.opTimeoutMs ?? defaults.opTimeoutMs] }),
+    isTimeoutPerAttempt: preset.opTimeoutMs === undefined,
+    sessionTtls: kind.sessions ? sessionTtls : [0],
+    faults(workload) {
+      // A system that fails without any fault names an empty list. A campaign then tries all.
+      const open = preset.faults?.length ? preset.faults : (workload.faults ?? kind.usualFaults ?? campaignFaults)
+      const own = (kind.faults ?? []).map(({ name }) => name).filter((name) => !open.map(nameIn).includes(name))
+      return { names: chosen ?? [...open, ...own], subset: 'random' }
+    },
+    changes: chosen === undefined && needsChanges ? [true] : mayChange ? oneIn(search ? 2 : 4) : [false],
+    // Runs with faults at fixed times acknowledge more writes, and overlap their faults in more ways.
+    scenarios: given.hasScenarios === false ? [false] : oneIn(search ? 2 : 6).map((isTimed) => !isTimed),
+    faultLengthMs: preset.faultLengthMs,
+    calmMs: preset.calmMs,
+    sweeps: [true, false],
+  }
+}
+
+type VariedSettings = Omit<SettingRanges, 'isTimeoutPerAttempt' | 'sessionTtls'>
+
+function searchedSettings(subject: Subject, given: PlanOptions, search: Search): VariedSettings {
+  const { nodes, durationsMs, clients, opTimeoutsMs } = search
+  return {
+    ...{ nodes, durationsMs, clients, opTimeoutsMs, search },
+    nodesForMembership: roomy(nodes),
+    workloads: workloadsWithOptions(subject.kind, Object.keys(search.workloadOptions), given.workloadOptions),
+    systemOptions: {},
+    workloadOptions: ({ name }) => search.workloadOptions[name] ?? {},
+  }
+}
+
+function variedSettings(
+  subject: Subject,
+  given: PlanOptions,
+  { preset, vary }: { readonly preset: RunSettings; readonly vary: Variations },
+): VariedSettings {
+  const { kind } = subject
+  refuseUnknownOptions(subject, given, vary)
+  const nodes = vary.nodes?.length ? vary.nodes : [preset.nodes ?? kind.nodes.default]
+  const isSizeOpen = vary.nodes === undefined && preset.nodes === undefined
+  const open = Object.entries({ keys: [4, 16, 64], rate: [20, 50] }).filter(
+    ([name]) => !(name in (preset.workloadOptions ?? {})),
+  )
+  return {
+    nodes,
+    nodesForMembership: isSizeOpen && kind.nodes.max >= 5 ? [5] : roomy(nodes),
+    workloads: vary.workloads ?? (preset.workload === undefined ? openWorkloads(subject, given) : [preset.workload]),
+    durationsMs: (vary.timeLimitS ?? [preset.timeLimitS ?? defaults.durationMs / 1000]).map((each) => each * 1000),
+    clients: [defaults.clients],
+    opTimeoutsMs: preset.opTimeoutMs === undefined ? [150, 300, longestTimeoutMs] : [preset.opTimeoutMs],
+    systemOptions: vary.options ?? {},
+    // A transaction over many keys rarely meets another one.
+    workloadOptions: ({ name }) => ({
+      ...(name !== 'transactions' && Object.fromEntries(open)),
+      ...vary.workloadOptions,
+    }),
+  }
+}
+
+/** Of five nodes, four are members much of the time. Most mistakes in changing members need that even size. */
+function roomy(sizes: readonly number[]): readonly number[] {
+  const { minNodes = 1 } = changes.membership
+  const weighted = sizes.flatMap((size) => (size < minNodes ? [] : size > minNodes ? [size, size, size] : size))
+  return weighted.length === 0 ? sizes : weighted
+}
+
+/** The workloads of a system that names none. */
+function openWorkloads({ kind }: Subject, { workloadOptions }: PlanOptions): readonly string[] {
+  const [first = defaults.workload, ...others] = usualWorkloads(kind)
+  // An operation such as `add` may mean a set or a counter. Workloads that use one run only as the default, or if listed.
+  const unambiguous = ['register', 'append', 'transactions', 'queue']
+  const hasListed = kind.listed !== undefined && kind.listed.length > 0
+  const names = [first, ...others.filter((name) => hasListed || unambiguous.includes(name))]
+  // Later writes to a register hide a lost one, so appends are drawn twice as often.
+  const usual = workloadsWithOptions(kind, names, workloadOptions).flatMap((name) =>
+    name === 'append' ? [name, name] : name,
+  )
+  const additional = additionalWorkloadsFor(hasListed ? [] : kind.operations).filter(
+    (name) =>
+      kind.workloads?.includes(name) !== false &&
+      Object.keys(workloadOptions ?? {}).every((option) => option in workloadFor(kind, name).options),
+  )
+  // Each additional workload gets half as many runs as the usual ones together.
+  return additional.length === 0 ? usual : [...usual, ...usual, ...usual.flatMap(() => additional)]
+}
+
+/** A workload ignores the options of `vary` that it lacks, so a misspelled one would go unnoticed. */
+function refuseUnknownOptions({ inline, kind, preset }: Subject, given: PlanOptions, vary: Variations): void {
+  const named = [given.workload ?? [], preset.workload ?? [], vary.workloads ?? []].flat()
+  const all = [
+    ...Object.values(workloads),
+    ...(kind.listed ?? []),
+    ...named.map((name) => workloadFor(kind, name, inline)),
+  ]
+  const known = Object.assign({}, ...all.map(({ options }) => options))
+  for (const name of Object.keys(vary.workloadOptions ?? {})) lookUp('workload option', known, name, '--with')
+}
+
+function oneIn(count: number): boolean[] {
+  return Array.from({ length: count }, (_none, at) => at === 0)
+}

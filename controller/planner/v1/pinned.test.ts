@@ -1,0 +1,57 @@
+/** The seeds of 0.2.0 give the plans and the simulated runs that they gave there. Never edit the stored hashes. */
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import { whyNoPower } from '../../../cluster/disk/power/power-cuts.ts'
+import { whyNoTracing } from '../../../cluster/disk/tracer/traced-disk.ts'
+import { whyNoHosts } from '../../../cluster/third-party/hosts.ts'
+import { UsageError } from '../../../cluster/usage.ts'
+import { runSimulated } from '../../simulate/simulate.ts'
+import { plansOfCommand } from '../commands.fixture.ts'
+import { planOf } from '../planner.ts'
+import { hashOf, pinnedPart, pinnedRuns, portableSystems, withSeeds } from './fixtures/pinned.ts'
+
+const stored = (name: string) => JSON.parse(readFileSync(new URL(`fixtures/${name}`, import.meta.url), 'utf8'))
+const { hashes, optionNames } = stored('plans.json')
+
+function hashOfCommand(command: string): string {
+  return hashOf(
+    withSeeds(command).map((words) => {
+      try {
+        return plansOfCommand(words, pinnedRuns).map((plan) => pinnedPart(plan, optionNames))
+      } catch (error) {
+        if (error instanceof UsageError) return 'refused'
+        throw error
+      }
+    }),
+  )
+}
+
+const bySystem = Map.groupBy(Object.keys(hashes), (command) => /--system (\S+)/.exec(command)?.[1] ?? 'known bugs')
+
+test.for([...bySystem])('the plans of %s are those of 0.2.0', ([system, commands], { skip }) => {
+  const isPortable = system === 'known bugs' || portableSystems.includes(system)
+  const missing = isPortable ? undefined : (whyNoTracing() ?? whyNoPower() ?? whyNoHosts())
+  skip(missing !== undefined, missing)
+  expect(commands.filter((command) => hashOfCommand(command) !== hashes[command])).toEqual([])
+})
+
+test('seeds without scenarios give the plans of version 0.1.0', () => {
+  const plans = Array.from({ length: 50 }, (_none, seed) =>
+    planOf({ isVaried: true, seed: `${seed}`, isSimulated: true }),
+  )
+  const parts = plans.map(({ system, workload, clients, durationMs, opTimeoutMs, faults, sweep, world }) => {
+    return [system, workload, clients, durationMs, opTimeoutMs, faults, sweep, world]
+  })
+  expect(createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 16)).toBe('efa107c29cabc777')
+})
+
+describe('a simulated run is that of 0.2.0', () => {
+  for (const [at, [command, expected]] of Object.entries(stored('runs.json')).entries())
+    test(command, { tags: at % 6 === 0 ? [] : ['slow'] }, async () => {
+      const [plan] = plansOfCommand(command.split(' '))
+      const { digest, history, outcome } = await runSimulated(plan!, { hashes: true })
+      const withoutWording = history.map(({ error: _error, ...event }) => event)
+      expect({ fingerprint: digest, history: hashOf(withoutWording), outcome: outcome.outcome }).toEqual(expected)
+    })
+})
