@@ -147,3 +147,18 @@ test('events of other tools with put, delete and watch are read as a log', () =>
   ])
   expect(judged(readHistory(JSON.stringify(events)))).toMatchObject({ kind: 'lost write', proof: [2, 8] })
 })
+
+test.each([
+  [{ client: 1 }, 'illegal'],
+  [{}, 'valid'],
+])('writes that go back belong to one producer only if they name their client (%j)', (client, verdict) => {
+  const steps = [
+    ['put', 'b', 2],
+    ['put', 'a', 1],
+    ['watch', 0, [a, b]],
+  ] as const
+  const lines = steps.map(([f, value, output], start) =>
+    JSON.stringify({ ...client, f, key: 'k', value, output, start, end: start + 1 }),
+  )
+  expect(judged(readHistory(lines.join('\n'))).verdict).toBe(verdict)
+})

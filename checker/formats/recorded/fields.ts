@@ -123,7 +123,14 @@ export class Fields {
       if (records.some((record) => hasParts(this.value(record, 'value')))) {
         return ({ place }) => (hasInvocations ? Math.floor(place / 2) : place)
       }
-      return () => 0
+      // Nor does anything show which writes to a log belong to one producer.
+      const isPoll = (record: RawRecord | undefined) =>
+        record && /^:?(?:poll|watch)$/i.test(`${this.value(record, 'f')}`)
+      if (!records.some(isPoll)) return () => 0
+      return ({ place }) => {
+        const first = hasInvocations ? place - (place % 2) : place
+        return isPoll(records[first]) ? 0 : 1 + first
+      }
     }
     const idOf = ({ fields }: RawRecord) => {
       const value = fields[name]
