@@ -2,7 +2,8 @@
 import type { RunOptions } from './controller/library/options.ts'
 import type { RunResult } from './controller/library/run.ts'
 
-export { type ClusterDefinition, defineCluster } from './cluster/already-running/definition.ts'
+export type { OptionSpec } from './cluster/base/settings.ts'
+export { UsageError } from './cluster/base/usage.ts'
 export { type ClientProgram, program } from './cluster/clients/client-program.ts'
 export {
   type HttpClient,
@@ -30,11 +31,10 @@ export {
   type SystemDefinition,
   type TypedDefinition,
 } from './cluster/definitions/definition.ts'
-export type { Fault } from './cluster/fault.ts'
-export { AttemptFailed, type FaultContext } from './cluster/fault-code.ts'
 export { type CommandFaultDefinition, defineFault, type FaultDefinition } from './cluster/faults/define-fault.ts'
-export type { OptionSpec } from './cluster/settings.ts'
-export { UsageError } from './cluster/usage.ts'
+export { type ClusterDefinition, defineCluster } from './cluster/runtimes/already-running/definition.ts'
+export type { Fault } from './cluster/system/fault.ts'
+export { AttemptFailed, type FaultContext } from './cluster/system/fault-code.ts'
 export type { RunOptions, RunResult }
 
 /**

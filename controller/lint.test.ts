@@ -17,13 +17,13 @@ afterAll(() => rmSync(dir, { recursive: true, force: true }))
 const imports = (path: string): string => `import { thing } from '${path}'\n\nexport const other = thing\n`
 
 const forbidden = [
-  ['checker/a.ts', '../cluster/random.ts'],
+  ['checker/a.ts', '../cluster/base/random.ts'],
   ['checker/models/a.ts', '../../workloads/op.ts'],
   ['cluster/a.ts', 'porcupine-ts'],
   ['cluster/raft-kv/raft/a.ts', '../../checker/api/index.ts'],
   ['cluster/raft-kv/raft/b.ts', '../../workloads/op.ts'],
   ['cluster/b.ts', '../controller/run.ts'],
-  ['cluster/local/a.ts', '../raft-kv/raft/message.ts'],
+  ['cluster/runtimes/local/a.ts', '../raft-kv/raft/message.ts'],
   ['cluster/systems/a.ts', '../raft-kv/node/programs.ts'],
   ['workloads/a.ts', '../nemesis/plan.ts'],
   ['workloads/b.ts', '../checker/api/index.ts'],
@@ -33,16 +33,21 @@ const forbidden = [
   ['nemesis/b.ts', '../controller/run.ts'],
   ['nemesis/c.ts', '../cluster/raft-kv/node/options.ts'],
   ['results/report/a.ts', '../../controller/run.ts'],
+  ['controller/simulate/a.ts', '../../cluster/raft-kv/index.ts'],
+  ['controller/planner/a.ts', '../../cluster/systems/raft-kv.ts'],
+  ['results/situations/a.ts', '../../cluster/systems/etcd.ts'],
+  ['cluster/runtimes/sim/a.ts', '../../raft-kv/raft/message.ts'],
   ['controller/run/a.ts', '../../cluster/raft-kv/bugs/index.ts'],
 ] as const
 
 const allowed = [
   ['checker/models/good.ts', '../operation.ts'],
-  ['cluster/sim/good.ts', '../raft-kv/raft/message.ts'],
+  ['cluster/raft-kv/sim/good.ts', '../raft-kv/raft/message.ts'],
   ['cluster/systems/raft-kv.ts', '../raft-kv/audit/audit.ts'],
-  ['controller/simulate/good.ts', '../../cluster/raft-kv/index.ts'],
+  ['controller/commands/zoo.ts', '../../cluster/raft-kv/index.ts'],
+  ['controller/plan/good.ts', '../../cluster/systems/index.ts'],
   ['cluster/raft-kv/raft/good.ts', '../random.ts'],
-  ['workloads/good-cluster.ts', '../cluster/random.ts'],
+  ['workloads/good-cluster.ts', '../cluster/base/random.ts'],
   ['workloads/good-checker.ts', 'porcupine-ts/formats'],
   ['workloads/built-in/good.ts', '../definition/api.ts'],
   ['nemesis/good.ts', '../workloads/op.ts'],
@@ -73,7 +78,7 @@ test('a promise that is not awaited is an error', () => {
   expect(broken).toEqual(new Set(['controller/floating.ts lint/nursery/noFloatingPromises']))
 })
 
-test.each(['raft-kv', 'sim'])('code in cluster/%s uses time and randomness only through Env', (folder) => {
+test.each(['raft-kv', 'runtimes/sim'])('code in cluster/%s uses time and randomness only through Env', (folder) => {
   expect(leaks(`cluster/${folder}`)).toEqual([])
 })
 

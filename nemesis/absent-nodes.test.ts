@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Scheduler } from '../cluster/sim/scheduler.ts'
+import { Scheduler } from '../cluster/runtimes/sim/scheduler.ts'
 import { register } from '../workloads/built-in/kv.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
 import { checkFullRecovery } from './absent-nodes.ts'

@@ -1,6 +1,7 @@
 /** Waits for the nodes that faults have taken down. A majority can serve requests while one node never comes back. */
-import { setDeadline } from '../cluster/deadline.ts'
-import type { Cancel } from '../cluster/env.ts'
+
+import type { Cancel } from '../cluster/base/clock.ts'
+import { setDeadline } from '../cluster/base/clock.ts'
 import type { Recovery } from './plan.ts'
 import { checkRecovery, type RecoveryOptions } from './recovery.ts'
 

@@ -3,10 +3,10 @@
  * did: a secondary may refuse requests, and shards have several leaders. Uses callbacks, never promises.
  */
 
-import type { Cancel } from '../cluster/env.ts'
-import type { Reply, Request } from '../cluster/operation.ts'
-import { type NodeId, servingNodesOf } from '../cluster/system.ts'
-import { scratchRequests } from '../cluster/workload-spec.ts'
+import type { Cancel } from '../cluster/base/clock.ts'
+import type { Reply, Request } from '../cluster/system/operation.ts'
+import { type NodeId, servingNodesOf } from '../cluster/system/system.ts'
+import { scratchRequests } from '../cluster/system/workload-spec.ts'
 import type { Workload } from '../workloads/definition/workload.ts'
 import type { Plan, Recovery } from './plan.ts'
 import { checkRecovery, type RecoveryOptions } from './recovery.ts'

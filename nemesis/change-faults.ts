@@ -1,6 +1,7 @@
 /** The faults that change who is a member, and who leads. */
-import { knownPick, leaderOf, type MemberChange, shuffled } from '../cluster/fault.ts'
+
 import { defineFault } from '../cluster/faults/define-fault.ts'
+import { knownPick, leaderOf, type MemberChange, shuffled } from '../cluster/system/fault.ts'
 
 const changes: Readonly<Record<MemberChange, number>> = {
   remove: 25,

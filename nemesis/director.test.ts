@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { seededRandom } from '../cluster/random.ts'
-import { Scheduler } from '../cluster/sim/scheduler.ts'
+import { seededRandom } from '../cluster/base/random.ts'
+import { Scheduler } from '../cluster/runtimes/sim/scheduler.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
 import { faults as known } from './registry.ts'
 import type { Step } from './scenario.ts'

@@ -2,9 +2,9 @@
  * Plays the scenarios of a plan. It uses only what a black box shows: which nodes acknowledge writes, and which node says
  * that it leads. Uses callbacks, never promises.
  */
-import type { Cancel, Clock } from '../cluster/env.ts'
-import { seededRandom } from '../cluster/random.ts'
-import { membersOf, type NodeId, type System } from '../cluster/system.ts'
+import type { Cancel, Clock } from '../cluster/base/clock.ts'
+import { seededRandom } from '../cluster/base/random.ts'
+import { membersOf, type NodeId, type System } from '../cluster/system/system.ts'
 import type { PlannedFault } from './plan.ts'
 import type { BeginStep, ChooseStep, FailoverStep, FinishStep, Label, PlannedScenario, Scenarios } from './scenario.ts'
 

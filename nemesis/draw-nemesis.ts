@@ -4,9 +4,9 @@
  * 2012). A correct system survives every subset, as all faults are healed at the end.
  */
 
-import { drawTarget } from '../cluster/fault.ts'
-import type { Picker, Random } from '../cluster/random.ts'
-import { UsageError } from '../cluster/usage.ts'
+import type { Picker, Random } from '../cluster/base/random.ts'
+import { UsageError } from '../cluster/base/usage.ts'
+import { drawTarget } from '../cluster/system/fault.ts'
 import { type DrawFaultsOptions, drawFaults } from './draw.ts'
 import { weather } from './link-faults.ts'
 import type { Plan, PlannedFault } from './plan.ts'

@@ -1,15 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { seededRandom } from '../cluster/random.ts'
-import { etcdSystem } from '../cluster/systems/etcd.ts'
-import { raftKvSystem } from '../cluster/systems/raft-kv.ts'
-import { UsageError } from '../cluster/usage.ts'
+import { seededRandom } from '../cluster/base/random.ts'
+import { UsageError } from '../cluster/base/usage.ts'
+import { systems } from '../cluster/systems/index.ts'
 import { drawFaults } from './draw.ts'
 import type { PlannedFault } from './plan.ts'
 import { faults } from './registry.ts'
 
 const all = Object.keys(faults)
-/** The default faults for released systems. */
+/** The default faults for third-party systems. */
 const usual = ['partition', 'kill', 'pause']
 const draw = (seed: number | string, durationMs = 30_000, names = all, nodes = 5) =>
   drawFaults({ faults: names, random: seededRandom(seed), durationMs, nodes })
@@ -161,8 +160,8 @@ describe('intensity', () => {
 })
 
 test.each([
-  ['a third-party system', etcdSystem, ['after-sync', 'before-rename', 'before-sync', 'before-write']],
-  ['a single node of ours', raftKvSystem, ['after-snapshot', 'after-sync', 'before-snapshot', 'before-sync']],
+  ['a third-party system', systems.etcd, ['after-sync', 'before-rename', 'before-sync', 'before-write']],
+  ['a single node of ours', systems['raft-kv'], ['after-snapshot', 'after-sync', 'before-snapshot', 'before-sync']],
 ])('the crash points of %s are those that it supports', (_system, kind, expected) => {
   const targets = Object.keys(faults['crash-point'].picks).map((pick) => `crash-point:${pick}`)
   // Without strace, the whole fault is not supported.

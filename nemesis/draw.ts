@@ -1,7 +1,7 @@
 /** Draws faults at fixed times. Each chosen fault occurs; some overlap, and some wait for an event. */
 
-import { drawTarget } from '../cluster/fault.ts'
-import type { Random } from '../cluster/random.ts'
+import type { Random } from '../cluster/base/random.ts'
+import { drawTarget } from '../cluster/system/fault.ts'
 import type { PlannedFault, Trigger } from './plan.ts'
 import { type FaultNames, isMembership, parseFault } from './registry.ts'
 

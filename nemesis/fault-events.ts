@@ -1,6 +1,6 @@
 /** Selects the events of the system that belong to one fault, from which its evidence is made. */
-import type { Action } from '../cluster/fault.ts'
-import type { Link, NodeId, SystemEvent } from '../cluster/system.ts'
+import type { Action } from '../cluster/system/fault.ts'
+import type { Link, NodeId, SystemEvent } from '../cluster/system/system.ts'
 import type { ResolvedTarget } from './plan.ts'
 import type { BegunFault } from './shared-controls.ts'
 

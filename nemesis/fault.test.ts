@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type ClusterView, resolveAt, resolveNodes } from '../cluster/fault.ts'
+import { type ClusterView, resolveAt, resolveNodes } from '../cluster/system/fault.ts'
 import { resolveCut, resolveLinks } from './link-faults.ts'
 import { faultNamed, faults } from './registry.ts'
 

@@ -1,10 +1,10 @@
 /** The faults of links: cut links, and links that lose, duplicate, reorder and delay frames. */
 
-import { type ClusterView, knownPick, leaderOf, namedNodes, placeOf, shuffled } from '../cluster/fault.ts'
-import type { Place, Target } from '../cluster/fault-target.ts'
+import { seededRandom } from '../cluster/base/random.ts'
 import { defineFault } from '../cluster/faults/define-fault.ts'
-import { seededRandom } from '../cluster/random.ts'
-import type { Link, LinkWeather, NodeId } from '../cluster/system.ts'
+import { type ClusterView, knownPick, leaderOf, namedNodes, placeOf, shuffled } from '../cluster/system/fault.ts'
+import type { Place, Target } from '../cluster/system/fault-target.ts'
+import type { Link, LinkWeather, NodeId } from '../cluster/system/system.ts'
 import type { ResolvedTarget } from './plan.ts'
 
 /**

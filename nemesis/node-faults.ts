@@ -1,10 +1,10 @@
 /** The faults of nodes and their machines: processes, power, clocks and disks. */
 
-import { knownPick, resolveAt, resolveNodes } from '../cluster/fault.ts'
-import type { Place, Target } from '../cluster/fault-target.ts'
+import { seededRandom } from '../cluster/base/random.ts'
 import { defineFault } from '../cluster/faults/define-fault.ts'
-import { seededRandom } from '../cluster/random.ts'
-import type { ClockError, CrashPoint, NodeId, SystemEvent } from '../cluster/system.ts'
+import { knownPick, resolveAt, resolveNodes } from '../cluster/system/fault.ts'
+import type { Place, Target } from '../cluster/system/fault-target.ts'
+import type { ClockError, CrashPoint, NodeId, SystemEvent } from '../cluster/system/system.ts'
 import type { FaultEvidence } from './plan.ts'
 
 export const kill = defineFault({

@@ -2,7 +2,7 @@
  * The time of a plan. It stands still while commands begin or end a fault, so a slow command shortens neither a fault
  * nor the calm time after it, and faults overlap as planned. If it is never held, it is the tester's clock.
  */
-import type { Cancel, Clock } from '../cluster/env.ts'
+import type { Cancel, Clock } from '../cluster/base/clock.ts'
 
 interface Timer {
   readonly dueUs: number

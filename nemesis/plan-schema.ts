@@ -1,7 +1,7 @@
 /** Checks plans that were stored or written by hand. The names of systems, workloads and faults are looked up later. */
 import * as v from 'valibot'
-import { places } from '../cluster/fault-target.ts'
-import { isObject, object, oneOf, problemOf, record, wholeAbove0 } from '../cluster/schema.ts'
+import { isObject, object, oneOf, problemOf, record, wholeAbove0 } from '../cluster/base/schema.ts'
+import { places } from '../cluster/system/fault-target.ts'
 import { type Plan, planVersion, type TriggerEvent } from './plan.ts'
 import type { PlannedScenario, Step } from './scenario.ts'
 

@@ -3,11 +3,11 @@
  * processes or in simulation.
  */
 
-import type { ResolvedTarget, Target } from '../cluster/fault-target.ts'
-import type { Setup, World } from '../cluster/runtime.ts'
-import type { Options } from '../cluster/settings.ts'
-import type { NodeId } from '../cluster/system.ts'
-import type { WorkloadSpec } from '../cluster/workload-spec.ts'
+import type { Options } from '../cluster/base/settings.ts'
+import type { ResolvedTarget, Target } from '../cluster/system/fault-target.ts'
+import type { Setup, World } from '../cluster/system/runtime.ts'
+import type { NodeId } from '../cluster/system/system.ts'
+import type { WorkloadSpec } from '../cluster/system/workload-spec.ts'
 import type { Scenarios } from './scenario.ts'
 
 export type { ResolvedTarget }

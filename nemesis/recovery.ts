@@ -2,10 +2,11 @@
  * Checks whether a system recovers after the last heal: it must serve requests again, and every node must catch up.
  * Uses callbacks, never promises.
  */
-import { setDeadline } from '../cluster/deadline.ts'
-import type { Cancel, Clock } from '../cluster/env.ts'
-import type { Reply, Request } from '../cluster/operation.ts'
-import { type Connection, type NodeId, type NodeStatus, type System, servingNodesOf } from '../cluster/system.ts'
+
+import type { Cancel, Clock } from '../cluster/base/clock.ts'
+import { setDeadline } from '../cluster/base/clock.ts'
+import type { Reply, Request } from '../cluster/system/operation.ts'
+import { type Connection, type NodeId, type NodeStatus, type System, servingNodesOf } from '../cluster/system/system.ts'
 import type { Recovery } from './plan.ts'
 
 export interface RecoveryOptions {

@@ -1,10 +1,10 @@
 /** The built-in faults, and how a user chooses among these and their own. */
 
-import { type Fault, nodePicks, type OwnFault } from '../cluster/fault.ts'
-import type { Place, Target } from '../cluster/fault-target.ts'
-import type { NodeId } from '../cluster/system.ts'
-import type { SystemKind } from '../cluster/system-kind.ts'
-import { lookUp, UsageError } from '../cluster/usage.ts'
+import { lookUp, UsageError } from '../cluster/base/usage.ts'
+import { type Fault, nodePicks, type OwnFault } from '../cluster/system/fault.ts'
+import type { Place, Target } from '../cluster/system/fault-target.ts'
+import type { NodeId } from '../cluster/system/system.ts'
+import type { SystemKind } from '../cluster/system/system-kind.ts'
 import { membership, moveLeader } from './change-faults.ts'
 import { partition, weather } from './link-faults.ts'
 import { clock, crashPoint, disk, kill, pause, power } from './node-faults.ts'

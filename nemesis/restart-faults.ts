@@ -1,9 +1,10 @@
 /** The faults `restart` and `upgrade`. They use only the API of own faults, so they need real processes. */
-import type { DefinedNode } from '../cluster/defined-node.ts'
-import type { Evidence, FaultContext } from '../cluster/fault-code.ts'
+
+import { seededRandom } from '../cluster/base/random.ts'
 import { defineFault } from '../cluster/faults/define-fault.ts'
-import { seededRandom } from '../cluster/random.ts'
-import type { SystemEvent } from '../cluster/system.ts'
+import type { DefinedNode } from '../cluster/system/defined-node.ts'
+import type { Evidence, FaultContext } from '../cluster/system/fault-code.ts'
+import type { SystemEvent } from '../cluster/system/system.ts'
 import { longestMs } from './plan-schema.ts'
 
 /** Each wait of these faults ends with the main phase, or with the time that a node has to exit. */

@@ -2,7 +2,7 @@
  * Scenarios as data in a plan: lists of steps that choose nodes, begin and end faults, and wait for what the system does.
  * Times are multiples of the measured failover time, so one scenario fits fast and slow systems.
  */
-import type { Target } from '../cluster/fault-target.ts'
+import type { Target } from '../cluster/system/fault-target.ts'
 
 export interface PlannedScenario {
   /** `s1`, `s2` …; unique in the plan. */

@@ -3,7 +3,7 @@
  * reach. They know nothing about a particular system or bug.
  */
 
-import type { Random } from '../cluster/random.ts'
+import type { Random } from '../cluster/base/random.ts'
 import { changeScenarios } from './change-scenarios.ts'
 import { isExtra, isMembership } from './registry.ts'
 import type { Label, Scenarios } from './scenario.ts'

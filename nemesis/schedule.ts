@@ -3,10 +3,10 @@
  * callbacks, never promises.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { Cancel, Clock } from '../cluster/env.ts'
-import type { Action, ClusterView, Fault, OwnFault } from '../cluster/fault.ts'
-import { membersOf, type NodeId, type System, type SystemEvent } from '../cluster/system.ts'
-import { lookUp, UsageError } from '../cluster/usage.ts'
+import type { Cancel, Clock } from '../cluster/base/clock.ts'
+import { lookUp, UsageError } from '../cluster/base/usage.ts'
+import type { Action, ClusterView, Fault, OwnFault } from '../cluster/system/fault.ts'
+import { membersOf, type NodeId, type System, type SystemEvent } from '../cluster/system/system.ts'
 import { type DirectedFault, Director } from './director.ts'
 import { eventsOfFault } from './fault-events.ts'
 import type { Change } from './membership/change.ts'

@@ -1,7 +1,8 @@
 /** The language in which scenarios write their steps. */
-import { drawTarget, type MemberChange } from '../cluster/fault.ts'
-import type { Place, Target } from '../cluster/fault-target.ts'
-import type { Random } from '../cluster/random.ts'
+
+import type { Random } from '../cluster/base/random.ts'
+import { drawTarget, type MemberChange } from '../cluster/system/fault.ts'
+import type { Place, Target } from '../cluster/system/fault-target.ts'
 import { type FaultNames, nameIn, parseFault } from './registry.ts'
 import type { Label, Step } from './scenario.ts'
 

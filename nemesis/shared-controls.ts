@@ -4,8 +4,16 @@
  * done to the same link, disk or clock remains.
  */
 
-import type { Action, DiskDamage } from '../cluster/fault.ts'
-import type { ClockError, Controls, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from '../cluster/system.ts'
+import type { Action, DiskDamage } from '../cluster/system/fault.ts'
+import type {
+  ClockError,
+  Controls,
+  CrashPoint,
+  Link,
+  LinkWeather,
+  NodeId,
+  SystemEvent,
+} from '../cluster/system/system.ts'
 import type { ResolvedTarget } from './plan.ts'
 
 /** A fault that has begun. */

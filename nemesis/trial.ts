@@ -1,7 +1,7 @@
 /** Tries one fault on a system that has no clients and no other faults, for `check-system`. */
-import type { Clock } from '../cluster/env.ts'
-import type { Fault } from '../cluster/fault.ts'
-import type { System } from '../cluster/system.ts'
+import type { Clock } from '../cluster/base/clock.ts'
+import type { Fault } from '../cluster/system/fault.ts'
+import type { System } from '../cluster/system/system.ts'
 import { upgrade } from './restart-faults.ts'
 import { Schedule } from './schedule.ts'
 

@@ -1,5 +1,5 @@
 /** The built-in workloads by name. */
-import { lookUp } from '../cluster/usage.ts'
+import { lookUp } from '../cluster/base/usage.ts'
 import { bank } from './built-in/bank.ts'
 import { broadcast, gCounter, gSet, pnCounter } from './built-in/convergent.ts'
 import { echo } from './built-in/echo.ts'

@@ -2,8 +2,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { type DefinedNode, SurelyFailed, type SystemDefinition } from '../definitions/definition.ts'
 import { workload } from '../fixtures/workload.ts'
-import type { Reply, Request } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
+import type { Reply, Request } from '../system/operation.ts'
 import { ClientConnection } from './client-connection.ts'
 
 const write: Request = { f: 'write', key: 'a', value: 1 }

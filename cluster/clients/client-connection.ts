@@ -1,13 +1,13 @@
 /** Turns the operations of a definition into the replies that the tester records. */
 
-import { DefinitionError } from '../definition-error.ts'
+import type { Clock } from '../base/clock.ts'
+import { DefinitionError } from '../base/definition-error.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
-import type { Clock } from '../env.ts'
-import type { Json, Output, Reply, Request } from '../operation.ts'
-import { readable } from '../processes/foreign-text.ts'
-import type { Connection } from '../system.ts'
-import { describeThrown, describeValue } from '../user-code.ts'
-import { asStored, conform, isJson, type StreamSpec, type WorkloadSpec } from '../workload-spec.ts'
+import { readable } from '../processes/program-output.ts'
+import type { Json, Output, Reply, Request } from '../system/operation.ts'
+import type { Connection } from '../system/system.ts'
+import { describeThrown, describeValue } from '../system/user-code.ts'
+import { asStored, conform, isJson, type StreamSpec, type WorkloadSpec } from '../system/workload-spec.ts'
 import { ClientStream, isStream } from './client-stream.ts'
 import { callOperation, outputOf } from './signatures.ts'
 

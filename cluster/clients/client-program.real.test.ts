@@ -2,15 +2,15 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { DefinitionError } from '../definition-error.ts'
+import { DefinitionError } from '../base/definition-error.ts'
+import { execaSync } from '../base/lazy-packages.ts'
 import { isInstalled } from '../definitions/check-definition.ts'
 import type { SystemDefinition } from '../definitions/definition.ts'
 import { workload } from '../fixtures/workload.ts'
-import { execaSync } from '../lazy-packages.ts'
-import type { Reply, Request } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
+import type { Reply, Request } from '../system/operation.ts'
 import { loadDefinition } from '../systems/load.ts'
-import { externalSystem } from '../third-party/external-system.ts'
 import { program } from './client-program.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'faultline-client-'))
@@ -35,7 +35,7 @@ async function readsAndWrites(client: string, build: readonly string[]): Promise
   const definition = loadDefinition(path) as SystemDefinition
   const nodes = ['n1', 'n2', 'n3']
   const setup = { options: { reads: 'any' }, directory, logDirectory: directory, clock: realClock(), seed: 'a' }
-  const system = await externalSystem(definition).runtimes.real!.create({ workload, ...setup, nodes })
+  const system = await thirdPartySystem(definition).runtimes.real!.create({ workload, ...setup, nodes })
   try {
     // The start tries each operation, and whether the client repeats them.
     await new Promise<void>((resolve, reject) => system.start((error) => (error ? reject(error) : resolve())))

@@ -3,13 +3,13 @@
  * line as JSON, and answers with one line of JSON before it reads the next.
  */
 import { spawn } from 'node:child_process'
-import { DefinitionError } from '../definition-error.ts'
+import { DefinitionError } from '../base/definition-error.ts'
+import { masked } from '../base/secrets.ts'
 import { type CommandLine, SurelyFailed } from '../definitions/definition.ts'
-import type { Request } from '../operation.ts'
 import { orphanGuard } from '../processes/children.ts'
-import { lineSplitter, readable } from '../processes/foreign-text.ts'
 import { processTree, signalTo } from '../processes/process-tree.ts'
-import { masked } from '../secrets.ts'
+import { lineSplitter, readable } from '../processes/program-output.ts'
+import type { Request } from '../system/operation.ts'
 
 export interface ClientProgram {
   /** Sends one operation, such as `{ f: 'write', key: 'k1', value: 5 }`, and returns the `value` of the answer. */

@@ -6,9 +6,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import { templateDefinition } from '../definitions/yaml/template.ts'
-import { type Json, type Reply, resultOf } from '../operation.ts'
 import { realClock } from '../processes/clock.ts'
-import type { WorkloadSpec } from '../workload-spec.ts'
+import { type Json, type Reply, resultOf } from '../system/operation.ts'
+import type { WorkloadSpec } from '../system/workload-spec.ts'
 import { ClientConnection } from './client-connection.ts'
 
 const workload: WorkloadSpec = {

@@ -1,7 +1,7 @@
 /** The open stream of an operation whose function returned an async iterable. Each request takes one batch from it. */
 import { isDeepStrictEqual } from 'node:util'
-import type { Json, Request } from '../operation.ts'
-import type { StreamSpec } from '../workload-spec.ts'
+import type { Json, Request } from '../system/operation.ts'
+import type { StreamSpec } from '../system/workload-spec.ts'
 
 export function isStream(returned: unknown): returned is AsyncIterable<unknown> {
   return typeof returned === 'object' && returned !== null && Symbol.asyncIterator in returned

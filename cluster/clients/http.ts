@@ -2,11 +2,11 @@
 import { isIP } from 'node:net'
 import { checkServerIdentity } from 'node:tls'
 import type { Client } from 'undici'
-import { DefinitionError } from '../definition-error.ts'
-import { undici } from '../lazy-packages.ts'
-import { parsed } from '../placeholders.ts'
-import { lineSplitter } from '../processes/foreign-text.ts'
-import { masked } from '../secrets.ts'
+import { DefinitionError } from '../base/definition-error.ts'
+import { undici } from '../base/lazy-packages.ts'
+import { parsed } from '../base/placeholders.ts'
+import { masked } from '../base/secrets.ts'
+import { lineSplitter } from '../processes/program-output.ts'
 
 export interface HttpOptions {
   /** Statuses that prove that a request did not and will not take effect, such as 409. Default: none. */

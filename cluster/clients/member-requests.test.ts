@@ -2,8 +2,8 @@ import { EventEmitter, once } from 'node:events'
 import { expect, test } from 'vitest'
 import { type Members, SurelyFailed } from '../definitions/definition.ts'
 import { definedNodes } from '../definitions/nodes.ts'
-import type { ChangeReply } from '../members.ts'
 import { realClock } from '../processes/clock.ts'
+import type { ChangeReply } from '../system/members.ts'
 import { memberRequests, membersIn } from './member-requests.ts'
 
 const ports = { n1: { peer: 1001 }, n2: { peer: 1002 } }

@@ -1,13 +1,13 @@
 /** Sends the requests of the field `members` of a definition, each over a new client and with a time limit. */
 
 import { inspect } from 'node:util'
-import { DefinitionError } from '../definition-error.ts'
+import type { Clock } from '../base/clock.ts'
+import { DefinitionError } from '../base/definition-error.ts'
+import { isObject } from '../base/schema.ts'
 import type { DefinedNode, Members, SystemDefinition } from '../definitions/definition.ts'
-import type { Clock } from '../env.ts'
-import type { ChangeReply, Member, MemberRequests, Via } from '../members.ts'
-import { readable } from '../processes/foreign-text.ts'
-import { isObject } from '../schema.ts'
-import { describeThrown } from '../user-code.ts'
+import { readable } from '../processes/program-output.ts'
+import type { ChangeReply, Member, MemberRequests, Via } from '../system/members.ts'
+import { describeThrown } from '../system/user-code.ts'
 import { closeClient, isSurelyFailed, textOf } from './client-connection.ts'
 
 export interface MemberRequestsOptions {

@@ -1,14 +1,14 @@
 /**
- * Asks the nodes of an external system about themselves. Polls them for the leader, and reports changes as trace events,
+ * Asks the nodes of a third-party system about themselves. Polls them for the leader, and reports changes as trace events,
  * as built-in nodes do.
  */
 
 import { closeSync, openSync, readSync, statSync } from 'node:fs'
+import type { Clock } from '../base/clock.ts'
 import type { DefinedNode, Leadership, LogEventName, SystemDefinition } from '../definitions/definition.ts'
 import { servingNodes } from '../definitions/nodes.ts'
-import type { Clock, ReportedEvent } from '../env.ts'
-import { lineSplitter } from '../processes/foreign-text.ts'
-import type { NodeStatus } from '../system.ts'
+import { lineSplitter } from '../processes/program-output.ts'
+import type { NodeStatus, ReportedEvent } from '../system/system.ts'
 import { closeClient } from './client-connection.ts'
 
 const pollUs = 200_000

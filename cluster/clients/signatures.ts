@@ -3,7 +3,7 @@
  * `cas(client, key, from, to)`, `txn(client, parts)` and `echo(client, text)`.
  */
 import type { AnyOperations, SystemDefinition } from '../definitions/definition.ts'
-import type { Json, Output, Request } from '../operation.ts'
+import type { Json, Output, Request } from '../system/operation.ts'
 
 /** The operations without a key, each with the key of its requests. */
 const fixedKeys = new Map([

@@ -3,9 +3,9 @@
  * `|`, `#` and `;` are ordinary characters. So is a backslash, unless a quote or white space follows it.
  */
 import { quote, split } from 'shlex'
-import { DefinitionError } from '../definition-error.ts'
-import { environmentPlaceholder, fill, fillEnvironment } from '../placeholders.ts'
-import { storedWord, withoutPasswords } from '../secrets.ts'
+import { DefinitionError } from '../base/definition-error.ts'
+import { environmentPlaceholder, fill, fillEnvironment } from '../base/placeholders.ts'
+import { storedWord, withoutPasswords } from '../base/secrets.ts'
 
 /** Throws a `DefinitionError` if a quote is not closed. */
 export function words(command: string): string[] {

@@ -3,13 +3,13 @@
  * does everything else: ports, directories, processes, faults, time limits and logs.
  */
 
-import type { DefinedNode } from '../defined-node.ts'
-import type { Fault } from '../fault.ts'
-import type { TxnPart } from '../operation.ts'
+import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
 import type { StopSignal } from '../processes/process-tree.ts'
-import type { OptionSpec, RunSettings, Variations } from '../settings.ts'
-import type { PromisedIsolation } from '../system-kind.ts'
-import type { ReturnedBy, ValueOf, WorkloadSpec } from '../workload-spec.ts'
+import type { DefinedNode } from '../system/defined-node.ts'
+import type { Fault } from '../system/fault.ts'
+import type { TxnPart } from '../system/operation.ts'
+import type { PromisedIsolation } from '../system/system-kind.ts'
+import type { ReturnedBy, ValueOf, WorkloadSpec } from '../system/workload-spec.ts'
 
 export type { DefinedNode }
 

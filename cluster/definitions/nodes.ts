@@ -2,10 +2,10 @@
 import { randomInt } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { DefinitionError } from '../definition-error.ts'
+import { DefinitionError } from '../base/definition-error.ts'
 import { freePorts } from '../network/free-ports.ts'
 import type { NodePorts, SharedPort } from '../network/links.ts'
-import type { NodeId } from '../system.ts'
+import type { NodeId } from '../system/system.ts'
 import type { DefinedNode, SystemDefinition } from './definition.ts'
 
 /** Creates the directory of a node, and the files of its definition that are not there yet. Returns their names. */

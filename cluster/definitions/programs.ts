@@ -1,9 +1,9 @@
 /** Finds the installed programs of third-party systems. */
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { delimiter, resolve } from 'node:path'
-import { DefinitionError } from '../definition-error.ts'
-import { execaSync } from '../lazy-packages.ts'
-import { readable } from '../processes/foreign-text.ts'
+import { DefinitionError } from '../base/definition-error.ts'
+import { execaSync } from '../base/lazy-packages.ts'
+import { readable } from '../processes/program-output.ts'
 import type { DefinedNode, SystemDefinition } from './definition.ts'
 
 /** Returns the path of the first program of this name on `PATH`, or else in one of the `fallbacks`. */

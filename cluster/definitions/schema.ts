@@ -1,8 +1,8 @@
 /** The schemas of definitions in TypeScript or JavaScript. `definition.ts` has their types, and explains each field. */
 import * as v from 'valibot'
+import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from '../base/schema.ts'
+import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
 import { stopSignals } from '../processes/process-tree.ts'
-import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from '../schema.ts'
-import type { OptionSpec, RunSettings, Variations } from '../settings.ts'
 import type { LogEventName, MaelstromDefinition, Members, SystemDefinition } from './definition.ts'
 
 /** Makes the compiler check that a schema has exactly the fields of a type. */

@@ -1,7 +1,7 @@
 /** What power cuts and damaged files do to the files of a node. */
 import { ftruncateSync, readFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Random } from '../random.ts'
+import type { Random } from '../base/random.ts'
 import { type NodeEntry, statsOf, withFile } from './node-files.ts'
 
 export interface PowerLoss {

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { appendFile, open, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
-import type { Disk, Done } from '../env.ts'
+import type { Disk, Done } from '../program/env.ts'
 import { SyncRecord } from './sync-record.ts'
 
 export interface RealDiskOptions {

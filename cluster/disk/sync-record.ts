@@ -4,7 +4,7 @@
  */
 import * as fs from 'node:fs'
 import { join } from 'node:path'
-import type { Random } from '../random.ts'
+import type { Random } from '../base/random.ts'
 import { filesIn, type NodeEntry, withFile } from './node-files.ts'
 
 export class SyncRecord {

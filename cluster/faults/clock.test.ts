@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Scheduler } from '../sim/scheduler.ts'
+import { Scheduler } from '../runtimes/sim/scheduler.ts'
 import { MachineClock } from './clock.ts'
 
 function world(): { scheduler: Scheduler; clock: MachineClock; at: (ms: number) => void } {

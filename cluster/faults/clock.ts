@@ -2,8 +2,8 @@
  * The clock of one machine, real or simulated. It differs from true time by a rate and an offset. The rate applies to
  * monotonic and to wall time. Monotonic time never decreases; wall time jumps when the clock is set.
  */
-import type { Cancel, Clock } from '../env.ts'
-import type { ClockError } from '../system.ts'
+import type { Cancel, Clock } from '../base/clock.ts'
+import type { ClockError } from '../system/system.ts'
 
 export class MachineClock implements Clock {
   #trueClock: Clock

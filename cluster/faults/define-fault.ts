@@ -1,10 +1,17 @@
 /** `defineFault`, through which the built-in faults and those of users are made. */
 import { fileURLToPath } from 'node:url'
 import * as v from 'valibot'
-import { DefinitionError } from '../definition-error.ts'
-import { type ControlFault, type Fault, type NodePick, nodePicks, type OwnFault, resolveNodes } from '../fault.ts'
-import type { Evidence, FaultCode, FaultContext } from '../fault-code.ts'
-import { object, strictProblemOf } from '../schema.ts'
+import { DefinitionError } from '../base/definition-error.ts'
+import { object, strictProblemOf } from '../base/schema.ts'
+import {
+  type ControlFault,
+  type Fault,
+  type NodePick,
+  nodePicks,
+  type OwnFault,
+  resolveNodes,
+} from '../system/fault.ts'
+import type { Evidence, FaultCode, FaultContext } from '../system/fault-code.ts'
 import { codeOfSteps, type EvidenceRule } from './fault-steps.ts'
 
 interface Named {

@@ -1,11 +1,11 @@
 /** Faults that are described by commands or HTTP requests, as in YAML. Each step runs once for each node that is hit. */
 import { dirname } from 'node:path'
+import { DefinitionError } from '../base/definition-error.ts'
+import { extract, fill, fillJson, parsed } from '../base/placeholders.ts'
 import type { HttpClient } from '../clients/http.ts'
-import type { DefinedNode } from '../defined-node.ts'
-import { DefinitionError } from '../definition-error.ts'
 import { commandFor, words } from '../definitions/command-words.ts'
-import { AttemptFailed, type FaultCode, type FaultContext } from '../fault-code.ts'
-import { extract, fill, fillJson, parsed } from '../placeholders.ts'
+import type { DefinedNode } from '../system/defined-node.ts'
+import { AttemptFailed, type FaultCode, type FaultContext } from '../system/fault-code.ts'
 
 /** A command, or a request such as `POST /compact`. Both may contain the placeholders of a node. */
 export type Step = { readonly command: string } | { readonly request: string; readonly body?: unknown }
@@ -81,7 +81,7 @@ async function perform(step: Step, node: DefinedNode, context: FaultContext<Clie
     const body = step.body === undefined ? undefined : fillJson(step.body, node)
     return textOf(await context.withClient(node, ({ http }) => http.call(method, path, body), steps.timeoutMs))
   }
-  const { runCommand } = await import('../already-running/run-command.ts') // It loads execa.
+  const { runCommand } = await import('../runtimes/already-running/run-command.ts') // It loads execa.
   context.signal.throwIfAborted()
   const command = commandFor(step.command, node)
   const { isOk, output, text } = await runCommand(command, dirname(steps.file), steps.timeoutMs, context.signal)

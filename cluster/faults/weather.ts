@@ -1,6 +1,6 @@
 /** The weather on a link: what it does with each frame, in both worlds. */
-import type { Random } from '../random.ts'
-import type { LinkWeather } from '../system.ts'
+import type { Random } from '../base/random.ts'
+import type { LinkWeather } from '../system/system.ts'
 
 /** How many frames the weather has dropped, duplicated, and delayed or reordered. */
 export interface WeatherCounts {

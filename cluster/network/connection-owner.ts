@@ -5,7 +5,7 @@
 import { readdirSync, readlinkSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { processTree } from '../processes/process-tree.ts'
-import type { NodeId } from '../system.ts'
+import type { NodeId } from '../system/system.ts'
 
 /** The two ports of a connection on this machine, as its listening end sees them. */
 export interface PortPair {

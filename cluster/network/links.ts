@@ -1,8 +1,8 @@
 /** Controls the link proxies, which run in a separate child process. */
 import { fileURLToPath } from 'node:url'
-import type { EventWithoutTime } from '../events.ts'
 import { type Child, startChild, tailOf } from '../processes/children.ts'
-import type { Endpoint, Link, LinkWeather, NodeId } from '../system.ts'
+import type { EventWithoutTime } from '../system/events.ts'
+import type { Endpoint, Link, LinkWeather, NodeId } from '../system/system.ts'
 import type { NodeProcesses } from './connection-owner.ts'
 
 /** A port of a node that others know by the address of its proxy. */

@@ -1,7 +1,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, expect, test } from 'vitest'
-import type { PeerMessage } from '../env.ts'
+import type { PeerMessage } from '../program/env.ts'
 import { listenOn, type RealNetwork, realNetwork } from './messages.ts'
 
 const HOST = '127.0.0.1'

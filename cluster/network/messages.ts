@@ -3,9 +3,9 @@
  * opens. The receiver sends nothing back; the sender only notices when the connection ends.
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
-import type { Network, NetworkListener, PeerMessage, Unreachable } from '../env.ts'
-import { lineSplitter } from '../processes/foreign-text.ts'
-import type { NodeId } from '../system.ts'
+import { lineSplitter } from '../processes/program-output.ts'
+import type { Network, NetworkListener, PeerMessage } from '../program/env.ts'
+import type { NodeId, Unreachable } from '../system/system.ts'
 
 export interface Address {
   readonly host: string

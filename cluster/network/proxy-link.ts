@@ -1,10 +1,10 @@
 /** A directed link that can be cut and have weather, and how it carries the bytes of its connections. */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { seededRandom } from '../base/random.ts'
 import { drawAction } from '../faults/weather.ts'
-import { lineSplitter } from '../processes/foreign-text.ts'
-import { seededRandom } from '../random.ts'
-import type { Link, LinkWeather } from '../system.ts'
+import { lineSplitter } from '../processes/program-output.ts'
+import type { Link, LinkWeather } from '../system/system.ts'
 import { maxMessageLength } from './messages.ts'
 
 /**

@@ -4,7 +4,7 @@
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { signalTo } from '../processes/process-tree.ts'
-import type { Link, LinkWeather } from '../system.ts'
+import type { Link, LinkWeather } from '../system/system.ts'
 import { ConnectionOwners } from './connection-owner.ts'
 import type { ProxyCommand, ProxyLine, SharedPort } from './links.ts'
 import { listenOn } from './messages.ts'

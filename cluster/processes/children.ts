@@ -6,10 +6,10 @@ import { closeSync, openSync, readSync, statSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
-import { execa, execaSync } from '../lazy-packages.ts'
-import { masked } from '../secrets.ts'
-import { lineSplitter, readable } from './foreign-text.ts'
+import { execa, execaSync } from '../base/lazy-packages.ts'
+import { masked } from '../base/secrets.ts'
 import { isStopped, processTree } from './process-tree.ts'
+import { lineSplitter, readable } from './program-output.ts'
 
 /** Where the output of a process goes, and the callbacks for its lines and its end. */
 export interface ProcessOptions {

@@ -1,5 +1,5 @@
 /** The clock of the real machine, for nodes and for the controller. */
-import type { Cancel, Clock } from '../env.ts'
+import type { Cancel, Clock } from '../base/clock.ts'
 
 interface Timer {
   readonly dueUs: number

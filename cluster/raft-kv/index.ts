@@ -3,9 +3,9 @@
  * load this file; `../systems/raft-kv.ts` describes it to all others.
  */
 
-export { simulation } from '../sim/simulation.ts'
 export { auditOf, auditTraces } from './audit/audit.ts'
 export type { TracedEvent } from './audit/events.ts'
 export { type LineReader, logEvent } from './audit/log-lines.ts'
 export { readTraceFiles, readTraces, TraceError } from './audit/trace.ts'
 export { childEntry, programs } from './node/programs.ts'
+export { simulation } from './sim/simulation.ts'

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module'
 import { http } from '../clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import { encode, etcd } from './etcd.ts'
 
 /** Finds the files of the package where npm has installed it. */
@@ -15,7 +15,7 @@ const { read, write, delete: remove } = etcd.operations
  *   from the command line as texts: `30` and `150` give 30150 / 2 ms. `leadership_timeout` sets this time directly.
  * - Nodes may exit with "BUG: revision N not locked" when one that was cut off or paused returns while clients write.
  */
-export const antietcdSystem = externalSystem(
+export const antietcdSystem = thirdPartySystem(
   defineSystem({
     summary: 'antietcd, a small etcd-like store that is installed from npm',
     options: {

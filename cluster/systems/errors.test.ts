@@ -2,8 +2,8 @@
 import { MongoNetworkError, MongoServerError, MongoWriteConcernError } from 'mongodb'
 import { expect, test } from 'vitest'
 import { isSurelyFailed } from '../clients/client-connection.ts'
-import { operationsOf } from '../maelstrom/operations.ts'
-import type { MaelstromClient } from '../maelstrom/router.ts'
+import { operationsOf } from '../runtimes/maelstrom/operations.ts'
+import type { MaelstromClient } from '../runtimes/maelstrom/router.ts'
 import { classify } from './mongodb.ts'
 import { rollbackStates, transact } from './sql.ts'
 

@@ -1,6 +1,6 @@
 import { type HttpBody, type HttpClient, HttpError, http, httpLines } from '../clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import { compact } from './faults/etcd-compact.ts'
 import { defrag } from './faults/etcd-defrag.ts'
 import { moveLeader } from './faults/etcd-move-leader.ts'
@@ -140,7 +140,7 @@ export const etcd = defineSystem({
 })
 
 export const etcdSystem = {
-  ...externalSystem(etcd),
+  ...thirdPartySystem(etcd),
   frequentSnapshots: {
     options: { 'snapshot-count': 10 },
     sentOnlyIf: 'it has restarted while a follower was behind',

@@ -1,6 +1,6 @@
 /** The systems under test, by name. A new system needs a file and a line here. */
-import { maelstromPrograms } from '../maelstrom/system.ts'
-import type { SystemKind } from '../system-kind.ts'
+import { maelstromPrograms } from '../runtimes/maelstrom/system.ts'
+import type { SystemKind } from '../system/system-kind.ts'
 import { antietcdSystem } from './antietcd.ts'
 import { etcdSystem } from './etcd.ts'
 import { galeraSystem, mariadbSystem } from './mariadb.ts'

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { collectingWarnings } from '../base/warnings.ts'
 import { checkDefinition } from '../definitions/check-definition.ts'
-import { externalSystem } from '../third-party/external-system.ts'
-import { collectingWarnings } from '../warnings.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import { etcdSystem } from './etcd.ts'
 import { systems } from './index.ts'
 import { loadDefinition, readDefinition } from './load.ts'
@@ -42,7 +42,7 @@ test('an unknown field is a warning when the definition is loaded, and stays wit
   const warnings: string[] = []
   const loaded = collectingWarnings(warnings, () => readDefinition({ ...etcdSystem.definition, nemesis: {} }, '/'))
   expect(warnings).toEqual([expect.stringContaining("unknown field 'nemesis'")])
-  expect('ports' in loaded && externalSystem(loaded).definitionWarnings?.()).toEqual(warnings)
+  expect('ports' in loaded && thirdPartySystem(loaded).definitionWarnings?.()).toEqual(warnings)
 })
 
 test('the built-in definitions fit the schema, so that users can extend them', () => {

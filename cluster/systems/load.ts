@@ -2,15 +2,20 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, extname, resolve } from 'node:path'
-import { type ClusterDefinition, checkCluster, clusterTemplate, isCluster } from '../already-running/definition.ts'
-import { DefinitionError } from '../definition-error.ts'
+import { DefinitionError } from '../base/definition-error.ts'
+import { storedOption, storedOptions } from '../base/secrets.ts'
+import { type Options, optionsToUse } from '../base/settings.ts'
+import { warn } from '../base/warnings.ts'
 import { checkDefinition, commandsOf, definitionWarnings, withoutStrayFields } from '../definitions/check-definition.ts'
 import type { MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
 import { maelstromTemplate, templateDefinition } from '../definitions/yaml/template.ts'
-import { storedOption, storedOptions } from '../secrets.ts'
-import { type Options, optionsToUse } from '../settings.ts'
-import type { SystemKind } from '../system-kind.ts'
-import { warn } from '../warnings.ts'
+import {
+  type ClusterDefinition,
+  checkCluster,
+  clusterTemplate,
+  isCluster,
+} from '../runtimes/already-running/definition.ts'
+import type { SystemKind } from '../system/system-kind.ts'
 
 const codeExtensions = ['.ts', '.mts', '.js', '.mjs', '.cjs', '.cts']
 const dataExtensions = ['.yaml', '.yml', '.json']

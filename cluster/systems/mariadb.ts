@@ -1,7 +1,7 @@
 import { type DefinedNode, defineSystem } from '../definitions/definition.ts'
 import { findProgram } from '../definitions/programs.ts'
-import type { PromisedIsolation } from '../system-kind.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
+import type { PromisedIsolation } from '../system/system-kind.ts'
 import type { Transfer } from './requests.ts'
 import { asOrdinaryUser, balances, rollbackStates, type SqlTransaction, sqlLevel, transact, transfer } from './sql.ts'
 
@@ -72,10 +72,10 @@ const mariadb = defineSystem({
 })
 
 /** One node of MariaDB. Its default level, repeatable read, allows lost updates. */
-export const mariadbSystem = externalSystem(mariadb)
+export const mariadbSystem = thirdPartySystem(mariadb)
 
 /** Nodes of MariaDB that all take writes and certify each transaction with Galera. */
-export const galeraSystem = externalSystem(
+export const galeraSystem = thirdPartySystem(
   defineSystem({
     ...mariadb,
     summary: 'MariaDB with Galera (the packages mariadb-server, galera-4 and rsync of Debian and Ubuntu)',

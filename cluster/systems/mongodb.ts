@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClientSession, Collection, Document, MongoClient, ReadConcernLevel, WriteConcernSettings } from 'mongodb'
-import { DefinitionError } from '../definition-error.ts'
+import { DefinitionError } from '../base/definition-error.ts'
 import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import type { TxnPart, Value } from '../operation.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
+import type { TxnPart, Value } from '../system/operation.ts'
 import { stepDown } from './faults/mongodb-step-down.ts'
 import { changesOf, type Transfer } from './requests.ts'
 
@@ -153,7 +153,7 @@ export const mongodb = defineSystem<Client>({
 })
 
 /** A MongoDB replica set. With `w=1`, a failover rolls back acknowledged writes. */
-export const mongodbSystem = externalSystem(mongodb)
+export const mongodbSystem = thirdPartySystem(mongodb)
 
 function isArbiter({ all, index, options }: DefinedNode): boolean {
   return options.arbiter === true && index === all.length - 1

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { DirectStreamAPI } from '@nats-io/jetstream'
 import { http } from '../clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 
 const bucketName = 'faultline'
 const streamName = 'log'
@@ -19,7 +19,7 @@ const maxPolled = 10
  * NATS JetStream with a key-value bucket on all nodes or, for the workload `log`, a stream. Reads go to the leader of the
  * bucket. Each key of a log is a subject of the stream, and a position is a sequence number of the stream.
  */
-export const natsSystem = externalSystem(
+export const natsSystem = thirdPartySystem(
   defineSystem({
     summary: 'key-value buckets and streams of NATS JetStream; versions before 2.9.21 lose updates without any fault',
     minNodes: 2, // A cluster of one node never becomes ready.

@@ -1,12 +1,12 @@
 import { dirname } from 'node:path'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import { isolationOption, postgresProgram, postgresql } from './postgresql.ts'
 import type { Transfer } from './requests.ts'
 import { asOrdinaryUser, balances, type SqlTransaction, transact, transfer } from './sql.ts'
 
 /** PostgreSQL with Patroni, which keeps its lease in a Raft store of its own. A commit waits for a standby. */
-export const patroniSystem = externalSystem(
+export const patroniSystem = thirdPartySystem(
   defineSystem({
     ...postgresql,
     summary: 'PostgreSQL with Patroni (the packages patroni and python3-pysyncobj of Debian and Ubuntu)',

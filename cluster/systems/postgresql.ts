@@ -2,8 +2,8 @@ import { existsSync, readdirSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type DefinedNode, defineSystem } from '../definitions/definition.ts'
 import { findProgram } from '../definitions/programs.ts'
-import type { PromisedIsolation } from '../system-kind.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
+import type { PromisedIsolation } from '../system/system-kind.ts'
 import type { Transfer } from './requests.ts'
 import { asOrdinaryUser, balances, rollbackStates, type SqlTransaction, sqlLevel, transact, transfer } from './sql.ts'
 
@@ -95,7 +95,7 @@ export const postgresql = defineSystem({
 })
 
 /** PostgreSQL. The first node is the primary; further ones are streaming replicas, which answer reads. */
-export const postgresqlSystem = { ...externalSystem(postgresql), lacks: ['failover'] } as const
+export const postgresqlSystem = { ...thirdPartySystem(postgresql), lacks: ['failover'] } as const
 
 /**
  * The path of a program of PostgreSQL; its bare name if no server is installed. All programs come from the folder of

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, 
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { readOptions } from '../settings.ts'
+import { readOptions } from '../base/settings.ts'
 import { systems } from './index.ts'
 import { postgresProgram } from './postgresql.ts'
 

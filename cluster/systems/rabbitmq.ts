@@ -1,10 +1,10 @@
 import { http } from '../clients/http.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import { asOrdinaryUser } from './sql.ts'
 
 /** RabbitMQ with quorum queues, through the HTTP interface of its management plugin. */
-export const rabbitmqSystem = externalSystem(
+export const rabbitmqSystem = thirdPartySystem(
   defineSystem({
     summary: 'RabbitMQ with quorum queues (the package rabbitmq-server of Debian and Ubuntu)',
     ports: { api: 15672, amqp: 5672, distribution: 25672, epmd: 4369 },

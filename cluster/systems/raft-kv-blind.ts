@@ -4,11 +4,11 @@
  */
 import { fileURLToPath } from 'node:url'
 import { type HttpBody, type HttpClient, HttpError, http } from '../clients/http.ts'
-import { attemptsPerTimeout } from '../clients/session-client.ts'
 import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import type { NodePlace } from '../local/host.ts'
-import type { SystemKind } from '../system-kind.ts'
-import { externalSystem, processRuntime } from '../third-party/external-system.ts'
+import { attemptsPerTimeout } from '../program/session-client.ts'
+import type { NodePlace } from '../runtimes/local/host.ts'
+import { processRuntime, thirdPartySystem } from '../runtimes/third-party/system.ts'
+import type { SystemKind } from '../system/system-kind.ts'
 import { blackBoxRuntime } from './raft-kv.ts'
 import { withRetries } from './raft-kv-retries.ts'
 
@@ -42,7 +42,7 @@ const definition = defineSystem({
 const processes = processRuntime(definition)
 
 export const raftKvBlindSystem: SystemKind = {
-  ...externalSystem(definition),
+  ...thirdPartySystem(definition),
   sessions: { attempts: attemptsPerTimeout },
   runtimes: {
     real: {

@@ -3,13 +3,13 @@
  * when one of them runs.
  */
 
-import { attemptsPerTimeout } from '../clients/session-client.ts'
-import { fixedCluster, hiddenByTcp, noLinks, whyNoUpgrade } from '../local/unsupported-faults.ts'
+import { attemptsPerTimeout } from '../program/session-client.ts'
 import { bugs } from '../raft-kv/bugs/index.ts'
 import { raftKvOptions, staleReplicaOptions } from '../raft-kv/node/options.ts'
 import { search } from '../raft-kv/search.ts'
-import { type ClusterSettings, type Reasons, reasonIn, type Search, type SimulatedRuntime } from '../runtime.ts'
-import { allReports, type SystemKind } from '../system-kind.ts'
+import { fixedCluster, hiddenByTcp, noLinks, whyNoUpgrade } from '../runtimes/unsupported-faults.ts'
+import { type ClusterSettings, type Reasons, reasonIn, type Search, type SimulatedRuntime } from '../system/runtime.ts'
+import { allReports, type SystemKind } from '../system/system-kind.ts'
 
 export { bugs }
 
@@ -134,7 +134,7 @@ function builtInSystem({ program, links, unsupported, search, ...kind }: BuiltIn
         whyNot: (fault, cluster) => whyNot(fault, cluster, { upgrade: whyNoUpgrade(kind.options, cluster.options) }),
         async create(setup) {
           const { auditTraces, childEntry } = await import('../raft-kv/index.ts')
-          const { realSystem } = await import('../local/program-runner.ts')
+          const { realSystem } = await import('../runtimes/local/program-runner.ts')
           return realSystem({ ...setup, program, links, childEntry, audit: auditTraces })
         },
       },

@@ -1,13 +1,13 @@
-import { DefinitionError } from '../definition-error.ts'
+import { DefinitionError } from '../base/definition-error.ts'
 import { defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 import type { Lease } from './requests.ts'
 
 /**
  * Redis with one Sentinel per node. The Sentinels replace a master that does not answer. Masters acknowledge writes
  * before their replicas have them, so a failover loses acknowledged writes.
  */
-export const redisSentinelSystem = externalSystem(
+export const redisSentinelSystem = thirdPartySystem(
   defineSystem({
     summary: 'Redis with Sentinel (the package redis-server of Debian and Ubuntu)',
     minNodes: 3, // A Sentinel is elected by a majority of all, also without the one of a dead master.

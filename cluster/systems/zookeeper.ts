@@ -1,11 +1,11 @@
 import { connect as openSocket, type Socket } from 'node:net'
 import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
-import { externalSystem } from '../third-party/external-system.ts'
+import { thirdPartySystem } from '../runtimes/third-party/system.ts'
 
 const jars = ['zookeeper', 'slf4j-simple'].map((name) => `/usr/share/java/${name}.jar`)
 
 /** Apache ZooKeeper. Without `sync`, a node answers reads alone, so they may be stale. */
-export const zookeeperSystem = externalSystem(
+export const zookeeperSystem = thirdPartySystem(
   defineSystem({
     summary: 'Apache ZooKeeper (the package zookeeper of Debian and Ubuntu)',
     options: { sync: { summary: 'sync before each read', default: true } },

@@ -1,8 +1,8 @@
 /** The planned runs of a campaign: new seeds without end, or workloads × fault sets × seeds on real processes. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Mode } from '../../cluster/runtime.ts'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import type { Mode } from '../../cluster/system/runtime.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { wrapStoreError } from '../../results/store/disk.ts'
 import { isFields } from '../../results/store/fields.ts'

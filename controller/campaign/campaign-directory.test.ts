@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { campaignDirectory } from './campaign-directory.ts'
 
 const root = join('results', 'runs')

@@ -1,7 +1,7 @@
 /** The directories of campaigns, `campaigns/NAME` next to the root of their runs. Only one process uses each at a time. */
 import { existsSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { readFindings } from '../../results/findings/store.ts'
 import { lockDirectory } from '../../results/store/disk.ts'
 import { campaignsRootOf } from '../../results/store/run.ts'

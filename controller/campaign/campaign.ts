@@ -5,7 +5,7 @@
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
-import type { Mode } from '../../cluster/runtime.ts'
+import type { Mode } from '../../cluster/system/runtime.ts'
 import { type CampaignRun, isExplained } from '../../results/findings/findings.ts'
 import { type FindingRow, findingsText, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
 import { readFindings } from '../../results/findings/store.ts'

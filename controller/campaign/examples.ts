@@ -2,8 +2,8 @@
 
 import { existsSync, rmSync } from 'node:fs'
 import { basename } from 'node:path'
-import type { Mode } from '../../cluster/runtime.ts'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import type { Mode } from '../../cluster/system/runtime.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { causeOf, findingNamed } from '../../results/findings/causes.ts'
 import type { Example, Finding, Sighting } from '../../results/findings/finding.ts'

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
-import type { Mode } from '../../cluster/runtime.ts'
+import type { Mode } from '../../cluster/system/runtime.ts'
 import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
 import type { Finding } from '../../results/findings/finding.ts'
 import { type CampaignRun, findingsOf, isExplained, signatureOf } from '../../results/findings/findings.ts'

@@ -3,6 +3,7 @@ import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import pc from 'picocolors'
+import { UsageError } from '../../cluster/base/usage.ts'
 import {
   auditOf,
   type LineReader,
@@ -12,8 +13,7 @@ import {
   type TracedEvent,
   TraceError,
 } from '../../cluster/raft-kv/index.ts'
-import type { AuditResult } from '../../cluster/system.ts'
-import { UsageError } from '../../cluster/usage.ts'
+import type { AuditResult } from '../../cluster/system/system.ts'
 import { nodeNames } from '../../nemesis/plan.ts'
 import { visible } from '../../results/report/html.ts'
 import { auditLines } from '../../results/report/text.ts'

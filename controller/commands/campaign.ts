@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import {
   type CampaignDefinition,

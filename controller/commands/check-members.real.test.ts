@@ -6,10 +6,10 @@ import { type HttpClient, http } from '../../cluster/clients/http.ts'
 import { defineSystem, type Members } from '../../cluster/definitions/definition.ts'
 import { workload } from '../../cluster/fixtures/workload.ts'
 import { realClock } from '../../cluster/processes/clock.ts'
-import { externalSystem } from '../../cluster/third-party/external-system.ts'
+import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
 import { tryMembers } from './check-members.ts'
 
-const store = join(import.meta.dirname, '../../cluster/third-party/fixtures/store.ts')
+const store = join(import.meta.dirname, '../../cluster/runtimes/third-party/fixtures/store.ts')
 
 /** Starts three stores, and tries these members. Each directory has a file `stale` before that. */
 async function tried(members: Members<unknown>, limitMs: number) {
@@ -28,7 +28,7 @@ async function tried(members: Members<unknown>, limitMs: number) {
   })
   const nodes = ['n1', 'n2', 'n3']
   const setup = { workload, nodes, options: {}, directory, logDirectory: directory, clock: realClock(), seed: 'a' }
-  const system = await externalSystem(definition).runtimes.real!.create(setup)
+  const system = await thirdPartySystem(definition).runtimes.real!.create(setup)
   onTestFinished(async () => {
     await new Promise<void>((resolve) => system.stop(resolve))
     rmSync(directory, { recursive: true })

@@ -6,21 +6,21 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command } from 'commander'
 import pc from 'picocolors'
-import type { Clock } from '../../cluster/env.ts'
-import type { Fault } from '../../cluster/fault.ts'
-import type { Reply, Request } from '../../cluster/operation.ts'
+import type { Clock } from '../../cluster/base/clock.ts'
+import { masked } from '../../cluster/base/secrets.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { tailOf } from '../../cluster/processes/children.ts'
 import { realClock } from '../../cluster/processes/clock.ts'
-import { masked } from '../../cluster/secrets.ts'
+import type { Fault } from '../../cluster/system/fault.ts'
+import type { Reply, Request } from '../../cluster/system/operation.ts'
 import {
   type CommandedFault,
   type FaultCommands,
   type System,
   type SystemEvent,
   servingNodesOf,
-} from '../../cluster/system.ts'
-import { UsageError } from '../../cluster/usage.ts'
-import { scratchRequests } from '../../cluster/workload-spec.ts'
+} from '../../cluster/system/system.ts'
+import { scratchRequests } from '../../cluster/system/workload-spec.ts'
 import {
   type Baseline,
   baselineNotes,

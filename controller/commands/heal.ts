@@ -1,6 +1,6 @@
 /** `faultline heal`: ends the faults that a tester has left on running clusters. */
 import { Command } from 'commander'
-import { endLeftFaults } from '../../cluster/already-running/open-faults.ts'
+import { endLeftFaults } from '../../cluster/runtimes/already-running/open-faults.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 
 export function healCommand(): Command {

@@ -1,6 +1,6 @@
 /** `faultline nightly`: the one command of a night: known findings, simulation, real runs, canaries and retention. */
 import { Command, Option } from 'commander'
-import type { Mode } from '../../cluster/runtime.ts'
+import type { Mode } from '../../cluster/system/runtime.ts'
 import { canaryFor } from '../../cluster/systems/index.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Canary } from '../../results/summaries/of-campaign.ts'

@@ -1,6 +1,6 @@
 /** Converts errors of the command-line parser to the format of all usage errors. */
 import type { CommanderError } from 'commander'
-import type { Usage } from '../../cluster/usage.ts'
+import type { Usage } from '../../cluster/base/usage.ts'
 
 /** `command`: the first argument on the command line. */
 export function usageOf(

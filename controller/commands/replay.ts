@@ -6,7 +6,7 @@
 import { join } from 'node:path'
 import { Command } from 'commander'
 import pc from 'picocolors'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { rateText, signatureOf } from '../../results/findings/findings.ts'
 import { count, plural } from '../../results/report/figures.ts'

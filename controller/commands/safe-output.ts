@@ -3,7 +3,7 @@
  * others could otherwise send commands to the terminal. Line breaks and colours stay. Errors are printed without secrets.
  */
 import { format } from 'node:util'
-import { masked } from '../../cluster/secrets.ts'
+import { masked } from '../../cluster/base/secrets.ts'
 import { visible } from '../../results/report/html.ts'
 
 for (const name of ['log', 'error'] as const) {

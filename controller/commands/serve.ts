@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import { Command } from 'commander'
 import pc from 'picocolors'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { isLoopback, type Serving, serve } from '../../results/serve/server.ts'
 import { campaignsRootOf, defaultRoot } from '../../results/store/run.ts'
 import { judgeInterrupted } from '../judge/judge-interrupted.ts'

@@ -1,7 +1,7 @@
 /** `faultline shrink RUN`: looks for a smaller plan that fails in the same way as a stored run. */
 import { join } from 'node:path'
 import { Command } from 'commander'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import type { Example } from '../../results/findings/finding.ts'
 import { rateText, signatureOf } from '../../results/findings/findings.ts'

@@ -1,7 +1,7 @@
 /** `faultline simulate`: runs the same nodes, workloads and faults on virtual time, on all cores. */
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { simulatedRuns } from '../batch/planned-runs.ts'
 import { Campaign } from '../campaign/campaign.ts'

@@ -2,9 +2,9 @@
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { Command, Option } from 'commander'
-import type { KnownBug } from '../../cluster/settings.ts'
+import type { KnownBug } from '../../cluster/base/settings.ts'
+import { lookUp, UsageError } from '../../cluster/base/usage.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
-import { lookUp, UsageError } from '../../cluster/usage.ts'
 import { plural } from '../../results/report/figures.ts'
 import { headlineOf } from '../../results/report/headline.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'

@@ -1,6 +1,6 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
-import type { NodeStatus } from '../../cluster/system.ts'
+import type { NodeStatus } from '../../cluster/system/system.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { workloads } from '../../workloads/index.ts'

@@ -1,7 +1,7 @@
 /** Decides the outcome of a run from its history, its faults and its recovery. */
 import type { CheckOptions } from 'porcupine-ts'
 import type { Matched } from 'porcupine-ts/formats'
-import type { AuditResult, SystemEvent } from '../../cluster/system.ts'
+import type { AuditResult, SystemEvent } from '../../cluster/system/system.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { moment, plural } from '../../results/report/figures.ts'

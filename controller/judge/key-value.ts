@@ -11,7 +11,7 @@ import {
 } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched, type RecordedOperation } from 'porcupine-ts/formats'
 import { proofOf } from 'porcupine-ts/visualize'
-import { resultOf } from '../../cluster/operation.ts'
+import { resultOf } from '../../cluster/system/operation.ts'
 import { exampleOf } from '../../results/report/headline.ts'
 import type { ShownOperation } from '../../results/store/operations.ts'
 import { describeValue, operationsOf, shownOperation } from '../../results/store/operations.ts'

@@ -1,5 +1,5 @@
 /** Notes on a run of a program for Maelstrom: its protocol errors, and where Maelstrom is stricter than faultline. */
-import { protocolErrorText } from '../../cluster/maelstrom/protocol-errors.ts'
+import { protocolErrorText } from '../../cluster/runtimes/maelstrom/protocol-errors.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { moment } from '../../results/report/figures.ts'
 import { staleFinalRead } from '../../workloads/built-in/convergent.ts'

@@ -1,5 +1,5 @@
 /** The notes of a run: what it did not test, and what may point to a mistake in its setup. They change no outcome. */
-import { failedExitsIn, joinNotes } from '../../cluster/crashes.ts'
+import { failedExitsIn, joinNotes } from '../../cluster/system/crashes.ts'
 import { baselineNotes, unservedNote } from '../../nemesis/baseline.ts'
 import { sparedNotes } from '../../nemesis/node-faults.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'

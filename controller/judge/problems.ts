@@ -1,6 +1,6 @@
 /** What can be wrong with a run besides an anomaly: crashes, a failed recovery, no verdict, or too little evidence. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
-import type { NodeId, SystemEvent } from '../../cluster/system.ts'
+import type { NodeId, SystemEvent } from '../../cluster/system/system.ts'
 import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { outcomeTitles } from '../../results/report/headline.ts'

@@ -1,7 +1,7 @@
 /** `run`: one run on real processes, for a test or a script. The command `faultline run` calls it too. */
-import { masked, storedOptions } from '../../cluster/secrets.ts'
-import { UsageError } from '../../cluster/usage.ts'
-import { collectingWarnings } from '../../cluster/warnings.ts'
+import { masked, storedOptions } from '../../cluster/base/secrets.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import { collectingWarnings } from '../../cluster/base/warnings.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/run.ts'

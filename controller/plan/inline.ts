@@ -1,9 +1,9 @@
 /** Gives names to the system, workload and faults that a program passes to `run` as objects, because plans are data. */
 
-import type { Fault } from '../../cluster/fault.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import type { Fault } from '../../cluster/system/fault.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { readDefinition } from '../../cluster/systems/load.ts'
-import { UsageError } from '../../cluster/usage.ts'
 import { faults as builtInFaults } from '../../nemesis/registry.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { asUsage, checkedWorkload, type Inline, inlineSystem, systemOfDefinition } from './parts.ts'

@@ -1,18 +1,18 @@
 /** Resolves the names in a plan to the system, workload and faults of a run. The later stages look nothing up by name. */
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { runningCluster } from '../../cluster/already-running/cluster.ts'
-import { isCluster } from '../../cluster/already-running/definition.ts'
-import { DefinitionError } from '../../cluster/definition-error.ts'
-import type { Fault } from '../../cluster/fault.ts'
-import { maelstromSystem } from '../../cluster/maelstrom/system.ts'
-import type { Mode } from '../../cluster/runtime.ts'
-import { isObject } from '../../cluster/schema.ts'
-import type { SystemKind } from '../../cluster/system-kind.ts'
+import { DefinitionError } from '../../cluster/base/definition-error.ts'
+import { isObject } from '../../cluster/base/schema.ts'
+import { lookUp, UsageError } from '../../cluster/base/usage.ts'
+import { runningCluster } from '../../cluster/runtimes/already-running/cluster.ts'
+import { isCluster } from '../../cluster/runtimes/already-running/definition.ts'
+import { maelstromSystem } from '../../cluster/runtimes/maelstrom/system.ts'
+import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
+import type { Fault } from '../../cluster/system/fault.ts'
+import type { Mode } from '../../cluster/system/runtime.ts'
+import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { defaultExportOf, isDefinitionFile, loadDefinition, withSecrets } from '../../cluster/systems/load.ts'
-import { externalSystem } from '../../cluster/third-party/external-system.ts'
-import { lookUp, UsageError } from '../../cluster/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { faultsWith } from '../../nemesis/registry.ts'
 import { readWorkload } from '../../workloads/definition/read-workload.ts'
@@ -92,7 +92,7 @@ export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>
   )
   const repeated = listed.find(({ name }, at) => listed.findIndex((other) => other.name === name) < at)
   if (repeated) throw new DefinitionError(`two of its workloads have the name '${repeated.name}'`)
-  const kind = withSecrets(isCluster(definition) ? runningCluster(definition) : externalSystem(definition))
+  const kind = withSecrets(isCluster(definition) ? runningCluster(definition) : thirdPartySystem(definition))
   // A definition that extends a built-in one inherits its default workload, which must not hide the listed ones.
   const [first] = listed
   const named = kind.defaults?.workload

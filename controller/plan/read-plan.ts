@@ -1,6 +1,6 @@
 /** Reads a plan that was stored or written by hand, and reports exactly what is wrong with it. */
 import { readFileSync } from 'node:fs'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { type Plan, planVersion } from '../../nemesis/plan.ts'
 import { planProblem } from '../../nemesis/plan-schema.ts'
 import { isFields } from '../../results/store/fields.ts'

@@ -3,7 +3,7 @@
  * open, as a campaign does. `v2-plain-7` keeps the default settings. Any other string is a seed of version 1.
  */
 import { randomInt } from 'node:crypto'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 
 const version = 2
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { fixedCluster } from '../../cluster/local/unsupported-faults.ts'
-import { reasonIn } from '../../cluster/runtime.ts'
-import { externalSystem } from '../../cluster/third-party/external-system.ts'
+import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
+import { fixedCluster } from '../../cluster/runtimes/unsupported-faults.ts'
+import { reasonIn } from '../../cluster/system/runtime.ts'
 import { planOf } from '../planner/planner.ts'
 import { inlineSystem } from './parts.ts'
 import { checkedPlan } from './read-plan.ts'
@@ -9,7 +9,7 @@ import { checkedPlan } from './read-plan.ts'
 /** A system without members that counts its trials of the fault `clock`. */
 function countingSystem() {
   const counts = { trials: 0 }
-  const kind = externalSystem({
+  const kind = thirdPartySystem({
     ports: { http: 'both' },
     start: () => ['sh'],
     connect() {},

@@ -1,9 +1,9 @@
 /** The subject of a plan: a system in one of its runtimes, perhaps with a known bug. Decides which faults it supports. */
 
-import type { Fault } from '../../cluster/fault.ts'
-import type { ClusterSettings, Mode, Runtime } from '../../cluster/runtime.ts'
-import type { KnownBug, RunSettings } from '../../cluster/settings.ts'
-import { lookUp, UsageError } from '../../cluster/usage.ts'
+import type { KnownBug, RunSettings } from '../../cluster/base/settings.ts'
+import { lookUp, UsageError } from '../../cluster/base/usage.ts'
+import type { Fault } from '../../cluster/system/fault.ts'
+import type { ClusterSettings, Mode, Runtime } from '../../cluster/system/runtime.ts'
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
 import { defaults, type PlanOptions } from './options.ts'
 import { faultsFor, type Inline, requireLinux, runtimeOf, type SystemPart, systemNamed } from './parts.ts'

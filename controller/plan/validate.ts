@@ -1,8 +1,8 @@
 /** The third step of the planner: checks drawn settings and stored plans, and fills in the defaults of their options. */
 
-import { optionsToStore, readOptions } from '../../cluster/settings.ts'
-import { withUpgradeSpecs } from '../../cluster/upgrade.ts'
-import { lookUp, UsageError } from '../../cluster/usage.ts'
+import { optionsToStore, readOptions } from '../../cluster/base/settings.ts'
+import { withUpgradeSpecs } from '../../cluster/base/upgrade.ts'
+import { lookUp, UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
 import { isExtra } from '../../nemesis/registry.ts'
 import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'

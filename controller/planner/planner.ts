@@ -1,6 +1,6 @@
 /** Turns options and a seed into a plan. Equal options give equal plans. */
 
-import { seededRandom } from '../../cluster/random.ts'
+import { seededRandom } from '../../cluster/base/random.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed, withVariation } from '../plan/seed.ts'

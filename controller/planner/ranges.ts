@@ -3,9 +3,9 @@
  * one. The command line comes first, then `vary`, then the settings of the bug or the system, and last the defaults.
  */
 
-import type { Search } from '../../cluster/runtime.ts'
-import type { RunSettings, Variations } from '../../cluster/settings.ts'
-import { lookUp } from '../../cluster/usage.ts'
+import type { RunSettings, Variations } from '../../cluster/base/settings.ts'
+import { lookUp } from '../../cluster/base/usage.ts'
+import type { Search } from '../../cluster/system/runtime.ts'
 import { changes, nameIn } from '../../nemesis/registry.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { additionalWorkloadsFor, workloads } from '../../workloads/index.ts'

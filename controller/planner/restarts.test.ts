@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { defineFault } from '../../cluster/faults/define-fault.ts'
-import { externalSystem } from '../../cluster/third-party/external-system.ts'
+import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
 import { faultsOf } from '../../nemesis/plan.ts'
 import { named } from '../plan/inline.ts'
 import type { PlanOptions } from '../plan/options.ts'
@@ -46,7 +46,7 @@ test.each<[Partial<PlanOptions>, string[]]>([
 
 test('a second version whose program is missing is refused before the run', () => {
   const upgrade = { start: () => ['/no/such/program'] }
-  const kind = externalSystem({ ports: { http: 'both' }, start: () => ['sh'], upgrade, connect() {}, operations: {} })
+  const kind = thirdPartySystem({ ports: { http: 'both' }, start: () => ['sh'], upgrade, connect() {}, operations: {} })
   expect(() => kind.runtimes.real?.prepare?.({ nodes: 1, options: {} })).toThrow(
     'in its second version, there is no program /no/such/program',
   )

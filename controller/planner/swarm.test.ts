@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf } from '../../nemesis/plan.ts'
 import { faultNamed, faults } from '../../nemesis/registry.ts'
 import { caseCount } from '../../scripts/case-count.ts'

@@ -2,8 +2,8 @@
  * Values from `vary` pass the same checks as those from the command line, whose errors name a flag. This file finds the
  * field of `vary` that caused such an error, by drawing the plan again without each field.
  */
-import type { Variations } from '../../cluster/settings.ts'
-import { UsageError } from '../../cluster/usage.ts'
+import type { Variations } from '../../cluster/base/settings.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import type { Subject } from '../plan/subject.ts'
 
 /** Returns `draw(subject)`. If a value in `vary` makes it throw a `UsageError`, the error names its field. */

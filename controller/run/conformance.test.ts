@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { SystemKind } from '../../cluster/system-kind.ts'
+import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { caseCount } from '../../scripts/case-count.ts'
@@ -48,7 +48,7 @@ describe.each(workloadNames)('%s', (workload) => {
   })
 })
 
-/** External systems run only as real processes. */
+/** Third-party systems run only as real processes. */
 const simulated = Object.entries<SystemKind>(systems).flatMap(([name, { runtimes }]) => (runtimes.sim ? [name] : []))
 
 test.each(simulated)('%s: the same seed gives the same history, and another seed another one', async (system) => {

@@ -3,9 +3,9 @@ import { createHash, scryptSync } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline/promises'
-import { stateDirectory } from '../../cluster/already-running/open-faults.ts'
-import { fillEnvironment } from '../../cluster/placeholders.ts'
-import { UsageError } from '../../cluster/usage.ts'
+import { fillEnvironment } from '../../cluster/base/placeholders.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import { stateDirectory } from '../../cluster/runtimes/already-running/open-faults.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
 
 export interface Consent {

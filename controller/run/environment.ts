@@ -1,8 +1,8 @@
 /** Describes the environment of a run: versions, git repository, and the commands that started it and repeat it. */
 import { existsSync, readFileSync } from 'node:fs'
 import { relative } from 'node:path'
-import { execaSync } from '../../cluster/lazy-packages.ts'
-import { masked, storedOption, storedOptions } from '../../cluster/secrets.ts'
+import { execaSync } from '../../cluster/base/lazy-packages.ts'
+import { masked, storedOption, storedOptions } from '../../cluster/base/secrets.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { quoted } from '../../results/summaries/markdown.ts'

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
 import { runReal } from './run.ts'
@@ -13,7 +13,7 @@ const root = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-programs-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
 const slow = { tags: ['slow'] }
-const programs = join(import.meta.dirname, '../../cluster/maelstrom/fixtures')
+const programs = join(import.meta.dirname, '../../cluster/runtimes/maelstrom/fixtures')
 
 function run(program: string, workload: string, options: Partial<PlanOptions> = {}) {
   const plan = planOf({

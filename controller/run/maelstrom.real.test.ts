@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { launch } from '../fixtures/launch.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
@@ -11,7 +11,7 @@ import { runReal } from './run.ts'
 const root = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-runs-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-const programs = join(import.meta.dirname, '../../cluster/maelstrom/fixtures')
+const programs = join(import.meta.dirname, '../../cluster/runtimes/maelstrom/fixtures')
 
 /** The last value is a part of the sentence about the anomaly; `undefined` for a correct program. */
 type Case = readonly [workload: string, program: string, fault: string, anomaly: string | undefined]

@@ -6,7 +6,7 @@ import { readRows } from '../../results/store/list/run-list.ts'
 import { killAll, launch, processesOf } from '../fixtures/launch.ts'
 import { run } from '../library/run.ts'
 
-const store = join(import.meta.dirname, '../../cluster/third-party/fixtures/store.ts')
+const store = join(import.meta.dirname, '../../cluster/runtimes/third-party/fixtures/store.ts')
 
 /** A correct system, workload and fault. The environment variable MISTAKE adds one mistake. */
 const definition = `import { writeFileSync } from 'node:fs'

@@ -14,7 +14,7 @@ import { run } from '../library/run.ts'
 const root = mkdtempSync(join(tmpdir(), 'faultline-own-faults-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-const store = join(import.meta.dirname, '../../cluster/third-party/fixtures/store.ts')
+const store = join(import.meta.dirname, '../../cluster/runtimes/third-party/fixtures/store.ts')
 const operations = `operations:
   read: { request: 'GET /{key}' }
   write: { request: 'PUT /{key}', body: '{value}' }`

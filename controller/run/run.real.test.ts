@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { commandOf } from '../../cluster/local/fixtures/processes.ts'
+import { commandOf } from '../../cluster/runtimes/local/fixtures/processes.ts'
 import { readRun } from '../../results/store/load.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { olderNode } from '../../scripts/older-node.ts'

@@ -1,11 +1,11 @@
-/** The contract of `cluster/runtime.ts`, which every runtime must keep. The system must serve `register`, and survive kills and pauses. */
+/** The contract of `cluster/system/runtime.ts`, which every runtime must keep. The system must serve `register`, and survive kills and pauses. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import type { Reply, Request } from '../../cluster/operation.ts'
 import { realClock } from '../../cluster/processes/clock.ts'
-import type { System, SystemEvent } from '../../cluster/system.ts'
+import type { Reply, Request } from '../../cluster/system/operation.ts'
+import type { System, SystemEvent } from '../../cluster/system/system.ts'
 import { type Plan, setupOf } from '../../nemesis/plan.ts'
 import { builtInFaults } from '../../nemesis/registry.ts'
 import { SharedControls } from '../../nemesis/shared-controls.ts'

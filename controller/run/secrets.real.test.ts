@@ -7,10 +7,10 @@ import { execa } from 'execa'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isInstalled } from '../../cluster/definitions/check-definition.ts'
 import { freePorts } from '../../cluster/network/free-ports.ts'
-import { writeCertificate } from '../../cluster/third-party/fixtures/certificate.ts'
+import { writeCertificate } from '../../cluster/runtimes/third-party/fixtures/certificate.ts'
 import { eventually } from '../fixtures/launch.ts'
 
-const store = join(import.meta.dirname, '../../cluster/third-party/fixtures/tls-store.ts')
+const store = join(import.meta.dirname, '../../cluster/runtimes/third-party/fixtures/tls-store.ts')
 const launcher = join(import.meta.dirname, '../launch.js')
 /** Each secret of these tests contains this. */
 const mark = 'planted'

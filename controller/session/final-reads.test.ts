@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Scheduler } from '../../cluster/sim/scheduler.ts'
+import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
 import { probesOf } from '../../nemesis/baseline.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'

@@ -1,9 +1,9 @@
 /** The reads after the faults: of every key, again where a read got no response, and then at every replica. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { Clock } from '../../cluster/env.ts'
-import { seededRandom } from '../../cluster/random.ts'
-import { type System, servingNodesOf } from '../../cluster/system.ts'
-import type { SystemKind } from '../../cluster/system-kind.ts'
+import type { Clock } from '../../cluster/base/clock.ts'
+import { seededRandom } from '../../cluster/base/random.ts'
+import { type System, servingNodesOf } from '../../cluster/system/system.ts'
+import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { type Baseline, probesOf, refusingCount } from '../../nemesis/baseline.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { keyValueModelOf } from '../../workloads/definition/guarantee.ts'

@@ -1,6 +1,6 @@
 import * as v from 'valibot'
 import { describe, expect, expectTypeOf, onTestFinished, test } from 'vitest'
-import { Scheduler } from '../../cluster/sim/scheduler.ts'
+import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
 import { defineSystem, defineWorkload, type SystemDefinition, type WorkloadDefinition } from '../../index.ts'
 import { faults } from '../../nemesis/registry.ts'
 import { timeLimitsMs } from '../../workloads/definition/guard.ts'

@@ -4,11 +4,17 @@
  * sweep (optional) → over.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import { crashesIn } from '../../cluster/crashes.ts'
-import type { Cancel } from '../../cluster/env.ts'
-import { LeaderTracker } from '../../cluster/events.ts'
-import { seededRandom } from '../../cluster/random.ts'
-import { type MessageCounts, membersOf, type NodeId, type NodeStatus, type SystemEvent } from '../../cluster/system.ts'
+import type { Cancel } from '../../cluster/base/clock.ts'
+import { seededRandom } from '../../cluster/base/random.ts'
+import { crashesIn } from '../../cluster/system/crashes.ts'
+import { LeaderTracker } from '../../cluster/system/events.ts'
+import {
+  type MessageCounts,
+  membersOf,
+  type NodeId,
+  type NodeStatus,
+  type SystemEvent,
+} from '../../cluster/system/system.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
 import type { FaultEvidence, PlannedFault, Recovery } from '../../nemesis/plan.ts'

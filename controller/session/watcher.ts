@@ -2,7 +2,7 @@
 import { HistoryError, type HistoryEvent } from 'porcupine-ts/formats'
 import { modelNamed } from 'porcupine-ts/models'
 import { type HistoryAlarm, HistoryMonitor, type LogAlarm, LogMonitor } from 'porcupine-ts/monitor'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import type { NamedModel } from '../../workloads/checking/op.ts'
 import { guaranteeOf, keyValueModelOf } from '../../workloads/definition/guarantee.ts'

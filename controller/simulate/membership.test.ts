@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Target } from '../../cluster/fault-target.ts'
-import type { SystemEvent } from '../../cluster/system.ts'
+import type { Target } from '../../cluster/system/fault-target.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../nemesis/plan.ts'
 import { memberHistory } from '../../results/report/members.ts'
 import type { PlanOptions } from '../plan/options.ts'

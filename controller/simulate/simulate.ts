@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import type { Observers } from '../../cluster/runtime.ts'
-import type { NodeMessage, SystemEvent } from '../../cluster/system.ts'
+import type { Observers } from '../../cluster/system/runtime.ts'
+import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
 import { type Plan, setupOf } from '../../nemesis/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { judge } from '../judge/judge.ts'

@@ -2,11 +2,11 @@
  * The membership changes of one run. They outlast the occurrences of the fault: a removed node stays outside until a
  * later occurrence adds it again.
  */
-import type { Clock } from '../../cluster/env.ts'
-import type { MemberChange } from '../../cluster/fault.ts'
-import type { Target } from '../../cluster/fault-target.ts'
-import type { MembersControl } from '../../cluster/members.ts'
-import { membersOf, type NodeId, type System } from '../../cluster/system.ts'
+import type { Clock } from '../../cluster/base/clock.ts'
+import type { MemberChange } from '../../cluster/system/fault.ts'
+import type { Target } from '../../cluster/system/fault-target.ts'
+import type { MembersControl } from '../../cluster/system/members.ts'
+import { membersOf, type NodeId, type System } from '../../cluster/system/system.ts'
 import { Change } from './change.ts'
 import { Roster } from './roster.ts'
 

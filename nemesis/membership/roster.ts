@@ -3,9 +3,9 @@
  * unknown outcome may still commit, so only a list of members decides that a node is wiped or started. Uses callbacks,
  * never promises.
  */
-import type { Cancel, Clock } from '../../cluster/env.ts'
-import type { ChangeReply, Member, MemberState, MembersControl, Via } from '../../cluster/members.ts'
-import type { NodeId } from '../../cluster/system.ts'
+import type { Cancel, Clock } from '../../cluster/base/clock.ts'
+import type { ChangeReply, Member, MemberState, MembersControl, Via } from '../../cluster/system/members.ts'
+import type { NodeId } from '../../cluster/system/system.ts'
 
 export interface RosterOptions {
   readonly nodes: readonly NodeId[]

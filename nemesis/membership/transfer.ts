@@ -1,6 +1,6 @@
 /** One occurrence of the fault `move-leader`: asks the leader to hand over, until it has done so or the time is over. */
-import type { Cancel, Clock } from '../../cluster/env.ts'
-import type { LeadershipControl, NodeId } from '../../cluster/system.ts'
+import type { Cancel, Clock } from '../../cluster/base/clock.ts'
+import type { LeadershipControl, NodeId } from '../../cluster/system/system.ts'
 
 export interface TransferOptions {
   readonly control: LeadershipControl

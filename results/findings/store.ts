@@ -1,7 +1,7 @@
 /** Stores the findings of all campaigns next to their runs, so that the next campaign knows which ones are new. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { UsageError } from '../../cluster/usage.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
 import { lockDirectory } from '../store/disk.ts'
 import { isFields } from '../store/fields.ts'
 import { writeAtomically } from '../store/store.ts'

@@ -1,6 +1,6 @@
 /** Chooses the faults and leaders that the picture of a failure shows, and puts them in order with its operations. */
 import type { Row } from 'porcupine-ts/visualize'
-import type { SystemEvent } from '../../cluster/system.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { type Leadership, leaderships } from '../store/statistics.ts'
 import { type Band, bandsOf } from './data.ts'

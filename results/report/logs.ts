@@ -2,7 +2,7 @@
 import { lstatSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import { fileLines } from '../../cluster/file-pieces.ts'
+import { fileLines } from '../../cluster/base/file-pieces.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { plural, shortened } from './figures.ts'
 import { logClock, type Stamp } from './log-clock.ts'

@@ -1,6 +1,6 @@
 /** Who was a member when, for the timeline and for the explanation of an anomaly. */
-import { isMember, type MemberState } from '../../cluster/members.ts'
-import type { SystemEvent } from '../../cluster/system.ts'
+import { isMember, type MemberState } from '../../cluster/system/members.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
 
 /** A period in which the members stayed the same. */
 export interface MembersPeriod {

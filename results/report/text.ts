@@ -1,7 +1,7 @@
 /** The report as plain text for a terminal. */
 
 import { join } from 'node:path'
-import type { AuditResult } from '../../cluster/system.ts'
+import type { AuditResult } from '../../cluster/system/system.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SystemEvent } from '../../cluster/system.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
 import { upgradeOf, upgradeText, versionPeriods } from './versions.ts'
 import { whyOf } from './why.ts'
 

@@ -1,5 +1,5 @@
 /** Which node ran which version of the system, and when. */
-import type { SystemEvent } from '../../cluster/system.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
 import { duration, moment } from './figures.ts'
 
 /** The nodes ran `from` at the start. Those that were upgraded have run `to` since their time, on the history's clock. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { MemberState } from '../../cluster/members.ts'
-import type { SystemEvent } from '../../cluster/system.ts'
+import type { MemberState } from '../../cluster/system/members.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import { commonIn, type Situation, whyOf } from './why.ts'

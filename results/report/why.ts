@@ -3,8 +3,8 @@
  * the anomaly: whether they were isolated, who led, and what happened just before or after. It never guesses.
  */
 
-import { crashesIn } from '../../cluster/crashes.ts'
-import type { BrokenInvariant, SystemEvent } from '../../cluster/system.ts'
+import { crashesIn } from '../../cluster/system/crashes.ts'
+import type { BrokenInvariant, SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import type { Outcome } from '../store/outcome.ts'
@@ -48,7 +48,7 @@ interface Answer {
 export const nearUs = 1_000_000
 /** A wrong change of members shows only after the next election. */
 const changeNearUs = 5_000_000
-/** Released systems are asked every 200 ms who leads, so the end of a leadership is recorded late. */
+/** Third-party systems are asked every 200 ms who leads, so the end of a leadership is recorded late. */
 const pollUs = 250_000
 
 const missedChanges = ['lost update', 'non-repeatable read', 'read skew', 'long fork', 'G-nonadjacent', 'write skew']

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
-import { reasonIn } from '../../cluster/runtime.ts'
-import type { SystemKind } from '../../cluster/system-kind.ts'
-import { etcd } from '../../cluster/systems/etcd.ts'
+import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
+import { reasonIn } from '../../cluster/system/runtime.ts'
+import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
-import { externalSystem } from '../../cluster/third-party/external-system.ts'
 import { illegalRun } from '../store/examples.fixture.ts'
 import type { SituationName } from './count.ts'
 import { type RunSituations, situationsOf } from './of-run.ts'
 import { noSituations, situationCells, situationRows, withRun } from './rows.ts'
 
+const { definition: etcd } = systems.etcd
 const { plan } = illegalRun()
 const { leads: _leads, logEvents: _logEvents, ...bare } = etcd
 const supported = (kind: SystemKind, unsupported = {}): SystemKind => ({
@@ -32,11 +32,11 @@ function rowOf(name: SituationName, ...runs: RunSituations[]): string {
   return situationCells(row!).slice(1).join(' | ')
 }
 
-const elections = supported(externalSystem({ ...bare, logEvents: { 'leader-elected': /leads/ } }))
+const elections = supported(thirdPartySystem({ ...bare, logEvents: { 'leader-elected': /leads/ } }))
 
 test.each<[SituationName, RunSituations, RegExp]>([
-  ['leader-change', quiet(externalSystem(bare)), /^cannot be observed \| {2}\| Add `leads` to the definition\.$/],
-  ['leader-change', quiet(externalSystem(bare), { nodes: 1 }), /^cannot be observed.*`leads`.*`--nodes 3`/],
+  ['leader-change', quiet(thirdPartySystem(bare)), /^cannot be observed \| {2}\| Add `leads` to the definition\.$/],
+  ['leader-change', quiet(thirdPartySystem(bare), { nodes: 1 }), /^cannot be observed.*`leads`.*`--nodes 3`/],
   ['leader-change', quiet(systems.maelstrom), /^cannot be observed.*cannot report their leader/],
   ['leader-change', quiet(full, { nodes: 1 }), /^never.*`--nodes 3`/],
   ['leader-change', quiet(elections), /^never.*`campaign --faults kill:leader`.*`vary.faults`/],
@@ -44,7 +44,7 @@ test.each<[SituationName, RunSituations, RegExp]>([
   ['leader-change', quiet(systems['single-copy'], { name: 'single-copy', nodes: 1 }), /only one node/],
   ['deposed-leader', quiet(elections), /^cannot be observed.*`leads`/],
   ['lagging-restart', quiet(full, { faults: ['kill'] }), /^never.*No write was acknowledged/],
-  ['snapshot-taken', quiet(externalSystem(bare)), /^cannot be observed.*`logEvents.snapshot-taken`/],
+  ['snapshot-taken', quiet(thirdPartySystem(bare)), /^cannot be observed.*`logEvents.snapshot-taken`/],
   ['snapshot-taken', quiet(systems.nats, { name: 'nats' }), /^cannot be observed.*The built-in definition has no/],
   ['snapshot-taken', quiet(full, { name: 'etcd' }), /^never.*--set snapshot-count=10/],
   ['snapshot-installed', quiet(full, { name: 'etcd', options: { 'snapshot-count': 10 } }), /\| Use more runs/],

@@ -1,6 +1,6 @@
 /** The situations of one run. For each that it has not reached, names the change that would reach it. */
-import type { Mode } from '../../cluster/runtime.ts'
-import type { Report, SystemKind } from '../../cluster/system-kind.ts'
+import type { Mode } from '../../cluster/system/runtime.ts'
+import type { Report, SystemKind } from '../../cluster/system/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { countSituations, type Recording, type SituationName, situationNames } from './count.ts'

@@ -1,6 +1,6 @@
 /** Generates runs of any size for tests and benchmarks, always the same for the same size. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import { seededRandom } from '../../cluster/random.ts'
+import { seededRandom } from '../../cluster/base/random.ts'
 import { validRun } from './examples.fixture.ts'
 import { operationsOf } from './operations.ts'
 import type { LoadedRun } from './run.ts'

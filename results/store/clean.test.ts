@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { addSecret } from '../../cluster/secrets.ts'
+import { addSecret } from '../../cluster/base/secrets.ts'
 import { cleanRun } from './clean.ts'
 import { validRun } from './examples.fixture.ts'
 import { createRun, readRun } from './store.ts'

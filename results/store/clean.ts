@@ -18,7 +18,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { knownSecrets, maskedBytes } from '../../cluster/secrets.ts'
+import { knownSecrets, maskedBytes } from '../../cluster/base/secrets.ts'
 import { reasonOf } from './disk.ts'
 
 const chunkBytes = 4 << 20

@@ -1,6 +1,6 @@
 /** Cleans the directory of a run whose tester has died: `node cleaner.ts DIRECTORY`. */
 import { join } from 'node:path'
-import { addSecret } from '../../cluster/secrets.ts'
+import { addSecret } from '../../cluster/base/secrets.ts'
 import { cleanRun } from './clean.ts'
 import { cutLogs } from './log-limit.ts'
 

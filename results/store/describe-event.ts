@@ -1,6 +1,5 @@
 /** Events of the system under test in a few words, for the report's drawings and for tables in a terminal. */
-import type { ReportedEvent } from '../../cluster/env.ts'
-import type { SystemEvent } from '../../cluster/system.ts'
+import type { ReportedEvent, SystemEvent } from '../../cluster/system/system.ts'
 
 /** `leader of term 4`, `down (SIGKILL)`, `link to n3 cut`. The text does not name the node; `nodeOf` returns it. */
 export function describeEvent(event: SystemEvent): string {

@@ -1,7 +1,7 @@
 /** Generated runs for tests: a correct store under faults, and variants that are illegal or stuck. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import { type Random, seededRandom } from '../../cluster/random.ts'
-import type { NodeStatus, SystemEvent } from '../../cluster/system.ts'
+import { type Random, seededRandom } from '../../cluster/base/random.ts'
+import type { NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { type Plan, planVersion } from '../../nemesis/plan.ts'
 import type { StoredMessage } from './messages.ts'

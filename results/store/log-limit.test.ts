@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { addSecret } from '../../cluster/secrets.ts'
+import { addSecret } from '../../cluster/base/secrets.ts'
 import { cutLogs, limitLogs, longLogNotes } from './log-limit.ts'
 
 const limit = { headBytes: 100_000, tailBytes: 200_000 }

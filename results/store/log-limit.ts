@@ -5,9 +5,9 @@
  */
 import { appendFileSync, closeSync, lstatSync, openSync, readdirSync, readSync, truncateSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { execa } from '../../cluster/lazy-packages.ts'
+import { execa } from '../../cluster/base/lazy-packages.ts'
+import { maskedBytes } from '../../cluster/base/secrets.ts'
 import { orphanGuard } from '../../cluster/processes/children.ts'
-import { maskedBytes } from '../../cluster/secrets.ts'
 import { reasonOf } from './disk.ts'
 
 export interface LogLimit {

@@ -1,6 +1,6 @@
 /** Chooses the messages between nodes that a failing run stores: those near the moment when it went wrong. */
-import { crashesIn } from '../../cluster/crashes.ts'
-import type { NodeMessage, SystemEvent } from '../../cluster/system.ts'
+import { crashesIn } from '../../cluster/system/crashes.ts'
+import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
 import type { Outcome } from './outcome.ts'
 
 /** Its times are on the history's clock. */

@@ -2,7 +2,7 @@
 
 import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
-import type { AuditResult, MessageCounts, NodeStatus } from '../../cluster/system.ts'
+import type { AuditResult, MessageCounts, NodeStatus } from '../../cluster/system/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'

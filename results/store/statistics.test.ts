@@ -1,6 +1,6 @@
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
-import type { SystemEvent } from '../../cluster/system.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { operationsOf } from './operations.ts'
 import {

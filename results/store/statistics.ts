@@ -1,6 +1,6 @@
 /** Statistics of a run: latency, throughput, unavailability and recovery, as pure functions of its ops and events. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
-import type { SystemEvent } from '../../cluster/system.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { isTransaction, outcomeOf } from './operations.ts'
 

@@ -5,9 +5,9 @@
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { extname, join, parse } from 'node:path'
-import { fileLines } from '../../cluster/file-pieces.ts'
-import { maskedDefinition } from '../../cluster/secrets.ts'
-import { changedOptions, type OptionSpec } from '../../cluster/settings.ts'
+import { fileLines } from '../../cluster/base/file-pieces.ts'
+import { maskedDefinition } from '../../cluster/base/secrets.ts'
+import { changedOptions, type OptionSpec } from '../../cluster/base/settings.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { Finding } from '../findings/finding.ts'
 import { count, moment, plural, share } from '../report/figures.ts'

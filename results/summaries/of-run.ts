@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { join, parse } from 'node:path'
-import type { BrokenInvariant } from '../../cluster/system.ts'
+import type { BrokenInvariant } from '../../cluster/system/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { headlineOf } from '../report/headline.ts'
 import { reworded } from '../report/older-wording.ts'

@@ -1,6 +1,6 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../cluster/random.ts'
+import { seededRandom } from '../../cluster/base/random.ts'
 import type { Generator, Json, Request } from '../definition/api.ts'
 import { workloadOptions } from '../definition/options.ts'
 import { kafka } from './kafka.ts'

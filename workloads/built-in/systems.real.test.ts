@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { assert, expect, onTestFinished, type TestContext, test, vi } from 'vitest'
-import { DefinitionError } from '../../cluster/definition-error.ts'
-import { call, start } from '../../cluster/local/fixtures/run.ts'
-import type { ChangeReply, Member } from '../../cluster/members.ts'
-import type { Reply, Request } from '../../cluster/operation.ts'
+import { DefinitionError } from '../../cluster/base/definition-error.ts'
+import { readOptions } from '../../cluster/base/settings.ts'
 import { realClock } from '../../cluster/processes/clock.ts'
-import { readOptions } from '../../cluster/settings.ts'
-import type { NodeId, System } from '../../cluster/system.ts'
-import type { SystemKind } from '../../cluster/system-kind.ts'
+import { call, start } from '../../cluster/runtimes/local/fixtures/run.ts'
+import type { ChangeReply, Member } from '../../cluster/system/members.ts'
+import type { Reply, Request } from '../../cluster/system/operation.ts'
+import type { NodeId, System } from '../../cluster/system/system.ts'
+import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { workloadNamed, workloadsFor } from '../index.ts'
 
@@ -133,7 +133,7 @@ const locksAndIds: readonly Exchange[] = [
   { requests: [{ f: 'generate', key: 'ids' }], output: { value: expect.toSatisfy((id) => Number(id) > 0) } },
 ]
 
-const linKv = join(import.meta.dirname, '../../cluster/maelstrom/fixtures/lin-kv.js')
+const linKv = join(import.meta.dirname, '../../cluster/runtimes/maelstrom/fixtures/lin-kv.js')
 
 /** The smoke test of each system. Systems that start slowly have as few nodes as still replicate. */
 const smokeTests: Record<keyof typeof systems, { readonly setup?: Setup; readonly exchanges: readonly Exchange[] }> = {

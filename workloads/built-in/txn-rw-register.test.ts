@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type Random, seededRandom } from '../../cluster/random.ts'
+import { type Random, seededRandom } from '../../cluster/base/random.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import type { Op } from '../checking/op.ts'
 import { guaranteeOf, violationOf } from '../definition/guarantee.ts'

@@ -10,8 +10,8 @@ import {
   nothingPolled,
   type Operation,
 } from 'porcupine-ts'
-import type { Json } from '../../cluster/operation.ts'
-import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../../cluster/workload-spec.ts'
+import type { Json } from '../../cluster/system/operation.ts'
+import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../../cluster/system/workload-spec.ts'
 import { batchesOf } from './batches.ts'
 import {
   damageOf,

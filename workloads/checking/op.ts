@@ -2,8 +2,8 @@
 import type { Arrow, IsolationLevel, LogRules } from 'porcupine-ts'
 import { type HistoryEvent, type Matched, matched } from 'porcupine-ts/formats'
 import { outputOf } from '../../cluster/clients/signatures.ts'
-import { resultOf } from '../../cluster/operation.ts'
-import type { OperationSpecs, ResultOf, ValueOf, WorkloadOptions } from '../../cluster/workload-spec.ts'
+import { resultOf } from '../../cluster/system/operation.ts'
+import type { OperationSpecs, ResultOf, ValueOf, WorkloadOptions } from '../../cluster/system/workload-spec.ts'
 
 /** A request of a workload with these operations. */
 export type RequestOf<Specs extends OperationSpecs> = {

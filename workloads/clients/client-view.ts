@@ -1,8 +1,9 @@
 /** What one client knows: the node that it believes to be the leader, and its recent failures. */
-import type { LeaderTracker } from '../../cluster/events.ts'
-import type { Reply } from '../../cluster/operation.ts'
-import type { Random } from '../../cluster/random.ts'
-import type { NodeId } from '../../cluster/system.ts'
+
+import type { Random } from '../../cluster/base/random.ts'
+import type { LeaderTracker } from '../../cluster/system/events.ts'
+import type { Reply } from '../../cluster/system/operation.ts'
+import type { NodeId } from '../../cluster/system/system.ts'
 import type { Destination } from '../generators/generator.ts'
 
 /** A client learns only from the answers of nodes. The one exception is `previous`, which comes from the nodes' events. */

@@ -1,6 +1,6 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import { Scheduler } from '../../cluster/sim/scheduler.ts'
+import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
 import { History } from './history.ts'
 
 test('each event gets its time, is passed on at once, and is kept', () => {

@@ -1,9 +1,9 @@
 /** Records the history of a run. Gives each event its time and process number, and passes it on at once. */
 import assert from 'node:assert/strict'
 import type { HistoryEvent, Json } from 'porcupine-ts/formats'
-import type { Clock } from '../../cluster/env.ts'
-import type { Reply } from '../../cluster/operation.ts'
-import type { NodeId } from '../../cluster/system.ts'
+import type { Clock } from '../../cluster/base/clock.ts'
+import type { Reply } from '../../cluster/system/operation.ts'
+import type { NodeId } from '../../cluster/system/system.ts'
 
 export interface HistoryOptions {
   readonly clock: Clock

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../cluster/random.ts'
-import { Scheduler } from '../../cluster/sim/scheduler.ts'
+import { seededRandom } from '../../cluster/base/random.ts'
+import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
 import { type Answer, type Call, limited, ScriptedSystem } from '../fixtures/scripted-system.ts'
 import { drawOps, type Generator, rate, untilOk } from '../generators/generator.ts'
 import { History } from './history.ts'

@@ -3,12 +3,12 @@
  * callbacks, never promises or files.
  */
 import assert from 'node:assert/strict'
-import type { Cancel, Clock } from '../../cluster/env.ts'
-import type { LeaderTracker } from '../../cluster/events.ts'
-import { isEmpty } from '../../cluster/members.ts'
-import type { Reply } from '../../cluster/operation.ts'
-import type { Random } from '../../cluster/random.ts'
-import { type Connection, type NodeId, type System, servingNodesOf } from '../../cluster/system.ts'
+import type { Cancel, Clock } from '../../cluster/base/clock.ts'
+import type { Random } from '../../cluster/base/random.ts'
+import type { LeaderTracker } from '../../cluster/system/events.ts'
+import { isEmpty } from '../../cluster/system/members.ts'
+import type { Reply } from '../../cluster/system/operation.ts'
+import { type Connection, type NodeId, type System, servingNodesOf } from '../../cluster/system/system.ts'
 import type { DrawnOp, Generator } from '../generators/generator.ts'
 import { ClientView } from './client-view.ts'
 import type { History } from './history.ts'

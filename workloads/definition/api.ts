@@ -1,9 +1,9 @@
 /** What a workload may import. The package exports all of it, and the built-in workloads import nothing else. */
 export type { HistoryEvent } from 'porcupine-ts/formats'
-export type { Json, Request, TxnPart } from '../../cluster/operation.ts'
-export { resultOf } from '../../cluster/operation.ts'
-export type { Random } from '../../cluster/random.ts'
-export { lookUp } from '../../cluster/usage.ts'
+export type { Random } from '../../cluster/base/random.ts'
+export { lookUp } from '../../cluster/base/usage.ts'
+export type { Json, Request, TxnPart } from '../../cluster/system/operation.ts'
+export { resultOf } from '../../cluster/system/operation.ts'
 export type {
   OperationSpec,
   Scratch,
@@ -11,8 +11,8 @@ export type {
   TrialStep,
   TrialSteps,
   WorkloadOptions,
-} from '../../cluster/workload-spec.ts'
-export { OtherWorkload } from '../../cluster/workload-spec.ts'
+} from '../../cluster/system/workload-spec.ts'
+export { OtherWorkload } from '../../cluster/system/workload-spec.ts'
 export { checkModel } from '../checking/model.ts'
 export {
   damageOf,

@@ -1,9 +1,9 @@
 /** The options of a workload, and how they change for a system that lacks some of its operations. */
 
-import { seededRandom } from '../../cluster/random.ts'
-import { readOptions } from '../../cluster/settings.ts'
-import { UsageError } from '../../cluster/usage.ts'
-import type { WorkloadOptions } from '../../cluster/workload-spec.ts'
+import { seededRandom } from '../../cluster/base/random.ts'
+import { readOptions } from '../../cluster/base/settings.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import type { WorkloadOptions } from '../../cluster/system/workload-spec.ts'
 import { guaranteeOf } from './guarantee.ts'
 import type { Workload } from './workload.ts'
 

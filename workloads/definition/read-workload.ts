@@ -1,9 +1,9 @@
 /** Checks the form of a user's workload before a run begins. */
 import * as v from 'valibot'
-import { DefinitionError } from '../../cluster/definition-error.ts'
+import { DefinitionError } from '../../cluster/base/definition-error.ts'
+import { isObject, object, record, strictProblemOf } from '../../cluster/base/schema.ts'
 import { option } from '../../cluster/definitions/schema.ts'
-import { isObject, object, record, strictProblemOf } from '../../cluster/schema.ts'
-import { isJson } from '../../cluster/workload-spec.ts'
+import { isJson } from '../../cluster/system/workload-spec.ts'
 import { guarded } from './guard.ts'
 import { defineWorkload, type Workload, type WorkloadDefinition } from './workload.ts'
 

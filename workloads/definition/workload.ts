@@ -3,10 +3,10 @@
  * operations without interpreting them. The built-in workloads are defined in the same way as those of users.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { Request } from '../../cluster/operation.ts'
-import type { Random } from '../../cluster/random.ts'
-import type { OptionSpec } from '../../cluster/settings.ts'
-import type { OperationSpecs, WorkloadOptions, WorkloadSpec } from '../../cluster/workload-spec.ts'
+import type { Random } from '../../cluster/base/random.ts'
+import type { OptionSpec } from '../../cluster/base/settings.ts'
+import type { Request } from '../../cluster/system/operation.ts'
+import type { OperationSpecs, WorkloadOptions, WorkloadSpec } from '../../cluster/system/workload-spec.ts'
 import type { Finding, NamedModel, Op, RunFacts, SequentialModel } from '../checking/op.ts'
 import { keyOptions } from '../generators/draw.ts'
 import { type Generator, readAll } from '../generators/generator.ts'

@@ -1,8 +1,8 @@
 /** Draws the parts of an op: its operation, key, value and node. */
 
-import { type Random, weighted } from '../../cluster/random.ts'
-import type { OptionSpec } from '../../cluster/settings.ts'
-import type { WorkloadOptions } from '../../cluster/workload-spec.ts'
+import { type Random, weighted } from '../../cluster/base/random.ts'
+import type { OptionSpec } from '../../cluster/base/settings.ts'
+import type { WorkloadOptions } from '../../cluster/system/workload-spec.ts'
 import type { Destination, OpId } from './generator.ts'
 
 /** Options that all workloads over keys have in common. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
-import { seededRandom } from '../../cluster/random.ts'
+import { seededRandom } from '../../cluster/base/random.ts'
 import { workloadOptions } from '../definition/options.ts'
 import { workloadNamed, workloads } from '../index.ts'
 import { type DrawnOp, drawOps, type Generator, rate, untilOk } from './generator.ts'

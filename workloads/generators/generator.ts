@@ -3,9 +3,9 @@
  * argument, so tests need neither real time nor processes.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
-import type { Request } from '../../cluster/operation.ts'
-import type { Random } from '../../cluster/random.ts'
-import type { WorkloadOptions } from '../../cluster/workload-spec.ts'
+import type { Random } from '../../cluster/base/random.ts'
+import type { Request } from '../../cluster/system/operation.ts'
+import type { WorkloadOptions } from '../../cluster/system/workload-spec.ts'
 
 /** A request and the node for it. */
 export interface DrawnOp {

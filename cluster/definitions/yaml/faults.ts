@@ -1,10 +1,10 @@
 /** The field `faults` of a definition in YAML: its schema, and the faults that it describes. */
 import * as v from 'valibot'
-import { DefinitionError } from '../../definition-error.ts'
-import type { Fault } from '../../fault.ts'
+import { DefinitionError } from '../../base/definition-error.ts'
+import { described, object, record, wholeAbove0 } from '../../base/schema.ts'
 import { defaultTimeoutMs, ownFault } from '../../faults/define-fault.ts'
 import { codeOfSteps, type Step } from '../../faults/fault-steps.ts'
-import { described, object, record, wholeAbove0 } from '../../schema.ts'
+import type { Fault } from '../../system/fault.ts'
 
 const text = (description: string) => described(description, v.optional(v.string()))
 

@@ -1,6 +1,6 @@
 /** Reads the field `isolation` of a definition in YAML or JSON. */
 
-import { DefinitionError } from '../../definition-error.ts'
+import { DefinitionError } from '../../base/definition-error.ts'
 import type { SystemDefinition } from '../definition.ts'
 import type { ClientFields, MaelstromFields } from './schema.ts'
 

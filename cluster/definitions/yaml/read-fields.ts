@@ -1,11 +1,11 @@
 /** Parses a definition in YAML or JSON, and checks it against the schema of its kind. */
 import type * as v from 'valibot'
-import { DefinitionError } from '../../definition-error.ts'
-import { yaml } from '../../lazy-packages.ts'
-import { fillEnvironment } from '../../placeholders.ts'
-import { isObject, problemOf, unknownFields } from '../../schema.ts'
-import { maskedDefinition, withoutPasswords } from '../../secrets.ts'
-import { warn } from '../../warnings.ts'
+import { DefinitionError } from '../../base/definition-error.ts'
+import { yaml } from '../../base/lazy-packages.ts'
+import { fillEnvironment } from '../../base/placeholders.ts'
+import { isObject, problemOf, unknownFields } from '../../base/schema.ts'
+import { maskedDefinition, withoutPasswords } from '../../base/secrets.ts'
+import { warn } from '../../base/warnings.ts'
 
 export function parseText(text: string): unknown {
   try {

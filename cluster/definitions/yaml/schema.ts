@@ -3,7 +3,7 @@
  * these descriptions. A field without a value is `null` in YAML, which the fields with `nullish` accept.
  */
 import * as v from 'valibot'
-import { described, object, record, scalar, wholeAbove0 } from '../../schema.ts'
+import { described, object, record, scalar, wholeAbove0 } from '../../base/schema.ts'
 import type { LogEventName } from '../definition.ts'
 import { addresses, commandFields, names, ports, protocol, stopFields, upgradeField, vary } from '../schema.ts'
 import { faultsField } from './faults.ts'

@@ -4,16 +4,16 @@
  */
 
 import { resolve } from 'node:path'
+import { DefinitionError } from '../../base/definition-error.ts'
+import { execa } from '../../base/lazy-packages.ts'
+import { extract, fill, fillEnvironment, fillJson, parsed } from '../../base/placeholders.ts'
+import { isObject } from '../../base/schema.ts'
+import { masked } from '../../base/secrets.ts'
+import type { Variations } from '../../base/settings.ts'
 import { type ClientProgram, program } from '../../clients/client-program.ts'
 import { type HttpClient, http, httpLines, parsedLines, requireSuccess } from '../../clients/http.ts'
 import { operationsFor } from '../../clients/signatures.ts'
-import { DefinitionError } from '../../definition-error.ts'
-import { execa } from '../../lazy-packages.ts'
-import type { Json, Request } from '../../operation.ts'
-import { extract, fill, fillEnvironment, fillJson, parsed } from '../../placeholders.ts'
-import { isObject } from '../../schema.ts'
-import { masked } from '../../secrets.ts'
-import type { Variations } from '../../settings.ts'
+import type { Json, Request } from '../../system/operation.ts'
 import { words } from '../command-words.ts'
 import {
   type AnyOperations,

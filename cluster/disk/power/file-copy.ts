@@ -1,7 +1,7 @@
 /** Copies a file while its program writes to it, and puts the copy back after a power cut. */
 import { fstatSync, ftruncateSync, readSync, writeSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Random } from '../../random.ts'
+import type { Random } from '../../base/random.ts'
 
 /** A multiple of every page size. */
 const blockBytes = 256 * 1024

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { execa } from 'execa'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { seededRandom } from '../../base/random.ts'
 import { isInstalled } from '../../definitions/check-definition.ts'
 import { startProcess } from '../../processes/children.ts'
 import { realClock } from '../../processes/clock.ts'
 import { processTree, signalTo } from '../../processes/process-tree.ts'
-import { seededRandom } from '../../random.ts'
 import { ProgramDisk, tracer, whyNoPower } from './power-cuts.ts'
 
 /** A node's directory, whose path is not ASCII, and a folder beside it. */

@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { seededRandom } from '../../base/random.ts'
 import { realClock } from '../../processes/clock.ts'
-import { seededRandom } from '../../random.ts'
 import { ProgramDisk } from './power-cuts.ts'
 
 function diskWithLog() {

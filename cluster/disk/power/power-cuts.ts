@@ -14,8 +14,8 @@
  */
 import { realpathSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Clock } from '../../env.ts'
-import type { Random } from '../../random.ts'
+import type { Clock } from '../../base/clock.ts'
+import type { Random } from '../../base/random.ts'
 import { damageFile, type PowerLoss, type VulnerableFiles } from '../damage.ts'
 import { filesIn } from '../node-files.ts'
 import type { SyncWatcher, Trace } from '../tracer/traced-disk.ts'

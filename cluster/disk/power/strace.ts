@@ -1,5 +1,5 @@
 /** Starts a program under `strace`, and turns the lines of `strace` into events about the program's files. */
-import { execaSync } from '../../lazy-packages.ts'
+import { execaSync } from '../../base/lazy-packages.ts'
 import { decode } from '../tracer/calls.ts'
 import { outputOptions, withoutIoUring } from '../tracer/options.ts'
 

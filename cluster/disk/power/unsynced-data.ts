@@ -21,7 +21,7 @@
  */
 import { closeSync, fstatSync, realpathSync, type Stats } from 'node:fs'
 import { join, relative } from 'node:path'
-import type { Random } from '../../random.ts'
+import type { Random } from '../../base/random.ts'
 import type { PowerLoss } from '../damage.ts'
 import { entriesIn, type NodeEntry, openFile, statsOf, withFile } from '../node-files.ts'
 import { copyFile, type FileCopy, rollBack } from './file-copy.ts'

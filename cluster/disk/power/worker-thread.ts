@@ -1,6 +1,6 @@
 /** The thread that `worker.ts` starts. From the command `begin` on, it scans the node's directory again and again. */
 import { parentPort, workerData } from 'node:worker_threads'
-import { seededRandom } from '../../random.ts'
+import { seededRandom } from '../../base/random.ts'
 import type { FileEvent } from './strace.ts'
 import { UnsyncedData } from './unsynced-data.ts'
 import { type Command, noLoss, type WorkerSetup } from './worker.ts'

@@ -1,6 +1,6 @@
 /** One `strace` that is attached to the processes of a node. It cannot change its options, so each job needs a new one. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { execa, execaSync } from '../../lazy-packages.ts'
+import { execa, execaSync } from '../../base/lazy-packages.ts'
 import { orphanGuard } from '../../processes/children.ts'
 import { tracerPids } from '../../processes/process-tree.ts'
 import { type CallEvents, CallReader } from './calls.ts'

@@ -5,7 +5,7 @@
  * file from one to a socket. But it hides files that are created later, and calls without a path, such as `sync`. So it is
  * used only if a fault needs it, and a filtered trace tells a power cut nothing.
  */
-import type { CrashPoint } from '../../system.ts'
+import type { CrashPoint } from '../../system/system.ts'
 
 export type DiskInjection = { readonly slowUs: number } | { readonly fails: 'eio' | 'enospc' }
 

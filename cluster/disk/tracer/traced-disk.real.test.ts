@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { call, makeRun, start, type TestRun } from '../../local/fixtures/run.ts'
-import { ProgramRunner } from '../../local/program-runner.ts'
-import { processSystem } from '../../local/system.ts'
 import { freePorts } from '../../network/free-ports.ts'
-import type { Request } from '../../operation.ts'
+import { call, makeRun, start, type TestRun } from '../../runtimes/local/fixtures/run.ts'
+import { ProgramRunner } from '../../runtimes/local/program-runner.ts'
+import { processSystem } from '../../runtimes/local/system.ts'
+import type { Request } from '../../system/operation.ts'
 import { whyNoTracing } from './traced-disk.ts'
 
 /** The script of nodes that run the programs of this project. */
@@ -18,7 +18,7 @@ beforeEach(async ({ skip }) => {
   if (reason !== undefined) skip(reason)
   const [client = 0, peer = 0] = freePorts(2)
   const ports = { n1: { client, peer } }
-  // The node is treated as one of a foreign system, which does not simulate the faults of its disk.
+  // The node is treated as one of a third-party system, which does not simulate the faults of its disk.
   run = makeRun({ program: 'single-copy', nodes: ['n1'], links: 'clients', childEntry }, (options) =>
     processSystem({ ...options, createRunner: (site) => new ProgramRunner({ ...options, ports }, site) }),
   )

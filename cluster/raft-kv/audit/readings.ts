@@ -3,7 +3,7 @@
  * Each reading quotes the lines that show it, and says where to look in the code.
  */
 
-import type { QuotedLine, Reading } from '../../system.ts'
+import type { QuotedLine, Reading } from '../../system/system.ts'
 import type { NodeId } from '../raft/message.ts'
 import type { AuditedCluster, AuditedNode, Election } from './cluster.ts'
 import type { TracedEvent } from './events.ts'

@@ -5,8 +5,8 @@
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { fileLines } from '../../file-pieces.ts'
-import { traceSuffix } from '../../program.ts'
+import { fileLines } from '../../base/file-pieces.ts'
+import { traceSuffix } from '../../program/program.ts'
 import type { RaftEvent, TracedEvent } from './events.ts'
 import { eventsOfLog, type LineReader } from './log-lines.ts'
 

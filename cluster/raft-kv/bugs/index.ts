@@ -2,7 +2,7 @@
  * All known bugs by name. Each replaces rules of the correct algorithm or steps of the node around it, so these have no
  * code for bugs.
  */
-import type { KnownBug } from '../../settings.ts'
+import type { KnownBug } from '../../base/settings.ts'
 import { type Rules, rules } from '../raft/rules.ts'
 import { membershipBugs } from './membership.ts'
 import type { Steps } from './steps.ts'

@@ -1,5 +1,5 @@
 /** The known bugs of membership changes. All were published for real implementations, or for the algorithm itself. */
-import type { KnownBug } from '../../settings.ts'
+import type { KnownBug } from '../../base/settings.ts'
 import type { Rules } from '../raft/rules.ts'
 
 /** Without CheckQuorum, an isolated leader accepts changes for as long as its partition lasts. */

@@ -3,8 +3,8 @@
  * replace one of `rules.ts`.
  */
 
-import type { Request } from '../../operation.ts'
-import type { Answer } from '../../program-api.ts'
+import type { Answer } from '../../program/program-api.ts'
+import type { Request } from '../../system/operation.ts'
 import type { Session } from '../kv/sessions.ts'
 import type { KvStore } from '../kv/store.ts'
 import type { LogPosition } from '../raft/message.ts'

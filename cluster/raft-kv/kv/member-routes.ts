@@ -1,6 +1,6 @@
 /** The paths that list and change the members, and that transfer the leadership. */
 import { parseAddress } from '../../network/messages.ts'
-import type { ApiAnswer, ApiRequest } from '../../program-api.ts'
+import type { ApiAnswer, ApiRequest } from '../../program/program-api.ts'
 import type { Change } from '../raft/configuration.ts'
 import type { MemberId, NodeId } from '../raft/message.ts'
 

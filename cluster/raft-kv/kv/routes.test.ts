@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Request } from '../../operation.ts'
-import { fromApi, toApi } from '../../program-api.ts'
+import { fromApi, toApi } from '../../program/program-api.ts'
+import type { Request } from '../../system/operation.ts'
 import { route } from './routes.ts'
 
 const requests: Request[] = [

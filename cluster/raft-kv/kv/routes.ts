@@ -1,7 +1,7 @@
 /** The node's side of its API: checks requests, and refuses a wrong one with a 4xx answer that names the field. */
 
-import type { KvRequest } from '../../operation.ts'
-import { type ApiAnswer, type ApiRequest, apiOperations, partsType } from '../../program-api.ts'
+import { type ApiAnswer, type ApiRequest, apiOperations, partsType } from '../../program/program-api.ts'
+import type { KvRequest } from '../../system/operation.ts'
 import type { KvStore } from './store.ts'
 
 export type Route =

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../random.ts'
+import { seededRandom } from '../../base/random.ts'
 import { routeSession } from './session-routes.ts'
 import { decodeSessionCommand, encodeSessionCommand, maxSessions } from './sessions.ts'
 import { decodeCommand, KvStore } from './store.ts'

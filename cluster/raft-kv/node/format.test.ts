@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import type { Done } from '../../env.ts'
-import { seededRandom } from '../../random.ts'
-import { frame, parse } from '../../records.ts'
-import { SimDisk } from '../../sim/disk.ts'
-import { Scheduler } from '../../sim/scheduler.ts'
+import { seededRandom } from '../../base/random.ts'
+import type { Done } from '../../program/env.ts'
+import { frame, parse } from '../../program/records.ts'
+import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import type { Entry, SnapshotChunk } from '../raft/message.ts'
+import { SimDisk } from '../sim/disk.ts'
 import { Storage } from './storage.ts'
 
 const plain: Entry = { index: 1, term: 1, kind: 'command', payload: '{"f":"delete","key":"a"}' }

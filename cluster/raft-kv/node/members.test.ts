@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import type { ApiAnswer } from '../../program-api.ts'
-import { seededRandom } from '../../random.ts'
-import { SimNode } from '../../sim/node.ts'
-import { Scheduler } from '../../sim/scheduler.ts'
+import { seededRandom } from '../../base/random.ts'
+import type { ApiAnswer } from '../../program/program-api.ts'
+import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import { Audit } from '../audit/audit.ts'
+import { SimNode } from '../sim/node.ts'
 import { raftKv } from './raft-kv.ts'
 
 const nodes = ['n1', 'n2', 'n3']

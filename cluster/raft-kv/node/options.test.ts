@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readOptions } from '../../settings.ts'
+import { readOptions } from '../../base/settings.ts'
 import { raftKvOptions } from './options.ts'
 
 test('options that are not given have their defaults', () => {

@@ -1,6 +1,6 @@
 /** The options of our own systems. Plans, the command line and simulated swarms can set them. */
 
-import type { OptionSpec } from '../../settings.ts'
+import type { OptionSpec } from '../../base/settings.ts'
 
 export const raftKvOptions = {
   tickMs: { summary: 'length of a tick in ms', default: 25, min: 1 },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { TestCluster } from '../../sim/fixtures/cluster.ts'
+import { TestCluster } from '../sim/fixtures/cluster.ts'
 import { raftKv } from './raft-kv.ts'
 import { singleCopy } from './single-copy.ts'
 

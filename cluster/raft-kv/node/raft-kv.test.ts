@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../random.ts'
-import { SimNode } from '../../sim/node.ts'
-import { Scheduler } from '../../sim/scheduler.ts'
+import { seededRandom } from '../../base/random.ts'
+import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import { encodeCommand, KvStore } from '../kv/store.ts'
+import { SimNode } from '../sim/node.ts'
 import { raftKv } from './raft-kv.ts'
 import { Storage } from './storage.ts'
 

@@ -4,10 +4,10 @@
  * section 10.2.1, etcd's Ready).
  */
 
-import type { Env } from '../../env.ts'
-import type { NodeProgram, NodeSetup, RunningNode } from '../../program.ts'
-import type { Answer, ApiAnswer, ApiRequest } from '../../program-api.ts'
-import { readOptions } from '../../settings.ts'
+import { readOptions } from '../../base/settings.ts'
+import type { Env } from '../../program/env.ts'
+import type { NodeProgram, NodeSetup, RunningNode } from '../../program/program.ts'
+import type { Answer, ApiAnswer, ApiRequest } from '../../program/program-api.ts'
 import { bugs, rulesWith } from '../bugs/index.ts'
 import { steps } from '../bugs/steps.ts'
 import { decodeSessionCommand, isSessionPayload } from '../kv/sessions.ts'

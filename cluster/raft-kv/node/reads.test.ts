@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { TestCluster } from '../../sim/fixtures/cluster.ts'
+import { TestCluster } from '../sim/fixtures/cluster.ts'
 
 test('a leader that is cut off from its quorum forgets reads whose deadline has passed', () => {
   const options = { checkQuorum: false, requestTimeoutMs: 300 }

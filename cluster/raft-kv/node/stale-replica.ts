@@ -3,10 +3,11 @@
  * and sends them to the others a little later, and all nodes answer reads from their own copy. It is the negative
  * control of the tester: every workload that reads must find an anomaly, even without faults.
  */
-import type { Env } from '../../env.ts'
-import type { NodeProgram, NodeSetup, RunningNode } from '../../program.ts'
-import type { Answer, ApiRequest } from '../../program-api.ts'
-import { readOptions } from '../../settings.ts'
+
+import { readOptions } from '../../base/settings.ts'
+import type { Env } from '../../program/env.ts'
+import type { NodeProgram, NodeSetup, RunningNode } from '../../program/program.ts'
+import type { Answer, ApiRequest } from '../../program/program-api.ts'
 import { readAnswer, route } from '../kv/routes.ts'
 import { type Command, decodeCommand, encodeCommand, KvStore } from '../kv/store.ts'
 import type { Message, NodeId } from '../raft/message.ts'

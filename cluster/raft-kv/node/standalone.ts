@@ -1,5 +1,5 @@
 /** Runs one node as an ordinary program, which tells the tester nothing: `node standalone.ts PLACE`. */
-import { hostNode, type NodePlace } from '../../local/host.ts'
+import { hostNode, type NodePlace } from '../../runtimes/local/host.ts'
 import { raftKv } from './raft-kv.ts'
 
 const place: NodePlace = JSON.parse(process.argv[2] ?? '')

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { caseCount } from '../../../scripts/case-count.ts'
-import { type Random, seededRandom } from '../../random.ts'
-import { frame } from '../../records.ts'
-import { SimDisk } from '../../sim/disk.ts'
-import { Scheduler } from '../../sim/scheduler.ts'
+import { type Random, seededRandom } from '../../base/random.ts'
+import { frame } from '../../program/records.ts'
+import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import type { Entry, HardState, LogPosition, Snapshot, SnapshotChunk } from '../raft/message.ts'
+import { SimDisk } from '../sim/disk.ts'
 import { type Recovered, Storage } from './storage.ts'
 
 const entry = (index: number, term: number): Entry => ({ index, term, kind: 'command', payload: `${term}.${index}` })

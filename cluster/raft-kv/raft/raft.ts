@@ -5,7 +5,7 @@
  * The safety rules are in `rules.ts`, a leader's work in `leadership.ts`, a follower's in `follower.ts`.
  */
 import assert from 'node:assert/strict'
-import type { Random } from '../../random.ts'
+import type { Random } from '../../base/random.ts'
 import { type Change, isVoter, memberOf, votersOf } from './configuration.ts'
 import { Election, isAboutNextTerm } from './election.ts'
 import { Follower } from './follower.ts'

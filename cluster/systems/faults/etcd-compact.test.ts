@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { http } from '../../clients/http.ts'
-import type { FaultContext } from '../../fault-code.ts'
+import type { FaultContext } from '../../system/fault-code.ts'
 import { compact } from './etcd-compact.ts'
 
 test.each([

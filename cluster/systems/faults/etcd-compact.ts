@@ -1,6 +1,6 @@
 import { type HttpClient, httpLines } from '../../clients/http.ts'
-import { isAttemptFailed } from '../../fault-code.ts'
 import { defineFault } from '../../faults/define-fault.ts'
+import { isAttemptFailed } from '../../system/fault-code.ts'
 
 /** The search for a delete goes back this many revisions, and waits this long for a new one. */
 const [recentRevisions, searchMs] = [100, 500]

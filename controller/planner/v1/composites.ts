@@ -3,8 +3,8 @@
  * composite is a list of ordinary planned faults. Parts that must hit the same node have the same draw.
  */
 
-import type { Target } from '../../../cluster/fault-target.ts'
-import { type Random, weighted } from '../../../cluster/random.ts'
+import { type Random, weighted } from '../../../cluster/base/random.ts'
+import type { Target } from '../../../cluster/system/fault-target.ts'
 import type { PlannedFault } from '../../../nemesis/plan.ts'
 import type { faults } from '../../../nemesis/registry.ts'
 

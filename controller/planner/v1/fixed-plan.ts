@@ -1,7 +1,7 @@
 /** Version 1 without `--vary`: the settings are the given ones, those of the bug or system, or the defaults. */
 
-import { seededRandom } from '../../../cluster/random.ts'
-import { reportsLeaders } from '../../../cluster/system-kind.ts'
+import { seededRandom } from '../../../cluster/base/random.ts'
+import { reportsLeaders } from '../../../cluster/system/system-kind.ts'
 import { tooShortFor } from '../../../nemesis/draw-nemesis.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan.ts'
 import { nameIn, parseFault } from '../../../nemesis/registry.ts'

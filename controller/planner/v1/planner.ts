@@ -4,7 +4,7 @@
  * with the current planner, such as the scenarios or a system's defaults, would change a plan. Copy the old code here then.
  */
 
-import { seededRandom } from '../../../cluster/random.ts'
+import { seededRandom } from '../../../cluster/base/random.ts'
 import type { Plan } from '../../../nemesis/plan.ts'
 import { additionalWorkloadsFor, workloadNamed } from '../../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'

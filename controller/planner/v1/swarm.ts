@@ -1,6 +1,6 @@
 /** Version 1 of the random settings and faults of a varied plan. Each decision has its own random stream. */
 
-import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../../cluster/random.ts'
+import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../../cluster/base/random.ts'
 import { drawBackgroundWeather } from '../../../nemesis/draw-nemesis.ts'
 import type { Plan, PlannedFault } from '../../../nemesis/plan.ts'
 import { type FaultNames, isExtra, isMembership, nameIn } from '../../../nemesis/registry.ts'

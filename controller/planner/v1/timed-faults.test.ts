@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { seededRandom } from '../../../cluster/random.ts'
+import { seededRandom } from '../../../cluster/base/random.ts'
 import type { PlannedFault } from '../../../nemesis/plan.ts'
 import { runSimulated } from '../../simulate/simulate.ts'
 import { planOf } from '../planner.ts'

@@ -1,10 +1,10 @@
 /** Version 1 with `--vary`: the seed draws the settings that the user and the system have left open, and the faults. */
 
-import { type Random, seededRandom } from '../../../cluster/random.ts'
-import type { Search } from '../../../cluster/runtime.ts'
-import type { RunSettings, Variations } from '../../../cluster/settings.ts'
-import { reportsLeaders, type SystemKind } from '../../../cluster/system-kind.ts'
-import { lookUp } from '../../../cluster/usage.ts'
+import { type Random, seededRandom } from '../../../cluster/base/random.ts'
+import type { RunSettings, Variations } from '../../../cluster/base/settings.ts'
+import { lookUp } from '../../../cluster/base/usage.ts'
+import type { Search } from '../../../cluster/system/runtime.ts'
+import { reportsLeaders, type SystemKind } from '../../../cluster/system/system-kind.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan.ts'
 import { changes, isMembership, nameIn, parseFault } from '../../../nemesis/registry.ts'
 import type { Workload } from '../../../workloads/definition/workload.ts'

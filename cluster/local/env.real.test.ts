@@ -1,4 +1,0 @@
-import { envSuite } from '../env.suite.ts'
-import { realWorld } from './fixtures/world.ts'
-
-envSuite('real', realWorld)

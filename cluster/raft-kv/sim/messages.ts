@@ -1,0 +1,99 @@
+/** What observers see of the messages between simulated nodes: their fate, and a brief description. */
+import type { NodeId, NodeMessage, Unreachable } from '../../system/system.ts'
+import type { LogPosition, Message } from '../raft/message.ts'
+
+/**
+ * The fate of a message, with times in simulated microseconds. A duplicated message has two deliveries; one that a cut
+ * link still holds has none yet.
+ */
+export interface Delivery {
+  readonly sentUs: number
+  /** When the message arrived; a paused node reads it later. Missing if the message was lost. */
+  readonly receivedUs?: number
+  /** Why the message was lost. The sender learns this cause, unless the weather has `dropped` the message. */
+  readonly lost?: Unreachable | 'dropped'
+  readonly from: NodeId
+  readonly to: NodeId
+  readonly message: Message
+}
+
+export function describedMessage({ message, ...delivery }: Delivery): NodeMessage {
+  const { sentUs, receivedUs, lost, from, to } = delivery
+  return {
+    sentUs,
+    ...(receivedUs === undefined ? {} : { receivedUs }),
+    ...(lost === undefined ? {} : { lost }),
+    ...{ from, to, type: message.type, term: message.term, text: describeMessage(message) },
+  }
+}
+
+/** Also marks the heartbeats, which only the other messages reveal. */
+export function describedMessages(deliveries: readonly Delivery[]): NodeMessage[] {
+  const beats = heartbeatsOf(deliveries.map(({ message }) => message))
+  return deliveries.map((delivery, at) => ({
+    ...describedMessage(delivery),
+    ...(beats.has(at) && { isHeartbeat: true }),
+  }))
+}
+
+/** For example `append 12..14 prev 11/3 commit 10`; `11/3` is index 11, term 3. */
+export function describeMessage(message: Message): string {
+  switch (message.type) {
+    case 'append-request': {
+      const { entries, prev, commit } = message
+      return `${isHeartbeat(message) ? 'heartbeat' : `append ${range(entries.map(({ index }) => index))}`} prev ${place(prev)} commit ${commit}`
+    }
+    case 'append-reply':
+      return message.ok
+        ? `append ok match ${message.match}`
+        : `append refused at ${message.refused} conflict ${place(message.conflict)}`
+    case 'vote-request':
+      return `${message.pre ? 'pre-vote' : 'vote'} for me? last ${place(message.last)}`
+    case 'vote-reply':
+      return `${message.pre ? 'pre-vote' : 'vote'} ${message.granted ? 'granted' : 'refused'}${message.isRemoved ? ': you were removed' : ''}`
+    case 'snapshot-request':
+      return `snapshot ${place(message.chunk)} chunk ${message.chunk.offset}${message.chunk.done ? ', the last' : ''}`
+    case 'snapshot-reply':
+      return `snapshot chunks ${message.received} commit ${message.match}`
+    case 'timeout-now':
+      return 'take over the leadership'
+    default:
+      return message satisfies never
+  }
+}
+
+/** An append request without entries. */
+function isHeartbeat(message: Message): boolean {
+  return message.type === 'append-request' && message.entries.length === 0
+}
+
+function place({ index, term }: LogPosition): string {
+  return `${index}/${term}`
+}
+
+function range(indexes: readonly number[]): string {
+  const [first, last] = [indexes[0], indexes.at(-1)]
+  return first === last ? String(first) : `${first}..${last}`
+}
+
+/**
+ * Returns the indexes of heartbeats and of successful replies to them. A reply does not say whether its request had
+ * entries, but it has the same round and ends at the same index. A refused heartbeat and its reply are not included,
+ * because they matter to the reader.
+ */
+export function heartbeatsOf(messages: readonly Message[]): Set<number> {
+  const refused = new Set<string>()
+  const withEntries = new Set<string>()
+  for (const message of messages) {
+    if (message.type === 'append-reply' && !message.ok) refused.add(`${message.to} ${message.from} ${message.round}`)
+    if (message.type !== 'append-request' || isHeartbeat(message)) continue
+    withEntries.add(`${message.from} ${message.to} ${message.round} ${message.entries.at(-1)?.index}`)
+  }
+  const isBeat = (message: Message): boolean => {
+    if (message.type === 'append-request')
+      return isHeartbeat(message) && !refused.has(`${message.from} ${message.to} ${message.round}`)
+    if (message.type !== 'append-reply' || !message.ok) return false
+    return !withEntries.has(`${message.to} ${message.from} ${message.round} ${message.match}`)
+  }
+  return new Set(messages.flatMap((message, at) => (isBeat(message) ? [at] : [])))
+}

@@ -1,0 +1,51 @@
+/** The simulation of the built-in nodes, as their runtime offers it to the tester. */
+
+import { seededRandom } from '../../base/random.ts'
+import type { NodeProgram } from '../../program/program.ts'
+import { Scheduler } from '../../runtimes/sim/scheduler.ts'
+import type { SimulatedSetup, Simulation } from '../../system/runtime.ts'
+import { blackBox } from './black-box.ts'
+import { type Delivery, describedMessage, describedMessages } from './messages.ts'
+import { SimSystem } from './system.ts'
+
+export interface SimulationOptions extends SimulatedSetup {
+  readonly program: NodeProgram
+  /** The links that faults may cut. */
+  readonly links: 'peers' | 'clients'
+  /** Hides what a definition would not show. Default: false. */
+  readonly isBlackBox?: boolean
+}
+
+/** A run with more events than this is considered endless, which is a bug in the simulation. */
+const maxEvents = 50_000_000
+
+export function simulation(setup: SimulationOptions): Simulation {
+  const { program, links, nodes, options, sessions, seed, world, onTrace, onMessage, keepsMessage } = setup
+  const scheduler = new Scheduler()
+  const random = seededRandom(seed).fork('world')
+  const kept: Delivery[] = []
+  const observe = (delivery: Delivery): void => {
+    onMessage?.(describedMessage(delivery))
+    if (keepsMessage?.(delivery)) kept.push(delivery)
+  }
+  const nodesInSimulation = new SimSystem({
+    ...{ program, links, nodes, options, sessions, scheduler, random },
+    encodesMessages: world.encodesMessages ?? false,
+    ...(world.crashPoints !== undefined && {
+      crashPoints: { probability: world.crashPoints, untilUs: setup.durationMs * 1000 },
+    }),
+    ...(onTrace && { onTrace }),
+    ...((onMessage ?? keepsMessage) && { onMessage: observe }),
+  })
+  const system = setup.isBlackBox ? blackBox(nodesInSimulation, scheduler, random.fork('black box')) : nodesInSimulation
+  return {
+    system: Object.assign(system, { messages: () => describedMessages(kept) }),
+    clock: scheduler,
+    runUntil(isOver) {
+      while (!isOver())
+        if (!scheduler.step() || scheduler.events > maxEvents)
+          throw new Error(`the simulation of seed ${seed} never ended`)
+      return scheduler.events
+    },
+  }
+}

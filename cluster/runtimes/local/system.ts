@@ -1,0 +1,413 @@
+/** A system whose nodes are child processes on this machine. */
+
+import assert from 'node:assert/strict'
+import { mkdirSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Clock } from '../../base/clock.ts'
+import { setDeadline } from '../../base/clock.ts'
+import type { Random } from '../../base/random.ts'
+import type { VulnerableFiles } from '../../disk/damage.ts'
+import type { SyncWatcher } from '../../disk/tracer/traced-disk.ts'
+import { LinkProxies, type NodePorts, type SharedPort } from '../../network/links.ts'
+import { tailOf } from '../../processes/children.ts'
+import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
+import type { MemberState } from '../../system/members.ts'
+import {
+  type AuditResult,
+  type ClockError,
+  type Connection,
+  type Controls,
+  clientLinks,
+  type Link,
+  type MessageCounts,
+  membersOf,
+  type NodeAccess,
+  type NodeId,
+  type NodeMessage,
+  peerLinks,
+  replyToUnreachable,
+  type System,
+  type SystemEvent,
+} from '../../system/system.ts'
+import { processMembers } from './members.ts'
+import { NodeChild, type NodeEvent, type StopOptions } from './node-child.ts'
+import type { NodeRunner, RunnerSite } from './node-runner.ts'
+
+export interface ProcessSystemOptions extends StopOptions {
+  readonly nodes: readonly NodeId[]
+  /** Directory of the nodes' data (`n1/`), created if it is absent. Nodes start with the data that is there. */
+  readonly directory: string
+  /** Directory of the logs (`n1.log`), created if it is absent; `directory` by default. */
+  readonly logDirectory?: string
+  /** The controller's clock, for the times of events and for time-outs. */
+  readonly clock: Clock
+  /** The links that faults may cut: those between nodes or, in a system without peers, those to the clients. */
+  readonly links: 'peers' | 'clients'
+  /** Whether connections to nodes go through proxies, which break them. Default: true. */
+  readonly needsProxies?: boolean
+  /** The ports that need a proxy. Default: none. */
+  readonly sharedPorts?: readonly SharedPort[]
+  /** Whether the nodes send each other the messages of this project through the proxies. Default: false. */
+  readonly hasFrames?: boolean
+  /** Whether each node starts only when the one before it is ready. */
+  readonly startsInOrder?: boolean
+  /** Time within which all nodes must be ready. Default: 15 s. */
+  readonly startTimeoutMs?: number
+  /** A sentence for the case that a node does not start. */
+  readonly startAdvice?: string
+  /** May replace the error of a failed start, for example by a `UsageError`. */
+  readonly explainStart?: (error: Error) => Error
+  /** Exists if the nodes' processes simulate the faults of their machines; decides which data a power cut loses. */
+  readonly machineRandom?: Random
+  /** Shifts the wall clock of a node from the true time, and returns by how much it has jumped. */
+  readonly shiftClock?: (node: NodeId, offsetUs: number) => number
+  /** The files of nodes that do not simulate the faults of their machines. */
+  readonly files?: ReadonlyMap<NodeId, VulnerableFiles>
+  /** Exist if the tracer of disk faults and crash points also serves power cuts. */
+  readonly watchers?: ReadonlyMap<NodeId, SyncWatcher>
+  /** Audits what the nodes have recorded in the directory of the logs. Absent if they record nothing. */
+  readonly audit?: (logDirectory: string, startUs?: number) => AuditResult
+  createRunner(site: RunnerSite): NodeRunner
+}
+
+/** Creates a system, which is not started yet. Its processes end when this process ends, even if it is killed. */
+export function processSystem(options: ProcessSystemOptions): System {
+  return new ProcessSystem(options)
+}
+
+class ProcessSystem implements System {
+  readonly nodes: readonly NodeId[]
+  readonly links: readonly Link[]
+  /** Those that change the cluster exist once the system has started. */
+  controls: Partial<Controls>
+  readonly #options: ProcessSystemOptions
+  readonly #directory: string
+  readonly #logDirectory: string
+  readonly #children: ReadonlyMap<NodeId, NodeChild>
+  readonly #events: SystemEvents
+  #lastSpawn: Promise<void> = Promise.resolve()
+  readonly #damaged = new Set<NodeId>()
+  readonly #upgrades = new Map<NodeId, 'at next start' | 'done'>()
+  readonly #wiped = new Set<NodeId>()
+  #proxies: LinkProxies | undefined
+  /** `undefined` until the proxies have opened their ports. */
+  #runner: NodeRunner | undefined
+  /** Lets `start` fail, unless it has ended. */
+  #failStart: (error: Error) => void = () => undefined
+  #stopped: Promise<void> | undefined
+  /** Exists if the nodes report their status. */
+  status?: NonNullable<System['status']>
+
+  constructor(options: ProcessSystemOptions) {
+    const { shiftClock } = options
+    this.#options = options
+    this.#events = new SystemEvents(options.clock)
+    this.#directory = resolve(options.directory)
+    this.#logDirectory = resolve(options.logDirectory ?? options.directory)
+    this.nodes = [...options.nodes]
+    this.links = options.links === 'peers' ? peerLinks(this.nodes) : clientLinks(this.nodes)
+    this.#children = new Map(this.nodes.map((node) => [node, this.#nodeChild(node)]))
+    this.controls = {
+      crash: {
+        kill: (node) => this.#child(node).kill(),
+        restart: (node) => {
+          const child = this.#child(node)
+          child.disk.arm(undefined)
+          if (this.#runner && !this.#wiped.has(node)) this.#whileRunning(() => child.start())
+        },
+        arm: (node, point) => this.#child(node).disk.arm(point),
+        stop: (node) => this.#child(node).stop(options),
+        upgrade: (node) => {
+          if (!this.#upgrades.has(node)) this.#upgrades.set(node, 'at next start')
+          return this.#runner?.upgrade !== undefined
+        },
+      },
+      pause: {
+        pause: (node) => this.#child(node).pause(),
+        resume: (node) => this.#child(node).resume(),
+      },
+      links: {
+        cut: (links) => this.#whileRunning(() => this.#network?.cut(links)),
+        heal: (links) => this.#whileRunning(() => this.#network?.heal(links)),
+      },
+      weather: {
+        set: (links, weather) => this.#whileRunning(() => this.#network?.setWeather(links, weather)),
+        clear: (links) => this.#whileRunning(() => this.#network?.setWeather(links)),
+      },
+      disk: {
+        slow: (node, slowUs) => this.#child(node).disk.break({ slowUs }),
+        fail: (node, fails) => this.#child(node).disk.break({ fails }),
+        heal: (node) => this.#child(node).heal(),
+        whyNoDamage: (nodes) => this.#whyNoDamage(nodes),
+        ...((options.machineRandom || options.files) && { flip: (node) => this.#damage(node, 'flip') }),
+        ...(options.files && { truncate: (node) => this.#damage(node, 'truncate') }),
+      },
+      ...((options.machineRandom || options.files) && {
+        power: { cut: (node) => this.#child(node).cutPower() },
+      }),
+      ...(options.machineRandom && {
+        clock: {
+          set: (node, error) => this.#child(node).machine?.setClock(error),
+          reset: (node) => this.#child(node).machine?.resetClock(),
+        },
+      }),
+      ...(shiftClock && {
+        clock: {
+          set: (node: NodeId, error: ClockError) => {
+            shiftClock(node, error.offsetUs)
+            this.#emit({ type: 'clock-set', node, ...error })
+          },
+          reset: (node: NodeId) => this.#emit({ type: 'clock-reset', node, jumpedUs: shiftClock(node, 0) }),
+        },
+      }),
+    }
+  }
+
+  start(done: (error?: Error) => void): void {
+    if (this.#stopped) return void setImmediate(done, wasStopped)
+    const { clock, explainStart = (error) => error, startTimeoutMs = 15_000 } = this.#options
+    const cancel = setDeadline(clock, startTimeoutMs * 1000, () => this.#failStart(this.#whyNotReady()))
+    const failed = new Promise<never>((_, reject) => {
+      this.#failStart = reject
+    })
+    void Promise.race([failed, this.#begin()])
+      .finally(cancel)
+      .then(
+        () => done(),
+        (error: unknown) => done(explainStart(error instanceof Error ? error : new Error(String(error)))),
+      )
+  }
+
+  async #begin(): Promise<void> {
+    const { clock, createRunner, hasFrames = false, needsProxies = true, startsInOrder } = this.#options
+    const { nodes } = this
+    mkdirSync(this.#directory, { recursive: true })
+    mkdirSync(this.#logDirectory, { recursive: true })
+    const log = join(this.#logDirectory, 'link-proxies.log')
+    const ports = await new Promise<NodePorts>((resolve) => {
+      if (!needsProxies) return resolve({})
+      const proxied = { nodes, ports: this.#options.sharedPorts ?? [], hasFrames }
+      this.#proxies = new LinkProxies({ ...proxied, log, emit: (event) => this.#emit(event) }, resolve)
+    })
+    if (this.#stopped) return
+    const runner = createRunner({
+      nodes,
+      clock,
+      ...(this.#proxies && { proxies: this.#proxies }),
+      ports,
+      directory: this.#directory,
+      log: (node) => this.#log(node),
+      harness: (what) => this.#emit({ type: 'harness', what }),
+      emit: (event) => this.#emit(event),
+    })
+    this.#runner = runner
+    this.controls = { ...this.controls, ...this.#clusterControls(runner) }
+    if (runner.status) {
+      this.status = (node, timeoutMs, done) => {
+        if (this.#child(node).takesRequests && !this.#stopped) runner.status?.(node, timeoutMs, done)
+        else setImmediate(done, undefined)
+      }
+    }
+    await runner.open?.()
+    const children = [...this.#children.values()]
+    for (const group of startsInOrder ? children.map((child) => [child]) : [children]) {
+      for (const child of group) this.#whileRunning(() => child.start())
+      await this.#until(() => group.every((child) => child.takesRequests))
+    }
+    await runner.prepare?.()
+  }
+
+  #clusterControls({ leadership, members }: NodeRunner): Partial<Controls> {
+    return {
+      ...(leadership && { leadership }),
+      ...(members && {
+        members: processMembers({
+          ...{ runner: members, directory: this.#directory, wiped: this.#wiped, damaged: this.#damaged },
+          retire: (node, done) => this.#child(node).retire(done),
+          emit: (event) => this.#emit(event),
+        }),
+      }),
+    }
+  }
+
+  stop(done: () => void): void {
+    this.#stopped ??= this.#end()
+    void this.#stopped.then(done)
+  }
+
+  async #end(): Promise<void> {
+    this.#failStart(wasStopped)
+    const children = [...this.#children.values()]
+    for (const child of children) child.kill()
+    this.#runner?.close()
+    await this.#until(() => children.every((child) => child.isGone))
+    await new Promise<void>((resolve) => (this.#proxies ? this.#proxies.stop(resolve) : resolve()))
+  }
+
+  /** Waits for the first event after which the condition holds. */
+  async #until(isTrue: () => boolean): Promise<void> {
+    if (isTrue()) return
+    await new Promise<void>((resolve) => {
+      const unsubscribe = this.subscribe(() => {
+        if (!isTrue()) return
+        unsubscribe()
+        resolve()
+      })
+    })
+  }
+
+  connect(node: NodeId): Connection {
+    const child = this.#child(node)
+    if (this.#runner === undefined) throw new Error(`${node} has no address yet: the system was not started`)
+    const connection = this.#runner.connect(node)
+    return {
+      call: (request, timeoutMs, done) => {
+        if (child.takesRequests) connection.call(request, timeoutMs, done)
+        else setImmediate(() => done(replyToUnreachable('refused')))
+      },
+      closeStream: (f) => connection.closeStream?.(f),
+      close: () => connection.close(),
+    }
+  }
+
+  subscribe(listener: (event: SystemEvent) => void): () => void {
+    return this.#events.subscribe(listener)
+  }
+
+  get access(): NodeAccess | undefined {
+    return this.#runner?.access
+  }
+
+  get servingNodes(): readonly NodeId[] {
+    return this.#runner?.servingNodes ?? this.nodes
+  }
+
+  leader(draw?: number): NodeId | undefined {
+    return this.#events.actingLeader(draw)
+  }
+
+  steppedDown(): readonly NodeId[] {
+    return this.#events.steppedDown()
+  }
+
+  memberState(node: NodeId): MemberState {
+    return this.#events.memberState(node)
+  }
+
+  hasOneLeader(): boolean {
+    return this.#runner?.hasOneLeader?.() ?? true
+  }
+
+  absentNodes(): readonly NodeId[] {
+    return membersOf(this).filter((node) => !this.#child(node).takesRequests)
+  }
+
+  addresses(): Readonly<Record<NodeId, string>> {
+    return this.#runner?.addresses() ?? {}
+  }
+
+  audited(startUs?: number): AuditResult {
+    return this.#options.audit?.(this.#logDirectory, startUs) ?? {}
+  }
+
+  messages(): readonly NodeMessage[] {
+    return this.#runner?.network?.messages ?? []
+  }
+
+  messageCounts(): MessageCounts | undefined {
+    const counts = this.#runner?.network?.messageCounts
+    return counts && { ...counts }
+  }
+
+  logs(): Readonly<Record<NodeId, string>> {
+    return Object.fromEntries(this.nodes.map((node) => [node, this.#log(node)]))
+  }
+
+  #nodeChild(id: NodeId): NodeChild {
+    return new NodeChild({
+      id,
+      directory: join(this.#directory, id),
+      // Each start blocks this process for 5 to 70 ms. Several in a row would make the tester itself run late.
+      spawnInTurn: (spawn) => {
+        this.#lastSpawn = this.#lastSpawn.then(() => sleep(1)).then(spawn)
+      },
+      clock: this.#options.clock,
+      machineRandom: this.#options.machineRandom?.fork(id),
+      files: this.#options.files?.get(id),
+      watcher: this.#options.watchers?.get(id),
+      runner: {
+        start: (node, incarnation, events) => {
+          assert(this.#runner, 'a node starts only after the proxies')
+          if (this.#runner.upgrade && this.#upgrades.get(node) === 'at next start') {
+            this.#upgrades.set(node, 'done')
+            this.#emit({ type: 'node-upgraded', node, ...this.#runner.upgrade(node) })
+          }
+          return this.#runner.start(node, incarnation, events)
+        },
+      },
+      emit: (event) => this.#onNodeEvent(id, event),
+    })
+  }
+
+  /** A system may lose data if the files of a majority are damaged. So the first ones stay the only ones. */
+  #whyNoDamage(nodes: readonly NodeId[]): string | undefined {
+    // A member whose removal was requested may be gone already.
+    const voters = this.nodes.filter((each) => this.memberState(each) === 'member')
+    const { size } = new Set([...this.#damaged, ...nodes])
+    if (this.#options.files && size > Math.max(this.#damaged.size, Math.floor((voters.length - 1) / 2)))
+      return 'a run damages files only on a fixed minority of the nodes'
+    const waiting = nodes.find((node) => this.#child(node).hasNewDamage)
+    return waiting && `${waiting} has not become ready since its files were last damaged`
+  }
+
+  #damage(node: NodeId, how: 'flip' | 'truncate'): void {
+    const what = this.#whyNoDamage([node])
+    if (what !== undefined) return this.#emit({ type: 'command-failed', node, what })
+    if (this.#options.files && !this.#wiped.has(node)) this.#damaged.add(node)
+    this.#child(node).damage(how)
+  }
+
+  #onNodeEvent(node: NodeId, event: NodeEvent): void {
+    this.#emit(event.type === 'harness' ? event : { ...event, node })
+    if (event.type !== 'node-dead' || event.wanted) return
+    const advice = event.how.startsWith('exit 0') ? ', but its command must stay in the foreground' : ''
+    this.#failStart(this.#whyNotReady(node, `exited during startup (${event.how})${advice}`))
+  }
+
+  #whyNotReady(
+    node = this.nodes.find((each) => !this.#child(each).takesRequests),
+    what = 'was not ready in time',
+  ): Error {
+    if (node === undefined)
+      return new Error('all nodes were ready, but the preparation of the run did not finish in time')
+    const { startAdvice = '' } = this.#options
+    const log = this.#log(node)
+    return new Error(`${node} ${what}. Its log ${log} ends with:\n${tailOf(log)}\n\n${startAdvice}`.trimEnd())
+  }
+
+  #child(node: NodeId): NodeChild {
+    const child = this.#children.get(node)
+    if (child === undefined) throw new Error(`no node ${node}`)
+    return child
+  }
+
+  get #network(): NodeRunner['network'] {
+    return this.#runner?.network ?? this.#proxies
+  }
+
+  #whileRunning(run: () => void): void {
+    if (!this.#stopped) run()
+  }
+
+  #emit(event: EventWithoutTime): void {
+    this.#events.emit(event)
+    if (event.type === 'harness') this.#failStart(new Error(event.what))
+  }
+
+  #log(node: NodeId): string {
+    return join(this.#logDirectory, `${node}.log`)
+  }
+}
+
+const wasStopped = new Error('the system was stopped')

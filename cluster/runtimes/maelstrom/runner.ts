@@ -1,0 +1,80 @@
+/** Runs programs that speak Maelstrom's protocol, and carries all messages between them and to the clients. */
+import { appendFileSync } from 'node:fs'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { seededRandom } from '../../base/random.ts'
+import type { DefinedNode, MaelstromDefinition } from '../../definitions/definition.ts'
+import type { NodeId } from '../../system/system.ts'
+import type { WorkloadSpec } from '../../system/workload-spec.ts'
+import type { NodeRunner, RunnerSite } from '../local/node-runner.ts'
+import { ThirdPartyRunner } from '../third-party/runner.ts'
+import { operationsOf } from './operations.ts'
+import { Router } from './router.ts'
+import type { ServedRequests } from './served-requests.ts'
+
+export interface MaelstromOptions {
+  readonly definition: MaelstromDefinition
+  readonly options: DefinedNode['options']
+  /** Its name decides the messages of the clients. */
+  readonly workload: WorkloadSpec
+  readonly seed: string
+  readonly latencyMs: number
+  /** The neighbours of each node, for the workload `broadcast`. */
+  readonly topology: Readonly<Record<NodeId, readonly NodeId[]>>
+  readonly requests: ServedRequests
+}
+
+export function maelstromRunner(
+  given: MaelstromOptions,
+  { clock, emit, harness, nodes, ...site }: RunnerSite,
+): NodeRunner {
+  const { definition, latencyMs, options, requests, seed, topology, workload } = given
+  const operations = operationsOf[workload.name]
+  if (operations === undefined) throw new Error(`Maelstrom has no workload like ${workload.name}`)
+  const log = (node: NodeId, text: string): void => {
+    try {
+      appendFileSync(site.log(node), `faultline: ${text}\n`)
+    } catch (error) {
+      harness(`the log of ${node} could not be written: ${String(error)}`)
+    }
+  }
+  const observe: typeof emit = (event) => {
+    if (event.type === 'protocol-error') requests.observe(event)
+    emit(event)
+  }
+  const router = new Router({ nodes, clock, emit: observe, log, latencyMs, random: seededRandom(seed).fork('weather') })
+  const connect = ({ id }: DefinedNode) => requests.watch(router.client(id), id, harness)
+
+  /** Returns when the node has confirmed the requests that come before all others. */
+  async function greet(node: DefinedNode): Promise<boolean> {
+    await nextTurn() // The node can receive lines when it has started.
+    const client = connect(node)
+    const init = { type: 'init', node_id: node.id, node_ids: nodes }
+    for (const request of workload.name === 'broadcast' ? [init, { type: 'topology', topology }] : [init]) {
+      const { type, text } = await client.request(request)
+      if (type !== `${request.type}_ok`) throw new Error(`the node replied to ${request.type} with ${type}: ${text}`)
+    }
+    client.close()
+    return true
+  }
+
+  return new ThirdPartyRunner(
+    {
+      definition: {
+        ports: {},
+        start: definition.start,
+        ready: greet,
+        connect,
+        operations: operations(),
+        retries: true,
+      },
+      workload,
+      options,
+      router,
+      ports: Object.fromEntries(nodes.map((node) => [node, {}])),
+      workingDirectory: definition.directory ?? process.cwd(),
+      areHosts: false,
+      disks: undefined,
+    },
+    { clock, emit, harness, nodes, ...site },
+  )
+}

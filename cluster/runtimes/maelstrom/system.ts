@@ -1,0 +1,123 @@
+/** Makes a system under test from programs that speak Maelstrom's protocol. */
+
+import { DefinitionError } from '../../base/definition-error.ts'
+import { type Options, usualSizes } from '../../base/settings.ts'
+import { checkCommands, definitionWarnings } from '../../definitions/check-definition.ts'
+import { words } from '../../definitions/command-words.ts'
+import type { MaelstromDefinition } from '../../definitions/definition.ts'
+import { type RealRuntime, type Reasons, reasonIn } from '../../system/runtime.ts'
+import type { SystemKind } from '../../system/system-kind.ts'
+import { processSystem } from '../local/system.ts'
+import { fixedCluster, tracedProgram, whyNoUpgrade } from '../unsupported-faults.ts'
+import { operationsOf } from './operations.ts'
+import { ServedRequests } from './served-requests.ts'
+import { neighbours } from './topology.ts'
+
+/** Programs may first be compiled, or start a virtual machine. */
+const startTimeoutMs = 60_000
+
+/** The largest challenge of Gossip Glomers has this many. */
+const maxNodes = 25
+
+const networkOptions = {
+  latencyMs: { summary: 'latency of each message between nodes or services', default: 0, max: 60_000 },
+  topology: { summary: 'the neighbours that broadcast suggests: total, grid, line, tree2 to tree4', default: 'total' },
+}
+
+/** Half of Maelstrom's operations on sets and counters are reads. */
+const withReads = { readShare: 0.5 }
+
+const forgets =
+  'a killed node would forget its data, as most programs for Maelstrom keep nothing on disk; if these do, add --set amnesia=false'
+
+const withAmnesia = { kill: forgets, restart: forgets, upgrade: forgets, disk: forgets, 'crash-point': forgets }
+
+const noFiles = 'most of these programs keep nothing on disk'
+
+const unsupported: Reasons = {
+  ...tracedProgram,
+  ...fixedCluster,
+  'disk:flip': noFiles,
+  'disk:truncate': noFiles,
+  'weather:duplicating': 'a correct node executes a forwarded request twice if its message is duplicated',
+  clock: 'many programs read the clock without a system call, so faultline cannot change it',
+  power: 'faultline does not track what these programs sync',
+}
+
+const workloads = Object.keys(operationsOf)
+
+export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
+  const { amnesia = true, nodes = 3, options = {}, workload = 'register' } = definition
+  const { summary = "programs that speak Maelstrom's protocol" } = definition
+  const specs = {
+    ...networkOptions,
+    ...options,
+    maelstromNames: { summary: 'name the nodes from n0, as Maelstrom does, instead of n1', default: false },
+    amnesia: { summary: 'nodes keep nothing on disk, so they are never killed', default: amnesia },
+  }
+  return {
+    summary,
+    runtimes: { real: maelstromRuntime(definition, specs) },
+    nodes: { default: nodes, min: 1, max: maxNodes },
+    options: specs,
+    firstNumber: (given) => (given.maelstromNames === true ? 0 : 1),
+    definitionWarnings: () => definitionWarnings(definition),
+    isBlackBox: true,
+    reports: [],
+    operations: [...new Set(Object.values(operationsOf).flatMap((operations) => Object.keys(operations())))],
+    workloads,
+    ...(definition.isolation && { isolation: definition.isolation }),
+    ...(definition.isolationLevels && { isolationLevels: definition.isolationLevels }),
+    // Maelstrom sends only 5 requests per second in all, and many of its programs write each message to their log.
+    defaults: { workload, workloadOptions: { rate: 2 } },
+    // Some programs contact other nodes only when a client reads. Stored commands of `broadcast` rely on its default of 0.
+    workloadDefaults: { 'g-set': withReads, 'g-counter': withReads, 'pn-counter': withReads },
+    vary: { ...(definition.nodes === undefined && { nodes: usualSizes }), ...definition.vary },
+  }
+}
+
+function maelstromRuntime(definition: MaelstromDefinition, specs: SystemKind['options']): RealRuntime {
+  /** An option of the definition with the same name means something else. */
+  const network = (name: keyof typeof networkOptions, given: Options) =>
+    (name in (definition.options ?? {}) ? undefined : given[name]) ?? networkOptions[name].default
+  return {
+    startsNodes: true,
+    whyNot: (fault, { options }) =>
+      reasonIn(
+        { ...unsupported, upgrade: whyNoUpgrade(specs, options), ...(options.amnesia === true && withAmnesia) },
+        fault,
+      ),
+    prepare({ nodes, options }) {
+      checkCommands({ ...definition, ports: {} }, options, nodes)
+      neighbours(String(network('topology', options)), [])
+      return undefined
+    },
+    async create({ options: given, ...setup }) {
+      const { maelstromRunner } = await import('./runner.ts')
+      const { nodes: names } = setup
+      const requests = new ServedRequests({ workload: setup.workload.name, workloads, nodes: names })
+      const latencyMs = Number(network('latencyMs', given))
+      const topology = neighbours(String(network('topology', given)), names)
+      return processSystem({
+        ...setup,
+        links: setup.nodes.length > 1 ? 'peers' : 'clients',
+        startTimeoutMs,
+        explainStart: (error) => requests.explain(error),
+        createRunner: (site) =>
+          maelstromRunner({ definition, options: given, latencyMs, topology, requests, ...setup }, site),
+      })
+    },
+  }
+}
+
+/** Any program that speaks Maelstrom's protocol, with its command given on the command line. */
+export const maelstromPrograms = maelstromSystem({
+  protocol: 'maelstrom',
+  summary: "any program for Maelstrom, e.g. --set command='python3 raft.py'",
+  options: { command: { summary: 'command that starts one node; quote arguments that contain spaces', default: '' } },
+  start({ options }) {
+    const command = words(String(options.command))
+    if (command.length === 0) throw new DefinitionError("it needs a command, such as --set command='python3 raft.py'")
+    return command
+  },
+})

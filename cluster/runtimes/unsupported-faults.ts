@@ -1,0 +1,42 @@
+/** Reasons why faults do not work, which several runtimes share. */
+
+import type { OptionSpec, Options } from '../base/settings.ts'
+import { upgradeOptions } from '../base/upgrade.ts'
+import { whyNoTracing } from '../disk/tracer/traced-disk.ts'
+import type { Reasons } from '../system/runtime.ts'
+
+/** For systems whose messages travel over TCP. */
+export const hiddenByTcp: Reasons = {
+  'weather:duplicating': 'TCP hides duplicates from programs',
+  'weather:reordering': 'TCP hides the order of packets from programs',
+}
+
+export const noLinks = 'a single node has no links to other nodes'
+
+/** For systems that cannot change their members or their leader on request. */
+export const fixedCluster = {
+  membership: 'it cannot add and remove nodes without `members` in its definition',
+  'move-leader': 'faultline does not know how to transfer its leadership',
+} satisfies Reasons
+
+const onlyFiles = 'faultline sees only the writes, syncs and renames of a third-party program'
+
+/** For programs whose disks are controlled from outside, by a tracer. */
+export const tracedProgram: Reasons = {
+  disk: whyNoTracing,
+  'crash-point': whyNoTracing,
+  'crash-point:before-send': onlyFiles,
+  'crash-point:after-send': onlyFiles,
+  'crash-point:before-snapshot': onlyFiles,
+  'crash-point:after-snapshot': onlyFiles,
+}
+
+/** The reason against `upgrade` for a system whose definition has no second version, unless the options give one. */
+export function whyNoUpgrade(specs: Readonly<Record<string, OptionSpec>>, options: Options): string | undefined {
+  if (Object.keys(upgradeOptions(options)).length > 0) return undefined
+  const names = Object.keys(specs)
+  const example = `--set upgrade.${names.includes('program') ? 'program' : 'NAME'}=VALUE`
+  const byOptions =
+    names.length === 0 ? '' : `, or give one of its options (${names.join(', ')}) a new value: ${example}`
+  return `it has no second version. Add \`upgrade: { start }\` to its definition${byOptions}`
+}

@@ -1,0 +1,157 @@
+/**
+ * The interface of a fault: how it is drawn, which nodes and links it hits, what it does to them, and its evidence. Pure
+ * functions find the nodes of symbolic targets, such as `leader` or `minority`.
+ */
+
+import { type Random, seededRandom, weighted } from '../base/random.ts'
+import type { FaultCode } from './fault-code.ts'
+import type { Place, ResolvedTarget, Target } from './fault-target.ts'
+import type { ClockError, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from './system.ts'
+
+/** The state of the system when a fault begins. A symbolic target is resolved against it. */
+export interface ClusterView {
+  /** The members. */
+  readonly nodes: readonly NodeId[]
+  /** All nodes, also those that are no members now. A target may name them. Default: `nodes`. */
+  readonly pool?: readonly NodeId[]
+  /** The number of voters if all requested removals have happened, and no promotion. Default: that of `nodes`. */
+  readonly fewestVoters?: number
+  /** The links that can be cut: between nodes, or from and to the clients. */
+  readonly links: readonly Link[]
+  /** The newest known leader. */
+  readonly leader: NodeId | undefined
+  /** Former leaders. While no leader is known, one of the other nodes stands in for it. */
+  readonly steppedDown?: readonly NodeId[] | undefined
+  /** The nodes that are dead. Only own faults avoid them. */
+  readonly dead?: readonly NodeId[]
+}
+
+/** What a fault does to its nodes or links until it ends, named after the control of the system that it uses. */
+export type Action =
+  /** `crash`, `stop` and `power` keep nodes dead. */
+  | { readonly control: 'crash' | 'stop' | 'power' | 'pause' | 'links' }
+  | { readonly control: 'weather'; readonly weather: LinkWeather }
+  | { readonly control: 'clock'; readonly error: ClockError }
+  | { readonly control: 'disk'; readonly damage: DiskDamage }
+  /** Kills a node the next time it passes this point, and keeps it dead. */
+  | { readonly control: 'crashPoint'; readonly point: CrashPoint }
+  /** Transfers the leadership from the first node to the second. */
+  | { readonly control: 'leadership' }
+  /** Its changes remain when the fault ends. */
+  | { readonly control: 'members'; readonly change: MemberChange }
+
+export type MemberChange = 'remove' | 'remove-leader' | 'add' | 'replace' | 'remove-several' | 'even' | 'grow'
+
+export type DiskDamage = 'flip' | 'truncate' | { readonly slowUs: number } | { readonly fails: 'eio' | 'enospc' }
+
+/** Made by `defineFault`. `Client` is what `connect` of the system's definition returns. */
+export type Fault<Client = unknown> = ControlFault | OwnFault<Client>
+
+/** How a fault is named and drawn, and which nodes and links it hits. */
+interface FaultTargets {
+  readonly name: string
+  readonly summary: string
+  /** All values that `Target.pick` may have, with their weights. Those of weight 0 occur only if they are chosen. */
+  readonly picks: Readonly<Record<string, number>>
+  /** Those that often have no effect. The first fault of each name is not drawn with one of them. Default: none. */
+  readonly rarePicks?: readonly string[]
+  /** If a pick says only what happens: the values that `Target.at` may have, each equally likely. */
+  readonly places?: readonly Place[]
+  /** Whether a target may list nodes by name, in `Target.nodes`. Default: false. */
+  readonly takesNodes?: boolean
+  /** The smallest cluster in which it works. Default: 1. */
+  readonly minNodes?: number
+  /** Whether a plan with fixed times has it only once. Default: false. */
+  readonly isOnce?: boolean
+  resolve(target: Target, view: ClusterView): ResolvedTarget
+}
+
+/** A fault with code of a user or a definition. It works only on real processes. */
+export interface OwnFault<Client = unknown> extends FaultTargets {
+  readonly code: FaultCode<Client>
+}
+
+/** A fault that uses one control of the system. It is synchronous, so simulations can repeat it. */
+export interface ControlFault extends FaultTargets {
+  action(target: Target): Action
+  /**
+   * Returns the proof that the fault took effect, or `undefined` if there is none. `events` are those between its begin
+   * and shortly after its end. Not used for a fault that commands cause: `System.commands` observes that.
+   */
+  effect(resolved: ResolvedTarget, events: readonly SystemEvent[], target: Target): string | undefined
+}
+
+export function drawTarget({ picks, places }: Pick<Fault, 'picks' | 'places'>, random: Random): Target {
+  const weights = Object.entries(picks).map(([item, weight]) => ({ item, weight }))
+  const target = { pick: weighted(random, weights), draw: random.uint32() }
+  return places === undefined ? target : { ...target, at: placeOf(target, places) }
+}
+
+/** Returns the nodes to hit. Plans of the first versions do not say it, so there the draw decides. */
+export function placeOf({ at, draw }: Target, places: readonly Place[]): Place {
+  return at ?? places[draw % places.length] ?? 'one'
+}
+
+/** Returns the pick of a target. Throws an error for an unknown one, as in a plan written by hand. */
+export function knownPick<Pick extends string>(picks: Readonly<Record<Pick, unknown>>, given: string): Pick {
+  if (Object.hasOwn(picks, given)) return given as Pick
+  throw new RangeError(`unknown target '${given}'; expected one of ${Object.keys(picks).join(', ')}`)
+}
+
+/** The picks of faults that hit nodes, and how many of all nodes each chooses. */
+const sizes = {
+  one: () => 1,
+  minority: (nodes: number) => Math.max(1, Math.floor((nodes - 1) / 2)),
+  majority: (nodes: number) => Math.floor(nodes / 2) + 1,
+  all: (nodes: number) => nodes,
+  leader: () => 1,
+  /** A random node that is not the leader. */
+  follower: () => 1,
+}
+
+export type NodePick = keyof typeof sizes
+
+export const nodePicks = Object.keys(sizes) as readonly NodePick[]
+
+/** Returns the nodes of a target, in the order of the cluster. */
+export function resolveNodes(target: Target, view: ClusterView): ResolvedTarget {
+  if (target.pick === 'leader') {
+    const { node, text } = leaderOf(target, view)
+    return { nodes: [node], links: [], text }
+  }
+  const nodes = namedNodes(target, view) ?? drawnNodes(target, view)
+  return { nodes, links: [], text: nodes.join(', ') }
+}
+
+/** Chooses the nodes for a pick that says only what happens to them, such as `slow` for disks. */
+export function resolveAt(target: Target, view: ClusterView, places: readonly Place[]): ResolvedTarget {
+  if (target.nodes !== undefined) return resolveNodes({ ...target, pick: 'these' }, view)
+  return resolveNodes({ pick: placeOf(target, places), draw: target.draw }, view)
+}
+
+/** Returns the nodes that a plan lists by name (pick `these`), in the order of the cluster. */
+export function namedNodes({ pick, nodes = [] }: Target, view: ClusterView): readonly NodeId[] | undefined {
+  return pick === 'these' ? (view.pool ?? view.nodes).filter((node) => nodes.includes(node)) : undefined
+}
+
+export function leaderOf(target: Target, view: ClusterView): { readonly node: NodeId; readonly text: string } {
+  if (view.leader !== undefined) return { node: view.leader, text: `${view.leader} (the leader)` }
+  const order = shuffled(target, view.nodes)
+  const node = order.find((each) => !view.steppedDown?.includes(each)) ?? order[0]
+  if (node === undefined) throw new RangeError('the system has no nodes')
+  return { node, text: `${node} (chosen at random, as no leader was known)` }
+}
+
+/** All nodes in the random order of this target. */
+export function shuffled({ draw }: Target, nodes: readonly NodeId[]): readonly NodeId[] {
+  return seededRandom(draw).shuffle(nodes)
+}
+
+function drawnNodes(target: Target, { nodes, leader, fewestVoters = nodes.length }: ClusterView): readonly NodeId[] {
+  const pick = knownPick(sizes, target.pick)
+  const order = shuffled(target, nodes)
+  const followersFirst = [...order.filter((node) => node !== leader), ...order]
+  const size = sizes[pick](pick === 'minority' ? fewestVoters : nodes.length)
+  const chosen = (pick === 'follower' ? followersFirst : order).slice(0, size)
+  return nodes.filter((node) => chosen.includes(node))
+}

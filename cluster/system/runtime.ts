@@ -1,0 +1,144 @@
+/**
+ * A runtime is one way to run the nodes of a system: as processes, as a cluster that already runs, or in simulation. It
+ * creates the system, and says which faults it cannot inject. `controller/run/runtime.suite.ts` tests this contract.
+ */
+
+import type { Clock } from '../base/clock.ts'
+import type { Random } from '../base/random.ts'
+import type { Options, Scalar } from '../base/settings.ts'
+import type { Fault } from './fault.ts'
+import type { NodeId, NodeMessage, System } from './system.ts'
+import type { WorkloadSpec } from './workload-spec.ts'
+
+/** Whether a run takes real or simulated time. */
+export type Mode = 'real' | 'sim'
+
+export interface Runtime {
+  /**
+   * Returns why the runtime cannot inject a built-in fault, given as `NAME` or `NAME:TARGET`. Returns `undefined` if it
+   * can. The answer may depend on this machine, and may take a trial to find.
+   */
+  whyNot(fault: string, cluster: ClusterSettings): string | undefined
+}
+
+export interface ClusterSettings {
+  readonly nodes: number
+  readonly options: Options
+}
+
+/** A runtime in real time. */
+export interface RealRuntime extends Runtime {
+  /** False for a cluster that already runs. Its faults outlive the tester, so they must be commands that can be undone. */
+  readonly startsNodes: boolean
+  /** A path at which each node reports its state over HTTP. */
+  readonly statusPath?: string
+  /** Describes what a run will do to the nodes. The user must agree to it first. Default faults: those of the definition. */
+  consent?(options: Options, faults?: readonly Fault[]): string
+  /** Describes how the nodes are connected in a run with these kinds of faults. Absent if there is only one way. */
+  network?(faults: readonly string[]): string
+  /**
+   * Checks whether the system can run on this machine, and throws a `DefinitionError` if not. Returns the version of its
+   * program, unless that is part of faultline.
+   */
+  prepare?(cluster: ClusterSettings): string | undefined
+  /** Creates the system, but does not start it. */
+  create(setup: RealSetup): System | Promise<System>
+}
+
+/** A runtime in virtual time. Equal setups must give equal runs. It runs no faults with user code. */
+export interface SimulatedRuntime extends Runtime {
+  /** It only imitates the real runtime, to measure faultline itself. Nightly campaigns leave it out. Default: false. */
+  readonly isImitation?: boolean
+  /** What campaigns draw instead of the system's `defaults` and `vary`. Simulated runs can afford extreme settings. */
+  readonly search?: Search
+  /** Creates the simulation, but does not start its system. */
+  create(setup: SimulatedSetup): Simulation | Promise<Simulation>
+}
+
+export interface Setup {
+  readonly nodes: readonly NodeId[]
+  /** With the name of a known bug in `bug`, if the nodes have one. */
+  readonly options: Options
+  readonly seed: string
+  /** Says what the operations of a definition return. */
+  readonly workload: WorkloadSpec
+  /** The kinds of the planned faults. Some of them require the nodes to be started differently. Default: none. */
+  readonly faults?: readonly string[]
+  /** Present if the clients use sessions and retry. */
+  readonly sessions?: SessionSettings | undefined
+}
+
+/** The settings of clients that retry in sessions. */
+export interface SessionSettings {
+  /** The number of log entries after which an idle session expires. */
+  readonly ttl: number
+  /** The timeout of a whole op in the plan. A first attempt gets a part of it. */
+  readonly opTimeoutMs: number
+}
+
+export interface RealSetup extends Setup {
+  /** Each node keeps its data in a sub-directory of it. */
+  readonly directory: string
+  readonly logDirectory: string
+  readonly clock: Clock
+}
+
+export interface SimulatedSetup extends Setup, Observers {
+  readonly world: Omit<World, 'seed'>
+  /** Length of the main phase. */
+  readonly durationMs: number
+}
+
+/** Observers of a simulation, with times on its clock. They must not change the run. */
+export interface Observers {
+  /** Receives every event of every node, in order. The hash of these events is the fingerprint of the run. */
+  readonly onTrace?: ((timeUs: number, node: NodeId, what: string) => void) | undefined
+  /** Receives a message between nodes when it is lost, or right before the trace shows its arrival. */
+  readonly onMessage?: ((message: NodeMessage) => void) | undefined
+  /** Selects the messages that `System.messages` returns. Default: none. */
+  readonly keepsMessage?: ((times: Pick<NodeMessage, 'sentUs' | 'receivedUs'>) => boolean) | undefined
+}
+
+export interface Simulation {
+  readonly system: System
+  readonly clock: Clock
+  /** Advances the virtual time until `isOver`, and returns the number of events so far. Fails if it cannot get there. */
+  runUntil(isOver: () => boolean): number | Promise<number>
+  /** Frees what the simulation holds outside this process. The system is not stopped first. */
+  close?(): Promise<void>
+}
+
+/** Settings that only a simulation can control. */
+export interface World {
+  /** Seed of everything but ops and faults: latencies, time-outs, torn writes. Default: the plan's seed. */
+  readonly seed?: string
+  /** Whether messages are encoded as text on their way, as on a real network. Default: false. */
+  readonly encodesMessages?: boolean
+  /** Probability that a node is killed at a crash point, each time that it passes one. Default: 0. */
+  readonly crashPoints?: number
+}
+
+/** The values from which a simulated campaign draws. A value that is listed twice is twice as likely. */
+export interface Search {
+  readonly nodes: readonly number[]
+  readonly durationsMs: readonly number[]
+  readonly clients: readonly number[]
+  readonly opTimeoutsMs: readonly number[]
+  /** The values of each option, by workload. */
+  readonly workloadOptions: Readonly<Record<string, Readonly<Record<string, readonly Scalar[]>>>>
+  /** Draws options of the system. They may depend on each other. */
+  drawOptions(random: Random): Options
+  drawWorld(random: Random, nodes: number): World
+}
+
+/** Why faults do not work, by `NAME` or `NAME:TARGET`. A function is a trial, which runs only if its fault is wanted. */
+export type Reasons = Readonly<Record<string, string | undefined | (() => string | undefined)>>
+
+/** Implements `whyNot` with a table. The reason for a name applies to all its targets. */
+export function reasonIn(reasons: Reasons, fault: string): string | undefined {
+  const lookUp = (key = ''): string | undefined => {
+    const reason = Object.hasOwn(reasons, key) ? reasons[key] : undefined
+    return typeof reason === 'function' ? reason() : reason
+  }
+  return lookUp(fault) ?? lookUp(fault.split(':', 1)[0])
+}

@@ -1,0 +1,76 @@
+/** A kind of system under test: its options, what its nodes report, and the runtimes that can run them. */
+
+import type { KnownBug, OptionSpec, Options, RunSettings, Variations } from '../base/settings.ts'
+import type { Fault } from './fault.ts'
+import type { RealRuntime, SimulatedRuntime } from './runtime.ts'
+import type { NodeId } from './system.ts'
+
+export interface SystemKind {
+  readonly summary: string
+  /** At least one, by the `Mode` of its runs. */
+  readonly runtimes: { readonly real?: RealRuntime; readonly sim?: SimulatedRuntime }
+  readonly nodes: { readonly default: number; readonly min: number; readonly max: number }
+  /** The names of its nodes. Default: `n1`, `n2` … */
+  readonly names?: readonly NodeId[]
+  /** The number in the name of its first node. Default: 1. */
+  firstNumber?(options: Options): number
+  readonly options: Readonly<Record<string, OptionSpec>>
+  readonly operations: readonly string[]
+  /** The only workloads that it serves. Default: all that its operations allow. */
+  readonly workloads?: readonly string[]
+  /** The faults of its definition. */
+  readonly faults?: readonly Fault[]
+  /** The bugs that `--bug` can switch on in its nodes. */
+  readonly bugs?: Readonly<Record<string, KnownBug>>
+  /**
+   * Whether the tester knows the system only through a definition. It then polls the nodes for their roles, and expects
+   * after the faults only what the system did before them.
+   */
+  readonly isBlackBox: boolean
+  /** The events that the tester learns of. */
+  readonly reports: readonly Report[]
+  /** The fields that would let its definition report more. Default: none. */
+  readonly reportingFields?: readonly ('leads' | 'logEvents')[]
+  /** What its nodes never do, so that no run can reach the situations that need it. */
+  readonly lacks?: readonly ('failover' | 'snapshots' | 'disk' | 'crash points')[]
+  /** Options with which its nodes take snapshots often. `sentOnlyIf` is a clause with a further condition for sending one. */
+  readonly frequentSnapshots?: { readonly options: Options; readonly sentOnlyIf?: string }
+  /** Its clients may repeat a request by themselves. Default: false. */
+  readonly retries?: boolean
+  /** Present if its clients can retry in sessions. They make this many attempts within the timeout of an operation. */
+  readonly sessions?: { readonly attempts: number }
+  /** The settings of its runs, where they differ from those of other systems. */
+  readonly defaults?: RunSettings
+  /** Its own defaults for the options of single workloads, by their names. */
+  readonly workloadDefaults?: Readonly<Record<string, Options>>
+  /** What campaigns vary, beyond what the defaults leave open. */
+  readonly vary?: Variations
+  /** The faults from which runs draw if none are named. Default: those that every correct store survives. */
+  readonly usualFaults?: readonly string[]
+  /** The workloads of campaigns that name none. Default: those that its operations allow. */
+  readonly usualWorkloads?: readonly string[]
+  /** The isolation level that these settings promise; `undefined` if they promise none. Default: strict serializability. */
+  isolation?(options: Options, nodes: number): PromisedIsolation | undefined
+  /** The levels that `isolation` returns for any settings, if the definition lists them. */
+  readonly isolationLevels?: readonly string[]
+  /** Warnings about its definition, such as an unknown field. Each run has them in its notes. */
+  definitionWarnings?(): readonly string[]
+}
+
+export const leaderReports = ['leader-elected', 'leader-deposed'] as const
+export const allReports = [...leaderReports, 'snapshot-taken', 'snapshot-installed'] as const
+
+export type Report = (typeof allReports)[number]
+
+/** The isolation level that a system promises for its settings. */
+export interface PromisedIsolation {
+  /** One of the checker's `isolationLevels`, such as `read-committed` or `strong-session-snapshot-isolation`. */
+  readonly level: string
+  /** The reason, as a clause for the report: `PostgreSQL implements repeatable read as snapshot isolation`. */
+  readonly why: string
+}
+
+/** Whether a fault can wait for an election. */
+export function reportsLeaders({ reports }: SystemKind): boolean {
+  return reports.includes('leader-elected')
+}
