@@ -58,7 +58,7 @@ function outcomeOfInterrupted(dir: string): Outcome | undefined {
   if (history.length === 0) return undefined
   // A killed controller leaves no evidence, but its faults count as planned.
   const evidence = written.length > 0 ? written : plan.faults.map((planned) => ({ planned }))
-  const crashes = crashesIn(events).map(({ node, how }) => `${node}: ${how}`)
+  const crashes = crashesIn(events)
   const result = { history, evidence, crashes, harness: [], nodes: [], unread: [], recovery: undefined }
   const workload = plan.workload.isOwn ? unchecked : workloadNamed(plan.workload.name)
   // Without evidence it is not known which faults were active, so the outcome does not say why.

@@ -8,6 +8,7 @@ import { planOf } from '../planner/planner.ts'
 import type { SessionResult } from '../session/session.ts'
 import { type Conditions, judge } from './judge.ts'
 
+const crash = (node: string, how: string) => ({ timeUs: 1, type: 'node-dead', node, wanted: false, how }) as const
 const plan = planOf({ seed: '1', nodes: 3 })
 const calm: Conditions = { lagMs: 4.4 }
 
@@ -88,7 +89,7 @@ test.each<[string, OutcomeName, string, Partial<SessionResult>, Partial<Conditio
     { recovery: notCaughtUp },
   ],
   ['a broken invariant', 'invariant', 'n1 and n2 both became leader of term 1', {}, { audited: brokenInvariant }],
-  ['a node that crashed', 'node-crash', 'n3 exited unexpectedly (exit 70)', { crashes: ['n3: exit 70'] }],
+  ['a node that crashed', 'node-crash', 'n3 exited unexpectedly (exit 70)', { crashes: [crash('n3', 'exit 70')] }],
   [
     'link proxies that died',
     'harness',
@@ -168,7 +169,12 @@ test('a late tester gets a note only if it may have hidden an anomaly', () => {
 })
 
 test('crashes of one kind are reported once, and the title counts them', () => {
-  const crashes = ['n3: exit 2 at 1001', 'n1: exit 2 at 2002', 'n3: exit 2 at 3003', 'n2: SIGSEGV']
+  const crashes = [
+    crash('n3', 'exit 2 at 1001'),
+    crash('n1', 'exit 2 at 2002'),
+    crash('n3', 'exit 2 at 3003'),
+    crash('n2', 'SIGSEGV'),
+  ]
   expect(judge(plan, workloads.register, left({ crashes }))).toMatchObject({
     title: 'Node crash: n1, n2, n3 (4 crashes)',
     cause: 'n1, n3 exited unexpectedly, 3 times in all (exit 2 at 1001)',
@@ -255,7 +261,7 @@ test('a run is valid if each kind of fault took effect at least once', () => {
 describe('if a run has several problems', () => {
   const wrongs: [OutcomeName, Partial<SessionResult>, Partial<Conditions>][] = [
     ['illegal', { history: stale() }, {}],
-    ['node-crash', { crashes: ['n1: exit 70'] }, {}],
+    ['node-crash', { crashes: [crash('n1', 'exit 70')] }, {}],
     ['harness', { harness: ['a proxy died'] }, {}],
     ['stuck', { recovery: notCaughtUp }, {}],
     ['unknown', { history: served(60, 10) }, { limits: { maxConfigurations: 0 } }],

@@ -60,7 +60,7 @@ function unconfirmedNotes(evidence: readonly FaultEvidence[]): string[] {
 
 /** Our own nodes must keep running after their removal, so their exits are among the crashes. */
 function removedExitNotes({ crashes, events }: SessionResult): string[] {
-  const exits = failedExitsIn(events).filter(({ how, node }) => !crashes.includes(`${node}: ${how}`))
+  const exits = failedExitsIn(events).filter((exit) => !crashes.includes(exit))
   if (exits.length === 0) return []
   const list = exits.map(({ how, node, timeUs }) => `${node} at ${moment(timeUs)} (${how})`).join(', ')
   return [

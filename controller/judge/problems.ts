@@ -47,11 +47,7 @@ export function namedSentence({ class: kind, damage, sentence }: Anomaly): strin
 }
 
 /** One finding for each way in which nodes died. Numbers, such as times in a panic, make no difference. */
-export function crashFindings({ crashes }: Pick<SessionResult, 'crashes'>): Finding[] {
-  const all = crashes.map((crash) => {
-    const [node = '', ...how] = crash.split(': ')
-    return { node, how: how.join(': ') }
-  })
+export function crashFindings({ crashes: all }: Pick<SessionResult, 'crashes'>): Finding[] {
   const nodesOf = (some: typeof all): string => [...new Set(some.map(({ node }) => node))].sort().join(', ')
   const isOnceEach = (some: typeof all): boolean => new Set(some.map(({ node }) => node)).size === some.length
   const detail = isOnceEach(all) ? nodesOf(all) : `${nodesOf(all)} (${count(all.length)} crashes)`
@@ -68,7 +64,7 @@ export function crashFindings({ crashes }: Pick<SessionResult, 'crashes'>): Find
 export function withStoreErrors(result: SessionResult, errors: readonly string[]): SessionResult {
   if (errors.length === 0) return result
   const { harness, crashes } = result
-  const deaths = crashes.map((crash) => `a node also exited unexpectedly (${crash})`)
+  const deaths = crashes.map(({ node, how }) => `a node also exited unexpectedly (${node}: ${how})`)
   return { ...result, harness: [...new Set([...harness, ...errors, ...deaths])], crashes: [] }
 }
 

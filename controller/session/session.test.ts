@@ -170,7 +170,7 @@ test('a node that crashes by itself is reported, and one that was killed by a fa
     { program: frail },
   )
   const result = run.end()
-  expect(result.crashes).toEqual(['n1: the 301st request'])
+  expect(result.crashes).toMatchObject([{ node: 'n1', how: 'the 301st request' }])
   expect(result.evidence[0]).toMatchObject({ effect: 'n1 died' })
   expect(judgeOf(run.plan, result)).toBe('node-crash')
 })

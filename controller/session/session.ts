@@ -6,7 +6,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
-import { crashesIn } from '../../cluster/system/crashes.ts'
+import { crashesIn, type Death } from '../../cluster/system/crashes.ts'
 import { LeaderTracker } from '../../cluster/system/events.ts'
 import {
   type MessageCounts,
@@ -42,7 +42,7 @@ export interface SessionResult {
   /** Keys for which no final read was answered, although the system had recovered. */
   readonly unread: readonly string[]
   /** Nodes that died without being killed by a fault, and how they died. */
-  readonly crashes: readonly string[]
+  readonly crashes: readonly Death[]
   /** Failures of the tester or its environment. */
   readonly harness: readonly string[]
   /** Why the system did not start. Absent if it did. */
@@ -407,7 +407,7 @@ export class Session {
       recovery: this.#recovery,
       nodes,
       unread: this.#finalReads?.unread ?? [],
-      crashes: crashes.map(({ node, how }) => `${node}: ${how}`),
+      crashes,
       harness: this.#harness,
       ...(this.#startError && { startError: this.#startError }),
       ...(this.#traffic && { traffic: this.#traffic }),
