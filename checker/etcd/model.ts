@@ -35,7 +35,9 @@ export const etcd: ObjectModel<Store, EtcdRequest, EtcdAnswer> = {
   step,
   equal: isSameStore,
   hash: ({ revision }) => revision,
-  readOnly: ({ type }) => type === 'range' || type === 'watch',
+  readOnly: isRead,
+  // A read changes nothing, so a legal history stays legal without it.
+  removable: (operations) => operations.flatMap(({ input }, index) => (isRead(input) ? [[index]] : [])),
   // Revisions only increase.
   lost: ({ revision }, _request, answer) => answer?.revision !== undefined && revision > answer.revision,
   simplify(operations) {
@@ -68,6 +70,10 @@ export const etcd: ObjectModel<Store, EtcdRequest, EtcdAnswer> = {
 }
 
 type EtcdModel = Model<Store, EtcdRequest, EtcdAnswer>
+
+function isRead({ type }: EtcdRequest): boolean {
+  return type === 'range' || type === 'watch'
+}
 
 /** A range request never changes the store, but it can show unknown contents, which changes the state of the model. */
 function learningFromReads(model: EtcdModel): EtcdModel {
