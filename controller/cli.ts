@@ -10,7 +10,7 @@ import { commands } from './commands/index.ts'
 import { usageOf } from './commands/parse-error.ts'
 import { allowUserModules } from './plan/user-modules.ts'
 import { version } from './run/environment.ts'
-import { handleUncaught } from './run/uncaught.ts'
+import { handleUncaught } from './terminal/uncaught.ts'
 import './commands/safe-output.ts'
 
 const exitUsage = 254

@@ -8,7 +8,7 @@ import { campaignsRootOf } from '../../results/store/run.ts'
 import { createRoot, createUniqueDirectory } from '../../results/store/store.ts'
 import { distribute } from '../queue/distribute.ts'
 import { openQueue, type Queue } from '../queue/queue.ts'
-import { interruptSignal } from '../run/interrupt.ts'
+import { interruptSignal } from '../terminal/interrupt.ts'
 import type { CampaignOptions } from './campaign.ts'
 
 interface PlaceOptions {

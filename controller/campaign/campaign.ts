@@ -21,7 +21,7 @@ import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { doRuns, type RunsOptions } from '../batch/do-runs.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import type { PlannedRuns } from '../batch/planned-runs.ts'
-import { annotate, showProgress, wrapped } from '../run/display.ts'
+import { annotate, showProgress, wrapped } from '../terminal/display.ts'
 import { Examples, type ExamplesOptions, type ReviewOptions } from './examples.ts'
 import { CampaignResults, type ResultsOptions } from './results.ts'
 

@@ -17,9 +17,9 @@ import type { FinishedRun } from '../batch/finished-run.ts'
 import { keepingOthers, type Trials } from '../batch/try-plans.ts'
 import { realExample, repeated, simulatedExample } from '../findings/example.ts'
 import { checkedPlan } from '../plan/read-plan.ts'
-import { showProgress } from '../run/display.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
+import { showProgress } from '../terminal/display.ts'
 import type { CampaignResults } from './results.ts'
 
 export interface ExamplesOptions {

@@ -18,10 +18,10 @@ import { doRuns } from '../batch/do-runs.ts'
 import { type Trials, tryPlans } from '../batch/try-plans.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
-import { showProgress } from '../run/display.ts'
-import { interruptSignal } from '../run/interrupt.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
+import { showProgress } from '../terminal/display.ts'
+import { interruptSignal } from '../terminal/interrupt.ts'
 import { jobCount, whole } from './options.ts'
 
 interface ReplayOptions {

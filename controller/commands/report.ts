@@ -4,7 +4,7 @@ import { outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { readJudged } from '../judge/judge-interrupted.ts'
-import { coloured } from '../run/display.ts'
+import { coloured } from '../terminal/display.ts'
 
 export function reportCommand(): Command {
   return new Command('report')

@@ -12,8 +12,8 @@ import { defaultRoot, files, readWithoutHistory, resolveRun } from '../../result
 import { keepingOthers, type Trials } from '../batch/try-plans.ts'
 import { realExample, simulatedExample } from '../findings/example.ts'
 import { requireObjects } from '../plan/parts.ts'
-import { showProgress } from '../run/display.ts'
-import { interruptSignal } from '../run/interrupt.ts'
+import { showProgress } from '../terminal/display.ts'
+import { interruptSignal } from '../terminal/interrupt.ts'
 import { duration } from './options.ts'
 
 interface ShrinkOptions {

@@ -11,11 +11,11 @@ import { readPlan } from '../plan/read-plan.ts'
 import { seedAfter, withVariation } from '../plan/seed.ts'
 import { planOf } from '../planner/planner.ts'
 import { switchesFor } from '../planner/v1/planner.ts'
-import { annotateRun, coloured } from '../run/display.ts'
 import { repeatCommand, repeatPlan } from '../run/environment.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { traceTable } from '../simulate/trace-table.ts'
+import { annotateRun, coloured } from '../terminal/display.ts'
 import {
   addCampaign,
   addChanges,

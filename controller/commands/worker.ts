@@ -2,7 +2,7 @@
 import { Command } from 'commander'
 import { openQueue } from '../queue/queue.ts'
 import { work } from '../queue/work.ts'
-import { interruptSignal } from '../run/interrupt.ts'
+import { interruptSignal } from '../terminal/interrupt.ts'
 
 export function workerCommand(): Command {
   return new Command('worker')

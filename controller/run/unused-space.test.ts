@@ -2,7 +2,7 @@ import { linkSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, sym
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { freeUnusedSpace } from './run.ts'
+import { freeUnusedSpace } from './nodes.ts'
 
 test('reserved space that a node never used is freed, and its files keep their content', () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-space-'))

@@ -65,7 +65,7 @@ export interface SessionOptions extends FinalReadsOptions {
   readonly onSystem: (event: SystemEvent) => void
   readonly onPhase: (phase: Phase) => void
   /** Checks the history during the run. As soon as it is illegal, freeze all nodes and end the run. */
-  readonly failFast?: Watcher
+  readonly failFast?: Watcher | undefined
   readonly isSimulated?: boolean
   readonly done: (result: SessionResult) => void
 }
@@ -121,6 +121,11 @@ export class Session {
 
   get phase(): Phase {
     return this.#phase
+  }
+
+  /** Time 0 of the history, on the session's clock. Absent before the main phase. */
+  get startUs(): number | undefined {
+    return this.#clients && this.#startUs
   }
 
   /** Absent before the main phase. */

@@ -53,17 +53,14 @@ export async function runSimulated(plan: Plan, options: SimulateOptions = {}): P
   })
   const { system, clock } = simulation
   let result: SessionResult | undefined
-  let startUs: number | undefined
   const session = new Session({
     ...{ plan, parts, kind, system, clock },
     isSimulated: true,
     comparesReplicas: kind.isBlackBox,
     onHistory: () => undefined,
     onSystem: (event) => onSystem?.(event),
-    onPhase: (phase) => {
-      if (phase === 'main') startUs = clock.monotonicUs()
-    },
-    ...(failFast ? { failFast: watcherOf(workload, plan) } : {}),
+    onPhase: () => undefined,
+    failFast: failFast ? watcherOf(workload, plan) : undefined,
     done: (ended) => {
       result = ended
     },
@@ -72,6 +69,7 @@ export async function runSimulated(plan: Plan, options: SimulateOptions = {}): P
   try {
     const steps = await simulation.runUntil(() => result !== undefined)
     assert(result !== undefined, 'the simulation returned before the run had ended')
+    const { startUs } = session
     return {
       ...result,
       outcome: judge(plan, workload, result, { audited: system.audited?.(startUs) ?? {} }),

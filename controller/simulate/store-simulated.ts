@@ -1,34 +1,23 @@
-/** Writes the directory of a simulated run. It has the same files as that of a real run, so all commands work on both. */
+/** Writes the directory of a simulated run. */
 
 import type { Plan } from '../../nemesis/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { brokeAt, type Failure, isNear, messagesAround, type StoredMessage } from '../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
-import { createRun, runName, writeAtomically } from '../../results/store/store.ts'
+import { writeAtomically } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
-import { historyHeader } from '../judge/history-header.ts'
 import { partsOf } from '../plan/parts.ts'
-import { describeEnvironment, repeatPlan, version } from '../run/environment.ts'
+import { createDirectory, createHistory, type DirectoryOptions } from '../run/directory.ts'
+import { describeEnvironment } from '../run/environment.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
-
-export interface StoreOptions {
-  readonly root: string
-  /** The command that runs the plan again. Default: one that reads the stored plan. */
-  readonly repeat?: string
-}
 
 export async function storeSimulated(
   plan: Plan,
   run: SimulatedRun,
-  { root, repeat }: StoreOptions,
+  options: DirectoryOptions,
 ): Promise<{ dir: string; text: string }> {
-  const environment = describeEnvironment('sim', repeat)
-  const stored = createRun(root, runName(plan, environment), {
-    plan,
-    environment,
-    repeat: (dir) => repeat ?? repeatPlan('sim', `${dir}/plan.json`),
-  })
-  const history = stored.historyWriter({ ...historyHeader(plan, partsOf(plan).workload), version })
+  const stored = createDirectory(plan, describeEnvironment('sim', options.repeat), options)
+  const history = createHistory(stored, plan, partsOf(plan).workload)
   for (const event of run.history) history.add(event)
   history.close()
   const events = stored.eventsWriter()

@@ -5,7 +5,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import type { kvWorkloads } from '../../workloads/index.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
-import { type EndedRun, runReal } from './run.ts'
+import { type EndedRun, runReal } from '../run/run.ts'
 
 /** Tests the tester on real processes: a correct system must always pass, and a wrong one must always fail. */
 const root = mkdtempSync(join(tmpdir(), 'faultline-conformance-'))

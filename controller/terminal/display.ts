@@ -4,33 +4,6 @@ import pc from 'picocolors'
 import { explanationOf, type Judged } from '../../results/report/headline.ts'
 import { lookOf, type OutcomeName } from '../../results/store/outcome.ts'
 
-export type RunPhase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'stop' | 'check' | 'report'
-
-export interface Display {
-  /** Must be called when the run enters a phase. */
-  enter(phase: RunPhase): void
-  /** Must be called when the run is over. */
-  close(): void
-}
-
-/** Prints a line for each phase. `status` returns the line that is shown below it during the main phase. */
-export function showRun(titles: Readonly<Record<RunPhase, string>>, status: () => string): Display {
-  let progress: ProgressLine | undefined
-  const close = (): void => {
-    progress?.stop()
-    if (progress !== undefined) console.log(`  ${status()}`)
-    progress = undefined
-  }
-  return {
-    close,
-    enter(phase) {
-      close()
-      console.log(`${pc.cyan('›')} ${titles[phase]}`)
-      if (phase === 'main') progress = showProgress(() => `  ${status()}`, 5_000)
-    },
-  }
-}
-
 export interface ProgressLine {
   /** Prints a line that stays. */
   print(text: string): void

@@ -6,7 +6,7 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import { launch } from '../fixtures/launch.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
-import { runReal } from './run.ts'
+import { runReal } from '../run/run.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-runs-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))

@@ -7,7 +7,7 @@ import { afterAll, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
-import { runReal } from './run.ts'
+import { runReal } from '../run/run.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-programs-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))

@@ -8,7 +8,7 @@ import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
 import { isInstalled } from '../../cluster/definitions/check-definition.ts'
 import { type OutcomeName, outcomes } from '../../results/store/outcome.ts'
-import { version } from './environment.ts'
+import { version } from '../run/environment.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const scratch = mkdtempSync(join(tmpdir(), 'faultline-getting-started-'))

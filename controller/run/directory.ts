@@ -1,0 +1,36 @@
+/** Creates the directory of a run. Real and simulated runs have the same files, so all commands work on both. */
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import type { Plan } from '../../nemesis/plan.ts'
+import type { LineFile } from '../../results/store/disk.ts'
+import type { Environment } from '../../results/store/run.ts'
+import { createRun, runName } from '../../results/store/store.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
+import { historyHeader } from '../judge/history-header.ts'
+import { repeatInline, repeatPlan, version } from './environment.ts'
+
+export type RunDirectory = ReturnType<typeof createRun>
+
+export interface DirectoryOptions {
+  /** The directory in which the directory of the run is created. */
+  readonly root: string
+  /** The command that runs the plan again. Default: one that reads the stored plan. */
+  readonly repeat?: string | undefined
+}
+
+export function createDirectory(
+  plan: Plan,
+  environment: Environment,
+  { root, repeat }: DirectoryOptions,
+): RunDirectory {
+  return createRun(root, runName(plan, environment), {
+    plan,
+    environment,
+    repeat: (dir) =>
+      repeat ?? (plan.inline ? repeatInline(plan, dir) : repeatPlan(environment.mode, `${dir}/plan.json`)),
+  })
+}
+
+/** Creates the file of the history, with its header. */
+export function createHistory(stored: RunDirectory, plan: Plan, workload: Workload): LineFile<HistoryEvent> {
+  return stored.historyWriter({ ...historyHeader(plan, workload), version })
+}

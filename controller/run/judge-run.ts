@@ -1,0 +1,60 @@
+/** Decides the outcome of a real run, and adds the notes that only real runs have. */
+import { basename } from 'node:path'
+import { changedOptions } from '../../cluster/base/settings.ts'
+import type { SystemKind } from '../../cluster/system/system-kind.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import type { Outcome } from '../../results/store/outcome.ts'
+import { maskedOutcome } from '../../results/store/store.ts'
+import { misspellingNotes } from '../../workloads/index.ts'
+import { judge } from '../judge/judge.ts'
+import { isolationNotes } from '../plan/expected-isolation.ts'
+import type { PreparedRun } from './prepare.ts'
+import type { Recording } from './record.ts'
+
+/** The facts that are complete only when the nodes have been stopped. */
+export interface AfterStop {
+  /** Notes about files that were cut or could not be cleaned. */
+  readonly fileNotes: readonly string[]
+  /** The first uncaught error. */
+  readonly uncaught: string | undefined
+}
+
+export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, uncaught }: AfterStop): Outcome {
+  const { plan, stored } = run
+  const { system: kind, workload } = run.parts
+  const { result, startUs, lagMs, clientsBeganAt } = recording
+  const harness = uncaught === undefined ? result.harness : [...result.harness, uncaught]
+  const judgement = judge(
+    plan,
+    workload,
+    { ...result, harness },
+    {
+      lagMs,
+      audited: run.nodes.system.audited?.(startUs) ?? {},
+      kept: `; their files are in ${basename(stored.nodes)}/ and their logs in ${basename(stored.logs)}/`,
+    },
+  )
+  const notes = [
+    ...(kind.definitionWarnings?.() ?? []),
+    ...isolationNotes(kind, plan),
+    ...judgement.notes,
+    ...misspellingNotes(workload, kind.operations),
+    ...(judgement.outcome === 'illegal' ? settingNotes(plan, kind) : []),
+    ...fileNotes,
+  ]
+  return maskedOutcome({ ...judgement, notes, ...(clientsBeganAt === undefined ? {} : { clientsBeganAt }) })
+}
+
+/** Some settings allow what a run calls an anomaly, such as reads that one node answers alone. */
+function settingNotes({ system, workload }: Plan, { options }: SystemKind): string[] {
+  const isAboutLevel = 'isolation' in system.options && 'isolation' in workload.options
+  const changed = changedOptions(system.options, options).filter(({ name }) => !isAboutLevel || name !== 'isolation')
+  return [
+    ...(isAboutLevel
+      ? [
+          `--set isolation=LEVEL changes the isolation level of ${system.name}; --with isolation=LEVEL changes the level that is checked`,
+        ]
+      : []),
+    ...changed.map(({ name, meaning }) => `this run changed the setting ${name}=${system.options[name]} ${meaning}`),
+  ]
+}

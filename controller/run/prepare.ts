@@ -1,0 +1,84 @@
+/** The first step of a real run: checks that it can run here, and creates its directory and its nodes. */
+import type { Clock } from '../../cluster/base/clock.ts'
+import { storedOptions } from '../../cluster/base/secrets.ts'
+import { realClock } from '../../cluster/processes/clock.ts'
+import { faultsOf, type Plan, setupOf } from '../../nemesis/plan.ts'
+import { lockDirectory } from '../../results/store/disk.ts'
+import type { Environment } from '../../results/store/run.ts'
+import { withGuardedResults } from '../../workloads/definition/guard.ts'
+import { asUsage, type Parts, partsOf, requireLinux, runtimeOf } from '../plan/parts.ts'
+import { type Watcher, watcherOf } from '../session/watcher.ts'
+import { requireConsent } from '../terminal/consent.ts'
+import { type Display, showRun } from '../terminal/phases.ts'
+import { createDirectory, type DirectoryOptions, type RunDirectory } from './directory.ts'
+import { describeEnvironment } from './environment.ts'
+import type { HistorySize } from './history-limits.ts'
+import { Nodes } from './nodes.ts'
+
+export interface RunOptions extends DirectoryOptions {
+  /** Default: those that the plan names. */
+  readonly parts?: Parts
+  /** A program has called `run`. Its arguments are not recorded, and its terminal is not used for questions. */
+  readonly isLibrary?: boolean
+  /** Show the progress in the terminal. */
+  readonly isShown?: boolean
+  /** Keep the cluster running after the run, until `stop` of the result is called. */
+  readonly keepRunning?: boolean
+  /** Freeze the nodes and end the run as soon as the history is illegal. The cluster is then stopped in any case. */
+  readonly failFast?: boolean
+  /** The user agrees that the tester breaks a cluster that it has not started. Otherwise it asks. */
+  readonly mayTouch?: boolean
+  /** Default: those of `history-limits.ts`. */
+  readonly limits?: HistorySize
+  /** Ends the run early. The history up to then is still checked. */
+  readonly signal: AbortSignal
+}
+
+export interface PreparedRun {
+  readonly plan: Plan
+  readonly parts: Parts
+  readonly environment: Environment
+  readonly stored: RunDirectory
+  readonly clock: Clock
+  /** Not started yet. The caller must stop them. */
+  readonly nodes: Nodes
+  /** Present with `failFast`. */
+  readonly watcher: Watcher | undefined
+  readonly display: Display | undefined
+  /** Releases the lock on the directory, which shows other processes that the run is in progress. */
+  readonly unlock: (() => void) | undefined
+}
+
+export async function prepareRun(given: Plan, options: RunOptions): Promise<PreparedRun> {
+  requireLinux()
+  // The plan of a stored run may contain a password.
+  const plan = { ...given, system: { ...given.system, options: storedOptions(given.system.options) } }
+  const parts = options.parts ?? partsOf(plan)
+  const { system: kind, workload } = parts
+  const watcher = options.failFast ? watcherOf(workload, plan) : undefined
+  const runtime = runtimeOf(plan.system.name, kind, 'real')
+  const setup = setupOf(plan, withGuardedResults(workload))
+  const systemVersion = asUsage(plan.system.name, () => runtime.prepare?.({ ...plan.system, options: setup.options }))
+  await requireConsent(plan.system.name, runtime.consent?.(setup.options, Object.values(parts.faults)), {
+    isGiven: options.mayTouch === true,
+    mayAsk: !options.isLibrary,
+  })
+  const environment = {
+    ...describeEnvironment('real', options.repeat),
+    ...(options.isLibrary && { command: 'a program that called run' }),
+    ...(systemVersion === undefined ? {} : { systemVersion }),
+    ...(runtime.network && { network: runtime.network(faultsOf(plan).map(({ fault }) => fault)) }),
+  }
+  const stored = createDirectory(plan, environment, options)
+  stored.reserveOutcome()
+  const unlock = lockDirectory(stored.dir)
+  try {
+    const clock = realClock()
+    const system = await runtime.create({ ...setup, directory: stored.nodes, logDirectory: stored.logs, clock })
+    const display = options.isShown ? showRun(plan, kind) : undefined
+    return { plan, parts, environment, stored, clock, nodes: new Nodes(system, stored), watcher, display, unlock }
+  } catch (error) {
+    unlock?.()
+    throw error
+  }
+}

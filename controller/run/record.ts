@@ -1,0 +1,151 @@
+/** Runs the session of a real run, and writes its history and its events to disk as they happen. */
+import { monitorEventLoopDelay } from 'node:perf_hooks'
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import { UsageError } from '../../cluster/base/usage.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { type LineFile, reasonOf, StoreError } from '../../results/store/disk.ts'
+import { withStoreErrors } from '../judge/problems.ts'
+import { Session, type SessionResult } from '../session/session.ts'
+import { createHistory, type RunDirectory } from './directory.ts'
+import { type HistorySize, historyLimits, limitHeapGrowth, limitReached, monitoredLimits } from './history-limits.ts'
+import type { PreparedRun, RunOptions } from './prepare.ts'
+
+export interface Recording {
+  /** It includes the errors of the files. */
+  readonly result: SessionResult
+  /** When the main phase began, on the run's clock and as a date. Absent if it never did. */
+  readonly startUs: number | undefined
+  readonly clientsBeganAt: string | undefined
+  /** The longest delay of the tester's event loop since then. */
+  readonly lagMs: number
+  /** Whether the nodes have started, and are not frozen. */
+  readonly mayKeepNodes: boolean
+  /** Frees the memory of the history. `result.history` is empty afterwards. */
+  clearHistory(): void
+}
+
+/** How often the delay of the tester's event loop is measured. */
+const lagResolutionMs = 10
+
+/** An abort of `failure` ends the run as a failure of the tester. Its reason is the cause. */
+export async function record(run: PreparedRun, options: RunOptions, failure: AbortSignal): Promise<Recording> {
+  const { plan, parts, clock, display } = run
+  const { signal, limits = options.failFast ? monitoredLimits : historyLimits } = options
+  const lag = monitorEventLoopDelay({ resolution: lagResolutionMs })
+  const recorder = new Recorder(run, (what) => session.fail(what))
+  const ended = withResolvers<SessionResult>()
+  let clientsBeganAt: string | undefined
+  const session: Session = new Session({
+    ...{ plan, parts, clock, kind: parts.system, system: run.nodes.system },
+    failFast: run.watcher,
+    comparesReplicas: true,
+    onHistory: (event) => {
+      recorder.addToHistory(event)
+      limitHistory(session, event, recorder.historyBytes, limits)
+    },
+    onSystem: (event) => recorder.addToEvents(event),
+    onPhase: (phase) => {
+      if (phase === 'main') {
+        clientsBeganAt = new Date().toISOString()
+        lag.reset()
+        display?.enterMain(session)
+      } else if (phase !== 'over') display?.enter(phase)
+    },
+    done: ended.resolve,
+  })
+  const interrupt = (): void => session.interrupt()
+  signal.addEventListener('abort', interrupt)
+  failure.addEventListener('abort', () => session.fail(failure.reason))
+  lag.enable()
+  try {
+    session.start()
+    if (signal.aborted) interrupt()
+    const seen = await ended.promise
+    const lagMs = Math.max(0, lag.max / 1e6 - lagResolutionMs) // The time between two turns also counts.
+    const result = withStoreErrors(seen, recorder.close(seen.evidence))
+    if (result.startError instanceof UsageError) throw result.startError
+    const { startUs } = session
+    const mayKeepNodes = startUs !== undefined && result.frozen === undefined
+    return { result, startUs, clientsBeganAt, lagMs, mayKeepNodes, clearHistory: () => session.history?.clear() }
+  } finally {
+    // In a campaign the signal outlives the run. A remaining listener would keep the whole run in memory.
+    signal.removeEventListener('abort', interrupt)
+    lag.disable()
+  }
+}
+
+/** Calls `write` and returns the messages of its storage errors. */
+export function storeErrors(write: () => void): string[] {
+  try {
+    write()
+    return []
+  } catch (error) {
+    if (error instanceof StoreError) return [reasonOf(error)]
+    throw error
+  }
+}
+
+/** Owns the files that a session fills, and their errors. */
+class Recorder {
+  readonly #stored: RunDirectory
+  readonly #history: LineFile<HistoryEvent>
+  readonly #events: LineFile<SystemEvent>
+  readonly #onError: (what: string) => void
+  #hasFailed = false
+
+  /** `onError` is called once, after the first write that fails. */
+  constructor({ stored, plan, parts }: PreparedRun, onError: (what: string) => void) {
+    this.#stored = stored
+    this.#history = createHistory(stored, plan, parts.workload)
+    this.#events = stored.eventsWriter()
+    this.#onError = onError
+  }
+
+  get historyBytes(): number {
+    return this.#history.bytes
+  }
+
+  addToHistory(event: HistoryEvent): void {
+    this.#add(this.#history, event)
+  }
+
+  addToEvents(event: SystemEvent): void {
+    this.#add(this.#events, event)
+  }
+
+  /** Closes the files and writes the evidence. Returns the messages of all failed writes. */
+  close(evidence: readonly FaultEvidence[]): string[] {
+    return [
+      ...storeErrors(() => this.#history.close()),
+      ...storeErrors(() => this.#events.close()),
+      ...storeErrors(() => this.#stored.writeEvidence(evidence)),
+    ]
+  }
+
+  #add<Event>(file: LineFile<Event>, event: Event): void {
+    file.add(event)
+    const { error } = file
+    if (error === undefined || this.#hasFailed) return
+    this.#hasFailed = true
+    // Not synchronously, because a client may have called this.
+    setImmediate(() => this.#onError(reasonOf(error)))
+  }
+}
+
+/** Ends the main phase if the history, whose file has `bytes` with this event, has reached a limit. */
+function limitHistory(session: Session, { key = '' }: HistoryEvent, bytes: number, limits: HistorySize): void {
+  const { opsByKey } = session.history ?? {}
+  const reason = limitReached({ bytes, keys: opsByKey?.size ?? 0, opsOnKey: opsByKey?.get(key) ?? 0 }, limits)
+  if (reason !== undefined) session.shorten(reason)
+  limitHeapGrowth(bytes)
+}
+
+/** `Promise.withResolvers`, which Node.js 20 lacks. */
+function withResolvers<T>(): { readonly promise: Promise<T>; readonly resolve: (value: T) => void } {
+  let settle: (value: T) => void
+  const promise = new Promise<T>((resolve) => {
+    settle = resolve
+  })
+  return { promise, resolve: (value) => settle(value) }
+}

@@ -1,0 +1,69 @@
+/** The last step of a real run: writes its outcome and its report. If the disk is full, the caller still gets both. */
+import { shortened } from '../../results/report/figures.ts'
+import { endOfRun } from '../../results/report/page.ts'
+import { reasonOf } from '../../results/store/disk.ts'
+import { brokeAt, messagesAround } from '../../results/store/messages.ts'
+import { type Outcome, outcomes } from '../../results/store/outcome.ts'
+import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'
+import type { PreparedRun } from './prepare.ts'
+import { type Recording, storeErrors } from './record.ts'
+
+export interface Report {
+  readonly outcome: Outcome
+  readonly summary: RunSummary
+  /** The report for a terminal. */
+  readonly text: string
+}
+
+export function storeRun(run: PreparedRun, recording: Recording, judged: Outcome): Report {
+  const { stored, nodes } = run
+  const { result, startUs = 0 } = recording
+  try {
+    stored.writeOutcome(judged)
+  } catch (error) {
+    const why = reasonOf(error)
+    const outcome = withoutRecord(judged, why)
+    // Without any outcome, the run would be judged again later. The terminal still shows it if this fails too.
+    storeErrors(() => stored.writeOutcome(briefOutcome(outcome, why)))
+    return reportFromMemory(run, recording, outcome, [])
+  }
+  try {
+    const broke = brokeAt(judged, result.events, endOfRun(result))
+    const messages = judged.outcome === 'valid' ? [] : messagesAround(broke, nodes.system.messages?.() ?? [], startUs)
+    if (messages.length > 0) stored.writeMessages(messages)
+    recording.clearHistory() // The report reads it from its file.
+    return { outcome: judged, text: writeReport(stored.dir), summary: readSummary(stored.dir) }
+  } catch (error) {
+    return reportFromMemory(run, recording, judged, [`The report could not be written: ${reasonOf(error)}`])
+  }
+}
+
+/** A short report that needs no files. */
+function reportFromMemory(run: PreparedRun, { result }: Recording, outcome: Outcome, notes: string[]): Report {
+  const { stored, plan, environment } = run
+  return {
+    outcome,
+    text: [`${outcome.outcome}: ${outcome.cause}`, ...outcome.notes, stored.dir, ...notes].join('\n'),
+    summary: summaryOf({ ...stored, plan, environment, outcome, evidence: result.evidence, operations: [], notes }),
+  }
+}
+
+/** The outcome of a run whose outcome could not be written. Failures are kept; others become `harness`. */
+function withoutRecord(judged: Outcome, why: string): Outcome {
+  const { outcome, cause, notes } = judged
+  const isKept = outcomes[outcome].exitCode === 1 || outcome === 'harness'
+  if (isKept) return { ...judged, notes: [...notes, why] }
+  return {
+    ...judged,
+    outcome: 'harness',
+    title: 'The results could not be stored',
+    cause: why,
+    notes: [`also ${outcome}: ${cause}`, ...notes],
+  }
+}
+
+/** The part of an outcome that always fits into the space that `reserveOutcome` has taken. */
+function briefOutcome({ outcome, cause, verdict, counts, checker, faults, notes }: Outcome, why: string): Outcome {
+  const brief = [why, ...notes.filter((note) => note !== why).slice(0, 10)].map((note) => shortened(note, 200))
+  return { outcome, cause: shortened(cause, 1000), verdict, counts, checker, faults, nodes: [], notes: brief }
+}
