@@ -9,7 +9,7 @@ import { count, moment, plural, share, shortened } from '../../results/report/fi
 import { outcomeOf, shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly } from '../../results/store/outcome.ts'
 import { damageOf } from '../../workloads/checking/op.ts'
-import type { SessionResult } from '../session/session.ts'
+import type { SessionResult } from '../session/result.ts'
 
 export interface Availability {
   /** Present if too few requests succeeded. */

@@ -5,7 +5,7 @@ import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { workloads } from '../../workloads/index.ts'
 import { planOf } from '../planner/planner.ts'
-import type { SessionResult } from '../session/session.ts'
+import type { SessionResult } from '../session/result.ts'
 import { type Conditions, judge } from './judge.ts'
 
 const crash = (node: string, how: string) => ({ timeUs: 1, type: 'node-dead', node, wanted: false, how }) as const

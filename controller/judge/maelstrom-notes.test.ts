@@ -4,7 +4,7 @@ import { nodeNames } from '../../nemesis/plan.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
-import type { SessionResult } from '../session/session.ts'
+import type { SessionResult } from '../session/result.ts'
 import { judge } from './judge.ts'
 
 /** An add with its amount, or a final read with its result. */

@@ -4,7 +4,7 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { moment } from '../../results/report/figures.ts'
 import { staleFinalRead } from '../../workloads/built-in/convergent.ts'
 import { type Op, opsOf } from '../../workloads/checking/op.ts'
-import type { SessionResult } from '../session/session.ts'
+import type { SessionResult } from '../session/result.ts'
 
 export function maelstromNotes(plan: Plan, result: SessionResult, isValid: boolean): string[] {
   const { events, evidence, hasSilentNodes, history, traffic } = result

@@ -6,7 +6,7 @@ import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { stopNotes } from '../../nemesis/restart-faults.ts'
 import { moment, plural } from '../../results/report/figures.ts'
 import { noticeableLagMs } from '../../results/report/notes.ts'
-import type { SessionResult } from '../session/session.ts'
+import type { SessionResult } from '../session/result.ts'
 import { needlessFaults } from './problems.ts'
 
 export function notesOf(plan: Plan, result: SessionResult): string[] {

@@ -6,7 +6,7 @@ import { count, plural } from '../../results/report/figures.ts'
 import { outcomeTitles } from '../../results/report/headline.ts'
 import type { Anomaly, OutcomeName } from '../../results/store/outcome.ts'
 import type { Guarantee } from '../../workloads/definition/guarantee.ts'
-import type { SessionResult } from '../session/session.ts'
+import type { SessionResult } from '../session/result.ts'
 import type { Verdict } from './key-value.ts'
 
 /** A run with fewer `ok` ops than this number, or this share of all ops, is `vacuous`. */

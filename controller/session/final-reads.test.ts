@@ -6,7 +6,8 @@ import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures
 import { workloadNamed } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
 import { planOf } from '../planner/planner.ts'
-import { Session, type SessionResult } from './session.ts'
+import type { SessionResult } from './result.ts'
+import { Session } from './session.ts'
 
 const [durationMs, recoveryMs] = [5000, 2000]
 

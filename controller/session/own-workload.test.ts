@@ -9,7 +9,8 @@ import { readWorkload } from '../../workloads/definition/read-workload.ts'
 import { type Answer, type Call, ScriptedSystem } from '../../workloads/fixtures/scripted-system.ts'
 import { judge } from '../judge/judge.ts'
 import { planOf } from '../planner/planner.ts'
-import { Session, type SessionResult } from './session.ts'
+import type { SessionResult } from './result.ts'
+import { Session } from './session.ts'
 
 const tickets = defineWorkload({
   name: 'tickets',

@@ -15,7 +15,8 @@ import type { PlanOptions } from '../plan/options.ts'
 import { partsOf } from '../plan/parts.ts'
 import { planOf } from '../planner/planner.ts'
 import { finalMs } from './final-reads.ts'
-import { type Phase, Session, type SessionResult } from './session.ts'
+import type { SessionResult } from './result.ts'
+import { type Phase, Session } from './session.ts'
 
 const singleCopy = programs['single-copy']
 

@@ -6,58 +6,27 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
-import { crashesIn, type Death } from '../../cluster/system/crashes.ts'
+import { crashesIn } from '../../cluster/system/crashes.ts'
 import { LeaderTracker } from '../../cluster/system/events.ts'
-import {
-  type MessageCounts,
-  membersOf,
-  type NodeId,
-  type NodeStatus,
-  type SystemEvent,
-} from '../../cluster/system/system.ts'
+import type { MessageCounts, NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
-import type { FaultEvidence, PlannedFault, Recovery } from '../../nemesis/plan.ts'
-import { isAcknowledgedWrite, Schedule, triggerEventOf } from '../../nemesis/schedule.ts'
+import type { PlannedFault, Recovery } from '../../nemesis/plan.ts'
+import { isAcknowledgedWrite, Schedule } from '../../nemesis/schedule.ts'
 import type { Traffic } from '../../results/store/outcome.ts'
 import { History } from '../../workloads/clients/history.ts'
 import { withGuardedClients } from '../../workloads/definition/guard.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { atEveryNode } from '../../workloads/generators/every-node.ts'
 import { Clients } from './clients.ts'
-import { FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
+import { EventLog } from './event-log.ts'
+import { FailFast } from './fail-fast.ts'
+import { FinalReads, type FinalReadsOptions } from './final-reads.ts'
+import { requestStatuses, type SessionResult, trafficSince } from './result.ts'
+import { sweep } from './sweep.ts'
 import type { Alarm, Watcher } from './watcher.ts'
 
 export type Phase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'over'
-
-/** What a session has recorded, from which the outcome is decided. The first three fields are those of a `LoadedRun`. */
-export interface SessionResult {
-  readonly history: readonly HistoryEvent[]
-  readonly events: readonly SystemEvent[]
-  readonly evidence: readonly FaultEvidence[]
-  /** How a third-party system behaved before the first fault. */
-  readonly baseline?: Baseline
-  readonly recovery: Recovery | undefined
-  readonly nodes: readonly NodeStatus[]
-  /** Keys for which no final read was answered, although the system had recovered. */
-  readonly unread: readonly string[]
-  /** Nodes that died without being killed by a fault, and how they died. */
-  readonly crashes: readonly Death[]
-  /** Failures of the tester or its environment. */
-  readonly harness: readonly string[]
-  /** Why the system did not start. Absent if it did. */
-  readonly startError?: Error
-  readonly traffic?: Traffic
-  /** Whether the tester carries all messages, and no node sent one to a node in any phase. Default: false. */
-  readonly hasSilentNodes?: boolean
-  readonly isInterrupted: boolean
-  /** Why and when the main phase was ended before its time. Absent if it was not. */
-  readonly shortened?: { readonly reason: string; readonly timeUs: number } | undefined
-  /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
-  readonly onlyLeader?: NodeId
-  /** Why and when the system was frozen by `failFast`, on the history's clock. Absent if it was not. */
-  readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
-}
 
 export interface SessionOptions extends FinalReadsOptions {
   /** Receives every event at once, so that the history is on disk even if the tester crashes. */
@@ -72,9 +41,8 @@ export interface SessionOptions extends FinalReadsOptions {
 
 /** Time without ops between recovery and final ops, so that late effects of the faults come to an end. */
 const quietMs = 1_000
-const statusTimeoutMs = 2_000
-/** Interval of the checks that run while all clients are silent, or while commands still end the faults. */
-const watchMs = 100
+/** Interval of the checks whether commands still end the faults. */
+const pollMs = 100
 const untestedRecovery =
   'recovery could not be checked, because the clients sent no operation after the faults. Give the workload a `probe`'
 
@@ -96,14 +64,9 @@ export class Session {
   #traffic: Traffic | undefined
   #harness: string[] = []
   #isInterrupted = false
-  #events: SystemEvent[] = []
-  /** Events before time 0. They are passed on when the main phase begins and their times are known. */
-  #early: SystemEvent[] = []
+  #log: EventLog
   #cancelTimer: Cancel = () => undefined
-  #monitor: Watcher | undefined
-  #alarm: Alarm | undefined
-  #frozenUs: number | undefined
-  #cancelWatch: Cancel = () => undefined
+  #failFast: FailFast | undefined
   #unsubscribe: () => void
 
   constructor(options: SessionOptions) {
@@ -115,7 +78,7 @@ export class Session {
     })
     this.#options = { ...options, parts: { ...options.parts, workload: this.#workload } }
     this.#startUs = clock.monotonicUs()
-    this.#monitor = options.failFast
+    this.#log = new EventLog(options.onSystem)
     this.#unsubscribe = system.subscribe((event) => this.#onSystemEvent(event))
   }
 
@@ -200,12 +163,13 @@ export class Session {
 
   #main(): void {
     this.#enter('main')
-    const { plan, system, clock } = this.#options
+    const { plan, system, clock, failFast: watcher } = this.#options
     const startUs = clock.monotonicUs()
     this.#startUs = startUs
     this.#messagesBefore = system.messageCounts?.()
-    this.#forwardEarly()
-    this.#watch()
+    this.#log.begin(startUs)
+    this.#failFast =
+      watcher && new FailFast({ watcher, system, clock, startUs, onAlarm: (alarm) => this.#freeze(alarm) })
     const history = new History({
       clock,
       startUs,
@@ -213,7 +177,7 @@ export class Session {
       isSimulated: this.#options.isSimulated,
       sink: (event) => {
         this.#options.onHistory(event)
-        this.#onAlarm(this.#monitor?.observe(event))
+        this.#failFast?.observe(event)
         this.#clients?.observe(event)
         if (isAcknowledgedWrite(event) && !this.#workload.operations[event.f]?.readOnly)
           this.#schedule?.acknowledged(event.node)
@@ -246,30 +210,13 @@ export class Session {
     else this.#recover()
   }
 
-  /** Passes the time to the monitor regularly, so that it also finds violations while no op begins or ends. */
-  #watch(): void {
-    const { clock } = this.#options
-    if (this.#monitor === undefined) return
-    this.#onAlarm(this.#monitor.advance(clock.monotonicUs() - this.#startUs))
-    this.#cancelWatch = clock.after(watchMs * 1000, () => this.#watch())
-  }
-
-  #onAlarm(alarm: Alarm | undefined): void {
-    if (alarm === undefined || this.#alarm !== undefined) return
-    this.#alarm = alarm
-    // Not synchronously, because this may have been called by a client.
-    this.#options.clock.after(0, () => this.#freeze())
-  }
-
   /** Freezes all nodes without healing, to keep the state at the violation. Then waits for open ops to time out. */
-  #freeze(): void {
+  #freeze(alarm: Alarm): void {
     if (this.#isInterrupted || this.#phase === 'over') return
     this.#isInterrupted = true
-    const { system, clock } = this.#options
-    this.#frozenUs = clock.monotonicUs() - this.#startUs
     this.#cancelTimer()
     this.#schedule?.stop()
-    for (const node of system.nodes) system.controls.pause?.pause(node)
+    this.#failFast?.freeze(alarm)
     if (this.#phase === 'recover') this.#clients?.finish(() => this.#collectStatuses())
     else this.#clients?.stop()
   }
@@ -291,7 +238,7 @@ export class Session {
   #final(): void {
     const reads = this.#finalReads
     this.#enter('final')
-    reads?.run(this.#baseline, () => this.#sweep(reads, 1))
+    reads?.run(this.#baseline, () => this.#sweep(reads))
   }
 
   #probes(): ReturnType<typeof probesOf> {
@@ -302,31 +249,20 @@ export class Session {
     return kind.isBlackBox ? probes : { ...probes, timeoutMs: 1000 }
   }
 
-  /** Kills the leader, reads all keys from its successor, and restarts the killed node. One round for each node. */
-  #sweep(reads: FinalReads, round: number): void {
-    const { plan, system } = this.#options
-    const leader = this.leaders.newest
-    const { crash } = system.controls
-    // A third-party system that never changed its leader may not be able to.
-    const mayFailOver = !this.#options.kind.isBlackBox || this.leaders.previous !== undefined
-    if (!plan.sweep || !mayFailOver || !crash || leader === undefined || this.#isInterrupted)
-      return this.#collectStatuses()
-    const members = membersOf(system)
-    // Of fewer than three members, none can be spared.
-    if (members.length < Math.min(3, system.nodes.length)) return this.#collectStatuses()
-    if (round > members.length) return this.#recoverOnceMore()
-    if (round === 1) this.#enter('sweep')
-    crash.kill(leader)
-    // Before the election, the reads would use up their attempts.
-    const isElected = (event: SystemEvent): boolean => triggerEventOf(event) === 'leader-elected'
-    this.#awaitEvent(isElected, () => {
-      reads.readAgain(`sweep ${round}`, () => {
-        if (this.#frozenUs !== undefined) return this.#finish([])
-        crash.restart(leader)
-        // Killing the next node earlier could leave no majority.
-        const isBack = (event: SystemEvent): boolean => event.type === 'node-ready' && event.node === leader
-        this.#awaitEvent(isBack, () => this.#sweep(reads, round + 1))
-      })
+  #sweep(reads: FinalReads): void {
+    if (!this.#options.plan.sweep) return this.#collectStatuses()
+    sweep({
+      ...this.#options,
+      leaders: this.leaders,
+      reads,
+      isInterrupted: () => this.#isInterrupted,
+      isFrozen: () => this.#failFast?.frozen !== undefined,
+      onBegin: () => this.#enter('sweep'),
+      done: (end) => {
+        if (end === 'complete') this.#recoverOnceMore()
+        else if (end === 'frozen') this.#finish([])
+        else this.#collectStatuses()
+      },
     })
   }
 
@@ -346,7 +282,7 @@ export class Session {
     const awaitOp = probes(1).length > 0 ? undefined : this.#clients?.awaitOp.bind(this.#clients)
     this.#cancelTimer =
       system.hasOpenFaults?.() || this.#schedule?.hasOpenFaults()
-        ? clock.after(watchMs * 1000, () => this.#awaitRecovery(done))
+        ? clock.after(pollMs * 1000, () => this.#awaitRecovery(done))
         : checkFullRecovery({
             system,
             clock,
@@ -360,53 +296,29 @@ export class Session {
           })
   }
 
-  /** Goes on after the first such event, or after `finalMs` without one. */
-  #awaitEvent(isAwaited: (event: SystemEvent) => boolean, next: () => void): void {
-    const { clock, system } = this.#options
-    const goOn = (): void => {
-      unsubscribe()
-      cancel()
-      next()
-    }
-    const unsubscribe = system.subscribe((event) => {
-      if (isAwaited(event)) goOn()
-    })
-    const cancel = clock.after(finalMs * 1000, goOn)
-  }
-
   /** Requests the status of all nodes, and then ends the run. */
   #collectStatuses(): void {
     const { clock, system } = this.#options
     // After an interrupt, the code that ends a fault may still need the nodes.
-    if (this.#schedule?.hasOpenFaults()) return void clock.after(watchMs * 1000, () => this.#collectStatuses())
-    const requestStatus = system.status?.bind(system)
-    if (!requestStatus || this.#frozenUs !== undefined) return this.#finish([])
-    const statuses: NodeStatus[] = []
-    const members = membersOf(system)
-    let open = members.length
-    for (const node of members) {
-      requestStatus(node, statusTimeoutMs, (status) => {
-        if (status) statuses.push(status)
-        open--
-        if (open === 0) this.#finish(statuses.sort((a, b) => (a.node < b.node ? -1 : 1)))
-      })
-    }
+    if (this.#schedule?.hasOpenFaults()) return void clock.after(pollMs * 1000, () => this.#collectStatuses())
+    if (this.#failFast?.frozen) return this.#finish([])
+    requestStatuses(system, (statuses) => this.#finish(statuses))
   }
 
   #finish(nodes: readonly NodeStatus[]): void {
     if (this.#phase === 'over') return
-    this.#forwardEarly()
+    if (this.#phase === 'start') this.#log.begin(this.#startUs)
     this.#enter('over')
-    this.#cancelWatch()
+    this.#failFast?.stop()
     this.#schedule?.stop()
     this.#unsubscribe()
     const onlyLeader = this.leaders.previous === undefined ? this.leaders.newest : undefined
     const mayExitIfRemoved = this.#options.kind.isBlackBox
     // The error of a failed start already describes its crashes.
-    const crashes = this.#startError ? [] : crashesIn(this.#events, { mayExitIfRemoved })
+    const crashes = this.#startError ? [] : crashesIn(this.#log.events, { mayExitIfRemoved })
     this.#options.done({
       history: this.history?.events ?? [],
-      events: this.#events,
+      events: this.#log.events,
       evidence: this.#schedule?.evidence() ?? [],
       ...(this.#baseline && { baseline: this.#baseline }),
       recovery: this.#recovery,
@@ -420,49 +332,23 @@ export class Session {
       isInterrupted: this.#isInterrupted,
       ...(this.#shortened && { shortened: this.#shortened }),
       ...(onlyLeader === undefined ? {} : { onlyLeader }),
-      ...(this.#alarm === undefined || this.#frozenUs === undefined
-        ? {}
-        : { frozen: { alarm: this.#alarm, timeUs: this.#frozenUs } }),
+      ...(this.#failFast?.frozen && { frozen: this.#failFast.frozen }),
     })
   }
 
   #onSystemEvent(event: SystemEvent): void {
     this.leaders.observe(event)
-    if (this.#phase === 'start') this.#early.push(event)
-    else this.#forward(event)
-    // A node that was just starting when all others were frozen is frozen as well.
-    const isStarting = event.type === 'node-started' || event.type === 'node-ready'
-    if (isStarting && this.#frozenUs !== undefined) this.#options.system.controls.pause?.pause(event.node)
+    this.#log.add(event)
+    this.#failFast?.observeSystem(event)
     if (event.type !== 'harness') return
     this.#harness.push(event.what)
     // Not synchronously, because this may have been called by a fault.
     this.#options.clock.after(0, () => this.interrupt())
   }
 
-  /** Passes an event on, with its time on the history's clock. */
-  #forward(event: SystemEvent): void {
-    const onHistoryClock = { ...event, timeUs: event.timeUs - this.#startUs }
-    this.#events.push(onHistoryClock)
-    this.#options.onSystem(onHistoryClock)
-  }
-
-  #forwardEarly(): void {
-    for (const event of this.#early) this.#forward(event)
-    this.#early = []
-  }
-
-  /** Counts the messages of the main phase, at its end. */
-  #countTraffic(): Traffic | undefined {
-    const [before, now] = [this.#messagesBefore, this.#options.system.messageCounts?.()]
-    if (before === undefined || now === undefined) return undefined
-    const betweenNodes = now.betweenNodes - before.betweenNodes
-    const withServices = now.withServices - before.withServices
-    const ops = this.history?.events.filter(({ type }) => type === 'invoke').length ?? 0
-    return ops === 0 ? undefined : { betweenNodes, withServices, ops, perOp: (betweenNodes + withServices) / ops }
-  }
-
   #enter(phase: Phase): void {
-    if (this.#phase === 'main') this.#traffic = this.#countTraffic()
+    if (this.#phase === 'main')
+      this.#traffic = trafficSince(this.#messagesBefore, this.#options.system, this.history?.events ?? [])
     this.#phase = phase
     this.#options.onPhase(phase)
   }

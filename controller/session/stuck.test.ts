@@ -7,7 +7,8 @@ import { type Answer, type Call, type Script, ScriptedSystem } from '../../workl
 import { workloadNamed } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
 import { planOf } from '../planner/planner.ts'
-import { Session, type SessionResult } from './session.ts'
+import type { SessionResult } from './result.ts'
+import { Session } from './session.ts'
 
 interface Cluster extends Partial<Pick<Script, 'nodes' | 'status' | 'hasOneLeader'>> {
   readonly workload: string

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { workloads } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
 import { planOf } from '../planner/planner.ts'
-import type { SessionResult } from '../session/session.ts'
+import type { SessionResult } from '../session/result.ts'
 import { runSimulated } from './simulate.ts'
 
 const buggy = planOf({ bug: 'leader-local-read', isVaried: false, durationMs: 20_000, seed: '1', isSimulated: true })

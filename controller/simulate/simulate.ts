@@ -8,7 +8,8 @@ import { type Plan, setupOf } from '../../nemesis/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { judge } from '../judge/judge.ts'
 import { partsOf, runtimeOf } from '../plan/parts.ts'
-import { Session, type SessionResult } from '../session/session.ts'
+import type { SessionResult } from '../session/result.ts'
+import { Session } from '../session/session.ts'
 import { watcherOf } from '../session/watcher.ts'
 
 /** A simulated run in memory. `storeSimulated` writes its directory. */

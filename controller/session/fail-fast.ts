@@ -1,0 +1,66 @@
+/** `--fail-fast`: watches the history during the run, and freezes the nodes to keep their state at a violation. */
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import type { Cancel, Clock } from '../../cluster/base/clock.ts'
+import type { System, SystemEvent } from '../../cluster/system/system.ts'
+import type { SessionResult } from './result.ts'
+import type { Alarm, Watcher } from './watcher.ts'
+
+export interface FailFastOptions {
+  readonly watcher: Watcher
+  readonly system: System
+  readonly clock: Clock
+  /** Time 0 of the history. */
+  readonly startUs: number
+  /** Called once, soon after the history has become illegal. */
+  readonly onAlarm: (alarm: Alarm) => void
+}
+
+/** Interval of the checks that run while all clients are silent. */
+const watchMs = 100
+
+export class FailFast {
+  /** Absent until `freeze` is called. */
+  frozen: SessionResult['frozen']
+  readonly #options: FailFastOptions
+  #hasAlarm = false
+  #cancelWatch: Cancel = () => undefined
+
+  constructor(options: FailFastOptions) {
+    this.#options = options
+    this.#watch()
+  }
+
+  observe(event: HistoryEvent): void {
+    this.#raise(this.#options.watcher.observe(event))
+  }
+
+  /** A node that was just starting when all others were frozen is frozen as well. */
+  observeSystem(event: SystemEvent): void {
+    const isStarting = event.type === 'node-started' || event.type === 'node-ready'
+    if (isStarting && this.frozen) this.#options.system.controls.pause?.pause(event.node)
+  }
+
+  freeze(alarm: Alarm): void {
+    const { system, clock, startUs } = this.#options
+    this.frozen = { alarm, timeUs: clock.monotonicUs() - startUs }
+    for (const node of system.nodes) system.controls.pause?.pause(node)
+  }
+
+  stop(): void {
+    this.#cancelWatch()
+  }
+
+  /** Passes the time to the watcher regularly, so that it also finds violations while no op begins or ends. */
+  #watch(): void {
+    const { watcher, clock, startUs } = this.#options
+    this.#raise(watcher.advance(clock.monotonicUs() - startUs))
+    this.#cancelWatch = clock.after(watchMs * 1000, () => this.#watch())
+  }
+
+  #raise(alarm: Alarm | undefined): void {
+    if (alarm === undefined || this.#hasAlarm) return
+    this.#hasAlarm = true
+    // Not synchronously, because this may have been called by a client.
+    this.#options.clock.after(0, () => this.#options.onAlarm(alarm))
+  }
+}

@@ -1,0 +1,75 @@
+/** The result of a session, and the parts of it that must be requested or counted. */
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import type { Death } from '../../cluster/system/crashes.ts'
+import {
+  type MessageCounts,
+  membersOf,
+  type NodeId,
+  type NodeStatus,
+  type System,
+  type SystemEvent,
+} from '../../cluster/system/system.ts'
+import type { Baseline } from '../../nemesis/baseline.ts'
+import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
+import type { Traffic } from '../../results/store/outcome.ts'
+import type { Alarm } from './watcher.ts'
+
+/** What a session has recorded, from which the outcome is decided. The first three fields are those of a `LoadedRun`. */
+export interface SessionResult {
+  readonly history: readonly HistoryEvent[]
+  readonly events: readonly SystemEvent[]
+  readonly evidence: readonly FaultEvidence[]
+  /** How a third-party system behaved before the first fault. */
+  readonly baseline?: Baseline
+  readonly recovery: Recovery | undefined
+  readonly nodes: readonly NodeStatus[]
+  /** Keys for which no final read was answered, although the system had recovered. */
+  readonly unread: readonly string[]
+  /** Nodes that died without being killed by a fault, and how they died. */
+  readonly crashes: readonly Death[]
+  /** Failures of the tester or its environment. */
+  readonly harness: readonly string[]
+  /** Why the system did not start. Absent if it did. */
+  readonly startError?: Error
+  readonly traffic?: Traffic
+  /** Whether the tester carries all messages, and no node sent one to a node in any phase. Default: false. */
+  readonly hasSilentNodes?: boolean
+  readonly isInterrupted: boolean
+  /** Why and when the main phase was ended before its time. Absent if it was not. */
+  readonly shortened?: { readonly reason: string; readonly timeUs: number } | undefined
+  /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
+  readonly onlyLeader?: NodeId
+  /** Why and when the system was frozen by `failFast`, on the history's clock. Absent if it was not. */
+  readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
+}
+
+const statusTimeoutMs = 2_000
+
+/** Requests the status of all members. `done` receives those that have responded, sorted by node. */
+export function requestStatuses(system: System, done: (statuses: readonly NodeStatus[]) => void): void {
+  if (system.status === undefined) return done([])
+  const statuses: NodeStatus[] = []
+  const members = membersOf(system)
+  let open = members.length
+  for (const node of members) {
+    system.status(node, statusTimeoutMs, (status) => {
+      if (status) statuses.push(status)
+      open--
+      if (open === 0) done(statuses.sort((a, b) => (a.node < b.node ? -1 : 1)))
+    })
+  }
+}
+
+/** Counts the messages that the system has carried since `before`, for the ops of this history. */
+export function trafficSince(
+  before: MessageCounts | undefined,
+  system: System,
+  history: readonly HistoryEvent[],
+): Traffic | undefined {
+  const now = system.messageCounts?.()
+  if (before === undefined || now === undefined) return undefined
+  const betweenNodes = now.betweenNodes - before.betweenNodes
+  const withServices = now.withServices - before.withServices
+  const ops = history.filter(({ type }) => type === 'invoke').length
+  return ops === 0 ? undefined : { betweenNodes, withServices, ops, perOp: (betweenNodes + withServices) / ops }
+}
