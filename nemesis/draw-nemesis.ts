@@ -33,14 +33,11 @@ const msPerKind = 6_000
 
 /** Throws a `UsageError` if the main phase is too short for faults that must all occur. */
 export function drawNemesis(options: NemesisOptions): Pick<Plan, 'faults' | 'scenarios'> {
-  const { added, durationMs, pick, random, subset } = options
+  const { added, durationMs, random, subset } = options
   const all = [...options.faults, ...added]
   if (all.length === 0) return { faults: [] }
   if (options.hasScenarios) {
-    // Slow links and traced disks each cost much of the throughput, so each is left out of half of a campaign's runs.
-    const isKept = (fault: string): boolean =>
-      takesOut(fault) || isExtra(fault) || pick(nameIn(fault) === 'weather' ? 'links' : 'machines', [true, false])
-    const faults = subset === 'random' && all.some(isKept) ? all.filter(isKept) : all
+    const faults = subset === 'random' ? drawSubset({ ...options, faults: all }) : all
     const slowShare = subset === 'random' ? 0.6 : 0.3
     return { faults: [], scenarios: drawScenarios({ ...options, faults, slowShare, random: random.fork('scenarios') }) }
   }
@@ -48,6 +45,18 @@ export function drawNemesis(options: NemesisOptions): Pick<Plan, 'faults' | 'sce
   const room = Math.max(2, Math.floor(durationMs / msPerKind))
   const faults = subset === 'all' ? all : [...random.fork('faults').shuffle(options.faults).slice(0, room), ...added]
   return { faults: drawEach({ ...options, faults, random: random.fork('schedule') }) }
+}
+
+/** Slow links and traced disks each cost much of the throughput, so some runs with scenarios leave them out. */
+function drawSubset({ faults, known, pick }: NemesisOptions): readonly string[] {
+  // Races between changes of members need slow links. The scenarios for disks would take their time.
+  const changesMembers = faults.some((fault) => isMembership(fault, { known }))
+  const hasSlowLinks = pick('links', changesMembers ? [true, true, true, false] : [true, false])
+  const hasMachineFaults = pick('machines', changesMembers ? [true, false, false, false] : [true, false])
+  const kept = faults.filter(
+    (fault) => takesOut(fault) || isExtra(fault) || (nameIn(fault) === 'weather' ? hasSlowLinks : hasMachineFaults),
+  )
+  return kept.length > 0 ? kept : faults
 }
 
 function takesOut(fault: string): boolean {

@@ -48,7 +48,7 @@ export function runCommand(): Command {
     )
     .option('--keep-running', 'keep the cluster running after the test, until Ctrl-C', false)
     .option('--fail-fast', 'stop at the first violation, freeze all nodes and keep their files', false)
-  addYes(addChanges(command, 'in a quarter of the runs with random settings'))
+  addYes(addChanges(command, 'in a third of the runs with random settings'))
     .option('--quiet', 'hide the progress', false)
     .addOption(
       new Option('--json', 'print only the JSON summary, as in summary.json').default(false).conflicts('keepRunning'),

@@ -64,8 +64,8 @@ export const longestTimeoutMs = 1000
 /** The faults of a campaign for a system that names none. A correct store has to survive each of them. */
 const campaignFaults = [...defaults.faults, 'power', 'weather:slow', 'weather:crawling', 'disk:slow', 'crash-point']
 
-/** A quarter of the runs use sessions. With the small values, they expire during a failover. */
-const sessionTtls = [10, 20, 50, 1000, ...Array<number>(12).fill(0)]
+/** A third of the runs use sessions. With the small values, they expire during a failover. */
+const sessionTtls = [10, 10, 10, 20, 50, 1000, ...Array<number>(12).fill(0)]
 
 export function rangesOf(subject: Subject, given: PlanOptions, isVaried: boolean): Ranges {
   const open = isVaried ? variedRanges(subject, given) : plainRanges(subject, given)
@@ -138,9 +138,9 @@ function variedRanges(subject: Subject, given: PlanOptions): SettingRanges & Fau
       const own = (kind.faults ?? []).map(({ name }) => name).filter((name) => !open.map(nameIn).includes(name))
       return { names: chosen ?? [...open, ...own], subset: 'random' }
     },
-    changes: chosen === undefined && needsChanges ? [true] : mayChange ? oneIn(search ? 2 : 4) : [false],
+    changes: chosen === undefined && needsChanges ? [true] : mayChange ? oneIn(search ? 2 : 3) : [false],
     // Runs with faults at fixed times acknowledge more writes, and overlap their faults in more ways.
-    scenarios: given.hasScenarios === false ? [false] : oneIn(search ? 2 : 6).map((isTimed) => !isTimed),
+    scenarios: given.hasScenarios === false ? [false] : oneIn(search ? 2 : 10).map((isTimed) => !isTimed),
     faultLengthMs: preset.faultLengthMs,
     calmMs: preset.calmMs,
     sweeps: [true, false],
