@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { type ClusterView, resolveAt, resolveNodes } from '../cluster/system/fault.ts'
 import { resolveCut, resolveLinks } from './link-faults.ts'
-import { faultNamed, faults } from './registry.ts'
+import { builtInFaults, faults } from './registry.ts'
 
 const cutPicks = Object.keys(faults.partition.picks)
 const names = (count: number) => Array.from({ length: count }, (_, index) => `n${index + 1}`)
@@ -174,7 +174,7 @@ test.each([
   ['disk', 'slow', ['leader', 'one', 'leader', 'minority']],
   ['weather', 'slow', ['leader', 'all', 'leader', 'all']],
 ] as const)('a stored plan that does not say which nodes %s hits replays as before', (name, pick, places) => {
-  const fault = faultNamed(name)
+  const fault = builtInFaults[name]!
   for (const [draw, at] of places.entries())
     expect(fault.resolve({ pick, draw }, peers(5, 'n2'))).toEqual(fault.resolve({ pick, at, draw }, peers(5, 'n2')))
 })

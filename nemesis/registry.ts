@@ -33,11 +33,6 @@ export const changes = { membership, 'move-leader': moveLeader } satisfies Recor
 
 export const builtInFaults: Readonly<Record<string, Fault>> = { ...faults, ...restartFaults, ...changes }
 
-/** Returns the fault of this name. Throws a `UsageError` if there is no such fault. */
-export function faultNamed(name: string): Fault {
-  return lookUp('fault', builtInFaults, name, '--faults')
-}
-
 /** The faults that a run of this system may use. Throws a `UsageError` if a name is taken, or a fault cannot run there. */
 export function faultsWith(system: SystemKind, more: readonly Fault[] = []): Readonly<Record<string, Fault>> {
   const own = [...(system.faults ?? []), ...more].filter((fault) => 'code' in fault)

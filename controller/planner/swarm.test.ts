@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf } from '../../nemesis/plan.ts'
-import { faultNamed, faults } from '../../nemesis/registry.ts'
+import { builtInFaults, faults } from '../../nemesis/registry.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
 import { workloadNamed } from '../../workloads/index.ts'
@@ -26,7 +26,7 @@ test('a run is plain data with complete and valid options', () => {
     expect(workloadOptions(workloadNamed(run.workload.name), run.workload.options)).toEqual(run.workload.options)
     expect(new Set(run.faults.map(({ id }) => id)).size).toBe(run.faults.length)
     for (const { fault, target } of run.faults) {
-      expect(Object.keys(faultNamed(fault).picks)).toContain(target.pick)
+      expect(Object.keys(builtInFaults[fault]!.picks)).toContain(target.pick)
     }
     expect(faultsOf(run).length).toBeGreaterThan(0)
     expect(run.recoveryMs).toBe(15_000)
