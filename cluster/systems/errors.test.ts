@@ -2,7 +2,7 @@
 import { MongoNetworkError, MongoServerError, MongoWriteConcernError } from 'mongodb'
 import { expect, test } from 'vitest'
 import { isSurelyFailed } from '../clients/client-connection.ts'
-import { operationsOf } from '../runtimes/maelstrom/operations.ts'
+import { operationsByWorkload } from '../runtimes/maelstrom/operations.ts'
 import type { MaelstromClient } from '../runtimes/maelstrom/router.ts'
 import { classify } from './mongodb.ts'
 import { rollbackStates, transact } from './sql.ts'
@@ -70,5 +70,5 @@ test.each([
   ...[0, 13, 1000, '11', undefined].map((code) => [code, 'info'] as const),
 ])('Maelstrom: the error code %j is %s', async (code, type) => {
   const client = { request: async () => ({ type: 'error', code }) } as unknown as MaelstromClient
-  expect(await replyTo(Promise.resolve(operationsOf.register?.().write?.(client, 'k1', 1)))).toBe(type)
+  expect(await replyTo(Promise.resolve(operationsByWorkload.register?.().write?.(client, 'k1', 1)))).toBe(type)
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { operationsOf } from './operations.ts'
+import { operationsByWorkload } from './operations.ts'
 import type { Body } from './services.ts'
 
 /** Returns the request that an operation of `kafka` sends, and its result for this reply. */
@@ -9,7 +9,7 @@ async function exchange(f: string, value: unknown, reply: Body) {
     sent.push(body)
     return { type: `${f}_ok`, ...reply }
   }
-  const result = await Reflect.get(operationsOf.kafka!(), f)({ request }, 'k1', value)
+  const result = await Reflect.get(operationsByWorkload.kafka!(), f)({ request }, 'k1', value)
   return { sent, result }
 }
 
@@ -30,6 +30,6 @@ test.each([{}, { msgs: [] }])('the reply %j to a poll is refused, not read as em
 
 test('the read of a counter without a value is refused, not read as absent', async () => {
   const request = async (): Promise<Body> => ({ type: 'read_ok', messages: [] })
-  const read = operationsOf['g-counter']!().read!({ request, close: () => undefined }, 'counter')
+  const read = operationsByWorkload['g-counter']!().read!({ request, close: () => undefined }, 'counter')
   await expect(read).rejects.toThrow("read_ok has no field 'value'")
 })

@@ -35,7 +35,7 @@ class ErrorReply extends Error {
 }
 
 /** The operations of each workload, by its name in faultline. A program usually serves only one of them. */
-export const operationsOf: Readonly<Record<string, () => SystemDefinition<MaelstromClient>['operations']>> = {
+export const operationsByWorkload: Readonly<Record<string, () => SystemDefinition<MaelstromClient>['operations']>> = {
   register: linKvOperations,
   'lin-kv': linKvOperations,
   broadcast: () => ({

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
 import { Scheduler } from '../sim/scheduler.ts'
-import { operationsOf } from './operations.ts'
+import { operationsByWorkload } from './operations.ts'
 import { Router } from './router.ts'
 import { neighbours } from './topology.ts'
 
@@ -56,7 +56,7 @@ test.each<[string, unknown]>([
   ['1e300', '1e+300'],
 ])('the id %s is recorded as %j', async (id, recorded) => {
   const { print, router } = network()
-  const generate = Reflect.get(operationsOf['unique-ids']!(), 'generate')
+  const generate = Reflect.get(operationsByWorkload['unique-ids']!(), 'generate')
   const generated = generate(router.client('n1'))
   print('c0', `{"type":"generate_ok","in_reply_to":1,"id":${id}}`)
   expect(await generated).toEqual(recorded)

@@ -7,7 +7,7 @@ import type { NodeId } from '../../system/system.ts'
 import type { WorkloadSpec } from '../../system/workload-spec.ts'
 import type { NodeRunner, RunnerSite } from '../local/node-runner.ts'
 import { ThirdPartyRunner } from '../third-party/runner.ts'
-import { operationsOf } from './operations.ts'
+import { operationsByWorkload } from './operations.ts'
 import { Router } from './router.ts'
 import type { ServedRequests } from './served-requests.ts'
 
@@ -28,7 +28,7 @@ export function maelstromRunner(
   { clock, emit, harness, nodes, ...site }: RunnerSite,
 ): NodeRunner {
   const { definition, latencyMs, options, requests, seed, topology, workload } = given
-  const operations = operationsOf[workload.name]
+  const operations = operationsByWorkload[workload.name]
   if (operations === undefined) throw new Error(`Maelstrom has no workload like ${workload.name}`)
   const log = (node: NodeId, text: string): void => {
     try {

@@ -9,7 +9,7 @@ import { type RealRuntime, type Reasons, reasonIn } from '../../system/runtime.t
 import type { SystemKind } from '../../system/system-kind.ts'
 import { processSystem } from '../local/system.ts'
 import { fixedCluster, tracedProgram, whyNoUpgrade } from '../unsupported-faults.ts'
-import { operationsOf } from './operations.ts'
+import { operationsByWorkload } from './operations.ts'
 import { ServedRequests } from './served-requests.ts'
 import { neighbours } from './topology.ts'
 
@@ -44,7 +44,7 @@ const unsupported: Reasons = {
   power: 'faultline does not track what these programs sync',
 }
 
-const workloads = Object.keys(operationsOf)
+const workloads = Object.keys(operationsByWorkload)
 
 export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
   const { amnesia = true, nodes = 3, options = {}, workload = 'register' } = definition
@@ -64,7 +64,7 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
     definitionWarnings: () => definitionWarnings(definition),
     isBlackBox: true,
     reports: [],
-    operations: [...new Set(Object.values(operationsOf).flatMap((operations) => Object.keys(operations())))],
+    operations: [...new Set(Object.values(operationsByWorkload).flatMap((operations) => Object.keys(operations())))],
     workloads,
     ...(definition.isolation && { isolation: definition.isolation }),
     ...(definition.isolationLevels && { isolationLevels: definition.isolationLevels }),
