@@ -45,7 +45,7 @@ export interface Guarantees {
 }
 
 /** The operations of one session in their order. Pending ones are separate, as later operations may overtake them. */
-export interface Session {
+export interface SessionHistory {
   readonly answered: readonly RecordedOperation[]
   /** `after` is the number of operations in `answered` that came before the pending one. */
   readonly pending: readonly { readonly operation: RecordedOperation; readonly after: number }[]
@@ -58,7 +58,7 @@ type Edge = readonly [earlier: Change, later: Change]
 type Sources = ReadonlyMap<RecordedOperation, Change>
 type Rule = (session: readonly RecordedOperation[], sources: Sources) => readonly Edge[]
 
-export function sessionGuarantees(given: readonly Session[], initial: KvValue): Guarantees {
+export function sessionGuarantees(given: readonly SessionHistory[], initial: KvValue): Guarantees {
   const sessions = given.map(({ answered, pending }) => [
     ...answered.flatMap((each, place) => [...pendingAt(pending, place), each]),
     ...pendingAt(pending, answered.length),
@@ -89,7 +89,7 @@ export function sessionGuarantees(given: readonly Session[], initial: KvValue): 
   }
 }
 
-function pendingAt(pending: Session['pending'], place: number): readonly RecordedOperation[] {
+function pendingAt(pending: SessionHistory['pending'], place: number): readonly RecordedOperation[] {
   return pending.flatMap(({ operation, after }) => (after === place ? [operation] : []))
 }
 

@@ -8,13 +8,13 @@ import { requiredValue, writtenValue } from '../register/kv-facts.ts'
 import type { KvState, KvValue } from '../register/kv-operations.ts'
 import { plain, randomHistory, type Shape } from '../register/register-histories.fixture.ts'
 import { sessionsOf, weakerConsistency } from './consistency.ts'
-import type { Answer, Guarantees, Session } from './consistency-sessions.ts'
+import type { Answer, Guarantees, SessionHistory } from './consistency-sessions.ts'
 
 /** Tries all interleavings. A pending operation may come anywhere after the earlier operations of its session. */
-function hasOrder(model: KvModel, sessions: readonly Session[], state: KvState = model.init()): boolean {
+function hasOrder(model: KvModel, sessions: readonly SessionHistory[], state: KvState = model.init()): boolean {
   if (sessions.every(({ answered }) => answered.length === 0)) return true
   return sessions.some((session, s) => {
-    const next = (operation: RecordedOperation, left: Session) =>
+    const next = (operation: RecordedOperation, left: SessionHistory) =>
       model
         .step(state, operation.input, operation.output)
         .some((after) => hasOrder(model, sessions.with(s, left), after))
@@ -28,7 +28,7 @@ function hasOrder(model: KvModel, sessions: readonly Session[], state: KvState =
 }
 
 /** Follows the definitions: tries all orders of the changes and all choices of the change that each operation saw. */
-function kept(sessions: readonly Session[], initial: KvValue): Record<keyof Guarantees, boolean> {
+function kept(sessions: readonly SessionHistory[], initial: KvValue): Record<keyof Guarantees, boolean> {
   interface Step {
     readonly operation: RecordedOperation
     readonly place: number

@@ -9,7 +9,7 @@ import { groupBy } from '../group-by.ts'
 import { byCall, isPending } from '../operation.ts'
 import { requiredValue, writtenValue } from '../register/kv-facts.ts'
 import type { KvModel, KvState, KvValue } from '../register/kv-operations.ts'
-import { type Answer, type Guarantees, type Session, sessionGuarantees } from './consistency-sessions.ts'
+import { type Answer, type Guarantees, type SessionHistory, sessionGuarantees } from './consistency-sessions.ts'
 
 export interface WeakerConsistency {
   /** Whether a legal order exists that keeps the order of each session and ignores the times. */
@@ -63,7 +63,7 @@ function hasPhantomRead(operations: readonly RecordedOperation[], initial: KvVal
   })
 }
 
-export function sessionsOf(operations: readonly RecordedOperation[]): readonly Session[] {
+export function sessionsOf(operations: readonly RecordedOperation[]): readonly SessionHistory[] {
   const bySession = groupBy(operations, ({ client, process }) => client ?? process)
   return [...bySession.values()].map((ofSession) => {
     const ordered = ofSession.toSorted(byCall)
@@ -114,7 +114,11 @@ function list(words: readonly string[]): string {
  * each session, without regard to the times. An answered operation that does not change the state is taken as soon as
  * the state allows it, because any order that has it later stays legal if it is moved forward to this place.
  */
-function sequentiallyConsistent(model: KvModel, sessions: readonly Session[], maxConfigurations: number): Answer {
+function sequentiallyConsistent(
+  model: KvModel,
+  sessions: readonly SessionHistory[],
+  maxConfigurations: number,
+): Answer {
   /** The number of answered operations taken from each session. */
   const taken = sessions.map(() => 0)
   const pending = sessions.flatMap((each, session) => each.pending.map((open) => ({ ...open, session })))

@@ -29,7 +29,7 @@ export const zookeeperSystem = thirdPartySystem(
       ...['-cp', jars.join(':'), 'org.apache.zookeeper.server.quorum.QuorumPeerMain', 'zoo.cfg'],
     ],
     ready: { say: 'client', send: 'srvr', expect: /Mode:/ },
-    connect: async (node) => ({ session: await Session.open(node), syncs: node.options.sync === true }),
+    connect: async (node) => ({ session: await ZooKeeperSession.open(node), syncs: node.options.sync === true }),
     close: ({ session }) => session.close(),
     operations: {
       async read({ session, syncs }, key) {
@@ -81,14 +81,14 @@ const frame = (...parts: readonly Buffer[]): Buffer => {
 }
 
 /** A session over one connection. The official client is native code, and repeats requests. */
-export class Session {
+export class ZooKeeperSession {
   readonly #socket: Socket
   readonly #waiting: { readonly resolve: (answer: Buffer) => void; readonly reject: (error: Error) => void }[] = []
   #received = Buffer.alloc(0)
   #end: Error | undefined
 
-  static async open({ host, port }: DefinedNode): Promise<Session> {
-    const session = new Session(openSocket({ host, port: port.client ?? 0, noDelay: true }))
+  static async open({ host, port }: DefinedNode): Promise<ZooKeeperSession> {
+    const session = new ZooKeeperSession(openSocket({ host, port: port.client ?? 0, noDelay: true }))
     const timeoutMs = 10_000
     // No earlier transaction, a new session, an empty password, and no reads from a node without a leader.
     await session.#send(int(0), Buffer.alloc(8), int(timeoutMs), Buffer.alloc(8), int(16), Buffer.alloc(17))

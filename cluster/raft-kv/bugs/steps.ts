@@ -5,7 +5,7 @@
 
 import type { Answer } from '../../program/program-api.ts'
 import type { Request } from '../../system/operation.ts'
-import type { Session } from '../kv/sessions.ts'
+import type { ClientSession } from '../kv/sessions.ts'
 import type { KvStore } from '../kv/store.ts'
 import type { LogPosition } from '../raft/message.ts'
 import type { Ready, Role } from '../raft/ready.ts'
@@ -18,7 +18,7 @@ export interface Steps {
     node: { readonly role: Role; readonly store: KvStore },
   ) => Answer
   readonly snapshotPosition: (applied: LogPosition) => LogPosition
-  readonly replaceSession: () => Session | undefined
+  readonly replaceSession: () => ClientSession | undefined
 }
 
 export const steps: Steps = {

@@ -10,7 +10,7 @@ export type SessionCommand =
   | { readonly f: 'open'; readonly ttl: number }
   | { readonly f: 'write'; readonly session: number; readonly serial: number; readonly command: string }
 
-export interface Session {
+export interface ClientSession {
   /** The session expires when more than this many entries follow its last use. */
   readonly ttl: number
   /** The index of the entry that used it last. */
@@ -25,7 +25,7 @@ export interface SessionContext {
   /** Applies a write to the values. */
   execute(command: string): ApiAnswer['body']
   /** The session to use instead of one that is unknown or has expired. */
-  replaceSession(): Session | undefined
+  replaceSession(): ClientSession | undefined
 }
 
 /** A further session replaces the least recently used one. A constant, because all nodes must agree on it. */
@@ -58,7 +58,7 @@ export function isSessionChunk(chunk: string): boolean {
 
 export class Sessions {
   /** By id, which is the index of the entry that opened the session. The least recently used one comes first. */
-  #sessions = new Map<number, Session>()
+  #sessions = new Map<number, ClientSession>()
 
   /** Applies a committed command, and returns the response to its client. */
   apply(command: SessionCommand, { index, execute, replaceSession }: SessionContext): ApiAnswer {
@@ -106,12 +106,12 @@ export class Sessions {
   }
 
   load(chunk: string): void {
-    const { sessions }: { sessions: [number, Session][] } = JSON.parse(chunk) // Written by `snapshot`.
+    const { sessions }: { sessions: [number, ClientSession][] } = JSON.parse(chunk) // Written by `snapshot`.
     for (const [id, session] of sessions) this.#sessions.set(id, session)
   }
 }
 
-function hasExpired({ ttl, usedAt }: Session, index: number): boolean {
+function hasExpired({ ttl, usedAt }: ClientSession, index: number): boolean {
   return index - usedAt > ttl
 }
 
