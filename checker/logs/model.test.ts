@@ -82,6 +82,18 @@ test('the writes of one client to one node get increasing positions', () => {
   })
 })
 
+test('the retry of a write that timed out may get the position of its first attempt', () => {
+  const kindOf = (...steps: Step[]) => {
+    const history = historyOf([...steps, poll(0, [a, b])])
+    const events = history.events.map((event) => ({ ...event, client: 0 }))
+    const { verdict, kind = verdict } = judged({ ...history, events })
+    return kind
+  }
+  expect(kindOf(send('a', 'info'), send('b', 2), send('a', 1))).toBe('valid')
+  expect(kindOf(send('b', 2), send('a', 'info'), send('a', 1))).toBe('reordered writes')
+  expect(kindOf(send('c', 'info'), send('b', 2), send('a', 1))).toBe('reordered writes')
+})
+
 test('a time in which polls fail is no wait for a tail, and a node that lacks the tail is never valid', () => {
   const judgedWith = (...steps: Step[]) => judged(historyOf([...sends, all, poll(0, [a, b], 'n2'), ...steps]))
   const short = waiting(3, 'n2').slice(3)

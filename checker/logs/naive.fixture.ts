@@ -15,7 +15,7 @@ export function naiveDamage({ writes, polls }: Sketch, rules: LogRules): Counts 
     const known = knownIn(ofKey)
     if (!areWritten(known, ofKey.writes, rules)) return 'unwritten'
     const finals = ofKey.polls.filter(({ call }) => call > lastWrite).sort((a, b) => a.call - b.call)
-    for (const [kind, count] of countsOf(known, ofKey.polls, finals, rules)) {
+    for (const [kind, count] of countsOf(known, ofKey, finals, rules)) {
       if (count > 0) total[kind] = (total[kind] ?? 0) + count
     }
   }
@@ -61,7 +61,7 @@ function areWritten([first, ...rest]: readonly Known[], writes: readonly Sent[],
   return begun.some((write) => write.result === undefined && areWritten(rest, without(write), rules))
 }
 
-function countsOf(known: readonly Known[], polls: readonly Polled[], finals: readonly Polled[], rules: LogRules) {
+function countsOf(known: readonly Known[], { writes, polls }: Sketch, finals: readonly Polled[], rules: LogRules) {
   const covers = (poll: Polled, position: number) =>
     Math.max(poll.from ?? Math.min(...positionsOf(poll)), poll.removedBefore ?? -Infinity) <= position &&
     position <= Math.max(...positionsOf(poll))
@@ -76,6 +76,8 @@ function countsOf(known: readonly Known[], polls: readonly Polled[], finals: rea
   const isReordered = ({ pair, ack }: Known) =>
     known.some(({ pair: [position], ack: other }) => {
       if (ack?.process === undefined || other?.process !== ack.process || position <= pair[0]) return false
+      const attempts = writes.filter(({ value, result }) => value !== null && value === pair[1] && result === undefined)
+      if (attempts.some(({ call }) => call <= other.end)) return false
       return other.end <= ack.call && new Set([other.call, other.end, ack.call, ack.end]).size > 1
     })
   const back = polls.flatMap(({ from, pairs }) =>

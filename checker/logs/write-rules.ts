@@ -20,11 +20,18 @@ export function realTimeOrder({ entries }: Log): readonly Damage[] {
 
 /**
  * The same among the writes of one producer, which is Jepsen's `nonmonotonic-send`. A client of Jepsen stays with its
- * node, so a client that uses several nodes counts as one producer for each.
+ * node, so a client that uses several nodes counts as one producer for each. A log that deduplicates acknowledges a
+ * retry with the position of the first attempt, so an entry is in order if an attempt that timed out had begun in time.
  */
-export function producerOrder({ entries }: Log): readonly Damage[] {
+export function producerOrder({ entries, writes }: Log): readonly Damage[] {
+  const attempts = groupBy(
+    writes.filter((write) => write.output === undefined && writtenBy(write) !== null),
+    writtenBy,
+  )
+  const precedes = (first: LogOperation, second: LogOperation) =>
+    precedesInProcess(first, second) && !attempts.get(writtenBy(second))?.some(({ call }) => call <= first.return)
   const producers = groupBy(entries, ({ write }) => `${write?.process} ${write?.input.node}`)
-  const found = [...producers.values()].flatMap((own) => goingBack(own, precedesInProcess))
+  const found = [...producers.values()].flatMap((own) => goingBack(own, precedes))
   found.sort((a, b) => a.entry.position - b.entry.position)
   return damageTo(found, (first) => ({ kind: 'reordered writes', ...first }))
 }
