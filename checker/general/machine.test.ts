@@ -25,6 +25,15 @@ test('a step that returns [ok, state] is refused, also if its state is a boolean
   expect(() => verdictOf(false, mutex, ['acquire', null], ['acquire', null])).toThrow(message)
 })
 
+test.each<[string, (isOk: boolean, state: unknown) => unknown[]]>([
+  ['[false] without a state', (isOk, state) => (isOk ? [true, state] : [false])],
+  ['[state, ok]', (isOk, state) => [state, isOk]],
+])('a step that returns %s is refused too', (_, result) => {
+  const register: Step = (state, input, output) =>
+    input === 'read' ? result(output === state, state) : result(true, input)
+  expect(() => verdictOf(null, register, ['a', null], ['b', null], ['read', 'a'])).toThrow('[ok, state]')
+})
+
 test('a nondeterministic step may return a boolean as the first of two states', () => {
   const flag: Step = (state, input, output) => {
     if (input === 'read') return output === state ? [state] : []

@@ -108,7 +108,7 @@ export class Machine<S, I, O> {
     // `wrapModelErrors` then reports what the step returned.
     if (typeof next === 'string') throw new TypeError("the model's step returned a string")
     if (next.length === 0) return refused
-    if (!this.#hasTestedShape && mayBeOkAndState(next) && !isCoin(next)) this.#testShape(state)
+    if (!this.#hasTestedShape && isPairWithBoolean(next)) this.#testShape(state)
     if (next.length === 1 && next[0] === state) return set
     const found =
       next.length === 1 ? 2 * this.#numberOf(next[0] as S) : this.#setOf(next.map((each) => this.#numberOf(each)))
@@ -131,7 +131,7 @@ export class Machine<S, I, O> {
   #testShape(state: S): void {
     this.#hasTestedShape = true
     const results = ({ input, output }: OperationClass<I, O>) => this.#model.step(state, input, output, this.#context)
-    if (!this.#classes.values.every((each) => mayBeOkAndState(results(each)))) return
+    if (!shapes.some((hasShape) => this.#classes.values.every((each) => hasShape(results(each))))) return
     throw new ModelError(
       "the model's step seems to return [ok, state]; expected a list of the possible next states, " +
         'such as ok ? [state] : []',
@@ -177,13 +177,17 @@ export function hashOfState<S, I, O>(model: Model<S, I, O>, state: S): number {
   return hashOfData(model.equal === undefined ? state : model.hash?.(state))
 }
 
-function mayBeOkAndState(next: readonly unknown[]): boolean {
-  return next.length === 2 && typeof next[0] === 'boolean'
-}
+/** `[ok, state]`, where a refusal may lack the state, and `[state, ok]`. */
+const shapes: readonly ((next: readonly unknown[]) => boolean)[] = [
+  (next) => (next.length === 2 && typeof next[0] === 'boolean') || (next.length === 1 && next[0] === false),
+  (next) => next.length === 2 && typeof next[1] === 'boolean',
+]
 
-/** Both values of a boolean state, which is the usual result of a nondeterministic step. */
-function isCoin([first, second]: readonly unknown[]): boolean {
-  return second === !first
+/** Both values of a boolean state do not count, because they are the usual result of a nondeterministic step. */
+function isPairWithBoolean(next: readonly unknown[]): boolean {
+  const [first, second] = next
+  if (next.length !== 2) return false
+  return typeof first === 'boolean' ? second !== !first : typeof second === 'boolean'
 }
 
 function isSameClass(a: OperationClass<unknown, unknown>, b: OperationClass<unknown, unknown>): boolean {
