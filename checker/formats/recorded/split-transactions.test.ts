@@ -28,6 +28,7 @@ test.each([
   ['each client counts its requests', withIds('1,1,write,a,1,1,2', '1,2,read,a,1,3,4', '2,1,write,b,1,5,6')],
   ['a retry has the id of its request', withIds('7,1,write,a,1,1,', '7,1,write,a,1,3,4', '8,2,read,a,1,5,6')],
   ['the id is that of the client', withIds('1,1,write,a,1,1,2', '1,1,write,b,1,3,4', '2,2,read,a,1,5,6')],
+  ['the id is that of the key', withIds('a,1,write,a,1,1,2', 'a,1,read,a,1,3,4', 'b,2,read,b,,5,6')],
   ['the id is that of the run', withIds('7,1,write,a,1,1,2', '7,1,write,b,1,3,4', '7,2,read,a,1,5,6')],
   ['ids are missing', withIds('NULL,1,write,a,1,1,2', 'NULL,1,write,b,1,3,4', '8,2,read,a,1,5,6')],
   ['the clock is coarse', plain('1,write,a,1,1,1', '1,write,b,1,1,1', '2,read,a,1,2,3')],

@@ -18,7 +18,9 @@ export function refuseSharedIds({ ids, fail }: Records, ops: readonly Op[], hasC
   const invocations = ops.filter(({ type, key }) => type === 'invoke' && key !== null)
   for (const [name, idAt] of ids) {
     const isOfRun = new Set(idAt.values()).size === 1 && idAt.size >= invocations.length
-    if (isOfRun || invocations.every(({ at, process }) => idAt.get(at) === String(process))) continue
+    const isOfClient = invocations.every(({ at, process }) => idAt.get(at) === String(process))
+    const isOfKey = invocations.every(({ at, key }) => [String(key), JSON.stringify(key)].includes(idAt.get(at) ?? ''))
+    if (isOfRun || isOfClient || isOfKey) continue
     /** The last operation of each client, or of each id if there are no clients. */
     const last = new Map<number | string, Op>()
     for (const op of invocations) {
