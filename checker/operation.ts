@@ -15,6 +15,8 @@ export interface Operation<I, O> {
   readonly output: O | undefined
   readonly call: number
   readonly return: number
+  /** Whether its process begins operations without waiting for earlier responses. Default: false. */
+  readonly isPipelined?: boolean
 }
 
 export function isPending(operation: Operation<unknown, unknown>): boolean {
@@ -24,8 +26,10 @@ export function isPending(operation: Operation<unknown, unknown>): boolean {
 /**
  * Whether a process made one operation before another. A process waits for each response, so this also holds if the clock
  * did not advance between the two. Only two operations that both begin and end at the same time have no known order.
+ * For a process that does not wait, only the clock shows the order.
  */
 export function precedesInProcess(first: Operation<unknown, unknown>, second: Operation<unknown, unknown>): boolean {
+  if (second.isPipelined) return first.return < second.call
   return first.return <= second.call && first.call < second.return
 }
 

@@ -12,7 +12,7 @@ import { ModelError } from '../model-error.ts'
 import { isModelName, isObjectName, modelNamed, objects, withInitial } from '../models/index.ts'
 import type { IsolationLevel, LogRules } from '../object-model.ts'
 import { type Codec, type CoreExplanation, checksRules, UnreadableOp } from '../object-model.ts'
-import type { Operation } from '../operation.ts'
+import { isPending, type Operation } from '../operation.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 import type { PartitionResult } from '../result.ts'
 import { rules } from '../transactions/spec/levels.ts'
@@ -105,7 +105,9 @@ export function objectCheckInput(
   })
   // In a run, which names nodes, each process has a new connection. For transactions, that is a new session.
   const isRun = model.withIsolation !== undefined && events.some(({ node }) => node !== undefined)
-  const operations = isRun ? ofProcesses : byClient(ofProcesses, events)
+  const ofClients = isRun ? ofProcesses : byClient(ofProcesses, events)
+  const hasSessions = model.withIsolation !== undefined || model.withRules !== undefined
+  const operations = hasSessions ? withPipelining(ofClients) : ofClients
   const explained = (core: typeof operations, of: typeof operations, at: (time: number) => string) => {
     const found = model.explain?.(core, at, { operations: of, failed, isInitialKnown: isRun })
     return typeof found === 'string' ? { text: found } : found
@@ -148,6 +150,20 @@ function byClient<I, O>(
   return operations.map((each) =>
     clients.has(each.process) ? { ...each, process: clients.get(each.process) ?? 0 } : each,
   )
+}
+
+/** Marks all operations of each client that began one before the response to another, as a pool of connections does. */
+function withPipelining<I, O>(operations: readonly Operation<I, O>[]): readonly Operation<I, O>[] {
+  const latest = new Map<number, Operation<I, O>>()
+  const pipelined = new Set<number>()
+  for (const operation of operations) {
+    if (isPending(operation)) continue
+    const before = latest.get(operation.process) ?? operation
+    const overlaps = before !== operation && operation.call < before.return && before.call < operation.return
+    if (overlaps) pipelined.add(operation.process)
+    if (operation.return >= before.return) latest.set(operation.process, operation)
+  }
+  return operations.map((each) => (pipelined.has(each.process) ? { ...each, isPipelined: true } : each))
 }
 
 function failedIn<I, O>(events: readonly HistoryEvent[], codec: Codec<I, O>) {
