@@ -30,19 +30,41 @@ export function campaignsPage(campaigns: string): string {
     .map((name) => campaignIn(campaigns, name))
   const title = plural(all.length, 'campaign')
   const body = html`<section class="panel"><h1>${title}</h1>
-${all.length === 0 ? html`<p>There are no campaigns yet. <code>npx faultline campaign</code> runs one.</p>` : tableOf(['campaign', 'result', 'findings', 'runs', 'hours tested', 'outcomes', 'started'], all.map(cellsOf))}
+${
+  all.length === 0
+    ? html`<p>There are no campaigns yet. <code>npx faultline campaign</code> runs one.</p>`
+    : tableOf(
+        ['campaign', 'result', 'findings', 'runs', 'hours tested', 'outcomes', 'started'],
+        all.map((each) => rendered(each, cellsOf)),
+      )
+}
 </section>`
   return framed(title, body, all[0]?.isRunning)
 }
 
 export function campaignPage(campaigns: string, name: string, root: string): string {
   const campaign = campaignIn(campaigns, name)
-  return framed(`campaign ${name}`, panels(campaign, campaigns, root), campaign.isRunning)
+  const body = rendered(campaign, (each) => panels(each, campaigns, root))
+  return framed(`campaign ${name}`, body, campaign.isRunning)
+}
+
+/** A summary with damaged fields is shown like one that cannot be read. */
+function rendered<T>(campaign: Campaign, render: (campaign: Campaign) => T): T {
+  try {
+    return render(campaign)
+  } catch {
+    return render({ ...campaign, summary: undefined })
+  }
 }
 
 function campaignIn(campaigns: string, name: string): Campaign {
   const dir = join(campaigns, name)
-  return { name, isRunning: isLocked(dir), summary: readCampaign(dir) }
+  const summary = readCampaign(dir)
+  return { name, isRunning: isLocked(dir), summary: summary && hasResult(summary) ? summary : undefined }
+}
+
+function hasResult({ passed, planned, finished }: CampaignSummary): boolean {
+  return typeof passed === 'boolean' && typeof planned === 'number' && typeof finished === 'number'
 }
 
 function cellsOf(campaign: Campaign): Part[] {
