@@ -9,7 +9,20 @@ if (!port) throw new Error('simulation-thread.ts must be started as a worker thr
 // A thread does not inherit the cache of compiled code, and is terminated before it would write it. Node.js 20 has none.
 module.enableCompileCache?.()
 const { simulate } = await import('./finished-run.ts')
+const { handleUncaught } = await import('../terminal/uncaught.ts')
 module.flushCompileCache?.()
 
-// A rejection ends the thread with an error, which the campaign reports.
-port.on('message', async (planned: PlannedRun) => port.postMessage(await simulate(planned)))
+/** Ends the thread with this error, which the campaign reports. */
+function crash(error: unknown): never {
+  process.removeAllListeners('uncaughtException').removeAllListeners('unhandledRejection')
+  throw error
+}
+
+// A mistake in the user's code becomes the outcome of its run.
+handleUncaught({ onBug: crash, onMistake: (what, isInRun) => isInRun || crash(new Error(what)) })
+
+port.on('message', (planned: PlannedRun) =>
+  simulate(planned)
+    .then((finished) => port.postMessage(finished))
+    .catch(crash),
+)

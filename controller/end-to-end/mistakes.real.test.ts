@@ -91,6 +91,30 @@ test('a campaign stores each run with an uncaught error as harness', { tags: ['s
   expect(stored).toEqual(stored.map(() => uncaught))
 })
 
+test.each(['--seed 1', '--runs 2 --keep-going'])(
+  'a promise without await makes `simulate %s` end as harness',
+  { tags: ['slow'] },
+  async (options) => {
+    const workload = `import { defineWorkload } from 'faultline'
+export default defineWorkload({
+  name: 'own',
+  operations: { read: { returns: (given) => given, readOnly: true } },
+  *client({ key, send }) {
+    Promise.reject(new Error('a forgotten request'))
+    yield* send.read(key())
+  },
+  finalRead: 'read',
+  check: () => undefined,
+})`
+    writeFileSync(join(cwd, 'own.mjs'), workload)
+    const args = `simulate --workload ./own.mjs --time 3 --root runs ${options}`.split(' ')
+    const { exitCode, stdout, stderr } = await launch(args, { cwd })
+    expect(exitCode, stderr).toBe(3)
+    expect(stdout).toContain('a forgotten request')
+    expect(stdout).not.toContain('VALID')
+  },
+)
+
 test('an endless loop in `returns` ends the run as harness', { tags: ['slow'] }, async () => {
   expect(await storedBy('returns loops', 'run --faults none')).toEqual([
     expect.stringMatching(/^harness: .*`returns` of get did not return within 5 s$/),

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
 import type { Observers } from '../../cluster/system/runtime.ts'
 import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
 import { type Plan, setupOf } from '../../nemesis/plan.ts'
@@ -11,6 +12,7 @@ import { partsOf, runtimeOf } from '../plan/parts.ts'
 import type { SessionResult } from '../session/result.ts'
 import { Session } from '../session/session.ts'
 import { watcherOf } from '../session/watcher.ts'
+import { onUncaught } from '../terminal/uncaught.ts'
 
 /** A simulated run in memory. `storeSimulated` writes its directory. */
 export interface SimulatedRun extends SessionResult {
@@ -66,14 +68,25 @@ export async function runSimulated(plan: Plan, options: SimulateOptions = {}): P
       result = ended
     },
   })
-  session.start()
+  let uncaught: string | undefined
+  const ignoreUncaught = onUncaught((what) => {
+    uncaught ??= what
+  })
   try {
+    session.start()
     const steps = await simulation.runUntil(() => result !== undefined)
     assert(result !== undefined, 'the simulation returned before the run had ended')
     const { startUs } = session
+    const conditions = { audited: system.audited?.(startUs) ?? {} }
+    let outcome = judge(plan, workload, result, conditions)
+    await setImmediate() // Node.js reports the promises that were rejected meanwhile only now.
+    if (uncaught !== undefined) {
+      result = { ...result, harness: [...result.harness, uncaught] }
+      outcome = judge(plan, workload, result, conditions)
+    }
     return {
       ...result,
-      outcome: judge(plan, workload, result, { audited: system.audited?.(startUs) ?? {} }),
+      outcome,
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,
@@ -81,6 +94,7 @@ export async function runSimulated(plan: Plan, options: SimulateOptions = {}): P
       messages: system.messages?.() ?? [],
     }
   } finally {
+    ignoreUncaught()
     await simulation.close?.()
   }
 }
