@@ -75,6 +75,12 @@ export interface ObjectModel<S, I, O> extends Model<S, I, O> {
   /** The functions of the model. */
   readonly functions: readonly string[]
   readonly codec: Codec<I, O>
+  /** A history is only valid with reads that follow all writes. Without them, use the rule `isUnfinished`. */
+  readonly needsFinalReads?: boolean
+  /** `log` if `LogMonitor` can check its histories while they grow. */
+  readonly monitor?: 'log'
+  /** What the `extent` of its explanations counts, in the plural. */
+  readonly extentUnit?: string
   /** Returns the model with another initial value. Missing if the object has no such value. */
   withInitial?(value: Item | null): ObjectModel<S, I, O>
   /**
@@ -98,6 +104,8 @@ export interface CoreExplanation<Op> {
   /** The kind of anomaly. */
   readonly kind?: string | undefined
   readonly text: string
+  /** The text without its closing counts, if it has any. */
+  readonly example?: string
   /** The operations that the text mentions, if they may differ from the core. */
   readonly operations?: readonly Op[]
   /** Why each of these operations must come before another one, by their places in `operations`. */

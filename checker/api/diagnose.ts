@@ -27,6 +27,8 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   /** The kind of anomaly, if the model distinguishes kinds. */
   readonly kind: string | undefined
   readonly text: string
+  /** The text without its closing counts, if it has any. */
+  readonly example?: string
   /** Why each operation of the core must come before another one, by their places in it. */
   readonly arrows?: readonly Arrow[] | undefined
   /** The core and the other operations that the text mentions, as recorded, in the order of their calls. */
@@ -58,7 +60,7 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
   const named = namedAnomaly(input, illegal, at)
   const smallest = named?.found ?? reducedCore(input, illegal)
   const explained = named?.explained ?? input.explain?.(smallest.core, illegal, at)
-  const { operations, proof, key, extent, others } = explained ?? {}
+  const { operations, proof, key, example, extent, others } = explained ?? {}
   const found = proof && operations ? proven(operations, proof) : smallest
   const isIn = (some: readonly Op[] = []) => {
     const ids = new Set(some.map(({ id }) => id))
@@ -74,6 +76,7 @@ export function diagnose<S, I, O, Op extends Operation<I, O>>(
     mentioned: shown.filter(isIn(operations ?? found.core)),
     weaker: input.weaker?.(illegal.operations),
     ...(key !== undefined && { key }),
+    ...(example !== undefined && { example }),
     ...(extent && { extent }),
     ...(others && { others }),
   }

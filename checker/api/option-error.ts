@@ -2,7 +2,7 @@
  * Errors for options that do not fit the history. If they were ignored, a verdict would claim more than was checked.
  */
 import type { HistoryEvent } from '../formats/events/history.ts'
-import { isModelName, isObjectName, models, objects } from '../models/index.ts'
+import { isModelName, isObjectName, models, objects, traitsOf } from '../models/index.ts'
 import type { LogRules } from '../object-model.ts'
 import type { KvValue } from '../register/kv-operations.ts'
 
@@ -63,7 +63,7 @@ export function refuseIsolation(model: string, isolation: string | undefined): v
 
 /** Throws an `OptionError` if rules of a log are given for another model. */
 export function refuseLogRules(model: string, rules: LogRules = {}): void {
-  if (model === 'log' || Object.values(rules).every((value) => value === undefined)) return
+  if (traitsOf(model).hasRules || Object.values(rules).every((value) => value === undefined)) return
   throw new OptionError(
     `${model} is not a log`,
     '--real-time-order, --allow-duplicates and --unseen-after only with log',

@@ -59,6 +59,14 @@ export function check<S, I, O>(
   return annotations === undefined ? result : { ...result, annotations }
 }
 
+/** The partitions of operations that are not checked, because another part of their history is illegal. */
+export function unattempted<S, I, O, Op extends Operation<I, O>>(
+  model: Model<S, I, O>,
+  operations: readonly Op[],
+): CheckResult<Op>['partitions'] {
+  return split(model, operations).map((each) => each.result(endings.illegal))
+}
+
 function decided<S, I, O, Op extends Operation<I, O>>(
   model: Model<S, I, O>,
   operations: readonly Op[],

@@ -210,7 +210,7 @@ Checks
   --allow-duplicates  a log may store a write several times, as after retries without deduplication
   --unseen-after S    an entry of a log is unseen if the final polls waited S seconds for it (default: 5)
   --key KEY           check only the operations of this key
-  --budget N          stop after N search steps with the verdict unknown (default: 5 million)
+  --budget N          stop after N search steps with the verdict unknown (default: 20 million per batch of keys)
   --time-limit S      stop after S seconds with the verdict unknown (default: no limit)
 
 Output

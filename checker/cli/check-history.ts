@@ -1,27 +1,20 @@
 /** Checks a history and explains the verdict. */
 
-import {
-  type CheckInput,
-  type CustomModel,
-  customCheckInput,
-  customModelName,
-  kvCheckInput,
-  objectCheckInput,
-} from '../api/check-input.ts'
-import { type DescribedOperation, type Diagnosis, describeCore, diagnose } from '../api/diagnose.ts'
+import type { Anomaly, AnyOperation } from '../api/anomaly.ts'
+import { type CustomModel, customModelName } from '../api/check-input.ts'
+import { type DescribedOperation, type Diagnosis, describeCore } from '../api/diagnose.ts'
+import { type Examination, type ExamineOptions, examine } from '../api/examine.ts'
 import { refuseInitial, refuseIsolation, refuseLogRules, refuseOtherKeys } from '../api/option-error.ts'
-import { type CheckOptions, check } from '../check/check.ts'
 import { hasTimes } from '../explain/evidence.ts'
 import { adviseUnknown } from '../explain/unknown.ts'
 import type { History, HistoryEvent } from '../formats/events/history.ts'
 import { isRefusal, withRefusals } from '../formats/events/normalize.ts'
 import { HistoryError } from '../formats/events/pairs.ts'
 import { ModelError, wrapModelErrors } from '../model-error.ts'
-import { isModelName } from '../models/index.ts'
+import { isModelName, traitsOf } from '../models/index.ts'
 import type { IsolationLevel, LogRules } from '../object-model.ts'
-import type { Operation } from '../operation.ts'
 import type { KvValue } from '../register/kv-operations.ts'
-import type { Verdict } from '../result.ts'
+import type { PartitionResult, Verdict } from '../result.ts'
 import { visualize } from '../visualize/index.ts'
 
 export interface CheckHistoryOptions {
@@ -42,6 +35,7 @@ export interface CheckHistoryOptions {
    * written.
    */
   readonly failedCasObserves?: boolean
+  /** These two limit the check of the whole history. Without them, each batch of keys has the default budget. */
   readonly maxConfigurations?: number | undefined
   readonly timeLimitMs?: number | undefined
   /** Whether to leave out the cause. Finding it often takes longer than the check. */
@@ -70,6 +64,8 @@ export interface CheckedHistory {
 /** The cause of an illegal history, as it appears in the JSON output. */
 export interface Cause extends Pick<Diagnosis<unknown>, 'kind' | 'text' | 'confirmed' | 'weaker'> {
   readonly key: string | undefined
+  /** How much of the history is affected, if that was counted. */
+  readonly damage?: string
   readonly core: readonly DescribedOperation[]
   /** Only for a log, whose core proves the anomaly without a search: one anomaly of each further kind. */
   readonly others?: readonly Pick<Cause, 'key' | 'kind' | 'text' | 'core'>[]
@@ -95,17 +91,15 @@ export function checkHistory(history: History, options: CheckHistoryOptions = {}
   refuseInitial(modelName, initial)
   refuseIsolation(modelName, isolation)
   refuseLogRules(modelName, options.logRules)
-  if (modelName === 'log') {
-    const input = objectCheckInput(name, undefined, history.events, undefined, { ...options.logRules, key })
-    return decided(history.notes, input, options)
-  }
+  if (traitsOf(modelName).hasRules)
+    return decided({ ...history, model: name }, { ...options, logRules: { ...options.logRules, key } })
   const ofOneKey = ofKey(history.events, key)
   const events = failedCasObserves ? withRefusals(ofOneKey) : ofOneKey
-  if (customModel !== undefined)
-    return wrapCustomModelErrors(() => decided(history.notes, customCheckInput(customModel, events), options))
-  if (!isModelName(name)) return decided(history.notes, objectCheckInput(name, initial, events, isolation), options)
-  const isAssumed = initial === undefined && history.header === undefined
-  const checked = decided(history.notes, kvCheckInput(name, initial ?? history.initial, events, isAssumed), options)
+  const selected = { ...history, model: name, events }
+  if (customModel !== undefined) return wrapCustomModelErrors(() => decided(selected, options))
+  if (!isModelName(name)) return decided(selected, options)
+  const isInitialAssumed = initial === undefined && history.header === undefined
+  const checked = decided(selected, { ...options, isInitialAssumed })
   if (checked.verdict !== 'valid' || failedCasObserves || isBrief || !events.some(isRefusal)) return checked
   const strict = checkHistory(history, { ...options, failedCasObserves: true, isBrief: true })
   const note =
@@ -120,7 +114,7 @@ export function withSuccessRequired(
   { key, failedCasObserves = false }: CheckHistoryOptions,
 ): CheckedHistory {
   // The polls of a log can cover several keys, and some checks of workloads ignore the key.
-  const selected = checked.model === 'log' ? [] : ofKey(events, key)
+  const selected = traitsOf(checked.model).hasRules ? [] : ofKey(events, key)
   const hasSuccess = (selected.length > 0 ? selected : events).some(
     (event) => event.type === 'ok' || (failedCasObserves && isRefusal(event)),
   )
@@ -156,38 +150,38 @@ function wrapCustomModelErrors(run: () => CheckedHistory): CheckedHistory {
   }
 }
 
-function decided<S, I, O, Op extends Operation<I, O>>(
-  notes: readonly string[],
-  input: CheckInput<S, I, O, Op>,
-  { maxConfigurations, timeLimitMs, isBrief = false }: CheckHistoryOptions,
+function decided(
+  history: History,
+  { maxConfigurations, timeLimitMs, ...options }: CheckHistoryOptions & Pick<ExamineOptions, 'isInitialAssumed'>,
 ): CheckedHistory {
-  const { name, model, operations } = input
-  const limits: CheckOptions = {
+  const limits = {
     ...(maxConfigurations === undefined ? {} : { maxConfigurations }),
     ...(timeLimitMs === undefined ? {} : { timeLimitMs }),
   }
-  const start = performance.now()
-  const result = check(model, operations, limits)
-  const checkedAt = performance.now()
-  const { verdict, partitions, explored } = result
-  const illegal = isBrief ? undefined : partitions.find((each) => each.verdict === 'illegal')
-  const found = illegal && diagnose(input, illegal)
-  const explainedAt = performance.now()
+  const asWhole = Object.keys(limits).length > 0 && { batchSize: Number.POSITIVE_INFINITY }
+  const examined = examine(history, { ...options, ...asWhole, limits, keepsPartitions: true })
+  const { verdict, anomalies, input, explored, checkMs, explainMs } = examined
+  const [found] = anomalies
+  const partitions = partitionsOf(examined)
+  const operations = partitions.flatMap((each) => each.operations)
+  const others = traitsOf(input.name).hasRules ? anomalies.slice(1) : undefined
   const undecided = verdict === 'unknown' ? partitions.filter((each) => each.verdict === 'unknown') : []
   const isAnswered = operations.some(({ return: end }) => end !== Number.POSITIVE_INFINITY)
   const nothing =
     operations.length === 0
       ? 'the history has no operations that can be checked'
       : 'no operation completed, so this proves nothing'
-  const remark = verdict === 'valid' && !isBrief ? input.remark?.(partitions) : undefined
-  const allNotes = [...notes, ...(isAnswered ? [] : [nothing]), ...(remark === undefined ? [] : [remark])]
+  // A remark about one batch need not hold for the others.
+  const isWhole = input.operations.length === operations.length
+  const remark = verdict === 'valid' && isWhole && !options.isBrief ? input.remark?.(partitions) : undefined
+  const allNotes = [...history.notes, ...(isAnswered ? [] : [nothing]), ...(remark === undefined ? [] : [remark])]
   return {
     verdict,
-    model: name,
+    model: input.name,
     operations: operations.length,
     explored,
-    checkMs: checkedAt - start,
-    explainMs: explainedAt - checkedAt,
+    checkMs,
+    explainMs,
     partitions: partitions.map(({ key, size, engine, reason, ...each }) => ({
       key,
       verdict: each.verdict,
@@ -195,18 +189,26 @@ function decided<S, I, O, Op extends Operation<I, O>>(
       engine,
       reason,
     })),
-    cause: found && causeOf(input, illegal?.key, found),
+    cause: found && causeOf(found, others),
     advice: undecided.map((each) => adviseUnknown(each).text),
     notes: allNotes,
     page(title, shown = verdict) {
       const unit = hasTimes(operations) ? { name: 's', size: 1_000_000 } : { name: '', size: 1 }
       const explanation =
         found === undefined ? {} : { kind: found.kind, cause: found.text, core: found.core, arrows: found.arrows ?? [] }
-      const further = found?.others?.map(({ text }) => `Also: ${text}`) ?? []
-      return wrapModelErrors(model, operations, (asked) =>
+      const further = others?.map(({ text }) => `Also: ${text}`) ?? []
+      // The page draws the first illegal partition.
+      const isNamed = (each: PartitionResult<AnyOperation>) =>
+        each.verdict === 'illegal' && each.key === found?.partition.key
+      const drawn = partitions.find((each) => each.verdict === 'illegal')
+      const ordered =
+        drawn === undefined || isNamed(drawn)
+          ? partitions
+          : [...partitions.filter(isNamed), ...partitions.filter((each) => !isNamed(each))]
+      return wrapModelErrors(input.model, operations, (asked) =>
         visualize(
           asked,
-          { ...result, verdict: shown },
+          { verdict: shown, partitions: ordered, explored },
           { title, notes: [...allNotes, ...further], unit, ...explanation },
         ),
       )
@@ -214,21 +216,34 @@ function decided<S, I, O, Op extends Operation<I, O>>(
   }
 }
 
-function causeOf<S, I, O, Op extends Operation<I, O>>(
-  input: CheckInput<S, I, O, Op>,
-  partitionKey: string | undefined,
-  { key = partitionKey, kind, text, core, confirmed, weaker, others }: Diagnosis<Op>,
-): Cause {
-  const described = others?.map((each) => {
-    return { key: each.key, kind: each.kind, text: each.text, core: describeCore(input, each.operations ?? []) }
+/** An anomaly can be on a key that the check had not reached. That key is illegal, too. */
+function partitionsOf({ partitions, anomalies }: Examination): readonly PartitionResult<AnyOperation>[] {
+  const proven = new Map(
+    anomalies.flatMap(({ partition }) => (partition.key === undefined ? [] : [[partition.key, partition]])),
+  )
+  return partitions.map((each) => {
+    const illegal = each.verdict === 'unknown' && each.key !== undefined ? proven.get(each.key) : undefined
+    if (illegal === undefined) return each
+    // The order that was found may lack early reads, so it is not one of the whole key.
+    const { key, operations, size } = each
+    const { engine, explored } = illegal
+    return { key, verdict: 'illegal', operations, size, engine, explored, linearization: [], blocked: [] }
   })
-  return {
+}
+
+function causeOf(anomaly: Anomaly, others: readonly Anomaly[] | undefined): Cause {
+  const described = ({ key, kind, text, core, input }: Anomaly) => ({
     key,
     kind,
     text,
     core: describeCore(input, core),
+  })
+  const { confirmed, damage, weaker } = anomaly
+  return {
+    ...described(anomaly),
+    ...(damage !== undefined && { damage }),
     confirmed,
     weaker,
-    ...(described && { others: described }),
+    ...(others && { others: others.map(described) }),
   }
 }

@@ -51,8 +51,9 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
 
 /** The operations of a log prove their anomaly by themselves, so they are listed. */
 function causeLines(cause: Cause): readonly string[] {
+  const damage = cause.damage === undefined ? [] : [`  damage: ${cause.damage}`]
   if (cause.others === undefined)
-    return [`  ${cause.text}`, ...(cause.core.length === 0 ? [] : [`  ${confirmation(cause)}`])]
+    return [`  ${cause.text}`, ...(cause.core.length === 0 ? [] : [...damage, `  ${confirmation(cause)}`])]
   return [cause, ...cause.others].flatMap(({ text, core }) => [
     `  ${text}`,
     ...core.map((each) => `    event ${each.id}, c${each.process}: ${each.text}`),

@@ -26,6 +26,9 @@ function logWith(rules: LogRules): ObjectModel<null, LogInput, LogOutput> {
     summary: 'logs and watches: send, put, delete (return a position), poll, watch (from a position; return entries)',
     functions,
     codec,
+    needsFinalReads: true,
+    monitor: 'log',
+    extentUnit: 'entries',
     withRules: logWith,
     init: () => null,
     step() {
@@ -35,12 +38,12 @@ function logWith(rules: LogRules): ObjectModel<null, LogInput, LogOutput> {
     procedures: [{ name: logEngine, decide: (_model, operations) => decisionOf(checked(operations), operations) }],
     explain(_core, at, { operations }) {
       const result = checked(operations)
-      const [first, ...others] = result.anomalies.map(({ kind, key, example }) => {
-        return { kind, key, text: `${kind}: ${sentenceOf(example, key, at)}`, operations: proofOf(example) }
+      const [first, ...others] = result.anomalies.map(({ kind, key, example, count }) => {
+        const text = `${kind}: ${sentenceOf(example, key, at)}`
+        return { kind, key, text, operations: proofOf(example), extent: { count, of: result.entries } }
       })
       if (first === undefined) return summaryOf(result)
-      const extent = { count: result.anomalies[0]?.count ?? 0, of: result.entries }
-      return { ...first, text: `${first.text} ${damageOf(result)}`, extent, others }
+      return { ...first, text: `${first.text} ${damageOf(result)}`, example: first.text, others }
     },
   }
 }

@@ -2,6 +2,7 @@
 
 import type { KvModel } from '../register/kv-operations.ts'
 import { appendKv, casRegister, register } from './kv.ts'
+import { isObjectName, objects } from './objects.ts'
 
 export { type Codec, type Item, type ObjectModel, type RecordedOp, UnreadableOp } from '../object-model.ts'
 export type { KvInput, KvModel, KvOutput, KvState, KvValue } from '../register/kv-operations.ts'
@@ -26,6 +27,31 @@ export type ModelName = keyof typeof models
 
 export function isModelName(name: string): name is ModelName {
   return Object.hasOwn(models, name)
+}
+
+/** What a caller must know about a model to check its histories. */
+export interface ModelTraits {
+  /** Operations with different keys never influence each other, so a long history can be checked in batches of keys. */
+  readonly hasIndependentKeys: boolean
+  /** It checks rules, and takes `LogRules`. One of its operations can cover several keys. */
+  readonly hasRules: boolean
+  /** A history is only valid with reads that follow all writes. */
+  readonly needsFinalReads: boolean
+  /** `keys` for `HistoryMonitor`, and `log` for `LogMonitor`. */
+  readonly monitor: 'keys' | 'log' | undefined
+}
+
+/** An unknown name has no traits. */
+export function traitsOf(name: string): ModelTraits {
+  if (isModelName(name)) return { hasIndependentKeys: true, hasRules: false, needsFinalReads: false, monitor: 'keys' }
+  const model = isObjectName(name) ? objects[name] : undefined
+  return {
+    // The partitions of the built-in models never join keys.
+    hasIndependentKeys: (model?.key ?? model?.partition) !== undefined,
+    hasRules: model?.withRules !== undefined,
+    needsFinalReads: model?.needsFinalReads ?? false,
+    monitor: model?.monitor,
+  }
 }
 
 /** Throws a `TypeError` if no key-value model has this name. */

@@ -36,6 +36,7 @@ function transactionsFrom(
   return {
     summary: 'transactions over several keys: txn ([["r", key, null], ["w", key, value], ["append", key, item], …])',
     functions,
+    extentUnit: 'transactions',
     withInitial: (value) => transactionsFrom(level, { ...context, initial: value }),
     withIsolation: (other, failed = context.failed) => transactionsFrom(other, { initial, failed }),
     init: () => ({}),

@@ -8,6 +8,7 @@ import { faultsOf } from '../../nemesis/plan.ts'
 import { readSmallFiles } from '../../results/store/load.ts'
 import { operationsOf } from '../../results/store/operations.ts'
 import { files, type LoadedRun } from '../../results/store/run.ts'
+import { kindOf } from '../../workloads/checking/model.ts'
 import { type Guarantee, guaranteeOf, keyValueModelOf } from '../../workloads/definition/guarantee.ts'
 import { WorkloadError } from '../../workloads/definition/guard.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
@@ -84,9 +85,11 @@ function checkFor({ model, ...own }: Guarantee, history: History, options: RunCh
   const logRules = { ...(lacksFinalReads(options) ? unfinished(model) : model).logRules, ...options.logRules }
   const isolation = options.isolation ?? model.isolation
   const checked = checkHistory({ ...history, events }, { ...options, isolation, logRules })
-  if (checked.verdict !== 'valid' || own.check === undefined || isInterrupted(options)) return checked
+  const { cause, verdict } = checked
+  if (verdict === 'illegal') return { ...checked, cause: cause && { ...cause, kind: kindOf(model, cause) } }
+  if (own.check === undefined || isInterrupted(options)) return checked
   const further = checkOwn(own, history, { ...options, isolation: undefined })
-  return further.verdict === 'valid' ? checked : further
+  return further.verdict === 'illegal' || (verdict === 'valid' && further.verdict !== 'valid') ? further : checked
 }
 
 /** A run that was interrupted or frozen can be illegal all the same. */
@@ -129,6 +132,7 @@ function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptio
             key: ownKey,
             kind: anomaly.class,
             text: namedSentence(anomaly),
+            ...(anomaly.damage !== undefined && { damage: anomaly.damage }),
             confirmed: anomaly.confirmed,
             core: [],
             weaker: undefined,

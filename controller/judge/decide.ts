@@ -1,7 +1,7 @@
-/** Checks the history of a run for the guarantee of its workload. A run and `check RUN` both decide here. */
-import type { CheckOptions } from 'porcupine-ts'
+/** Checks the history of a run for the guarantee of its workload. The checker's `examine` decides its models. */
+import { appendDamage, type CheckOptions, lostAppends } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
-import { isModelName } from 'porcupine-ts/models'
+import { isModelName, traitsOf } from 'porcupine-ts/models'
 import { shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly } from '../../results/store/outcome.ts'
 import { countsOf } from '../../results/store/statistics.ts'
@@ -31,7 +31,9 @@ export function decide(guarantee: Guarantee, history: RunHistory, limits?: Check
 
 /** The model for a run that ended before its final reads. */
 export function unfinished(model: NamedModel): NamedModel {
-  return model.name === 'log' ? { ...model, logRules: { ...model.logRules, isUnfinished: true } } : model
+  return traitsOf(model.name).needsFinalReads
+    ? { ...model, logRules: { ...model.logRules, isUnfinished: true } }
+    : model
 }
 
 function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: RunHistory): Verdict {
@@ -54,8 +56,9 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
     const { notes } = found
     return { ...spent(), verdict: 'illegal', anomaly: anomalyOf(found, guarantee, recorded), ...(notes && { notes }) }
   }
-  // Without its final polls, a log shows only that no rule is broken so far.
-  if (isInterrupted && (check || model?.name === 'log')) return { ...spent(), verdict: 'unchecked' }
+  // Without its final reads, such a history shows only that no rule is broken so far.
+  if (isInterrupted && (check || (model && traitsOf(model.name).needsFinalReads)))
+    return { ...spent(), verdict: 'unchecked' }
   if (found === undefined) return { ...spent(), verdict: 'valid' }
   const reason = found.replace(/^\w+(: )?/, '')
   const isVacuous = found.startsWith('vacuous')
@@ -63,7 +66,7 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
 }
 
 function anomalyOf(violation: Violation, { text }: Guarantee, recorded: readonly Matched[]): Anomaly {
-  const { arrows, confirmed, damage, kind, operations } = violation
+  const { arrows, confirmed, kind, operations, damage = appendDamage(lostAppends(recorded), kind) } = violation
   const shown = arrows ? operations : operations.slice(0, maxShown)
   const wanted = new Set(shown.map(({ index }) => index))
   const byIndex = new Map(

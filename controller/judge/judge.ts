@@ -1,6 +1,5 @@
 /** Decides the outcome of a run from its history, its faults and its recovery. */
 import type { CheckOptions } from 'porcupine-ts'
-import type { Matched } from 'porcupine-ts/formats'
 import type { AuditResult, SystemEvent } from '../../cluster/system/system.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
@@ -8,9 +7,8 @@ import { moment, plural } from '../../results/report/figures.ts'
 import { upgradeOf, upgradeText } from '../../results/report/versions.ts'
 import { type Explanation, whyOf } from '../../results/report/why.ts'
 import { operationsOf } from '../../results/store/operations.ts'
-import type { Anomaly, Outcome } from '../../results/store/outcome.ts'
-import { faultCounts, lostAppends } from '../../results/store/statistics.ts'
-import { damageOf } from '../../workloads/checking/op.ts'
+import type { Outcome } from '../../results/store/outcome.ts'
+import { faultCounts } from '../../results/store/statistics.ts'
 import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import type { SessionResult } from '../session/result.ts'
@@ -59,7 +57,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const { evidence } = result
   const mistakes = evidence.flatMap(({ mistake }) => mistake ?? [])
   const available = availabilityOf(plan, result, recorded)
-  const anomaly = verdict.anomaly && withLostAppends(verdict.anomaly, recorded)
+  const { anomaly } = verdict
   const unavailable = available.anomaly && finding('illegal', namedSentence(available.anomaly))
   const findings: Finding[] = [
     ...mistakes.map((cause) => finding('harness', cause)),
@@ -90,7 +88,6 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       : whyOf({ events, faults: evidence, operations, reads, kind, isolation, invariant: audited.invariant })
   const judged: Outcome = {
     ...verdict,
-    ...(anomaly && { anomaly }),
     ...(available.anomaly && worst === unavailable && { anomaly: available.anomaly }),
     ...withoutFlapping(audited),
     outcome: worst?.outcome ?? 'valid',
@@ -124,14 +121,6 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
 function whyStuck(events: readonly SystemEvent[]): Explanation {
   const upgrade = upgradeOf(events)
   return upgrade === undefined ? {} : { why: `Nodes had been upgraded ${upgradeText(upgrade)}.` }
-}
-
-/** The appends that the final reads lack are the damage, also if the anomaly has another name. */
-function withLostAppends(anomaly: Anomaly, recorded: readonly Matched[]): Anomaly {
-  const { lost, acknowledged } = lostAppends(recorded)
-  if (lost === 0 || anomaly.damage !== undefined) return anomaly
-  const isLost = anomaly.class === 'lost acknowledged write'
-  return { ...anomaly, damage: damageOf(lost, acknowledged, `acknowledged appends${isLost ? '' : ' lost'}`) }
 }
 
 /** Faults depose leaders, so it says little that one is elected again and again. */

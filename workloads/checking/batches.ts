@@ -1,39 +1,14 @@
-/**
- * Splits the history of a long run for the checker, which needs about as much memory again as the history that it is given.
- * Keys are independent, so a history is linearizable exactly if the history of each group of keys is.
- */
-import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
+/** Gives a workload's own model the same batches of keys as the checker's models, which bounds the memory of a long run. */
+import { batchesOf } from 'porcupine-ts'
+import type { Finding, Op } from './op.ts'
 
-/** A shorter history is checked as a whole. */
-export const opsPerBatch = 100_000
-
-/** Returns the operations of some keys at a time, in the order of their invocations. There is at least one batch. */
-export function batchesOf<Op>(
-  operations: readonly Op[],
-  keyOf: (operation: Op) => string | undefined,
-  size = opsPerBatch,
-): readonly (readonly Op[])[] {
-  if (operations.length <= size) return [operations]
-  const counts = new Map<string | undefined, number>()
-  for (const operation of operations) counts.set(keyOf(operation), (counts.get(keyOf(operation)) ?? 0) + 1)
-  const batches: Op[][] = []
-  const batchOf = new Map<string | undefined, Op[] | undefined>()
-  let room = 0
-  for (const [key, count] of counts) {
-    if (count > room) {
-      batches.push([])
-      room = size
-    }
-    batchOf.set(key, batches.at(-1))
-    room -= count
+/** Ends at the first violation. */
+export function inEachBatch(operations: readonly Op[], find: (batch: readonly Op[]) => Finding): Finding {
+  let isUndecided = false
+  for (const batch of batchesOf(operations, ({ key }) => key)) {
+    const found = find(batch)
+    if (typeof found === 'object') return found
+    isUndecided ||= found === 'undecided'
   }
-  for (const operation of operations) batchOf.get(keyOf(operation))?.push(operation)
-  return batches
-}
-
-/** The events of these operations, in the order of the history. */
-export function eventsOf(operations: readonly Matched[]): readonly HistoryEvent[] {
-  return operations
-    .flatMap(({ invocation, completion }) => (completion === undefined ? [invocation] : [invocation, completion]))
-    .sort((a, b) => a.index - b.index)
+  return isUndecided ? 'undecided' : undefined
 }

@@ -1,20 +1,11 @@
 /** Checks operations for linearizability with respect to a model: one of the checker, or a sequential one of a workload. */
 import { inspect, isDeepStrictEqual } from 'node:util'
-import {
-  check,
-  checkInputOf,
-  describeCore,
-  diagnose,
-  longestPrefix,
-  type Model,
-  nothingPolled,
-  type Operation,
-} from 'porcupine-ts'
+import { check, describeCore, examine, longestPrefix, type Model, nothingPolled, type Operation } from 'porcupine-ts'
+import { traitsOf } from 'porcupine-ts/models'
 import type { Json } from '../../cluster/system/operation.ts'
 import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../../cluster/system/workload-spec.ts'
-import { batchesOf } from './batches.ts'
+import { inEachBatch } from './batches.ts'
 import {
-  damageOf,
   eventsOfOps,
   type Finding,
   type NamedModel,
@@ -26,58 +17,43 @@ import {
 } from './op.ts'
 
 /** The checker has no more time than this for each batch of keys, so that a run ends. */
-const timeLimitMs = 60_000
+export const runLimits = { timeLimitMs: 60_000 }
 /** Besides the op that fits no order, a violation shows this many of the latest ops before its end. */
 const shownBefore = 6
 
 /** Checks operations against a model of `porcupine-ts`. */
 export function checkModel(model: NamedModel, operations: readonly Op[]): Finding {
-  if (model.name === 'log') return checkLog(model, operations)
-  return inEachBatch(operations, (batch) => {
-    const { kind = 'no order' } = model
-    const input = inputOf(model, batch)
-    const { partitions, verdict } = check(input.model, input.operations, { timeLimitMs })
-    if (verdict === 'unknown') return 'undecided'
-    const illegal = partitions.find((each) => each.verdict === 'illegal')
-    if (illegal === undefined) return undefined
-    const { arrows, confirmed, extent, shown, text, ...found } = diagnose(input, illegal)
+  const { adapt = (event) => event, isolation, logRules, name } = model
+  const events = eventsOfOps(operations).map(adapt)
+  const { hasRules } = traitsOf(name)
+  const examined = examine({ events, model: name }, { isolation, logRules, limits: runLimits })
+  const [anomaly, ...others] = examined.anomalies
+  if (anomaly === undefined) {
+    if (!hasRules) return examined.verdict === 'valid' ? undefined : 'undecided'
+    const reason = examined.partitionCount === 0 ? nothingPolled : examined.undecided[0]?.reason
+    if (reason === undefined) return undefined
+    return reason === nothingPolled ? `vacuous: ${reason}` : `undecided: ${reason}`
+  }
+  const { arrows, confirmed, damage, example, input, key, shown, text } = anomaly
+  const kind = kindOf(model, anomaly)
+  if (!hasRules) {
     const ids = new Set(shown.map(({ id }) => id))
-    return {
-      kind: found.kind ?? kind,
-      text,
-      // Only transactions are counted here. Those of a run have one key, so they are one batch.
-      damage: extent && `${extent.isLowerBound ? 'at least ' : ''}${damageOf(extent.count, extent.of, 'transactions')}`,
-      operations: batch.filter(({ index }) => ids.has(index)),
-      arrows,
-      confirmed,
-    }
-  })
-}
-
-/** Logs are not checked in batches, because a poll can cover several keys, and the damage is counted in all of them. */
-function checkLog(model: NamedModel, operations: readonly Op[]): Finding {
-  const input = inputOf(model, operations)
-  const [whole] = check(input.model, input.operations).partitions
-  if (whole === undefined || whole.reason === nothingPolled) return `vacuous: ${nothingPolled}`
-  if (whole.verdict !== 'illegal') return whole.verdict === 'valid' ? undefined : `undecided: ${whole.reason}`
-  const { extent, key, kind = '', others = [], shown, text } = diagnose(input, whole)
-  const described = describeCore(input, shown).map((each) => ({ index: each.id, text: each.text }))
-  const damage = extent && damageOf(extent.count, extent.of, 'entries')
-  // The last sentence counts the entries of each kind. With one kind, the damage says the same.
-  const example = others.length === 0 ? text.replace(/ Of [^.]*\.$/, '') : text
+    return { kind, text, damage, operations: operations.filter(({ index }) => ids.has(index)), arrows, confirmed }
+  }
   return {
     kind,
-    text: example,
+    // The text counts the entries of each kind. With one kind, the damage says the same.
+    text: others.length === 0 ? (example ?? text) : text,
     damage,
     key,
-    operations: described,
+    operations: describeCore(input, shown).map((each) => ({ index: each.id, text: each.text })),
     notes: others.map((each) => `also illegal: ${each.text}`),
   }
 }
 
-function inputOf({ adapt = (event) => event, isolation, logRules, name }: NamedModel, operations: readonly Op[]) {
-  const events = eventsOfOps(operations).map(adapt)
-  return checkInputOf({ events, model: name, initial: null, notes: [] }, isolation, logRules)
+/** The name of an anomaly in a run, where each one has a name. */
+export function kindOf(model: NamedModel, { kind }: { readonly kind: string | undefined }): string {
+  return kind ?? model.kind ?? 'no order'
 }
 
 /** A sequential model with what it needs from its workload. */
@@ -97,25 +73,12 @@ export function checkSequential(specification: Specification, operations: readon
   const matters = ({ f, type }: Op): boolean =>
     type === 'ok' || (type === 'info' && !specification.operations[f]?.readOnly)
   return inEachBatch(operations.filter(matters), (batch) => {
-    const { partitions, verdict } = check(
-      model,
-      batch.map((op) => checkedOf(op, specification)),
-      { timeLimitMs },
-    )
+    const checked = batch.map((op) => checkedOf(op, specification))
+    const { partitions, verdict } = check(model, checked, runLimits)
     if (verdict === 'unknown') return 'undecided'
     const illegal = partitions.find((each) => each.verdict === 'illegal')
     return illegal && wrongResult(specification, illegal.operations)
   })
-}
-
-function inEachBatch(operations: readonly Op[], find: (batch: readonly Op[]) => Finding): Finding {
-  let isUndecided = false
-  for (const batch of batchesOf(operations, ({ key }) => key)) {
-    const found = find(batch)
-    if (typeof found === 'object') return found
-    isUndecided ||= found === 'undecided'
-  }
-  return isUndecided ? 'undecided' : undefined
 }
 
 /** The places in the history serve as times, because they also order events of the same microsecond. */

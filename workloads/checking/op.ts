@@ -5,6 +5,8 @@ import { outputOf } from '../../cluster/clients/signatures.ts'
 import { resultOf } from '../../cluster/system/operation.ts'
 import type { OperationSpecs, ResultOf, ValueOf, WorkloadOptions } from '../../cluster/system/workload-spec.ts'
 
+export { damageOf } from 'porcupine-ts'
+
 /** A request of a workload with these operations. */
 export type RequestOf<Specs extends OperationSpecs> = {
   readonly [F in keyof Specs & string]: { readonly f: F; readonly key: string; readonly value: ValueOf<Specs[F]> }
@@ -123,14 +125,6 @@ export function eventsOfOps(operations: readonly Op[]): HistoryEvent[] {
     return [invocation, { ...call, index: op.endIndex, timeUs: op.endUs, type: op.type, ...end }]
   })
   return events.sort((a, b) => a.index - b.index)
-}
-
-/** The damage of a violation: `1,201 of 2,102 elements (57 %)`. */
-export function damageOf(affected: number, all: number, things: string): string {
-  const percent = (100 * affected) / all
-  // A few cases must not read as none, nor nearly all as all.
-  const share = percent < 1 ? Number(percent.toPrecision(1)) : Math.min(Math.round(percent), affected < all ? 99 : 100)
-  return `${affected.toLocaleString('en-US')} of ${all.toLocaleString('en-US')} ${things} (${share} %)`
 }
 
 /** A time of the history for a sentence: `7.750 s`. It is `NaN` in files that have no times. */

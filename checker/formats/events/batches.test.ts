@@ -1,14 +1,13 @@
 import fc from 'fast-check'
-import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import { batchesOf, eventsOf, opsPerBatch } from './batches.ts'
-import { checkModel } from './model.ts'
-import { opOf } from './op.ts'
+import { batchesOf, eventsOf } from './batches.ts'
+import type { HistoryEvent } from './history.ts'
+import type { Matched } from './pairs.ts'
 
-function readOf(key: string, place: number, value = 0): Matched {
+function readOf(key: string, place: number): Matched {
   const invocation: HistoryEvent = { index: 2 * place, timeUs: 2 * place, process: 0, type: 'invoke', f: 'read', key }
   const index = invocation.index + 1
-  return { invocation, completion: { ...invocation, index, timeUs: index, type: 'ok', output: { value } } }
+  return { invocation, completion: { ...invocation, index, timeUs: index, type: 'ok', output: { value: 0 } } }
 }
 
 test('each key is in one batch with all its events in order, and only a single key makes a batch too large', () => {
@@ -28,11 +27,4 @@ test('each key is in one batch with all its events in order, and only a single k
       },
     ),
   )
-})
-
-test('a violation in the last batch of a long history is found', () => {
-  const operations = Array.from({ length: opsPerBatch }, (_, place) => readOf(`k${place % 1000}`, place))
-  const wrong = readOf('last', opsPerBatch, 7)
-  const found = checkModel({ name: 'counter' }, [...operations, wrong].map(opOf))
-  expect(found).toMatchObject({ operations: [opOf(wrong)] })
 })

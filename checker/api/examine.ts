@@ -1,0 +1,148 @@
+/** The route from a recorded history to its verdict and its ranked anomalies, for programs and for the command line. */
+
+import { type CheckOptions, unattempted } from '../check/check.ts'
+import { batchesOf, eventsOf, opsPerBatch } from '../formats/events/batches.ts'
+import type { History, HistoryEvent } from '../formats/events/history.ts'
+import { type Matched, matched } from '../formats/events/pairs.ts'
+import { lacksInvocations } from '../formats/recorded/transactions.ts'
+import { isModelName, traitsOf } from '../models/index.ts'
+import type { IsolationLevel, LogRules } from '../object-model.ts'
+import type { KvValue } from '../register/kv-operations.ts'
+import type { PartitionResult, Verdict } from '../result.ts'
+import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, type Illegal } from './anomaly.ts'
+import { check } from './check.ts'
+import { type CustomModel, customCheckInput, kvCheckInput, objectCheckInput } from './check-input.ts'
+import { rankedAnomalies } from './ranking.ts'
+
+export interface ExamineOptions {
+  /** The user's own model. It replaces the named one. */
+  readonly customModel?: CustomModel | undefined
+  /** The initial value of every key. Default: that of the history for a key-value store, else the model's own. */
+  readonly initial?: KvValue | undefined
+  /** Whether the initial value of a key-value store is only an assumption. */
+  readonly isInitialAssumed?: boolean
+  readonly isolation?: IsolationLevel | undefined
+  readonly logRules?: LogRules | undefined
+  /** The limits of each batch. Default: 20 million configurations, and no time limit. */
+  readonly limits?: CheckOptions
+  /** How many operations are checked at once, if the model's keys are independent. Default: 100,000. */
+  readonly batchSize?: number
+  /** Whether to leave out the anomalies. Finding them often takes longer than the check. */
+  readonly isBrief?: boolean
+  /** Whether to return all partitions. They need about as much memory again as the history. */
+  readonly keepsPartitions?: boolean
+  /** The result of `matched` for the events, if the caller has it already. */
+  readonly recorded?: readonly Matched[]
+}
+
+export interface Examination {
+  readonly verdict: Verdict
+  /**
+   * The anomaly that names the history comes first. The others were found while looking for it, at most one of each kind.
+   * Empty unless the verdict is `illegal`.
+   */
+  readonly anomalies: readonly Anomaly[]
+  /** The first few undecided partitions. Empty unless the verdict is `unknown`. */
+  readonly undecided: readonly PartitionResult<AnyOperation>[]
+  /** Empty without `keepsPartitions`. */
+  readonly partitions: readonly PartitionResult<AnyOperation>[]
+  /** The number of partitions in the batches that were checked. */
+  readonly partitionCount: number
+  /** The batch that was checked last, with its model. */
+  readonly input: AnyInput
+  readonly explored: number
+  /** The durations of the searches, and of finding the anomalies. */
+  readonly checkMs: number
+  readonly explainMs: number
+}
+
+type Subject = Pick<History, 'events' | 'model'> & Partial<Pick<History, 'initial'>>
+
+const maxConfigurations = 20_000_000
+const maxUndecided = 3
+
+/**
+ * Checks a history against its model, and explains it if it is illegal. Throws a `HistoryError` if events do not fit
+ * together or do not fit the model, an `UnknownModel`, or a `ModelError` if the user's own model fails.
+ */
+export function examine(history: Subject, options: ExamineOptions = {}): Examination {
+  const limits = { maxConfigurations, ...options.limits }
+  const inputOf = (events: readonly HistoryEvent[]) => inputFor({ ...history, events }, options)
+  const { illegal, ...checked } = checkBatches(inputsOf(history, options, inputOf), limits, options)
+  const startMs = performance.now()
+  const anomalies = illegal === undefined || options.isBrief ? [] : explained(illegal)
+  return { ...checked, anomalies, explainMs: performance.now() - startMs }
+
+  function explained(first: Illegal): readonly Anomaly[] {
+    if (!isModelName(first.input.name)) return anomaliesOf(first)
+    const { recorded = matched(history.events) } = options
+    return rankedAnomalies(first, { recorded, inputOf, limits })
+  }
+}
+
+function inputFor(history: Subject, options: ExamineOptions): AnyInput {
+  const { events, model } = history
+  const { customModel, initial, isInitialAssumed, isolation, logRules } = options
+  if (customModel !== undefined) return customCheckInput(customModel, events)
+  return isModelName(model)
+    ? kvCheckInput(model, initial ?? history.initial ?? null, events, isInitialAssumed)
+    : objectCheckInput(model, initial, events, isolation, logRules)
+}
+
+/** Reads the operations of a batch. */
+type Batch = () => AnyInput
+
+function inputsOf(
+  { events, model }: Subject,
+  { batchSize = opsPerBatch, customModel, recorded }: ExamineOptions,
+  inputOf: (events: readonly HistoryEvent[]) => AnyInput,
+): readonly [Batch, ...Batch[]] {
+  const whole = [() => inputOf(events)] as const
+  if (events.length <= batchSize || customModel !== undefined || !traitsOf(model).hasIndependentKeys) return whole
+  // These two kinds of history are read differently, and a batch might not show which kind it belongs to.
+  const isUnordered = events.some(({ timeUs }, place) => timeUs < (events[place - 1]?.timeUs ?? timeUs))
+  if (isUnordered || lacksInvocations(events)) return whole
+  const batches = batchesOf(recorded ?? matched(events), ({ invocation }) => invocation.key, batchSize)
+  const [first, ...rest] = batches.map((batch) => () => inputOf(eventsOf(batch)))
+  return first === undefined || rest.length === 0 ? whole : [first, ...rest]
+}
+
+/** Ends at the first illegal partition. */
+function checkBatches(
+  [first, ...rest]: readonly [Batch, ...Batch[]],
+  limits: CheckOptions,
+  { keepsPartitions = false }: ExamineOptions,
+): Omit<Examination, 'anomalies' | 'explainMs'> & { readonly illegal?: Illegal } {
+  const kept: (readonly PartitionResult<AnyOperation>[])[] = []
+  const undecided: PartitionResult<AnyOperation>[] = []
+  const spent = { explored: 0, partitionCount: 0, checkMs: 0 }
+  for (let batch = first; ; ) {
+    const input = batch()
+    const startMs = performance.now()
+    const { partitions, explored } = check(input.model, input.operations, limits)
+    spent.checkMs += performance.now() - startMs
+    spent.explored += explored
+    spent.partitionCount += partitions.length
+    if (keepsPartitions) kept.push(partitions)
+    const partition = partitions.find(({ verdict }) => verdict === 'illegal')
+    if (partition !== undefined) {
+      if (keepsPartitions)
+        kept.push(...rest.map((each) => each()).map((left) => unattempted(left.model, left.operations)))
+      const illegal = { input, partition }
+      return { ...spent, verdict: 'illegal', input, illegal, undecided: [], partitions: kept.flat() }
+    }
+    undecided.push(
+      ...partitions.filter(({ verdict }) => verdict === 'unknown').slice(0, maxUndecided - undecided.length),
+    )
+    const next = rest.shift()
+    if (next === undefined)
+      return {
+        ...spent,
+        verdict: undecided.length > 0 ? 'unknown' : 'valid',
+        input,
+        undecided,
+        partitions: kept.flat(),
+      }
+    batch = next
+  }
+}
