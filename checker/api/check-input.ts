@@ -4,7 +4,7 @@ import { explain } from '../explain/explain.ts'
 import { eventFor, modelsKnowing } from '../formats/events/functions.ts'
 import type { History, HistoryEvent } from '../formats/events/history.ts'
 import { expandDrains } from '../formats/events/order.ts'
-import { HistoryError, matched, operationsOf, pairs } from '../formats/events/pairs.ts'
+import { decodedOperations, HistoryError, matched, pairs } from '../formats/events/pairs.ts'
 import { asInstants, lacksInvocations, noInvocations, withInvocations } from '../formats/recorded/transactions.ts'
 import { isFields, type Json } from '../json.ts'
 import type { Model } from '../model.ts'
@@ -98,7 +98,7 @@ export function objectCheckInput(
   const failed = () => failedIn(events, strict.codec)
   const model = (isolation && strict.withIsolation?.(isolation, failed)) ?? strict.withRules?.(logRules) ?? strict
   refuseOtherFunctions(name, model.functions, events)
-  const ofProcesses = operationsOf(events, {
+  const ofProcesses = decodedOperations(events, {
     input: (op) => model.codec.input(op),
     output: (input, output) => model.codec.output(input, readValue(output)),
     failed: model.codec.failed,
@@ -214,7 +214,7 @@ export function customCheckInput(
   return {
     name: customModelName,
     model,
-    operations: operationsOf(expandDrains(events), codec === undefined ? asRecorded : guarded(codec)),
+    operations: decodedOperations(expandDrains(events), codec === undefined ? asRecorded : guarded(codec)),
   }
 }
 

@@ -3,7 +3,7 @@ import { type Codec, UnreadableOp } from '../object-model.ts'
 import type { Operation } from '../operation.ts'
 import type { History, HistoryEvent, ReadOptions } from './events/history.ts'
 import { expandDrains } from './events/order.ts'
-import { operationsOf as decoded } from './events/pairs.ts'
+import { decodedOperations } from './events/pairs.ts'
 import { formats } from './guess.ts'
 
 export type { Json } from '../json.ts'
@@ -33,9 +33,9 @@ export function operationsOf<I, O>(events: readonly HistoryEvent[], codec: Codec
   try {
     if (drain !== undefined) codec.input(drain)
   } catch (error) {
-    if (error instanceof UnreadableOp) return decoded(expandDrains(events), codec)
+    if (error instanceof UnreadableOp) return decodedOperations(expandDrains(events), codec)
   }
-  return decoded(events, codec)
+  return decodedOperations(events, codec)
 }
 
 // Names of earlier versions, so that programs written for them keep working.

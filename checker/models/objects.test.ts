@@ -8,7 +8,7 @@ import { check } from '../check/check.ts'
 import { minimize } from '../explain/minimize.ts'
 import { isIllegalByBruteForce } from '../explain/trial.ts'
 import type { HistoryEvent } from '../formats/events/history.ts'
-import { operationsOf } from '../formats/events/pairs.ts'
+import { decodedOperations } from '../formats/events/pairs.ts'
 import { isLegal, randomHistory, type TestObject } from '../general/test-objects.fixture.ts'
 import type { Model } from '../model.ts'
 import { byCall } from '../operation.ts'
@@ -25,7 +25,7 @@ import { versionedKv } from './versioned-kv.ts'
 describe('examples', () => {
   test.each(examples)('%s, %s: %s', (name, verdict, _why, rows) => {
     const model = objects[name]
-    const operations = operationsOf(history(rows), model.codec)
+    const operations = decodedOperations(history(rows), model.codec)
     expect(check(model, operations).verdict).toBe(verdict)
     expect(check({ ...model, procedures: [] }, operations).verdict).toBe(verdict)
   })
@@ -34,7 +34,7 @@ describe('examples', () => {
     '%s, %s: %s, has a small core',
     (name, _v, _why, rows) => {
       const model = objects[name]
-      const found = check(model, operationsOf(history(rows), model.codec)).partitions.find(
+      const found = check(model, decodedOperations(history(rows), model.codec)).partitions.find(
         (p) => p.verdict === 'illegal',
       )!
       const { core, confirmed } = minimize(model, found.operations, found.stuck, { core: found.core })
@@ -272,7 +272,7 @@ test.each(['set', 'counter'] as const)('%s: no legal history is explained, and e
 test('without reads of the whole set, each item is checked on its own', () => {
   const rows: Row[] = [1, 2, 3].map((item) => ['add', item, true, 0, 5])
   const engines = (more: readonly Row[]) =>
-    check(itemSet, operationsOf(history([...rows, ...more]), itemSet.codec)).partitions.map((each) => each.engine)
+    check(itemSet, decodedOperations(history([...rows, ...more]), itemSet.codec)).partitions.map((each) => each.engine)
   expect(engines([])).toHaveLength(3)
   expect(engines([['read', undefined, [1, 2, 3], 6, 7]])).toEqual(['growing set'])
   expect(
@@ -284,7 +284,7 @@ test('without reads of the whole set, each item is checked on its own', () => {
 })
 
 test('procedures do not decide a model with another step', () => {
-  const [operation] = operationsOf(history([['enqueue', 1, null, 0, 1]]), queue.codec)
+  const [operation] = decodedOperations(history([['enqueue', 1, null, 0, 1]]), queue.codec)
   const lazy: Model<unknown, unknown, unknown> = { ...objects.queue, step: (state) => [state] }
   expect(check(lazy, [operation!]).partitions[0]?.engine).toBe('general search')
   expect(check(queue, [operation!]).partitions[0]?.engine).toBe('unique items')
@@ -313,7 +313,7 @@ test.each<[ObjectName, Row, string]>([
     'event 0: the model of etcd does not know requests of the Type "memberAdd"',
   ],
 ])('%s: an invalid operation is an error with its event: %j', (name, row, message) => {
-  expect(() => operationsOf(history([row]), objects[name].codec)).toThrow(message)
+  expect(() => decodedOperations(history([row]), objects[name].codec)).toThrow(message)
 })
 
 test('failed operations are left out, those with info are pending, and the default owner is the client', () => {
@@ -325,7 +325,7 @@ test('failed operations are left out, those with info are pending, and the defau
     { index: 3, timeUs: 3, type: 'info', ...op },
   ]
   const input = { f: 'acquire', owner: 2 }
-  expect(operationsOf(events, mutex.codec)).toEqual([
+  expect(decodedOperations(events, mutex.codec)).toEqual([
     { id: 2, process: 4, input, output: undefined, call: 2, return: Number.POSITIVE_INFINITY },
   ])
 })
@@ -348,7 +348,7 @@ test.each<[ObjectName, Row, string, string]>([
   ],
 ])('%s: %j is described as %s and leads to the state %s', (name, row, description, state) => {
   const model = objects[name]
-  const [{ input, output } = { input: undefined, output: undefined }] = operationsOf(history([row]), model.codec)
+  const [{ input, output } = { input: undefined, output: undefined }] = decodedOperations(history([row]), model.codec)
   expect(model.describeOperation?.(input, output)).toBe(description)
   expect(model.describeState?.(model.step(model.init(), input, output)[0])).toBe(state)
 })

@@ -252,7 +252,10 @@ function isValue(value: Json | undefined): value is KvValue {
  * Returns the operations that took effect or may have, in the order of their invocations. Ids are the indexes of the
  * invocations; times are in µs. Throws a `HistoryError` if events do not fit together, or if the codec cannot read one.
  */
-export function operationsOf<I, O>(events: readonly HistoryEvent[], codec: Codec<I, O>): readonly Operation<I, O>[] {
+export function decodedOperations<I, O>(
+  events: readonly HistoryEvent[],
+  codec: Codec<I, O>,
+): readonly Operation<I, O>[] {
   const operations: Operation<I, O>[] = []
   for (const { invocation, completion } of matched(inRealTime(events))) {
     // The operation did not take effect.
