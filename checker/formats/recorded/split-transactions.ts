@@ -12,6 +12,9 @@ const advice = `so they seem to be one transaction; ${oneRecordEach}, or pass --
 
 export const sharedTimes = `one client has several operations with the same start and end, ${advice}`
 
+/** Ids that have this many operations on average name connections or sessions. Transactions of tests are much shorter. */
+const opsOfConnection = 20
+
 /** Fails if two different operations of a client follow each other with the same id. A retry repeats its operation. */
 export function refuseSharedIds({ ids, fail }: Records, ops: readonly Op[], hasClients: boolean): void {
   if (ids.size === 0 || !ops.every(({ f }) => isStoreFunction(f))) return
@@ -20,7 +23,8 @@ export function refuseSharedIds({ ids, fail }: Records, ops: readonly Op[], hasC
     const isOfRun = new Set(idAt.values()).size === 1 && idAt.size >= invocations.length
     const isOfClient = invocations.every(({ at, process }) => idAt.get(at) === String(process))
     const isOfKey = invocations.every(({ at, key }) => [String(key), JSON.stringify(key)].includes(idAt.get(at) ?? ''))
-    if (isOfRun || isOfClient || isOfKey) continue
+    const isOfConnection = hasClients && invocations.length >= opsOfConnection * new Set(idAt.values()).size
+    if (isOfRun || isOfClient || isOfKey || isOfConnection) continue
     /** The last operation of each client, or of each id if there are no clients. */
     const last = new Map<number | string, Op>()
     for (const op of invocations) {
