@@ -6,7 +6,7 @@ import { wrapModelErrors } from '../model-error.ts'
 import type { Operation } from '../operation.ts'
 import { budgetExhausted } from '../procedure.ts'
 import { type CheckResult, verdictOf } from '../result.ts'
-import { type CallOrReturn, isSequence, operationsOf, type SequencedOperation } from './events.ts'
+import { type CallOrReturn, isSequence, pairCalls, type SequencedOperation } from './events.ts'
 import { type Ending, Partition } from './partition.ts'
 import { type Progress, Watch } from './watch.ts'
 
@@ -54,7 +54,7 @@ export function check<S, I, O>(
 ): CheckResult<Operation<I, O>> {
   const { annotations } = options
   if (annotations !== undefined) checkAnnotations(annotations)
-  const operations = isSequence(history) ? operationsOf(history) : history
+  const operations = isSequence(history) ? pairCalls(history) : history
   const result = wrapModelErrors(model, operations, (watched) => decided(watched, operations, options))
   return annotations === undefined ? result : { ...result, annotations }
 }

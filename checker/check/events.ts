@@ -37,7 +37,7 @@ export function isSequence<I, O>(
  * Pairs calls with their returns. The operations are in the order of their calls. Throws a `TypeError` that names the
  * first event that contradicts an earlier one.
  */
-export function operationsOf<I, O>(events: readonly CallOrReturn<I, O>[]): readonly SequencedOperation<I, O>[] {
+export function pairCalls<I, O>(events: readonly CallOrReturn<I, O>[]): readonly SequencedOperation<I, O>[] {
   const operations: SequencedOperation<I, O>[] = []
   const places = new Map<number, number>()
   for (const [place, event] of events.entries()) {
