@@ -5,7 +5,7 @@ import { isModelName, traitsOf } from 'porcupine-ts/models'
 import { shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly } from '../../results/store/outcome.ts'
 import { countsOf } from '../../results/store/statistics.ts'
-import { type Finding, type NamedModel, opOf, type Violation } from '../../workloads/checking/op.ts'
+import { type NamedModel, opOf, type Violation, type WorkloadVerdict } from '../../workloads/checking/op.ts'
 import { type Guarantee, violationOf } from '../../workloads/definition/guarantee.ts'
 import { WorkloadError } from '../../workloads/definition/guard.ts'
 import { decideKeyValue, type Verdict } from './key-value.ts'
@@ -42,7 +42,7 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
   const spent = () => ({ counts, checker: { configurations: 0, ms: performance.now() - startMs, partitions: 1 } })
   const { check, model, text } = guarantee
   const byModel = { text, ...(model && { model: unfinished(model) }) }
-  let found: Finding
+  let found: WorkloadVerdict
   try {
     found = violationOf(isInterrupted ? byModel : guarantee, recorded.map(opOf))
   } catch (error) {

@@ -7,13 +7,13 @@ import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../
 import { inEachBatch } from './batches.ts'
 import {
   eventsOfOps,
-  type Finding,
   type NamedModel,
   type Op,
   type SequentialModel,
   seconds,
   type Transition,
   type Violation,
+  type WorkloadVerdict,
 } from './op.ts'
 
 /** The checker has no more time than this for each batch of keys, so that a run ends. */
@@ -22,7 +22,7 @@ export const runLimits = { timeLimitMs: 60_000 }
 const shownBefore = 6
 
 /** Checks operations against a model of `porcupine-ts`. */
-export function checkModel(model: NamedModel, operations: readonly Op[]): Finding {
+export function checkModel(model: NamedModel, operations: readonly Op[]): WorkloadVerdict {
   const { adapt = (event) => event, isolation, logRules, name } = model
   const events = eventsOfOps(operations).map(adapt)
   const { hasRules } = traitsOf(name)
@@ -67,7 +67,7 @@ type Input = Pick<Op, 'f' | 'key' | 'value'>
 type Checked = Operation<Input, { readonly result: Json | undefined }> & { readonly op: Op }
 
 /** Checks the operations of each key against a sequential model. */
-export function checkSequential(specification: Specification, operations: readonly Op[]): Finding {
+export function checkSequential(specification: Specification, operations: readonly Op[]): WorkloadVerdict {
   const model = searchModel(specification)
   // A failed op had no effect, and a read-only op without a result says nothing.
   const matters = ({ f, type }: Op): boolean =>

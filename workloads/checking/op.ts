@@ -58,9 +58,9 @@ export interface Violation {
 
 /**
  * `undefined`: the history is valid. `undecided`: it does not show whether it is; the reason may follow. `vacuous`: it has
- * nothing to check.
+ * nothing to check. The package exports this type as `Finding`.
  */
-export type Finding = Violation | 'undecided' | `undecided: ${string}` | `vacuous: ${string}` | undefined
+export type WorkloadVerdict = Violation | 'undecided' | `undecided: ${string}` | `vacuous: ${string}` | undefined
 
 /** What a check knows about the run, besides its operations. */
 export interface RunFacts {

@@ -16,7 +16,6 @@ export { OtherWorkload } from '../../cluster/system/workload-spec.ts'
 export { checkModel } from '../checking/model.ts'
 export {
   damageOf,
-  type Finding,
   type NamedModel,
   type Op,
   opsOf,
@@ -24,6 +23,7 @@ export {
   type SequentialModel,
   seconds,
   type Violation,
+  type WorkloadVerdict as Finding,
 } from '../checking/op.ts'
 export { drawKey, drawOperation, drawReadDestination, keyOptions, uniqueValue, weightOf } from '../generators/draw.ts'
 export {

@@ -2,7 +2,7 @@
 import { isModelName } from 'porcupine-ts/models'
 import type { WorkloadOptions } from '../../cluster/system/workload-spec.ts'
 import { checkModel, checkSequential } from '../checking/model.ts'
-import type { Finding, NamedModel, Op, RunFacts } from '../checking/op.ts'
+import type { NamedModel, Op, RunFacts, WorkloadVerdict } from '../checking/op.ts'
 import { guarded, guardedCheck } from './guard.ts'
 import type { Workload } from './workload.ts'
 
@@ -12,7 +12,7 @@ export interface Guarantee {
   /** The part that is a model of the checker. It holds for each part of a run, also without the final reads. */
   readonly model?: NamedModel
   /** The part that is code of the workload. It needs a finished run. Throws a `WorkloadError` if a user's code fails. */
-  check?(operations: readonly Op[]): Finding
+  check?(operations: readonly Op[]): WorkloadVerdict
 }
 
 const linearizability = 'each key behaved as a single copy, in an order that respects real time'
@@ -25,7 +25,7 @@ export function guaranteeOf(workload: Workload, options: WorkloadOptions, run: R
     model: typeof workload.model === 'function' ? workload.model(options, run) : workload.model,
   }))
   const isSequential = model !== undefined && 'step' in model
-  const checkAll = (ops: readonly Op[]): Finding =>
+  const checkAll = (ops: readonly Op[]): WorkloadVerdict =>
     worstOf(isSequential ? checkSequential({ model, operations, options }, ops) : undefined, () =>
       check?.(ops, options, run),
     )
@@ -37,7 +37,7 @@ export function guaranteeOf(workload: Workload, options: WorkloadOptions, run: R
 }
 
 /** Checks all parts of a guarantee. */
-export function violationOf({ check, model }: Guarantee, operations: readonly Op[]): Finding {
+export function violationOf({ check, model }: Guarantee, operations: readonly Op[]): WorkloadVerdict {
   return worstOf(model && checkModel(model, operations), () => check?.(operations))
 }
 
@@ -53,6 +53,6 @@ function withGuardedAdapt(workload: Workload, model: NamedModel): NamedModel {
   return adapt ? { ...model, adapt: (event) => guarded(workload, 'check', () => adapt(event), false) } : model
 }
 
-function worstOf(first: Finding, next: () => Finding): Finding {
+function worstOf(first: WorkloadVerdict, next: () => WorkloadVerdict): WorkloadVerdict {
   return typeof first === 'object' ? first : (next() ?? first)
 }

@@ -1,13 +1,14 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { conform } from '../../cluster/system/workload-spec.ts'
-import type { Finding, Op } from '../checking/op.ts'
+import type { Op, WorkloadVerdict } from '../checking/op.ts'
 import { guardedCheck, timeLimitsMs, withGuardedResults } from './guard.ts'
 import { defineWorkload } from './workload.ts'
 
 const workload = { ...defineWorkload({ name: 'own', operations: {} }), source: 'own.ts' }
 const history = [{ index: 0 }, { index: 2 }] as Op[]
 const violation = { kind: 'duplicate id', text: 'Two clients got the id 5', operations: history }
-const checked = (changes: object) => guardedCheck(workload, () => ({ ...violation, ...changes }) as Finding)(history)
+const checked = (changes: object) =>
+  guardedCheck(workload, () => ({ ...violation, ...changes }) as WorkloadVerdict)(history)
 
 test.each([
   {},

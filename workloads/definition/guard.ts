@@ -4,7 +4,7 @@ import { isObject } from '../../cluster/base/schema.ts'
 import { readable } from '../../cluster/processes/program-output.ts'
 import { describeThrown, describeValue, isOverTime, withinTime } from '../../cluster/system/user-code.ts'
 import { asStored, conform, isJson, type OperationSpec } from '../../cluster/system/workload-spec.ts'
-import type { Finding, Op, Violation } from '../checking/op.ts'
+import type { Op, Violation, WorkloadVerdict } from '../checking/op.ts'
 import type { DrawnOp, Generator } from '../generators/generator.ts'
 import { isScripted } from '../generators/script.ts'
 import type { Workload } from './workload.ts'
@@ -109,8 +109,8 @@ export function withGuardedResults(workload: Workload): Workload {
   return { ...workload, operations: Object.fromEntries(operations) }
 }
 
-/** Also refuses what is no `Finding`. `true`, a promise or a list must not read as valid or as a violation. */
-export function guardedCheck(workload: Workload, check: (operations: readonly Op[]) => Finding): typeof check {
+/** Also refuses what is no `WorkloadVerdict`. `true`, a promise or a list must not read as valid or as a violation. */
+export function guardedCheck(workload: Workload, check: (operations: readonly Op[]) => WorkloadVerdict): typeof check {
   if (workload.source === undefined) return check
   return (operations) =>
     guarded(workload, 'check', () => {
@@ -121,7 +121,7 @@ export function guardedCheck(workload: Workload, check: (operations: readonly Op
     })
 }
 
-/** Says what a check has returned and what was expected. `undefined` if it is a `Finding` about this history. */
+/** Says what a check has returned and what was expected. `undefined` if it is a `WorkloadVerdict` about this history. */
 function findingProblem(found: unknown, history: readonly Op[]): string | undefined {
   const shown = (value: unknown): string => readable(describeValue(value), 100)
   if (found === undefined || (isString(found) && /^(undecided(: |$)|vacuous: )/.test(found))) return undefined

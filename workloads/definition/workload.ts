@@ -7,7 +7,7 @@ import type { Random } from '../../cluster/base/random.ts'
 import type { OptionSpec } from '../../cluster/base/settings.ts'
 import type { Request } from '../../cluster/system/operation.ts'
 import type { OperationSpecs, WorkloadOptions, WorkloadSpec } from '../../cluster/system/workload-spec.ts'
-import type { Finding, NamedModel, Op, RunFacts, SequentialModel } from '../checking/op.ts'
+import type { NamedModel, Op, RunFacts, SequentialModel, WorkloadVerdict } from '../checking/op.ts'
 import { keyOptions } from '../generators/draw.ts'
 import { type Generator, readAll } from '../generators/generator.ts'
 import { type ClientScript, scripted } from '../generators/script.ts'
@@ -53,7 +53,7 @@ export interface WorkloadDefinition<
     | NamedModel
     | Bivariant<OptionsOf<Options>, NamedModel>
   /** Finds a violation in the operations of a finished run, which are in the order of their invocations. */
-  check?(operations: readonly Op<Specs>[], options: OptionsOf<Options>, run: RunFacts): Finding
+  check?(operations: readonly Op<Specs>[], options: OptionsOf<Options>, run: RunFacts): WorkloadVerdict
   /** Lists of durations in microseconds, by name. Reports show the median, 99th percentile and maximum of each. */
   durations?(operations: readonly Op<Specs>[]): Readonly<Record<string, readonly number[]>>
   /** The model that the history's file names for other tools. Default: that of `model`, or the workload's name. */
