@@ -1,10 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../cluster/base/random.ts'
+import type { Death } from '../cluster/system/crashes.ts'
 import { type ClusterView, type ControlFault, drawTarget } from '../cluster/system/fault.ts'
 import type { SystemEvent } from '../cluster/system/system.ts'
 import { weatherOf } from './link-faults.ts'
-import { clockErrorOf, effectsText, sparedNotes } from './node-faults.ts'
+import { clockErrorOf, effectsText, powerLossOf, sparedNotes } from './node-faults.ts'
 import type { FaultEvidence, ResolvedTarget } from './plan.ts'
 import { faults } from './registry.ts'
 
@@ -40,7 +41,14 @@ const healed = (link: { from: string; to: string }, held: number, destroyed = 0)
   destroyed,
 })
 
-const died = (node: string, how: string): SystemEvent => ({ ...at, type: 'node-dead', node, wanted: true, how })
+const died = (node: string, how: string, facts: Pick<Death, 'cause' | 'crashPoint'> = {}): SystemEvent => ({
+  ...at,
+  type: 'node-dead',
+  node,
+  wanted: true,
+  how,
+  ...facts,
+})
 const diskHealed = (node: string, slowed: number, failed: number): SystemEvent => ({
   ...at,
   type: 'disk-healed',
@@ -115,7 +123,7 @@ describe('the evidence', () => {
     [
       'full',
       'its node died',
-      [died('n1', 'disk: ENOSPC'), diskHealed('n1', 0, 1)],
+      [died('n1', 'disk: ENOSPC', { cause: 'disk' }), diskHealed('n1', 0, 1)],
       '1 disk operation of n1 failed, and it died',
     ],
     ['full', 'another disk was used', [diskHealed('n3', 0, 1)], undefined],
@@ -124,7 +132,7 @@ describe('the evidence', () => {
     [
       'flip',
       'its node refused to start',
-      [flipped('n1'), died('n1', 'disk: checksum')],
+      [flipped('n1'), died('n1', 'disk: checksum', { cause: 'disk' })],
       'n1 refused to start because of a flipped bit at wal-0 byte 3',
     ],
     ['flip', 'its node died for another reason', [flipped('n1'), died('n1', 'SIGKILL')], undefined],
@@ -133,8 +141,16 @@ describe('the evidence', () => {
   })
 
   test.each<[string, SystemEvent[], string | undefined]>([
-    ['the node died there', [died('n1', 'crash point after-sync')], 'n1 died at after-sync'],
-    ['the node died at another crash point', [died('n1', 'crash point after-send')], undefined],
+    [
+      'the node died there',
+      [died('n1', 'crash point after-sync', { crashPoint: 'after-sync' })],
+      'n1 died at after-sync',
+    ],
+    [
+      'the node died at another crash point',
+      [died('n1', 'crash point after-send', { crashPoint: 'after-send' })],
+      undefined,
+    ],
     ['the node was killed', [died('n1', 'SIGKILL')], undefined],
   ])('of crash-point: %s', (_what, events, expected) => {
     expect(faults['crash-point'].effect(target, events, { pick: 'after-sync', draw: 0 })).toBe(expected)
@@ -210,7 +226,8 @@ describe('the words for power cuts', () => {
   const evidence = (fault: 'power' | 'kill', loss: Loss = {}): FaultEvidence => {
     const target = { pick: 'one', draw: 0 }
     const effect = faults[fault].effect({ nodes: ['n1'], links: [], text: '' }, [death(loss)], target) ?? ''
-    return { planned: { id: 'f1', fault, target, begin: { atMs: 0 }, forMs: 1 }, effect }
+    const lost = powerLossOf(['n1'], [death(loss)])
+    return { planned: { id: 'f1', fault, target, begin: { atMs: 0 }, forMs: 1 }, effect, ...(lost && { loss: lost }) }
   }
   const empty = evidence('power', { lostBytes: 0 })
 

@@ -5,7 +5,7 @@ import { defineFault } from '../cluster/faults/define-fault.ts'
 import { knownPick, resolveAt, resolveNodes } from '../cluster/system/fault.ts'
 import type { Place, Target } from '../cluster/system/fault-target.ts'
 import type { ClockError, CrashPoint, NodeId, SystemEvent } from '../cluster/system/system.ts'
-import type { FaultEvidence } from './plan.ts'
+import type { FaultEvidence, PowerCutLoss } from './plan.ts'
 
 export const kill = defineFault({
   name: 'kill',
@@ -49,12 +49,25 @@ export const power = defineFault({
       lostBytes ? `${node} lost ${lostBytes.toLocaleString('en-US')} unsynced bytes` : [],
     )
     const spared = cuts.flatMap(({ node, spared }) => (spared === undefined ? [] : `${node} ${keptAnyway} ${spared}`))
-    return [died, ...(cuts.length > 0 && lost.length === 0 ? [nothingFound] : lost), ...spared].join('; ')
+    return [
+      died,
+      ...(cuts.length > 0 && lost.length === 0 ? ['the cut found no unsynced data'] : lost),
+      ...spared,
+    ].join('; ')
   },
 })
 
-const nothingFound = 'the cut found no unsynced data'
 const keptAnyway = 'kept, whether synced or not,'
+
+/** `undefined` if no death of these nodes has a count of lost bytes. */
+export function powerLossOf(nodes: readonly NodeId[], events: readonly SystemEvent[]): PowerCutLoss | undefined {
+  const cuts = deathsIn(events).filter(({ node, lostBytes }) => nodes.includes(node) && lostBytes !== undefined)
+  if (cuts.length === 0) return undefined
+  return {
+    bytes: cuts.reduce((sum, { lostBytes = 0 }) => sum + lostBytes, 0),
+    hasSparedFiles: cuts.some(({ spared }) => spared !== undefined),
+  }
+}
 
 /**
  * Says how many faults took effect. If no power cut found unsynced data, the cuts tested no more than kills do, so they are
@@ -62,15 +75,13 @@ const keptAnyway = 'kept, whether synced or not,'
  */
 export function effectsText(evidence: readonly FaultEvidence[], wording: (count: number) => string): string {
   const proven = evidence.filter(({ effect }) => effect !== undefined)
-  const cuts = proven.filter(({ planned }) => planned.fault === 'power')
+  const cuts = proven.flatMap(({ loss }) => loss ?? [])
   const count = ({ length }: readonly unknown[]): string => `${length} power ${length === 1 ? 'cut' : 'cuts'}`
-  const blind = cuts.filter(({ effect }) => effect?.includes(keptAnyway))
+  const blind = cuts.filter(({ hasSparedFiles }) => hasSparedFiles)
   const doubt = blind.length === 0 ? '' : ` (in ${count(blind)}, it is unknown for some files what was synced)`
-  const empty = cuts.filter(({ effect }) => effect?.includes(nothingFound))
-  const hasLoss = cuts.some(({ effect }) => effect?.includes(' unsynced bytes'))
-  if (empty.length === 0 || hasLoss) return wording(proven.length) + doubt
-  const others = proven.length === empty.length ? '' : `${wording(proven.length - empty.length)} and `
-  return `${others}${count(empty)} that found no unsynced data${doubt}`
+  if (cuts.length === 0 || cuts.some(({ bytes }) => bytes > 0)) return wording(proven.length) + doubt
+  const others = proven.length === cuts.length ? '' : `${wording(proven.length - cuts.length)} and `
+  return `${others}${count(cuts)} that found no unsynced data${doubt}`
 }
 
 /** Notes for the outcome of a run: the files that power cuts have spared, once for each node. */
@@ -108,7 +119,7 @@ export const crashPoint = defineFault({
   },
   action: ({ pick }) => ({ control: 'crashPoint', point: knownPick(crashPoints, pick) }),
   effect({ nodes }, events, { pick }) {
-    const dead = deathsIn(events).filter(({ how }) => how === `crash point ${pick}`)
+    const dead = deathsIn(events).filter((death) => death.crashPoint === pick)
     return proofOf(nodes, dead, `died at ${pick}`)
   },
 })
@@ -230,7 +241,7 @@ function proofOfDamage(node: NodeId, events: readonly SystemEvent[], pick: 'flip
 }
 
 function hasDiedOfDisk(events: readonly SystemEvent[]): boolean {
-  return deathsIn(events).some(({ how }) => how.startsWith('disk: '))
+  return deathsIn(events).some(({ cause }) => cause === 'disk')
 }
 
 /** The deaths that the tester has caused. */

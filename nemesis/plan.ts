@@ -126,6 +126,8 @@ export interface FaultEvidence {
   readonly isOwn?: true
   /** The proof that the fault took effect; absent if there is no proof. */
   readonly effect?: string
+  /** What a power cut removed from the files of its nodes. Absent if the runtime does not count that. */
+  readonly loss?: PowerCutLoss
   /** What shows that the fault did not happen, although its commands succeeded. */
   readonly refuted?: string
   /** Why it is not known whether the fault happened: its commands showed no effect, or an attempt of its code failed. */
@@ -134,6 +136,12 @@ export interface FaultEvidence {
   readonly mistake?: string
   /** Why the fault never began, for example because the system has no such control or its trigger never came. */
   readonly skipped?: string
+}
+
+export interface PowerCutLoss {
+  readonly bytes: number
+  /** Some files were left alone, because it is unknown what was synced in them. */
+  readonly hasSparedFiles: boolean
 }
 
 /** How the system recovered after the last heal. Times are in ms since the heal, and absent if it did not recover. */

@@ -42,10 +42,10 @@ async function run(
               isFrozen = name === 'SIGSTOP'
               if (name !== 'SIGKILL') return
               cancelExit()
-              clock.after(1000, () => exit('SIGKILL'))
+              clock.after(1000, () => exit({ how: 'SIGKILL', signal: 'SIGKILL' }))
             },
             stop() {
-              cancelExit = clock.after(exitMs * 1000, () => isFrozen || exit('exit 3'))
+              cancelExit = clock.after(exitMs * 1000, () => isFrozen || exit({ how: 'exit 3', exitCode: 3 }))
             },
             pids: () => [],
             isStopped: () => isFrozen,

@@ -264,7 +264,7 @@ test('a stopped schedule begins and ends no faults, even if it is healed later',
   at(20)
   schedule.stop()
   at(200)
-  system.emit({ type: 'node-dead', node: 'n1', wanted: true, how: 'disk: EIO' })
+  system.emit({ type: 'node-dead', node: 'n1', wanted: true, how: 'disk: EIO', cause: 'disk' })
   schedule.heal()
   at(300)
   expect(system.actions).toEqual(['pause n1'])
@@ -279,10 +279,10 @@ test('a node that notices its broken disk only after the heal is restarted', () 
     controls: ['crash', 'disk'],
   })
   at(100)
-  system.emit({ type: 'node-dead', node: 'n1', wanted: true, how: 'disk: EIO' })
+  system.emit({ type: 'node-dead', node: 'n1', wanted: true, how: 'disk: EIO', cause: 'disk' })
   at(200)
   schedule.stop()
-  system.emit({ type: 'node-dead', node: 'n1', wanted: true, how: 'disk: EIO' })
+  system.emit({ type: 'node-dead', node: 'n1', wanted: true, how: 'disk: EIO', cause: 'disk' })
   at(300)
   expect(system.actions).toEqual(['disk n1 eio', 'disk n1 heal', 'restart n1'])
 })
@@ -409,7 +409,7 @@ describe('evidence', () => {
     }
     const died = { type: 'node-dead', node: 'n1', wanted: true } as const
     expect(effectOf({ type: 'node-ready', node: 'n1' })).toBe('n1 started with a flipped bit at log byte 3')
-    expect(effectOf({ ...died, how: 'disk: exit 1' })).toBe(
+    expect(effectOf({ ...died, how: 'disk: exit 1', cause: 'disk' })).toBe(
       'n1 refused to start because of a flipped bit at log byte 3',
     )
     expect(effectOf({ ...died, how: 'SIGKILL' })).toBeUndefined()

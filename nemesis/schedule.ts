@@ -12,6 +12,7 @@ import { eventsOfFault } from './fault-events.ts'
 import type { Change } from './membership/change.ts'
 import { Membership } from './membership/membership.ts'
 import { Transfer } from './membership/transfer.ts'
+import { powerLossOf } from './node-faults.ts'
 import { Occurrence } from './own-fault.ts'
 import type { FaultEvidence, PlannedFault, ResolvedTarget, Trigger, TriggerEvent } from './plan.ts'
 import { PlanClock } from './plan-clock.ts'
@@ -164,19 +165,17 @@ export class Schedule {
   #effectOf(
     entry: Entry,
     resolved: ResolvedTarget,
-  ): Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed' | 'mistake'> | undefined {
+  ): Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed' | 'mistake' | 'loss'> | undefined {
     const { clock, system } = this.#options
     const { fault, planned } = entry
     if ('code' in fault) return entry.occurrence?.evidence
     if (entry.change) return entry.change.evidence
     const action = fault.action(planned.target)
     if (system.commands === undefined) {
-      const effect = fault.effect(
-        resolved,
-        eventsOfFault(entry, action, { faults: this.#entries, events: this.#events }),
-        planned.target,
-      )
-      return effect === undefined ? undefined : { effect }
+      const events = eventsOfFault(entry, action, { faults: this.#entries, events: this.#events })
+      const effect = fault.effect(resolved, events, planned.target)
+      const loss = action.control === 'power' ? powerLossOf(resolved.nodes, events) : undefined
+      return effect === undefined ? undefined : { effect, ...(loss && { loss }) }
     }
     const { endedUs: untilUs = clock.monotonicUs(), brokenUs: fromUs = untilUs } = entry
     const { nodes, links } = resolved
@@ -227,7 +226,7 @@ export class Schedule {
   #see(event: SystemEvent): void {
     this.#events.push(event)
     this.#shared.observe(event)
-    if (event.type === 'node-dead' && event.how.startsWith('disk: ')) {
+    if (event.type === 'node-dead' && event.cause === 'disk') {
       // Not at once, because other listeners have not seen the death yet.
       this.#options.clock.after(0, () => {
         if (!this.#isStopped) this.#shared.restartIfRepaired(event.node)

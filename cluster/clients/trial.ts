@@ -37,6 +37,9 @@ export async function prepareSystem(subject: Subject, nodes: readonly DefinedNod
   await refuseRetries(subject, await tryOperations(subject, servingNodes(definition, nodes)))
 }
 
+/** The nodes have started, but their operations fail. */
+export class TrialError extends Error {}
+
 /**
  * Returns the first node that has completed all operations. Throws a `DefinitionError` if a read returns a value that was
  * never written, and an error with the last answer if no node completes them in time.
@@ -54,7 +57,7 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
     lastError = `${node.id}: ${failure}`
     await sleep(50, undefined, { signal: subject.signal })
   }
-  throw new Error(`no node completed each operation once. The last error was at ${lastError}`)
+  throw new TrialError(`no node completed each operation once. The last error was at ${lastError}`)
 }
 
 /** Returns what went wrong, or `undefined`. Calls `onMissing` if an operation ignored a value that was written before. */

@@ -60,7 +60,7 @@ export class LinkProxies {
         if (line.type === 'open') opened(line.ports)
         else emit(line)
       },
-      onExit: (how) => {
+      onExit: ({ how }) => {
         this.#isDead = true
         if (this.#stopped) this.#stopped()
         else emit({ type: 'harness', what: `the link proxies died: ${how}\n${tailOf(log)}`.trim() })

@@ -11,6 +11,14 @@ import { masked } from '../base/secrets.ts'
 import { isStopped, processTree } from './process-tree.ts'
 import { lineSplitter, readable } from './program-output.ts'
 
+/** How a process ended. It has neither a code nor a signal if it could not be started. */
+export interface Exit {
+  /** For readers: `exit 70`, `SIGKILL`, or why the process could not be started. */
+  readonly how: string
+  readonly exitCode?: number
+  readonly signal?: string
+}
+
 /** Where the output of a process goes, and the callbacks for its lines and its end. */
 export interface ProcessOptions {
   /** The file to which stderr is appended, and stdout as well if there is no `onLine`. */
@@ -19,8 +27,8 @@ export interface ProcessOptions {
   readonly onLine?: (line: string) => void
   /** Called for each line of stderr, which then is not in the log. The last line may be incomplete. */
   readonly onErrorLine?: (line: string) => void
-  /** Called once, after the last line. `how`: `exit 70`, `SIGKILL`, or why the process could not be started. */
-  onExit(how: string): void
+  /** Called once, after the last line. */
+  onExit(exit: Exit): void
   /** The process notices the controller's death by itself, and cleans up before it ends. Default: false. */
   readonly cleansUp?: boolean
 }
@@ -76,7 +84,9 @@ export function startProcess(
   if (options.onErrorLine && subprocess.stderr) readAllLines(subprocess.stderr, options.onErrorLine)
   subprocess.stdin.on('error', ignoreClosedPipe)
   void subprocess.then(({ exitCode, signal, originalMessage }) => {
-    options.onExit(signal ?? (exitCode === undefined ? `not started: ${originalMessage}` : `exit ${exitCode}`))
+    if (signal !== undefined) options.onExit({ how: signal, signal })
+    else if (exitCode !== undefined) options.onExit({ how: `exit ${exitCode}`, exitCode })
+    else options.onExit({ how: `not started: ${originalMessage}` })
   })
   return {
     pid: subprocess.pid,

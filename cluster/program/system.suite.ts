@@ -148,7 +148,7 @@ export function systemSuite(name: string, makeWorld: (options: SystemWorldOption
       crash?.kill('n1')
       crash?.kill('n1')
       expect(await call(connection, read)).toEqual(refused)
-      expect(await event('node-dead')).toMatchObject({ node: 'n1', wanted: true, how: 'SIGKILL' })
+      expect(await event('node-dead')).toMatchObject({ node: 'n1', wanted: true, how: 'SIGKILL', cause: 'kill' })
       expect(await status('n1')).toBeUndefined()
       const since = events.length
       crash?.restart('n1')
@@ -186,7 +186,7 @@ export function systemSuite(name: string, makeWorld: (options: SystemWorldOption
       crash?.restart('n1')
       await event('node-started', since)
       crash?.kill('n1')
-      expect(await event('node-dead', since)).toMatchObject({ node: 'n1', wanted: true, how: 'SIGKILL' })
+      expect(await event('node-dead', since)).toMatchObject({ node: 'n1', wanted: true, how: 'SIGKILL', cause: 'kill' })
       await world.run(200)
       expect(typesSince(since)).toEqual(['node-started', 'node-dead'])
     })
@@ -300,7 +300,12 @@ export function systemSuite(name: string, makeWorld: (options: SystemWorldOption
 
     test('reports that a node died by itself', async () => {
       world.get('n1', '/break').catch(() => {}) // The node dies before it answers.
-      expect(await event('node-dead')).toMatchObject({ node: 'n1', wanted: false, how: expect.stringMatching(/./) })
+      expect(await event('node-dead')).toMatchObject({
+        node: 'n1',
+        wanted: false,
+        cause: 'itself',
+        how: expect.stringMatching(/./),
+      })
       expect(await call(system.connect('n1'), read)).toEqual(refused)
       const since = events.length
       system.controls.crash?.restart('n1')
@@ -360,7 +365,7 @@ export function systemSuite(name: string, makeWorld: (options: SystemWorldOption
       expect(await keysAfterRestart()).toBe(101)
       events.length = 0
       power?.cut('n1')
-      expect(await event('node-dead')).toMatchObject({ node: 'n1', wanted: true, how: 'power cut' })
+      expect(await event('node-dead')).toMatchObject({ node: 'n1', wanted: true, how: 'power cut', cause: 'power-cut' })
       const keys = await keysAfterRestart()
       expect(keys).toBeLessThan(101)
       expect(await call(system.connect('n1'), read)).toEqual({ type: 'ok', output: { value: 7 } })
@@ -379,7 +384,13 @@ export function systemSuite(name: string, makeWorld: (options: SystemWorldOption
       crash?.arm?.('n1', 'before-sync')
       await world.run(50)
       expect(await call(system.connect('n1'), write(1))).toEqual(reset)
-      expect(await event('node-dead')).toMatchObject({ node: 'n1', wanted: true, how: 'crash point before-sync' })
+      expect(await event('node-dead')).toMatchObject({
+        node: 'n1',
+        wanted: true,
+        how: 'crash point before-sync',
+        cause: 'crash-point',
+        crashPoint: 'before-sync',
+      })
       await keysAfterRestart()
       expect(await call(system.connect('n1'), write(2))).toMatchObject({ type: 'ok' })
       expect(typesSince(0).filter((type) => type === 'node-dead')).toHaveLength(1)
@@ -405,6 +416,7 @@ export function systemSuite(name: string, makeWorld: (options: SystemWorldOption
         node: 'n1',
         wanted: true,
         how: expect.stringMatching(/^disk: /),
+        cause: 'disk',
       })
       disk?.heal('n1')
       expect(await event('disk-healed')).toMatchObject({
@@ -429,7 +441,11 @@ export function systemSuite(name: string, makeWorld: (options: SystemWorldOption
       await event('node-dead')
       const since = events.length
       crash?.restart('n1')
-      expect(await event('node-dead', since)).toMatchObject({ wanted: true, how: expect.stringMatching(/^disk: /) })
+      expect(await event('node-dead', since)).toMatchObject({
+        wanted: true,
+        how: expect.stringMatching(/^disk: /),
+        cause: 'disk',
+      })
       disk?.heal('n1')
       await keysAfterRestart()
       expect(await call(system.connect('n1'), read)).toEqual({ type: 'ok', output: { value: 3 } })

@@ -7,7 +7,14 @@ type Step = MemberState | 'exit' | 'SIGSEGV'
 
 const eventOf = (step: Step, timeUs: number): SystemEvent =>
   step === 'exit' || step === 'SIGSEGV'
-    ? { timeUs, type: 'node-dead', node: 'n1', wanted: false, how: step === 'exit' ? 'exit 0' : step }
+    ? {
+        timeUs,
+        type: 'node-dead',
+        node: 'n1',
+        wanted: false,
+        how: step,
+        ...(step === 'exit' ? { exitCode: 0 } : { signal: step }),
+      }
     : { timeUs, type: 'member', node: 'n1', state: step, why: '' }
 
 test.each<[Step[], number]>([

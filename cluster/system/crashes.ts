@@ -23,7 +23,7 @@ export function crashesIn(events: readonly SystemEvent[], { mayExitIfRemoved = t
       }
     }
     if (event.type !== 'node-dead' || event.wanted) continue
-    const state = isProgramError(event.how) ? undefined : states.get(event.node)
+    const state = isProgramError(event) ? undefined : states.get(event.node)
     if (state !== 'removed') crashes.add(event)
     if (state === 'leaving') doubtful.add(event)
   }
@@ -40,13 +40,13 @@ export function joinNotes(events: readonly SystemEvent[]): string[] {
 }
 
 /** Whether a process died by a signal that reports an error in its program. No program ends this way on purpose. */
-export function isProgramError(how: string): boolean {
-  return /^SIG(SEGV|ABRT|BUS|ILL|FPE)\b/.test(how)
+export function isProgramError({ signal = '' }: Pick<Death, 'signal'>): boolean {
+  return ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE'].includes(signal)
 }
 
 /** The exits of removed nodes with an error. They are no crashes, but may be panics. */
 export function failedExitsIn(events: readonly SystemEvent[]): Death[] {
   const crashes = crashesIn(events)
   const deaths = crashesIn(events, { mayExitIfRemoved: false })
-  return deaths.filter((death) => !crashes.includes(death) && !death.how.startsWith('exit 0'))
+  return deaths.filter((death) => !crashes.includes(death) && death.exitCode !== 0)
 }

@@ -65,16 +65,23 @@ export type SystemEvent = { readonly timeUs: number } & (
   /** The node has read its disk and accepts requests. */
   | { readonly type: 'node-ready'; readonly node: NodeId }
   /**
-   * `wanted`: the tester caused the death, and not the node. It killed or stopped the node, or its disk failed. `how` begins with
-   * `disk: ` if the tester had broken that disk. `lostBytes`: what a power cut removed, for third-party systems.
-   * `spared`: the files that it left alone although they may have had unsynced data, and why. A power cut of a dead
-   * third-party node is reported as a second death.
+   * `wanted`: the tester caused the death, and not the node. It killed or stopped the node, or its disk failed. `how`
+   * describes the death for readers, and may quote the node's error. `lostBytes`: what a power cut removed, for third-party
+   * systems. `spared`: the files that it left alone although they may have had unsynced data, and why. A power cut of a
+   * dead third-party node is reported as a second death.
    */
   | {
       readonly type: 'node-dead'
       readonly node: NodeId
       readonly wanted: boolean
       readonly how: string
+      /** Absent if the runtime does not know it. */
+      readonly cause?: DeathCause
+      /** The name of the point, if that is the cause. */
+      readonly crashPoint?: string
+      /** How the process ended. Both are absent if the tester did not see that, as in a simulation. */
+      readonly exitCode?: number
+      readonly signal?: string
       readonly lostBytes?: number
       readonly spared?: string
       /** A simulated power cut found unsynced data. It may have kept all of it. */
@@ -127,10 +134,18 @@ export type SystemEvent = { readonly timeUs: number } & (
   | { readonly type: 'trace'; readonly node: NodeId; readonly event: ReportedEvent }
   /** A fault could not break the node. `what`: the reason, or the command of the definition and its output. */
   | { readonly type: 'command-failed'; readonly node: NodeId; readonly what: string }
-  | ({ readonly type: 'protocol-error' } & ProtocolError)
+  | ({ readonly type: 'protocol-error'; readonly what: string } & ProtocolError)
   /** The tester or its environment failed, e.g. a proxy died: the run's outcome is `harness`. */
-  | { readonly type: 'harness'; readonly what: string }
+  | {
+      readonly type: 'harness'
+      readonly what: string
+      /** The user has to fix the definition of the system. */
+      readonly isInDefinition?: true
+    }
 )
+
+/** `stop`: the node was asked to shut down. `disk`: it exited while the tester had broken its disk. */
+export type DeathCause = 'kill' | 'stop' | 'power-cut' | 'crash-point' | 'disk' | 'itself'
 
 /** A program for Maelstrom has broken the protocol. `detail` is the line, the destination, or the field and its reply. */
 export interface ProtocolError {

@@ -45,7 +45,7 @@ export function finishedRun(
     mode,
     group,
     outcome: outcome.outcome,
-    ...(outcome.outcome !== 'valid' && { title: headlineOf(outcome).title }),
+    ...(outcome.outcome !== 'valid' && { title: headlineOf(outcome).title, traits: outcome.traits ?? [] }),
     cause: explanationOf(outcome),
     ...(isFailure(outcome.outcome) ? { signature: signatureOf(name, outcome) } : {}),
     ...(bug === undefined ? {} : { bug }),

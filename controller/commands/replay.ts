@@ -236,9 +236,12 @@ function differing(what: string, recorded: unknown = 'nothing', now: unknown = '
 /** Fields of evidence and events that hold sentences. */
 const sentences = new Set(['text', 'effect', 'skipped', 'error', 'how', 'where'])
 
+/** Facts about a death that earlier releases did not record, or only in its sentence. */
+const laterFacts = new Set(['hadUnsyncedData', 'cause', 'crashPoint', 'exitCode', 'signal'])
+
 /** For `JSON.stringify`: of a sentence, only its presence counts. */
 function withoutWording(field: string, value: unknown): unknown {
-  if (field === 'hadUnsyncedData') return undefined // Earlier versions did not record it.
+  if (laterFacts.has(field)) return undefined
   return sentences.has(field) && typeof value === 'string' ? '' : value
 }
 

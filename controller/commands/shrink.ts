@@ -69,7 +69,11 @@ async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): 
   try {
     example =
       mode === 'sim'
-        ? await simulatedExample({ plan, repeat: environment.repeat }, signature, search)
+        ? await simulatedExample(
+            { plan, repeat: environment.repeatsPlanFile ? undefined : environment.repeat },
+            signature,
+            search,
+          )
         : await realExample(run, signature, search)
   } finally {
     progress.stop()

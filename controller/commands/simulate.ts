@@ -157,7 +157,7 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
   }
   const run = await runSimulated(plan, { hashes: true, failFast: options.failFast })
   const repeat = file === undefined ? repeatCommand(planOptions) : repeatPlan('sim', file)
-  const { text } = await storeSimulated(plan, run, { root, repeat })
+  const { text } = await storeSimulated(plan, run, { root, repeat, repeatsPlanFile: file !== undefined })
   const { outcome } = run.outcome
   console.log(
     pc.dim(

@@ -16,7 +16,8 @@ import { type Search, shrink, withSeed } from './shrink.ts'
 /** A plan and the command that runs it. */
 export interface FailedPlan {
   readonly plan: Plan
-  readonly repeat: string
+  /** Absent if the command needs the file of a plan, which may be removed. The example has its own plan. */
+  readonly repeat: string | undefined
 }
 
 /** The least number of runs from which the rate of a simulated plan is computed, and of failures among them. */
@@ -37,8 +38,7 @@ export async function simulatedExample(
   const smallest = await shrink(plan, signature, search)
   const run = await runSimulated(smallest)
   if (signatureOf(smallest.system.name, run.outcome) !== signature) return undefined
-  // The file of `--plan` may be removed, such as that of an older run. The example has a plan of its own.
-  const own = smallest === plan && !repeat.includes(' --plan ') ? { repeat } : {}
+  const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const { dir } = await storeSimulated(smallest, run, { root: trials.root, ...own })
   const example = exampleOf({ mode: 'sim', plan: smallest, outcome: run.outcome, dir, ...own })
   return forMs === 0 ? example : { ...example, rate: await simulatedRate(smallest, signature, trials, forMs / 4) }

@@ -1,5 +1,6 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
+import { TrialError } from '../../cluster/clients/trial.ts'
 import type { NodeStatus } from '../../cluster/system/system.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
@@ -43,6 +44,7 @@ test('a run without problems is valid, and its cause describes what was proved',
   const { checker, ...outcome } = judge(plan, workloads.register, left({ nodes: [status] }), calm)
   expect(outcome).toEqual({
     outcome: 'valid',
+    traits: [],
     verdict: 'valid',
     cause:
       '60 operations succeeded on 6 keys of raft-kv (3 nodes), under 1 fault that took effect. The history shows that each key behaved as a single copy, in an order that respects real time',
@@ -69,12 +71,12 @@ test.each([
 })
 
 test.each([
-  ['exit 0', []],
-  ['exit 2', [expect.stringContaining('removed nodes exited with an error: n3 at 2.000 s (exit 2)')]],
-])('a removed node that ends with %s is no crash, and an error gets a note', (how, notes) => {
+  [0, []],
+  [2, [expect.stringContaining('removed nodes exited with an error: n3 at 2.000 s (exit 2)')]],
+])('a removed node that exits with %i is no crash, and an error gets a note', (exitCode, notes) => {
   const events: SessionResult['events'] = [
     { timeUs: 1_000_000, type: 'member', node: 'n3', state: 'removed', why: '' },
-    { timeUs: 2_000_000, type: 'node-dead', node: 'n3', wanted: false, how },
+    { timeUs: 2_000_000, type: 'node-dead', node: 'n3', wanted: false, how: `exit ${exitCode}`, exitCode },
   ]
   expect(judge(plan, workloads.register, left({ events }))).toMatchObject({ outcome: 'valid', notes })
 })
@@ -439,3 +441,24 @@ function stamped(list: readonly Omit<HistoryEvent, 'index' | 'timeUs'>[]): Histo
 function evidence(fault: string, what: Partial<FaultEvidence>): FaultEvidence {
   return { planned: { id: 'f1', fault, target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 100 }, ...what }
 }
+
+test.each<[string | undefined, Partial<SessionResult>]>([
+  ['start', { harness: ['no start'], startError: new Error('the port is taken') }],
+  ['trial', { harness: ['no start'], startError: new TrialError('no read') }],
+  ['definition', { harness: ['no id'], events: [{ timeUs: 0, type: 'harness', what: 'no id', isInDefinition: true }] }],
+  ['fault', { evidence: [evidence('kill', { mistake: 'it threw' })] }],
+  [undefined, { harness: ['the proxy read no definition'] }],
+])('the kind of a setup error follows from its source: %s', (kind, result) => {
+  const { outcome, setupError } = judge(plan, workloads.register, left(result))
+  expect([outcome, setupError?.kind]).toEqual(['harness', kind])
+})
+
+test('a run whose clients never began has no notes about its operations', () => {
+  const result = left({ history: [], evidence: [], harness: ['no start'], startError: new Error('the port is taken') })
+  expect(judge(plan, workloads.register, result, { lagMs: 440 }).notes).toEqual([])
+})
+
+test('an interruption is recorded, also if the history is illegal', () => {
+  const outcome = judge(plan, workloads.register, left({ history: stale(), isInterrupted: true }))
+  expect(outcome).toMatchObject({ outcome: 'illegal', isInterrupted: true })
+})

@@ -7,7 +7,7 @@ import { moment, plural } from '../../results/report/figures.ts'
 import { upgradeOf, upgradeText } from '../../results/report/versions.ts'
 import { type Explanation, whyOf } from '../../results/report/why.ts'
 import { operationsOf } from '../../results/store/operations.ts'
-import type { Outcome } from '../../results/store/outcome.ts'
+import { hasNotBegun, type Outcome } from '../../results/store/outcome.ts'
 import { faultCounts } from '../../results/store/statistics.ts'
 import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
@@ -23,9 +23,11 @@ import {
   crashFindings,
   type Finding,
   finding,
+  harnessProblems,
   namedSentence,
   needlessFaults,
   recoveryFindings,
+  setupProblem,
   unknownFindings,
   untriedFindings,
   vacuousFindings,
@@ -60,12 +62,11 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const { anomaly } = verdict
   const unavailable = available.anomaly && finding('illegal', namedSentence(available.anomaly))
   const findings: Finding[] = [
-    ...mistakes.map((cause) => finding('harness', cause)),
+    ...mistakes.map((message) => setupProblem('fault', message)),
     ...(anomaly ? [finding('illegal', namedSentence(anomaly))] : []),
     ...crashFindings(result),
-    ...[[...new Set(result.harness)].filter((cause) => !mistakes.includes(cause)), problem ?? [], unmeasured ?? []]
-      .flat()
-      .map((cause) => finding('harness', cause)),
+    ...harnessProblems(result).filter(({ cause }) => !mistakes.includes(cause)),
+    ...[problem ?? [], unmeasured ?? []].flat().map((message) => setupProblem('workload', message)),
     ...absenceFindings(result),
     ...recoveryFindings(result),
     ...(audited.invariant ? [finding('invariant', audited.invariant.sentence)] : []),
@@ -77,6 +78,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(isVacuous && reason ? [finding('vacuous', reason)] : []),
   ]
   const [worst] = findings
+  const outcome = worst?.outcome ?? 'valid'
   const { core = [], mentioned, class: kind } = verdict.anomaly ?? {}
   const operations = mentioned === undefined ? core : core.filter((_, place) => mentioned.includes(place))
   const { events } = result
@@ -90,11 +92,14 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...verdict,
     ...(available.anomaly && worst === unavailable && { anomaly: available.anomaly }),
     ...withoutFlapping(audited),
-    outcome: worst?.outcome ?? 'valid',
+    outcome,
     ...(worst?.title && { title: worst.title }),
     cause: worst?.cause ?? `${validCause(plan, verdict, result)}. The history shows that ${guarantee.text}`,
     ...(worst?.outcome === 'stuck' && whyStuck(events)),
+    traits: [],
     ...explanation,
+    ...(worst?.setupError && { setupError: worst.setupError }),
+    ...(isInterrupted && { isInterrupted }),
     ...(result.recovery ? { recovery: result.recovery } : {}),
     ...(result.traffic && { messages: result.traffic }),
     ...(durations.length > 0 && { durations }),
@@ -111,7 +116,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ...(available.notes ?? []),
       ...maelstromNotes(plan, result, verdict.verdict === 'valid'),
       ...notesOf(plan, result),
-      ...(verdict.verdict === 'illegal' ? [] : lagNotes(lagMs)),
+      ...(verdict.verdict === 'illegal' || hasNotBegun({ outcome, counts: verdict.counts }) ? [] : lagNotes(lagMs)),
     ],
   }
   return withAlarm(judged, result, kept)
@@ -157,8 +162,9 @@ function withAlarm(judged: Outcome, { frozen }: SessionResult, kept: string): Ou
   const notes = [note, ...(isLost ? [unprovenLossNote] : []), ...judged.notes]
   if (judged.verdict !== 'valid') return { ...judged, notes }
   const cause = `the monitor reported a violation${where} at ${moment(alarm.time)}, but the history is linearizable`
+  const { setupError: _replaced, ...others } = judged
   return {
-    ...judged,
+    ...others,
     outcome: 'harness',
     title: 'Bug in faultline',
     cause,

@@ -1,5 +1,6 @@
 import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
+import { protocolErrorText } from '../../cluster/runtimes/maelstrom/protocol-errors.ts'
 import { nodeNames } from '../../nemesis/plan.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import type { PlanOptions } from '../plan/options.ts'
@@ -57,7 +58,8 @@ test('a kind of operation that never succeeded gets a note', () => {
 })
 
 test('messages to a node that does not exist get a note, also in an illegal run', () => {
-  const event = { timeUs: 0, type: 'protocol-error', node: 'n2', kind: 'unknown destination', detail: 'n0' } as const
+  const error = { node: 'n2', kind: 'unknown destination', detail: 'n0' } as const
+  const event = { timeUs: 0, type: 'protocol-error', ...error, what: protocolErrorText(error) } as const
   expect(notesOf('g-counter', [['n1', 'read', 5]], { events: [event] })).toMatch(
     /n2 sent messages to n0, which does not exist.*--set maelstromNames=true/,
   )

@@ -1,5 +1,4 @@
 /** Notes on a run of a program for Maelstrom: its protocol errors, and where Maelstrom is stricter than faultline. */
-import { protocolErrorText } from '../../cluster/runtimes/maelstrom/protocol-errors.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { moment } from '../../results/report/figures.ts'
 import { staleFinalRead } from '../../workloads/built-in/convergent.ts'
@@ -8,7 +7,7 @@ import type { SessionResult } from '../session/result.ts'
 
 export function maelstromNotes(plan: Plan, result: SessionResult, isValid: boolean): string[] {
   const { events, evidence, hasSilentNodes, history, traffic } = result
-  const errors = events.flatMap((event) => (event.type === 'protocol-error' ? protocolErrorText(event) : []))
+  const errors = events.flatMap((event) => (event.type === 'protocol-error' ? event.what : []))
   // Only the messages of programs for Maelstrom are counted.
   if (traffic === undefined || !isValid) return errors
   const operations = opsOf(history)

@@ -5,7 +5,7 @@ import { sparedNotes } from '../../nemesis/node-faults.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { stopNotes } from '../../nemesis/restart-faults.ts'
 import { moment, plural } from '../../results/report/figures.ts'
-import { noticeableLagMs } from '../../results/report/notes.ts'
+import { noticeableLagMs } from '../../results/store/outcome.ts'
 import type { SessionResult } from '../session/result.ts'
 import { needlessFaults } from './problems.ts'
 

@@ -1,10 +1,11 @@
 /** What can be wrong with a run besides an anomaly: crashes, a failed recovery, no verdict, or too little evidence. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
+import { TrialError } from '../../cluster/clients/trial.ts'
 import type { NodeId, SystemEvent } from '../../cluster/system/system.ts'
 import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { outcomeTitles } from '../../results/report/headline.ts'
-import type { Anomaly, OutcomeName } from '../../results/store/outcome.ts'
+import type { Anomaly, OutcomeName, SetupError } from '../../results/store/outcome.ts'
 import type { Guarantee } from '../../workloads/definition/guarantee.ts'
 import type { SessionResult } from '../session/result.ts'
 import type { Verdict } from './key-value.ts'
@@ -32,11 +33,28 @@ export interface Finding {
   readonly outcome: OutcomeName
   readonly cause: string
   readonly title?: string
+  readonly setupError?: SetupError
 }
 
 /** `detail` follows the name of the outcome in the title. */
 export function finding(outcome: OutcomeName, cause: string, detail?: string): Finding {
   return { outcome, cause, ...(detail && { title: `${outcomeTitles[outcome]}: ${detail}` }) }
+}
+
+export function setupProblem(kind: SetupError['kind'], message: string, cause = message): Finding {
+  return { ...finding('harness', cause), setupError: { kind, message } }
+}
+
+/** The failures of the tester or its setup that the session has seen, each once. */
+export function harnessProblems({ events, harness, startError }: SessionResult): Finding[] {
+  const inDefinition = events.flatMap((event) => (event.type === 'harness' && event.isInDefinition ? event.what : []))
+  return [...new Set(harness)].map((cause, place) => {
+    if (startError && place === 0)
+      return setupProblem(startError instanceof TrialError ? 'trial' : 'start', startError.message, cause)
+    if (inDefinition.includes(cause)) return setupProblem('definition', cause)
+    // The session keeps only the message of this error.
+    return cause.startsWith('the client of the workload ') ? setupProblem('workload', cause) : finding('harness', cause)
+  })
 }
 
 /** The sentences of an anomaly, for places without a title. Those of the checker's models begin with their name. */
@@ -193,6 +211,7 @@ export function vacuousFindings(
     return [finding('vacuous', `no operation of the main phase succeeded. ${advice}`, 'all operations timed out')]
   }
   const total = counts.ok + counts.fail + counts.info
+  if (total === 0 && result.harness.length > 0) return [] // The clients never began.
   if (counts.ok < fewOks || counts.ok < total * fewOksShare) {
     // Few answers can still prove that a history is illegal.
     const meaning = verdict === 'illegal' ? '' : ', too few to prove anything'

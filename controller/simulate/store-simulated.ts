@@ -4,6 +4,7 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { brokeAt, type Failure, isNear, messagesAround, type StoredMessage } from '../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
+import type { Environment } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { partsOf } from '../plan/parts.ts'
@@ -14,9 +15,10 @@ import { runSimulated, type SimulatedRun } from './simulate.ts'
 export async function storeSimulated(
   plan: Plan,
   run: SimulatedRun,
-  options: DirectoryOptions,
+  options: DirectoryOptions & Pick<Environment, 'repeatsPlanFile'>,
 ): Promise<{ dir: string; text: string }> {
-  const stored = createDirectory(plan, describeEnvironment('sim', options.repeat), options)
+  const { repeat, repeatsPlanFile = repeat === undefined } = options
+  const stored = createDirectory(plan, { ...describeEnvironment('sim', repeat), repeatsPlanFile }, options)
   const history = createHistory(stored, plan, partsOf(plan).workload)
   for (const event of run.history) history.add(event)
   history.close()

@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { illegalRun, stuckRun } from '../store/examples.fixture.ts'
 import type { OutcomeName } from '../store/outcome.ts'
+import type { Trait } from '../store/traits.ts'
 import type { Finding, FindingStatus } from './finding.ts'
-import { findingsOf, isExplained, knownIssue, signatureOf, withSighting } from './findings.ts'
+import { commonIn, findingsOf, isExplained, knownIssue, signatureOf, withSighting } from './findings.ts'
 import { isOpen, rowOf } from './rows.ts'
 import { readFindings, storeFindings } from './store.ts'
 
@@ -41,6 +42,7 @@ const night = (name: string, ...failures: readonly (readonly [signature: string,
     mode: 'sim' as const,
     group: 'register',
     outcome: signature.split('/')[1] as OutcomeName,
+    title: signature,
     cause: signature,
     seconds: 1,
     signature,
@@ -90,20 +92,20 @@ test('a known issue explains the runs of its workloads, until the finding comes 
 })
 
 test('a known issue explains no runs with another known bug or another cause', () => {
-  const seen = (name: string, bug: string | undefined, why: string) => {
+  const seen = (name: string, bug: string | undefined, traits: Trait[]) => {
     const campaign = night(name, bug === undefined ? [stale] : [stale, bug])
     return {
       ...campaign,
-      runs: campaign.runs.map((run) => ({ ...run, cause: `a stale read. n1 answered: it ${why}.` })),
+      runs: campaign.runs.map((run) => ({ ...run, traits })),
     }
   }
-  const cutOff = 'had been cut off from n2'
+  const cutOff: Trait[] = ['partitioned']
   const filed = findingsOf(seen('one', 'a', cutOff), []).map((each) => ({
     ...each,
     issue: knownIssue('123', each.sightings),
   }))
-  const unexplained = (bug: string | undefined, why: string) => {
-    const campaign = seen('two', bug, why)
+  const unexplained = (bug: string | undefined, traits: Trait[]) => {
+    const campaign = seen('two', bug, traits)
     const findings = findingsOf(campaign, filed)
     const row = rowOf(findings[0]!, '')
     expect(isOpen(row)).toBe(!isExplained(campaign.runs[0]!, findings))
@@ -112,8 +114,8 @@ test('a known issue explains no runs with another known bug or another cause', (
   expect(unexplained('a', cutOff)).toBeUndefined()
   expect(unexplained('b', cutOff)).toEqual(['runs with the bug b'])
   expect(unexplained(undefined, cutOff)).toEqual(['runs without a known bug'])
-  expect(unexplained('a', 'did not lead')).toEqual(['runs in which the answering node did not lead'])
-  expect(unexplained('a', 'had started')).toEqual(['runs with another cause'])
+  expect(unexplained('a', ['not-leader'])).toEqual(['runs in which the answering node did not lead'])
+  expect(unexplained('a', [])).toEqual(['runs with another cause'])
 })
 
 test('a campaign that continues counts its findings once, and they stay new', () => {
@@ -150,4 +152,13 @@ test('stored findings are read again, and a damaged file is reported', () => {
   } finally {
     rmSync(root, { recursive: true })
   }
+})
+
+test.each<[Trait[][], string]>([
+  [[['partitioned'], ['no-faults', 'partitioned'], []], 'in 2 of 3 runs the node was partitioned from the majority'],
+  [[['partitioned'], [], []], ''],
+  [[['not-leader']], ''],
+  [[], ''],
+])('what most runs have in common: %j', (runs, text) => {
+  expect(commonIn(runs.map((traits) => ({ traits })))).toBe(text)
 })

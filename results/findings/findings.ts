@@ -1,9 +1,10 @@
 /** Findings: failures with the same cause, over all campaigns of a directory of runs, and how often they occur. */
 
 import { parse } from 'node:path'
-import { commonIn, sharedIn } from '../report/why.ts'
+import { count } from '../report/figures.ts'
 import type { RunSituations } from '../situations/of-run.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
+import { type Trait, traits } from '../store/traits.ts'
 import { causeOf, findingNamed, isWorse, worstFirst } from './causes.ts'
 import type { Example, Finding, FindingStatus, KnownIssue, Rate, Sighting } from './finding.ts'
 
@@ -23,12 +24,30 @@ export function unexplainedBy(issue: KnownIssue, sighting: Sighting): string[] {
 }
 
 /** The known bug and the cause of a run. Findings store these texts, so changed ones need a look at known issues again. */
-function traitsOf({ bug, cause }: CampaignRun): string[] {
-  const shared = sharedIn(cause)
+function traitsOf({ bug, traits: own = [] }: CampaignRun): string[] {
+  const [, first] = Object.entries(traits).find(([name]) => own.some((trait) => trait === name)) ?? []
   return [
     bug === undefined ? 'runs without a known bug' : `runs with the bug ${bug}`,
-    shared === undefined ? 'runs with another cause' : `runs in which ${shared}`,
+    first === undefined ? 'runs with another cause' : `runs in which ${first.stored}`,
   ]
+}
+
+/** The words in which a trait of a sighting is shown. */
+export function shownTrait(name: string): string {
+  const trait = Object.values(traits).find(({ stored }) => name === `runs in which ${stored}`)
+  return trait === undefined ? name : `runs in which ${trait.shown}`
+}
+
+/** What most of these runs have in common: `in 41 of 44 runs the node was not the leader`; '' if nothing. */
+export function commonIn(runs: readonly Pick<CampaignRun, 'traits'>[]): string {
+  const [most] = Object.entries(traits)
+    .map(([name, { shown }]) => ({
+      shown,
+      hits: runs.filter((run) => run.traits?.some((each) => each === name)).length,
+    }))
+    .toSorted((a, b) => b.hits - a.hits)
+  if (most === undefined || most.hits < 2 || most.hits * 2 < runs.length) return ''
+  return `in ${count(most.hits)} of ${count(runs.length)} runs ${most.shown}`
 }
 
 /** The workloads of a finding: groups are named `register` in simulation, and `register partition+kill` otherwise. */
@@ -60,9 +79,11 @@ export interface CampaignRun {
   /** Workload and faults. Runs of one group differ only in their seeds. */
   readonly group: string
   readonly outcome: OutcomeName
-  /** Absent if the run is valid, and in summaries of older versions. */
+  /** Absent if the run is valid. */
   readonly title?: string
   readonly cause: string
+  /** Those of its outcome. Absent if the run is valid. */
+  readonly traits?: readonly Trait[]
   /** Names the finding that the run belongs to; absent if the run is valid or vacuous. */
   readonly signature?: string
   /** The known bug of the nodes. */
@@ -116,7 +137,7 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
       const { signature = '', outcome, title, cause, repeat, mode = 'real' } = worst
       const before = findingNamed(known, signature)
       const last = before && statusBefore(before, name)
-      const common = commonIn(runs.map((run) => run.cause))
+      const common = commonIn(runs)
       const example: Example = { mode, ...(title && { title }), cause, ...(repeat === undefined ? {} : { repeat }) }
       const own = { signature, outcome, example }
       const isRenamed = before && (last === 'gone' ? outcome !== before.outcome : isWorse(worst, before))

@@ -3,12 +3,11 @@
 import { join } from 'node:path'
 import { faultsOf } from '../../nemesis/plan.ts'
 import { count, plural } from '../report/figures.ts'
-import { headlineOf, nameOf } from '../report/headline.ts'
+import { outcomeTitles } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
-import { damageIn, reworded } from '../report/older-wording.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Finding, FindingStatus, Rate, Sighting } from './finding.ts'
-import { unexplainedBy } from './findings.ts'
+import { shownTrait, unexplainedBy } from './findings.ts'
 
 /** A finding as its last campaign saw it. */
 export interface FindingRow extends Sighting {
@@ -16,7 +15,7 @@ export interface FindingRow extends Sighting {
   readonly outcome: OutcomeName
   /** The first campaign that saw it. */
   readonly since: string
-  /** Absent in summaries of older versions. `titleOf` always gives one. */
+  /** Read it with `titleOf`. */
   readonly title?: string
   readonly cause: string
   readonly repeat?: string
@@ -45,7 +44,7 @@ export function rowOf({ signature, outcome, sightings, example, issue }: Finding
     outcome,
     ...last,
     since: first.campaign,
-    title: titleOf({ signature, outcome, cause, ...(title && { title }) }),
+    title: titleOf({ outcome, cause, ...(title && { title }) }),
     cause,
     ...(repeat === undefined ? {} : { repeat }),
     ...(run === undefined ? {} : { dir: join(root, run) }),
@@ -57,21 +56,17 @@ export function rowOf({ signature, outcome, sightings, example, issue }: Finding
   }
 }
 
-type Titled = Pick<FindingRow, 'outcome' | 'title' | 'cause'> & { readonly signature?: string }
+type Titled = Pick<FindingRow, 'outcome' | 'title' | 'cause'>
 
-/** The title of a finding or a run of a campaign. Older versions stored none, so the signature names their anomaly. */
-export function titleOf({ cause, outcome, signature = '', title }: Titled): string {
-  if (title !== undefined) return title
-  const [, , kind] = signature.split('/')
-  if (kind === undefined) return headlineOf({ outcome, cause }).title
-  const [name, damage] = [nameOf(kind.replaceAll('-', ' ')), damageIn(cause)]
-  return damage === undefined ? name : `${name}: ${damage}`
+/** The title of a finding or a run of a campaign. Valid runs store none. */
+export function titleOf({ outcome, title }: Titled): string {
+  return title ?? outcomeTitles[outcome]
 }
 
 /** The example and the cause, which follow the title. */
 export function detailsOf(row: Titled): string {
   const start = `${titleOf(row)}. `
-  return row.cause.startsWith(start) ? row.cause.slice(start.length) : reworded(row.cause)
+  return row.cause.startsWith(start) ? row.cause.slice(start.length) : row.cause
 }
 
 /** `new`, `known, first seen in 20260131T142503`, `known, issue 123`. */
@@ -83,7 +78,7 @@ export function statusText(row: FindingRow): string {
 function issueText({ issue, unexplained = [] }: FindingRow): string {
   if (issue === undefined) return ''
   const name = /^\d+(, \d+)*$/.test(issue) ? `issue ${issue}` : issue
-  return `, ${name}${unexplained.length === 0 ? '' : `, which does not explain it in ${reworded(unexplained.join(', '))}`}`
+  return `, ${name}${unexplained.length === 0 ? '' : `, which does not explain it in ${unexplained.map(shownTrait).join(', ')}`}`
 }
 
 /** `31 of 600 runs, first in seed 7: register (20), append (11); bug commit-old-term (31)`. */
@@ -96,7 +91,7 @@ export function seenText({ hits, runs, first, groups, bugs, common, outcome, out
   const mixed = Object.keys(outcomes).some((name) => name !== outcome) ? `; outcome ${list(outcomes)}` : ''
   // A run that a shrink tried has the id `while shrinking NAME`.
   const where = first?.startsWith('while shrinking ') ? first : `in ${first}`
-  return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first ${where}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${reworded(common)}`}`
+  return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first ${where}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${common}`}`
 }
 
 /** `2 faults, 3 operations, fails in 9 of 10 tries`; empty if there is no reproducer. */

@@ -8,6 +8,7 @@ import { writeAtomically } from '../store/store.ts'
 import { causeOf, isWorse, oneForEachCause } from './causes.ts'
 import type { Finding, Sighting } from './finding.ts'
 import { knownIssue } from './findings.ts'
+import { translatedFinding } from './older-releases.ts'
 
 const findingsFile = 'findings.json'
 const version = 1
@@ -20,7 +21,7 @@ export function readFindings(root: string): readonly Finding[] {
   if (!existsSync(file)) return []
   try {
     const value: unknown = JSON.parse(readFileSync(file, 'utf8'))
-    if (isStored(value)) return oneForEachCause(value.findings)
+    if (isStored(value)) return oneForEachCause(value.findings.map(translatedFinding))
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
   }

@@ -2,9 +2,8 @@
  * The top of every report, in one order: the title, the example, the cause. It is made from the stored outcome alone, so
  * the terminal, the pages and all summaries agree.
  */
-import type { Anomaly, Outcome, OutcomeName } from '../store/outcome.ts'
+import type { Anomaly, Outcome, OutcomeName, SetupError } from '../store/outcome.ts'
 import { moment, plural, shortened } from './figures.ts'
-import { damageIn, reworded, withoutName } from './older-wording.ts'
 
 export interface Headline {
   /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
@@ -19,7 +18,7 @@ export interface Headline {
 
 /** The fields of an outcome that a headline needs. */
 export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
-  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'counts'>>
+  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'counts' | 'setupError'>>
 
 export function headlineOf(judged: Judged | undefined): Headline {
   if (judged === undefined)
@@ -31,7 +30,7 @@ export function headlineOf(judged: Judged | undefined): Headline {
     title: isAboutAnomaly ? anomalyTitle(anomaly, judged) : (judged.title ?? outcomeTitle(judged)),
     example: asSentence(first),
     output,
-    cause: reworded(why),
+    cause: why,
   }
 }
 
@@ -47,10 +46,10 @@ export function explanationOf(judged: Judged): string {
 }
 
 /** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in at least 2 transactions`. */
-export function anomalyTitle(anomaly: Anomaly, { cause = '', counts }: Partial<Judged> = {}): string {
-  const { class: kind = 'anomaly', core, damage = damageIn(cause), key } = anomaly
+export function anomalyTitle(anomaly: Anomaly, { counts }: Partial<Judged> = {}): string {
+  const { class: kind = 'anomaly', core, damage, key } = anomaly
   if (damage !== undefined) return `${plurals.get(kind) ?? nameOf(kind)}: ${damage}`
-  const transactions = core.filter(({ text }) => /^T\d+: /.test(text)).length
+  const transactions = core.filter(({ transaction }) => transaction !== undefined).length
   // The key of a transaction is that of its whole store. The core is only one example, and others were not counted.
   if (transactions > 0) return `${nameOf(kind)} in at least ${plural(transactions, 'transaction')}`
   // Workloads about one object, such as a bank, give all their operations one key.
@@ -59,9 +58,7 @@ export function anomalyTitle(anomaly: Anomaly, { cause = '', counts }: Partial<J
 
 /** The sentences of an anomaly without its name, which the title has. */
 export function exampleOf({ class: kind, sentence }: Anomaly): string {
-  return kind !== undefined && sentence.startsWith(`${kind}: `)
-    ? sentence.slice(kind.length + 2)
-    : withoutName(sentence, kind)
+  return kind !== undefined && sentence.startsWith(`${kind}: `) ? sentence.slice(kind.length + 2) : sentence
 }
 
 /** The name of a kind of anomaly at the start of a title. */
@@ -121,24 +118,23 @@ export const outcomeTitles: Readonly<Record<OutcomeName, string>> = {
   harness: 'The test could not be completed',
 }
 
-/** Errors of the setup, by the start of their cause. The title names the part that the user has to fix. */
-const setupErrors = [
-  [/^the system did not start: no node completed/, 'The nodes started, but their operations failed'],
-  [/^the system did not start/, 'The system did not start'],
-  [/^[^:]*\bdefinition\b/, 'Error in the system definition'],
-  [/^the (\w+ of the )?workload\b|^the model cannot read/, 'Error in the workload'],
-  [/^the fault \S+ \(/, 'Error in a custom fault'],
-] as const
-
-function outcomeTitle({ outcome, cause, invariant }: Judged): string {
-  const name = outcomeTitles[outcome]
-  if (outcome === 'invariant' && invariant) return `${name}: ${invariant.name.replaceAll('-', ' ')}`
-  if (outcome === 'harness') return setupErrors.find(([start]) => start.test(cause))?.[1] ?? name
-  return name
+/** The title names the part that the user has to fix. */
+const setupTitles: Readonly<Record<SetupError['kind'], string>> = {
+  trial: 'The nodes started, but their operations failed',
+  start: 'The system did not start',
+  definition: 'Error in the system definition',
+  workload: 'Error in the workload',
+  fault: 'Error in a custom fault',
 }
 
-function reasonOf({ outcome, cause, invariant }: Judged): string {
-  const when = outcome === 'invariant' && invariant ? ` The invariant broke at ${moment(invariant.timeUs)}.` : ''
-  // The title already says that the system did not start.
-  return when === '' ? reworded(cause).replace(/^the system did not start: ?/, '') : `${asSentence(cause)}${when}`
+function outcomeTitle({ outcome, invariant, setupError }: Judged): string {
+  const name = outcomeTitles[outcome]
+  if (outcome === 'invariant' && invariant) return `${name}: ${invariant.name.replaceAll('-', ' ')}`
+  return setupError === undefined ? name : setupTitles[setupError.kind]
+}
+
+function reasonOf({ outcome, cause, invariant, setupError }: Judged): string {
+  if (outcome === 'invariant' && invariant)
+    return `${asSentence(cause)} The invariant broke at ${moment(invariant.timeUs)}.`
+  return setupError?.message ?? cause
 }

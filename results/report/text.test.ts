@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { illegalRun, stuckRun, validRun } from '../store/examples.fixture.ts'
+import { translatedOutcome } from '../store/older-releases.ts'
 import { reportHtml } from './page.ts'
 import { coreLanes, reportText } from './text.ts'
 
@@ -32,14 +33,15 @@ test('the text of an illegal run shows outcome, anomaly, statistics and the comm
 
 test('a run whose system did not start has no verdict and no figures about its empty history', () => {
   const run = validRun()
+  const { traits: _traits, ...older } = run.outcome!
   const outcome = {
-    ...run.outcome!,
+    ...older,
     outcome: 'harness' as const,
     cause: 'the system did not start: n2 exited during startup (exit 2)',
     counts: { ok: 0, fail: 0, info: 0, keys: 0 },
     notes: ['only 0 of 0 operations succeeded', "the tester's event loop ran up to 440 ms late"],
   }
-  const text = reportText({ ...run, outcome, operations: [] })
+  const text = reportText({ ...run, outcome: translatedOutcome(outcome), operations: [] })
   expect(text).toContain('HARNESS: The system did not start\nn2 exited during startup (exit 2).\n')
   expect(text).not.toMatch(/^(ops|faults|checker|note:) /m)
 })

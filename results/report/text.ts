@@ -5,14 +5,13 @@ import type { AuditResult } from '../../cluster/system/system.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'
-import { type Anomaly, type Durations, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
+import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { countsOf, longestUnavailability, lostAppends, recoveries } from '../store/statistics.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from './headline.ts'
 import { visible } from './html.ts'
-import { hasNotBegun, notesOf } from './notes.ts'
-import { reworded } from './older-wording.ts'
+import { notesOf } from './notes.ts'
 import { upgradeOf, upgradeText } from './versions.ts'
 
 const barWidth = 40
@@ -48,10 +47,7 @@ export function hasFailed({ outcome }: LoadedRun): boolean {
 /** The operations of the anomaly, what confirms it, and which weaker guarantees still hold. */
 function anomalyParagraphs(anomaly: Anomaly, outcome: Outcome): string[][] {
   const { confirmed, core, weaker } = anomaly
-  const remarks = [
-    confirmed ? 'An exhaustive search of all orders confirms the anomaly.' : '',
-    reworded(weaker?.text ?? ''),
-  ]
+  const remarks = [confirmed ? 'An exhaustive search of all orders confirms the anomaly.' : '', weaker?.text ?? '']
   // After an error of the setup, the headline is not about the anomaly.
   const own = outcome.outcome === 'illegal' ? [] : [anomalyTitle(anomaly, outcome), asSentence(exampleOf(anomaly))]
   return [own, coreLanes(core), [...proofLines(anomaly), ...remarks.filter((remark) => remark !== '')]]
@@ -122,9 +118,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
       'system',
       `${plan.system.name}${version}${bug}, ${plural(plan.system.nodes, 'node')}, workload ${plan.workload.name}, seed ${plan.seed}`,
     ],
-    ...(environment.network === undefined
-      ? []
-      : [['network', reworded(environment.network)] satisfies [string, string]]),
+    ...(environment.network === undefined ? [] : [['network', environment.network] satisfies [string, string]]),
   ]
   if (hasNotBegun(outcome)) return facts
   facts.push([
@@ -136,7 +130,8 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
   const upgrade = upgradeOf(run.events)
   if (upgrade !== undefined) facts.push(['upgrade', upgradeText(upgrade)])
   const { lost, acknowledged } = lostAppends(operations)
-  if (lost > 0 && !headlineOf(outcome).title.includes('acknowledged appends')) {
+  const isInTitle = outcome?.outcome === 'illegal' && outcome.anomaly?.damage !== undefined
+  if (lost > 0 && !isInTitle) {
     const all = `${count(lost)} of ${count(acknowledged)} acknowledged appends (${share(lost, acknowledged)})`
     facts.push(['lost', `${all} are missing in the final reads`])
   }

@@ -3,7 +3,8 @@ import type { MemberState } from '../../cluster/system/members.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { ShownOperation } from '../store/operations.ts'
-import { commonIn, type Situation, whyOf } from './why.ts'
+import type { Trait } from '../store/traits.ts'
+import { type Situation, whyOf } from './why.ts'
 
 const started = ['n1', 'n2', 'n3'].map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))
 const before = fault('kill', 'n2', 1, 1.5)
@@ -118,7 +119,7 @@ test.each<[string, Partial<Situation>, string]>([
     'a replica answers a transaction that only reads',
     {
       events: role('n2', 1, 7),
-      operations: [{ ...op('txn', 'n1', 10), text: 'T8: read k1 → [5]' }],
+      operations: [{ ...op('txn', 'n1', 10), transaction: { name: 'T8', isReadOnly: true } }],
       kind: 'stale read',
     },
     'When n1 served T8, it was not the leader. n2 had been leader for 3 s.',
@@ -189,16 +190,19 @@ test.each<[string, Partial<Situation>, string]>([
   expect(why).toBe(sentence)
 })
 
-test.each([
+test.each<[string, Partial<Situation>, Trait[] | undefined]>([
+  ['an isolated node', { events: cut('n1', 7.2) }, ['partitioned']],
+  ['a follower in a run without faults', { events: role('n2', 1, 5), faults: [] }, ['not-leader', 'no-faults']],
+  ['a new leader', { events: role('n1', 1, 9.9) }, ['new-leader']],
+  ['a read before the first fault', { faults: [fault('kill', 'n2', 11, 12)] }, ['before-faults']],
   [
-    ['n1 … had been cut off from n2.', 'n3 … had been cut off from n1.', 'a'],
-    'in 2 of 3 runs the answering node had been cut off',
+    'a fault whose evidence reads like a cause',
+    { faults: [{ ...before, isOwn: true, effect: 'did not lead' }] },
+    undefined,
   ],
-  [['n1 … had been cut off from n2.', 'a', 'b'], ''],
-  [['n1 … did not lead.'], ''],
-  [[], ''],
-])('what most runs have in common: %j', (explanations, text) => {
-  expect(commonIn(explanations)).toBe(text)
+])('the traits of %s', (_title, { events = [], ...situation }, traits) => {
+  const explanation = whyOf({ operations: [read], faults: [before], ...situation, events: [...started, ...events] })
+  expect(explanation.traits).toEqual(traits)
 })
 
 function op(f: string, node: string, atS: number): ShownOperation {

@@ -9,6 +9,7 @@ import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { type Leadership, leaderships } from '../store/statistics.ts'
+import type { Trait } from '../store/traits.ts'
 import { count, duration, moment } from './figures.ts'
 import { statesOf } from './lane-states.ts'
 import { lastChanges } from './members.ts'
@@ -29,8 +30,14 @@ export interface Situation {
   readonly invariant?: BrokenInvariant | undefined
 }
 
-/** The sentence with the answer that it explains. Both are absent if nothing is known. */
-export type Explanation = Pick<Outcome, 'why' | 'explained'>
+/** The sentence with its traits and the answer that it explains. All are absent if nothing is known. */
+export type Explanation = Pick<Outcome, 'why' | 'traits' | 'explained'>
+
+/** Something that is known about a node or the run. */
+interface Fact {
+  readonly text: string
+  readonly trait?: Trait | undefined
+}
 
 interface Answer {
   readonly node: string
@@ -40,6 +47,8 @@ interface Answer {
   readonly isMissed?: boolean
   /** The example names no other response of this node, so the node alone says which one is meant. */
   readonly isClear?: boolean
+  /** How `text` tells the operation from the others. */
+  readonly namedBy: 'operation' | 'time' | 'transaction'
   /** `n3 served this read` */
   readonly text: string
 }
@@ -63,8 +72,13 @@ export function whyOf(situation: Situation): Explanation {
   const isAboutLevel = isolation !== undefined && missedChanges.includes(kind)
   const answers = isAboutLevel ? [] : marked(suspects(all, kind))
   /** The last few answers about which `tell` knows something. */
-  const told = (tell: (answer: Answer) => string | undefined, most: number) =>
-    answers.flatMap((answer) => (tell(answer) === undefined ? [] : [{ answer, text: tell(answer) }])).slice(-most)
+  const told = (tell: (answer: Answer) => Fact | undefined, most: number) =>
+    answers
+      .flatMap((answer) => {
+        const fact = tell(answer)
+        return fact === undefined ? [] : [{ answer, ...fact }]
+      })
+      .slice(-most)
   const isBroken = invariant !== undefined && invariant.timeUs <= lastUs
   const builtIn = faults.filter(({ isOwn }) => !isOwn)
   let known = told((answer) => outdated(answer, events), 1)
@@ -76,6 +90,8 @@ export function whyOf(situation: Situation): Explanation {
     )
   if (known.length === 0 && !isBroken) known = told((answer) => underFault(answer, builtIn), 1)
   const [first] = known
+  const calm = withoutFaults(faults, lastUs)
+  const traits = [...new Set([...known, ...calm].flatMap(({ trait }) => trait ?? []))]
   const sentences = [
     ...(isAboutLevel ? [`The isolation level was set to '${isolation}'`] : []),
     ...known.map(({ text }) => text),
@@ -83,14 +99,19 @@ export function whyOf(situation: Situation): Explanation {
     ...nearestOwnFault(first?.answer ?? answers.at(-1), faults, lastUs),
     ...versionsAt(events, lastUs, 'the anomaly showed'),
     ...(isBroken ? [`The first Raft invariant broke at ${moment(invariant.timeUs)}: ${invariant.sentence}`] : []),
-    ...(faults.some(({ beganUs = lastUs }) => beganUs < lastUs)
-      ? []
-      : [faults.length === 0 ? 'The run had no faults' : 'No fault had begun yet']),
+    ...calm.map(({ text }) => text),
   ]
   return {
     ...(sentences.length === 0 ? {} : { why: `${sentences.join('. ')}.` }),
+    ...(traits.length === 0 ? {} : { traits }),
     ...(first === undefined ? {} : { explained: { timeUs: first.answer.timeUs, what: first.answer.text } }),
   }
+}
+
+function withoutFaults(faults: readonly FaultEvidence[], untilUs: number): Fact[] {
+  if (faults.length === 0) return [{ text: 'The run had no faults', trait: 'no-faults' }]
+  const hasBegun = faults.some(({ beganUs = untilUs }) => beganUs < untilUs)
+  return hasBegun ? [] : [{ text: 'No fault had begun yet', trait: 'before-faults' }]
 }
 
 /** Names the last change of members before the first crash or the broken invariant, and the versions at that crash. */
@@ -103,41 +124,15 @@ function whyBroken({ events, invariant }: Situation): Explanation {
   return sentences.length === 0 ? {} : { why: `${sentences.join('. ')}.` }
 }
 
-/**
- * Parts of the sentences of `whyOf`, also as earlier releases wrote them, and their names. Known issues store these names,
- * so they must not change. `reworded` gives the words in which they are shown.
- */
-const shared = [
-  [/had been (cut off from|partitioned from|isolated for)/, 'the answering node had been cut off'],
-  [/did not lead|was not the leader/, 'the answering node did not lead'],
-  [/after it had become the leader/, 'the answering node had just become the leader'],
-  [/No fault had begun yet/, 'no fault had begun yet'],
-  [/The run had no faults/, 'there were no faults'],
-] as const
-
-/** What most of these runs have in common: `in 41 of 44 runs the answering node had been cut off`; '' if nothing. */
-export function commonIn(explanations: readonly string[]): string {
-  const [most] = shared
-    .map(([part, text]) => ({ text, runs: explanations.filter((each) => part.test(each)).length }))
-    .toSorted((a, b) => b.runs - a.runs)
-  if (most === undefined || most.runs < 2 || most.runs * 2 < explanations.length) return ''
-  return `in ${count(most.runs)} of ${count(explanations.length)} runs ${most.text}`
-}
-
-/** What the runs with this explanation have in common; `undefined` if that has no name. */
-export function sharedIn(explanation: string): string | undefined {
-  return shared.find(([part]) => part.test(explanation))?.[1]
-}
-
 function answersOf(operations: readonly ShownOperation[], reads: readonly string[]): Answer[] {
   const answered = operations.filter(({ node, returnUs }) => node !== undefined && returnUs !== undefined)
-  return answered.map(({ f, node = '', text, returnUs = 0 }) => {
+  return answered.map(({ f, node = '', returnUs = 0, transaction }) => {
     const name = f === 'cas' ? 'compare-and-set' : f
     const isOnly = answered.filter((other) => other.f === f).length === 1
-    const isTransaction = /^T\d+: /.test(text)
-    const isRead = isTransaction ? !/append|write/.test(text) : reads.includes(f)
-    const which = isTransaction ? text.split(':')[0] : isOnly ? `this ${name}` : `the ${name} at ${moment(returnUs)}`
-    return { node, timeUs: returnUs, isRead, text: `${node} ${isRead ? 'served' : 'acknowledged'} ${which}` }
+    const isRead = transaction?.isReadOnly ?? reads.includes(f)
+    const which = transaction?.name ?? (isOnly ? `this ${name}` : `the ${name} at ${moment(returnUs)}`)
+    const namedBy = transaction ? 'transaction' : isOnly ? 'operation' : 'time'
+    return { node, timeUs: returnUs, isRead, namedBy, text: `${node} ${isRead ? 'served' : 'acknowledged'} ${which}` }
   })
 }
 
@@ -145,7 +140,7 @@ function marked(answers: readonly Answer[]): Answer[] {
   return answers.map((answer) => {
     const isAlone = answers.every((other) => other === answer || other.node !== answer.node)
     // The sentences about transactions name no nodes.
-    return { ...answer, isClear: isAlone && !answer.isMissed && !/ T\d+$/.test(answer.text) }
+    return { ...answer, isClear: isAlone && !answer.isMissed && answer.namedBy !== 'transaction' }
   })
 }
 
@@ -165,31 +160,43 @@ function suspects(answers: readonly Answer[], kind: string): readonly Answer[] {
   if (kind !== 'lost element') return answers
   // Other nodes may show the element.
   const lacking = answers.filter(({ isRead, node }) => isRead && node !== write.node)
-  return [write, ...lacking.map(({ node }) => ({ ...write, node, isMissed: true, text: `${node} missed this add` }))]
+  return [
+    write,
+    ...lacking.map(({ node }) => ({
+      ...write,
+      node,
+      isMissed: true,
+      namedBy: 'operation' as const,
+      text: `${node} missed this add`,
+    })),
+  ]
 }
 
 /** A node that was cut off, or a leader that another one had replaced, may not have known the newest writes. */
-function outdated(answer: Answer, events: readonly SystemEvent[]): string | undefined {
+function outdated(answer: Answer, events: readonly SystemEvent[]): Fact | undefined {
   const { node, timeUs, isMissed, text } = answer
   const stopped = isMissed
     ? statesOf(events, [], timeUs).find((each) => each.node === node && each.fromUs < timeUs && each.toUs >= timeUs)
     : undefined
   if (stopped !== undefined)
-    return `${subjectOf(answer)} had been ${stopped.state} for ${duration(timeUs - stopped.fromUs)}`
+    return { text: `${subjectOf(answer)} had been ${stopped.state} for ${duration(timeUs - stopped.fromUs)}` }
   const { own, successor } = leadersAt(timeUs, node, events)
   const cut = cutOff(node, timeUs, events)
   if (cut === undefined && (successor === undefined || own === undefined)) return undefined
   const isLeader = own !== undefined && own.toUs > timeUs + (hasCandidates(events) ? 0 : pollUs)
-  const facts = [
-    ...(cut === undefined
+  const cuts =
+    cut === undefined
       ? healedCut(node, timeUs, events)
-      : [`had been ${cut.state} for ${duration(timeUs - cut.sinceUs)}`]),
-    ...(isLeader ? ['still acted as leader'] : []),
-  ]
-  if (successor === undefined) return `${subjectOf(answer)} ${facts.join(' and ')}`
+      : [`had been ${cut.state} for ${duration(timeUs - cut.sinceUs)}`]
+  const trait = cuts.length === 0 ? undefined : 'partitioned'
+  const facts = [...cuts, ...(isLeader ? ['still acted as leader'] : [])]
+  if (successor === undefined) return { text: `${subjectOf(answer)} ${facts.join(' and ')}`, trait }
   const ledFor = duration(timeUs - successor.fromUs)
-  if (facts.length === 0) return `${text} ${ledFor} after ${successor.node} had taken over as leader`
-  return `${subjectOf(answer)} ${facts.join(' and ')}. ${successor.node} had taken over ${ledFor} earlier`
+  if (facts.length === 0) return { text: `${text} ${ledFor} after ${successor.node} had taken over as leader` }
+  return {
+    text: `${subjectOf(answer)} ${facts.join(' and ')}. ${successor.node} had taken over ${ledFor} earlier`,
+    trait,
+  }
 }
 
 /** A leader learns of its successor only some time after the heal, so a partition that has just ended is still the cause. */
@@ -270,41 +277,44 @@ function startedNodes(events: readonly SystemEvent[]): ReadonlySet<string> {
  * What happened to the node shortly before it answered a read, or shortly after it acknowledged a write. A write that a
  * follower acknowledges says nothing, as followers of many systems forward writes to the leader.
  */
-function nearest(answer: Answer, events: readonly SystemEvent[]): string | undefined {
-  const { node, timeUs, isRead, text } = answer
+function nearest(answer: Answer, events: readonly SystemEvent[]): Fact | undefined {
+  const { node, timeUs, isRead, namedBy, text } = answer
   const { own, successor } = leadersAt(timeUs, node, events)
-  if (isRead && own === undefined && successor !== undefined)
-    return `${subjectOf(answer)} was not the leader. ${successor.node} had been leader for ${duration(timeUs - successor.fromUs)}`
+  if (isRead && own === undefined && successor !== undefined) {
+    const leader = `${successor.node} had been leader for ${duration(timeUs - successor.fromUs)}`
+    return { text: `${subjectOf(answer)} was not the leader. ${leader}`, trait: 'not-leader' }
+  }
   const [near] = events
     .flatMap((event) => {
       const awayUs = isRead ? timeUs - event.timeUs : event.timeUs - timeUs
       const what =
         awayUs < 0 || awayUs > nearUs ? undefined : isRead ? beforeRead(event, node) : afterWrite(event, node, events)
-      return what === undefined ? [] : [{ awayUs, what }]
+      return what === undefined ? [] : [{ awayUs, ...what }]
     })
     .toSorted((a, b) => a.awayUs - b.awayUs)
   if (near === undefined) return undefined
   const away = near.awayUs < 1000 ? 'just' : duration(near.awayUs)
-  return `${text}${/\d s$/.test(text) ? ',' : ''} ${away} ${isRead ? 'after' : 'before'} ${near.what}`
+  const when = `${away} ${isRead ? 'after' : 'before'} ${near.text}`
+  return { text: `${text}${namedBy === 'time' ? ',' : ''} ${when}`, trait: near.trait }
 }
 
-function beforeRead(event: SystemEvent, node: string): string | undefined {
+function beforeRead(event: SystemEvent, node: string): Fact | undefined {
   if (!('node' in event) || event.node !== node) return undefined
-  if (event.type === 'node-ready') return 'it had started'
-  if (event.type === 'node-resumed') return 'it had been resumed from a pause'
+  if (event.type === 'node-ready') return { text: 'it had started' }
+  if (event.type === 'node-resumed') return { text: 'it had been resumed from a pause' }
   const isElected = event.type === 'trace' && event.event.type === 'role' && event.event.role === 'leader'
-  return isElected ? 'it had become the leader' : undefined
+  return isElected ? { text: 'it had become the leader', trait: 'new-leader' } : undefined
 }
 
-function afterWrite(event: SystemEvent, node: string, events: readonly SystemEvent[]): string | undefined {
+function afterWrite(event: SystemEvent, node: string, events: readonly SystemEvent[]): Fact | undefined {
   if (event.type === 'link-cut') {
     const cut = cutOff(node, event.timeUs, events)
-    return cut && `it was ${cut.state}`
+    return cut && { text: `it was ${cut.state}` }
   }
   if (!('node' in event) || event.node !== node) return undefined
-  if (event.type === 'node-paused') return 'it was paused'
+  if (event.type === 'node-paused') return { text: 'it was paused' }
   if (event.type !== 'node-dead') return undefined
-  if (event.stop === 'exited') return `it shut down (${event.how})`
+  if (event.stop === 'exited') return { text: `it shut down (${event.how})` }
   const { how, timeUs } = event
   const together = events.flatMap((other) =>
     other.type === 'node-dead' && other.how === how && Math.abs(other.timeUs - timeUs) < nearUs ? other : [],
@@ -312,7 +322,7 @@ function afterWrite(event: SystemEvent, node: string, events: readonly SystemEve
   const areAll = new Set(together.map(({ node }) => node)).size === startedNodes(events).size
   const lostBytes = (areAll ? together : [event]).reduce((sum, dead) => sum + (dead.lostBytes ?? 0), 0)
   const lost = lostBytes === 0 ? '' : ` and lost ${count(lostBytes)} unsynced bytes`
-  return `${areAll ? 'all nodes' : 'it'} died (${how})${lost}`
+  return { text: `${areAll ? 'all nodes' : 'it'} died (${how})${lost}` }
 }
 
 /** The removal of the answering node, or else its own last change or that of any node shortly before the answer. */
@@ -351,9 +361,9 @@ function nearestOwnFault(answer: Answer | undefined, faults: readonly FaultEvide
   return [`The fault ${planned.fault} on ${resolved?.text ?? planned.target.pick} ${when} ${answer.text} (${effect})`]
 }
 
-function underFault({ timeUs, text }: Answer, faults: readonly FaultEvidence[]): string | undefined {
+function underFault({ timeUs, text }: Answer, faults: readonly FaultEvidence[]): Fact | undefined {
   const active = faults.findLast(({ beganUs = timeUs, endedUs = timeUs }) => beganUs < timeUs && endedUs >= timeUs)
   if (active === undefined) return undefined
   const { planned, resolved } = active
-  return `${text} during the fault ${planned.fault} (${resolved?.text ?? planned.target.pick})`
+  return { text: `${text} during the fault ${planned.fault} (${resolved?.text ?? planned.target.pick})` }
 }

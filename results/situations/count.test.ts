@@ -75,7 +75,7 @@ test.each([
 })
 
 test('only power cuts with unsynced data and deaths at crash points count', () => {
-  const deaths = [{}, { lostBytes: 0 }, { lostBytes: 9 }, { hadUnsyncedData: true }, { how: 'crash point before-sync' }]
+  const deaths = [{}, { lostBytes: 0 }, { lostBytes: 9 }, { hadUnsyncedData: true }, { cause: 'crash-point' }]
   const events = deaths.map((more) => dead(1, 'n1', more))
   expect(countSituations({ events, history: [] })).toMatchObject({ 'unsynced-power-cut': 2, 'crash-point': 1 })
 })

@@ -41,7 +41,7 @@ export function countSituations({ events, history }: Recording, lateUs = 0): Rec
     'snapshot-installed': reported.filter((type) => type === 'snapshot-installed').length,
     'unsynced-power-cut': deaths.filter(({ lostBytes = 0, hadUnsyncedData }) => lostBytes > 0 || hadUnsyncedData)
       .length,
-    'crash-point': deaths.filter(({ how }) => how.startsWith('crash point')).length,
+    'crash-point': deaths.filter(({ cause }) => cause === 'crash-point').length,
   }
 }
 

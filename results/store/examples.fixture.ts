@@ -55,6 +55,7 @@ export function validRun(options: ExampleOptions = {}): LoadedRun {
   const outcome: Outcome = {
     ...outcomeFacts(history, evidence, endUs),
     outcome: 'valid',
+    traits: [],
     verdict: 'valid',
     cause: 'Every answer fits into one order of all ops that respects real time.',
   }
@@ -94,13 +95,14 @@ export function illegalRun(options: ExampleOptions = {}): LoadedRun {
     key,
     class: 'stale read',
     sentence:
-      'c3 read k2 = 9001 at 9.253 s, but k2 = 9002 was acknowledged to c4 at 9.246 s, before that read began, and nothing wrote 9001 again: a stale read.',
+      'c3 read k2 = 9001 at 9.253 s, but k2 = 9002 was acknowledged to c4 at 9.246 s, before that read began, and nothing wrote 9001 again.',
     core: shown,
     confirmed: true,
   }
   const outcome: Outcome = {
     ...outcomeFacts(history, evidence, endUs),
     outcome: 'illegal',
+    traits: [],
     verdict: 'illegal',
     cause: 'c3 read a value of k2 that had been overwritten, and acknowledged, before the read began.',
     anomaly,

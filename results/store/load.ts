@@ -10,8 +10,9 @@ import { isPlan } from '../../nemesis/plan-schema.ts'
 import { reasonOf } from './disk.ts'
 import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
+import { translatedEnvironment, translatedEvent, translatedEvidence, translatedOutcome } from './older-releases.ts'
 import { operationsOf } from './operations.ts'
-import { isOutcome } from './outcome.ts'
+import { isOutcome, type Outcome } from './outcome.ts'
 import {
   type Environment,
   files,
@@ -50,12 +51,12 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
   const path = resolve(dir)
   const notes: string[] = []
   const { plan, environment } = readSetup(path)
-  const events = readLines(path, files.events, isSystemEvent, notes) ?? []
+  const events = readLines(path, files.events, isSystemEvent, notes)?.map(translatedEvent) ?? []
   const messages = readLines(path, files.messages, isStoredMessage, notes)
-  const evidence = optional(path, files.evidence, isEvidence, notes)?.faults
+  const evidence = optional(path, files.evidence, isEvidence, notes)?.faults.map(translatedEvidence)
   if (evidence === undefined)
     notes.push('There is no evidence.json, so it is not known whether the faults took effect.')
-  const outcome = optional(path, files.outcome, isOutcome, notes)
+  const outcome = readOutcome(path, notes)
   if (outcome === undefined) notes.push('There is no outcome: the run was interrupted, or has not been checked yet.')
   return {
     dir: path,
@@ -74,16 +75,26 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
 /** Reads a run without its history, events and evidence. Unlike for `readRun`, a damaged outcome is an error too. */
 export function readSmallFiles(dir: string): Pick<LoadedRun, 'plan' | 'environment' | 'outcome'> {
   const notes: string[] = []
-  const outcome = optional(dir, files.outcome, isOutcome, notes)
+  const outcome = readOutcome(dir, notes)
   const [damage] = notes
   if (damage !== undefined) throw new DamagedRunError(damage)
   return { ...readSetup(dir), ...(outcome === undefined ? {} : { outcome }) }
 }
 
+function readOutcome(dir: string, notes: string[]): Outcome | undefined {
+  const outcome = optional(dir, files.outcome, isOutcome, notes)
+  try {
+    return outcome && translatedOutcome(outcome)
+  } catch (cause) {
+    // `isOutcome` checks only the main fields.
+    throw new DamagedRunError(`${join(dir, files.outcome)} is damaged: ${reasonOf(cause)}`, { cause })
+  }
+}
+
 function readSetup(dir: string): Pick<LoadedRun, 'plan' | 'environment'> {
   return {
     plan: required(dir, files.plan, isPlan),
-    environment: required(dir, files.environment, isEnvironment),
+    environment: translatedEnvironment(required(dir, files.environment, isEnvironment)),
   }
 }
 

@@ -14,6 +14,8 @@ export interface ShownOperation {
   readonly key?: string
   /** Request and answer as text, such as `cas 3 → 4: found 7 (version 12)`. */
   readonly text: string
+  /** Present for a transaction. Sentences refer to it by its name, such as `T12`. */
+  readonly transaction?: { readonly name: string; readonly isReadOnly: boolean }
   readonly callUs: number
   /** Absent if it never returned. It may then have taken effect at any later time. */
   readonly returnUs?: number
@@ -45,9 +47,14 @@ export function shownOperation(operation: Matched): ShownOperation {
     f,
     ...(key === undefined ? {} : { key }),
     text: describeOp(operation),
+    ...(isTransaction(invocation) && { transaction: transactionOf(invocation) }),
     callUs,
     ...(completion === undefined || outcomeOf(operation) === 'info' ? {} : { returnUs: completion.timeUs }),
   }
+}
+
+function transactionOf({ index, value }: HistoryEvent): NonNullable<ShownOperation['transaction']> {
+  return { name: `T${index}`, isReadOnly: isList(value) && value.every((part) => isList(part) && part[0] === 'r') }
 }
 
 /** Short name of the client that made a call: `c3`, or `p13` for its process if the client is not known. */

@@ -7,6 +7,7 @@ import type { Recovery } from '../../nemesis/plan.ts'
 import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'
 import type { Counts, FaultCounts } from './statistics.ts'
+import type { Trait } from './traits.ts'
 
 /** Only `valid` is a pass. The signs are there so that no reader has to rely on colour. */
 export const outcomes = {
@@ -82,6 +83,13 @@ export interface Durations {
   readonly maxMs: number
 }
 
+/** A mistake that the user has to fix. `trial`: the nodes started, but no node completed each operation once. */
+export interface SetupError {
+  readonly kind: 'start' | 'trial' | 'definition' | 'workload' | 'fault'
+  /** The error itself. Lines after the first are the output of a program. */
+  readonly message: string
+}
+
 export interface Outcome extends AuditResult {
   readonly outcome: OutcomeName
   /** A more exact title than that of its outcome. An anomaly has its own. Reports get the title from `headlineOf`. */
@@ -90,6 +98,12 @@ export interface Outcome extends AuditResult {
   readonly cause: string
   /** What is known about the nodes that gave the answers of the anomaly. Absent if nothing is known. */
   readonly why?: string
+  /** The facts in `why` by which campaigns tell causes apart. Every judged or loaded outcome has the list. */
+  readonly traits?: readonly Trait[]
+  /** Present if that is the reason of a `harness` outcome. */
+  readonly setupError?: SetupError
+  /** The run ended early, so its history may lack the final reads. */
+  readonly isInterrupted?: boolean
   /** The answer that `why` explains. */
   readonly explained?: { readonly timeUs: number; readonly what: string }
   /** ISO 8601: when the history's clock was 0. Only runs on real processes have it. */
@@ -113,6 +127,16 @@ export interface Outcome extends AuditResult {
   readonly nodes: readonly NodeStatus[]
   readonly faults: FaultCounts
   readonly notes: readonly string[]
+  /** The outcome of an older release before its translation. JSON output keeps these sentences, which programs may match. */
+  readonly asStored?: Outcome
+}
+
+/** Most faults last seconds, so a shorter delay of the tester hides hardly any anomaly. */
+export const noticeableLagMs = 250
+
+/** Whether the setup failed before the first operation. Figures about the history then say nothing. */
+export function hasNotBegun(outcome: Pick<Outcome, 'outcome' | 'counts'> | undefined): boolean {
+  return outcome?.outcome === 'harness' && outcome.counts.ok + outcome.counts.fail + outcome.counts.info === 0
 }
 
 /** The exit code that counts most comes first. 255 is a crash of faultline. */

@@ -51,6 +51,8 @@ export interface Environment {
   readonly command: string
   /** The command that runs the same plan again. */
   readonly repeat: string
+  /** Whether `repeat` needs the file of a plan. Only simulated runs record it. */
+  readonly repeatsPlanFile?: boolean
 }
 
 /** The version with its commit. */
@@ -96,6 +98,7 @@ export const latest = 'latest'
 /**
  * What an earlier version of faultline wrote is translated when the file is read, so that all other code knows only
  * today's shape. For each file, these are the steps from version 0, which did not say its version, to the current one.
+ * New fields need no step: `older-releases.ts` fills them in.
  */
 const steps = {
   [files.outcome]: [(old) => (isFields(old) ? { ...old, faults: renamed(old.faults, 'bit', 'tookEffect') } : old)],

@@ -3,6 +3,7 @@
 import { lstatSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, sep } from 'node:path'
 import type { CampaignRun } from '../findings/findings.ts'
+import { translatedCampaignRun, translatedFindingRow } from '../findings/older-releases.ts'
 import { detailsOf, exampleText, type FindingRow, isOpen, seenText, statusText, titleOf } from '../findings/rows.ts'
 import { count, plural } from '../report/figures.ts'
 import { asSentence } from '../report/headline.ts'
@@ -68,7 +69,13 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
   if (lstatSync(file, { throwIfNoEntry: false })?.isFile() !== true) return undefined
   try {
     const summary: CampaignSummary = JSON.parse(readFileSync(file, 'utf8'))
-    return summary['faultline-campaign-summary'] === 1 ? summary : undefined
+    if (summary['faultline-campaign-summary'] !== 1) return undefined
+    const { findings, runs } = summary
+    return {
+      ...summary,
+      runs: runs.map(translatedCampaignRun),
+      ...(findings && { findings: findings.map(translatedFindingRow) }),
+    }
   } catch {
     return undefined
   }

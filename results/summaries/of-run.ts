@@ -5,7 +5,6 @@ import { join, parse } from 'node:path'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { headlineOf } from '../report/headline.ts'
-import { reworded } from '../report/older-wording.ts'
 import { reportHtml } from '../report/page.ts'
 import { reportText } from '../report/text.ts'
 import { type Upgrade, upgradeOf } from '../report/versions.ts'
@@ -69,9 +68,9 @@ export function runJunit(summary: RunSummary): string {
           seconds,
           details: [
             ...example.split('\n'),
-            ...(why === undefined ? [] : [reworded(why)]),
+            ...(why === undefined ? [] : [why]),
             `repeat: ${summary.repeat}`,
-            ...summary.notes.map((note) => `note: ${reworded(note)}`),
+            ...summary.notes.map((note) => `note: ${note}`),
           ],
         },
       ],
@@ -158,12 +157,13 @@ export function summaryOf(
   run: Pick<LoadedRun, 'name' | 'plan' | 'environment' | 'operations' | 'outcome' | 'evidence' | 'notes'> &
     Partial<Pick<LoadedRun, 'events'>>,
 ): RunSummary {
-  const { name, plan, environment, operations, outcome, evidence } = run
+  const { name, plan, environment, operations, evidence } = run
+  const outcome = run.outcome?.asStored ?? run.outcome
   const lost = lostAppends(operations)
   const upgrade = upgradeOf(run.events ?? [])
   const gap = longestUnavailability(operations)
   const { anomaly, durations, invariant, messages, recovery } = outcome ?? {}
-  const { title, example, output } = headlineOf(outcome)
+  const { title, example, output } = headlineOf(run.outcome)
   const { bug } = plan.system
   const { git, systemVersion: version } = environment
   return {

@@ -93,6 +93,7 @@ describe('the summaries of a campaign', () => {
       id: 'append none 1',
       group: 'append none',
       outcome: 'illegal',
+      title: 'Stale read',
       cause: 'stale',
       signature: 'etcd/illegal/stale-read',
       seconds: 8,
@@ -110,13 +111,20 @@ describe('the summaries of a campaign', () => {
     first: 'append none 1',
     groups: { 'append none': 1 },
     bugs: {},
+    title: 'Stale read',
     cause: 'stale',
     dir: 'r/2',
     faults: 0,
     operations: 3,
     repeat: 'npx faultline run',
   }
-  const { first: _first, ...unseen } = { ...finding, signature: 'etcd/stuck', status: 'gone' as const, hits: 0 }
+  const { first: _first, ...unseen } = {
+    ...finding,
+    signature: 'etcd/stuck',
+    title: 'No recovery',
+    status: 'gone' as const,
+    hits: 0,
+  }
   const facts = {
     name: 'night',
     mode: 'real' as const,
@@ -155,7 +163,7 @@ describe('the summaries of a campaign', () => {
   })
 
   test('show a failure without a signature, which older versions did not store', () => {
-    const { signature: _signature, ...old } = runs[2]!
+    const { signature: _signature, title: _title, ...old } = runs[2]!
     const xml = campaignJunit(campaignSummary({ ...facts, findings: [], runs: [...runs.slice(0, 2), old] }))
     expect(xml).toContain(
       '<failure type="illegal" message="Anomaly">Anomaly\nstale\nseen in 1 of 1 run, first in append none 1<',
@@ -172,7 +180,7 @@ describe('the summaries of a campaign', () => {
         '| status | finding | seen in | reproducer |',
         '| --- | --- | --- | --- |',
         '| known, first seen in eve | ✕ **Stale read** (etcd/illegal/stale-read) | 1 of 3 runs, first in append none 1: append none (1) | [0 faults, 3 operations](r/2/report.html) |',
-        '| gone, first seen in eve | **Anomaly** (etcd/stuck) | 0 of 3 runs | [0 faults, 3 operations](r/2/report.html) |',
+        '| gone, first seen in eve | **No recovery** (etcd/stuck) | 0 of 3 runs | [0 faults, 3 operations](r/2/report.html) |',
         '',
         '**Stale read.** stale',
         '',

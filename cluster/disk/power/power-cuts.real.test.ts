@@ -7,7 +7,7 @@ import { execa } from 'execa'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { isInstalled } from '../../definitions/check-definition.ts'
-import { startProcess } from '../../processes/children.ts'
+import { type Exit, startProcess } from '../../processes/children.ts'
 import { realClock } from '../../processes/clock.ts'
 import { processTree, signalTo } from '../../processes/process-tree.ts'
 import { ProgramDisk, tracer, whyNoPower } from './power-cuts.ts'
@@ -31,7 +31,7 @@ function newDisk(clock = realClock()) {
     const log = join(top, 'log')
     let pid = 0
     const exited = new Promise<string>((resolve) => {
-      const onExit = (how: string): void => {
+      const onExit = ({ how }: Exit): void => {
         trace.end()
         resolve(how)
       }

@@ -4,7 +4,7 @@ import type { MemberApi } from '../../program/member-api.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
 import type { Controls, Link, NodeId } from '../../system/system.ts'
 import type { SimLink } from './network.ts'
-import type { SimNode } from './node.ts'
+import type { Death, SimNode } from './node.ts'
 
 /** The parts of a simulated system that its controls use. */
 export interface ControlledSystem {
@@ -17,7 +17,7 @@ export interface ControlledSystem {
   /** Cancels a start that has not finished. Returns true if `node-started` was already reported for it. */
   cancelStart(node: NodeId): boolean
   /** Resets the connections of a node that the tester has killed, and reports its death. */
-  nodeDied(node: NodeId, how: string, hadUnsyncedData?: boolean): void
+  nodeDied(node: NodeId, death: Death): void
 }
 
 export function simControls(system: ControlledSystem): Controls {
@@ -61,7 +61,7 @@ function processControls(system: ControlledSystem): Pick<Controls, 'crash' | 'pa
         const node = system.node(id)
         if (!node?.isAlive && !wasStarting) return
         node?.kill()
-        system.nodeDied(id, 'SIGKILL')
+        system.nodeDied(id, { how: 'SIGKILL', cause: 'kill' })
       },
       restart(id) {
         system.node(id)?.arm(undefined)
@@ -127,7 +127,8 @@ function machineControls(system: ControlledSystem): Pick<Controls, 'power' | 'di
         const node = system.node(id)
         const wasUp = wasStarting || node?.isAlive
         const hadUnsyncedData = node?.cutPower()
-        if (wasUp) system.nodeDied(id, 'power cut', hadUnsyncedData)
+        if (wasUp)
+          system.nodeDied(id, { how: 'power cut', cause: 'power-cut', ...(hadUnsyncedData && { hadUnsyncedData }) })
       },
     },
     disk: {

@@ -9,7 +9,7 @@ import type { Env, NetworkListener } from '../../program/env.ts'
 import type { NodeProgram, NodeSetup, RunningNode } from '../../program/program.ts'
 import type { ApiAnswer, ApiRequest } from '../../program/program-api.ts'
 import type { Scheduler } from '../../runtimes/sim/scheduler.ts'
-import type { CrashPoint, NodeId, ReportedEvent, Unreachable } from '../../system/system.ts'
+import type { CrashPoint, DeathCause, NodeId, ReportedEvent, Unreachable } from '../../system/system.ts'
 import type { RaftEvent } from '../audit/events.ts'
 import type { Message } from '../raft/message.ts'
 import { SimDisk } from './disk.ts'
@@ -26,10 +26,12 @@ class CrashPointReached extends Error {
   override readonly name = 'CrashPointReached'
   /** Whether this is a random crash, not one that was armed. */
   readonly isRandom: boolean
+  readonly point: string
 
   constructor(point: string, isRandom: boolean) {
     super(`crash point ${point}`)
     this.isRandom = isRandom
+    this.point = point
   }
 }
 
@@ -51,8 +53,9 @@ export interface NodeContext {
 
 export interface Death {
   readonly how: string
-  /** The tester caused the death, also by breaking the disk. */
-  readonly wanted: boolean
+  readonly cause: DeathCause
+  readonly crashPoint?: string
+  readonly hadUnsyncedData?: true
   /** The program threw this error or refused to start, like a real child process that crashes. */
   readonly error?: Error
   /** It was a random crash, after which the node starts again. */
@@ -202,7 +205,7 @@ export class SimNode {
       `${isDiskFault ? 'the disk failed' : 'invariant broken'}: ${error.stack ?? error.message}`,
     )
     const how = `${isDiskFault ? 'disk: ' : ''}${error.message}${cause}`
-    this.#context.died(this.id, { how, wanted: isDiskFault, error })
+    this.#context.died(this.id, { how, cause: isDiskFault ? 'disk' : 'itself', error })
   }
 
   /** Runs code of the node, unless that incarnation has ended. While the node is paused, the code waits. */
@@ -219,7 +222,8 @@ export class SimNode {
         return this.#die(cause instanceof Error ? cause : new Error(String(cause)))
       this.#trace?.(cause.message)
       this.kill()
-      this.#context.died(this.id, { how: cause.message, wanted: true, isRandom: cause.isRandom })
+      const { message: how, point: crashPoint, isRandom } = cause
+      this.#context.died(this.id, { how, cause: 'crash-point', crashPoint, isRandom })
     }
   }
 

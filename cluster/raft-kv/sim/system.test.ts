@@ -75,6 +75,7 @@ describe('a broken disk', () => {
         node: 'n2',
         wanted: true,
         how: expect.stringMatching(/^disk: .*(EIO|ENOSPC)/),
+        cause: 'disk',
       })
       disk.heal('n2')
       crash.restart('n2')
@@ -139,7 +140,14 @@ describe('a crash point', () => {
     const cluster = new TestCluster(1, { options: { snapshotEvery: 20 } }).run(1000)
     cluster.system.controls.crash.arm?.('n1', point)
     cluster.run(1000)
-    const death = { type: 'node-dead', node: 'n1', wanted: true, how: `crash point ${point}` }
+    const death = {
+      type: 'node-dead',
+      node: 'n1',
+      wanted: true,
+      how: `crash point ${point}`,
+      cause: 'crash-point',
+      crashPoint: point,
+    }
     expect(cluster.seen('node-dead')).toEqual([death])
     cluster.system.controls.crash.restart('n1')
     cluster.run(2000)

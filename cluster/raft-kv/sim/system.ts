@@ -126,7 +126,7 @@ export class SimSystem implements System {
       emit: (event) => this.#emit(event),
       restart: (id) => this.#startNode(id),
       cancelStart: (id) => this.#cancelStart(id),
-      nodeDied: (id, how, hadUnsyncedData) => this.#afterDeath(id, how, { hadUnsyncedData }),
+      nodeDied: (id, death) => this.#afterDeath(id, death),
     })
   }
 
@@ -143,7 +143,7 @@ export class SimSystem implements System {
       const wasStarting = this.#cancelStart(id)
       if (!node.isAlive && !wasStarting) continue
       node.kill()
-      this.#afterDeath(id, 'stopped')
+      this.#afterDeath(id, { how: 'stopped', cause: 'kill' })
     }
     this.#scheduler.after(0, done)
   }
@@ -245,19 +245,18 @@ export class SimSystem implements System {
     return starting?.hasBegun ?? false
   }
 
-  #died(id: NodeId, { how, wanted, error, isRandom = false }: Death): void {
-    this.#afterDeath(id, how, { wanted })
+  #died(id: NodeId, { error, isRandom = false, ...death }: Death): void {
+    this.#afterDeath(id, death)
     if (isRandom) this.#startNode(id, this.#restartRandom.between(1_000, 1_500_000))
     if (error) this.#announceStart(error)
   }
 
-  /** `wanted`: the tester caused the death, and not the node. */
-  #afterDeath(id: NodeId, how: string, { wanted = true, hadUnsyncedData = false } = {}): void {
+  #afterDeath(id: NodeId, death: Omit<Death, 'error' | 'isRandom'>): void {
     for (const ofSender of this.#links.values()) {
       for (const link of ofSender.values()) if (link.link.from === id || link.link.to === id) link.reset()
     }
     for (const connection of this.#connections) connection.nodeDied(id)
-    this.#emit({ type: 'node-dead', node: id, wanted, how, ...(hadUnsyncedData && { hadUnsyncedData }) })
+    this.#emit({ type: 'node-dead', node: id, wanted: death.cause !== 'itself', ...death })
   }
 
   #announceStart(error?: Error): void {

@@ -341,7 +341,7 @@ function nameOf({ control, node, from }: Target): string {
 function beginOf({ control, node, from }: Target): EventWithoutTime {
   if (from !== undefined) return { type: 'link-cut', link: { from, to: node } }
   if (control === 'pause') return { type: 'node-paused', node }
-  return { type: 'node-dead', node, wanted: true, how: 'killed by command' }
+  return { type: 'node-dead', node, wanted: true, how: 'killed by command', cause: 'kill' }
 }
 
 function endOf({ control, node, from }: Target): EventWithoutTime {

@@ -134,7 +134,8 @@ export class RunningSystem implements System {
       workload: this.#options.workload,
       node: this.#node(id),
       clock: this.#options.clock,
-      onMistake: (what) => this.#emit({ type: 'harness', what: `the system definition is wrong: ${what}` }),
+      onMistake: (what) =>
+        this.#emit({ type: 'harness', what: `the system definition is wrong: ${what}`, isInDefinition: true }),
     })
     this.#connections.add(connection)
     return this.#probes.watched(id, connection)

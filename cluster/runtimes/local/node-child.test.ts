@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import type { PowerLoss } from '../../disk/damage.ts'
+import type { Exit } from '../../processes/children.ts'
 import { realClock } from '../../processes/clock.ts'
 import { NodeChild } from './node-child.ts'
 import type { ProcessEvents } from './node-runner.ts'
@@ -17,7 +18,7 @@ function runningNode() {
     spawnInTurn: (spawn) => spawn(),
     runner: {
       start: (_node, _incarnation, events) => ({
-        signal: () => void setImmediate(events.exit, 'SIGKILL'),
+        signal: () => void setImmediate(events.exit, exitOf('SIGKILL')),
         stop: () => undefined,
         pids: () => [],
         isStopped: () => false,
@@ -99,30 +100,30 @@ test.each([
   const { child, deaths, starts } = scriptedNode()
   child.start()
   child.stop({})
-  starts[0]?.exit(how)
+  starts[0]?.exit(exitOf(how))
   expect(deaths).toEqual([death])
 })
 
 test('a wiped node that aborts while it joins has crashed', () => {
   const { child, deaths, starts } = scriptedNode()
   child.retire(() => child.start())
-  starts[0]?.exit('SIGABRT')
+  starts[0]?.exit(exitOf('SIGABRT'))
   expect(deaths).toEqual(['crash: SIGABRT'])
 })
 
 test('a wiped node that exits is started again until it has been ready, and crashes only after that', () => {
   const { child, deaths, starts, timers } = scriptedNode()
   child.retire(() => child.start())
-  starts[0]?.exit('exit 1')
+  starts[0]?.exit(exitOf('exit 1'))
   expect(starts).toHaveLength(1)
   timers.shift()?.()
-  starts[1]?.exit('exit 2')
+  starts[1]?.exit(exitOf('exit 2'))
   child.kill()
   timers.shift()?.()
   expect(starts).toHaveLength(2)
   child.start()
   starts[2]?.ready()
-  starts[2]?.exit('exit 3')
+  starts[2]?.exit(exitOf('exit 3'))
   expect(deaths).toEqual([
     'expected: exit 1 before it had joined',
     'expected: exit 2 before it had joined',
@@ -130,3 +131,7 @@ test('a wiped node that exits is started again until it has been ready, and cras
   ])
   expect(timers).toEqual([])
 })
+
+function exitOf(how: string): Exit {
+  return how.startsWith('SIG') ? { how, signal: how } : { how, exitCode: Number(how.split(' ')[1]) }
+}

@@ -5,8 +5,9 @@ import { setDeadline } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import type { PowerLoss, VulnerableFiles } from '../../disk/damage.ts'
 import { type SyncWatcher, TracedDisk } from '../../disk/tracer/traced-disk.ts'
+import type { Exit } from '../../processes/children.ts'
 import type { StopSignal } from '../../processes/process-tree.ts'
-import { isProgramError } from '../../system/crashes.ts'
+import { type Death, isProgramError } from '../../system/crashes.ts'
 import type { NodeId, ReportedEvent } from '../../system/system.ts'
 import { Machine, type MachineEvent } from './machine.ts'
 import type { NodeProcess, NodeRunner } from './node-runner.ts'
@@ -15,13 +16,7 @@ import type { NodeProcess, NodeRunner } from './node-runner.ts'
 export type NodeEvent =
   | { readonly type: 'node-started' }
   | { readonly type: 'node-ready' }
-  | ({
-      readonly type: 'node-dead'
-      readonly wanted: boolean
-      readonly how: string
-      readonly stop?: 'exited' | 'killed'
-      readonly wasJoining?: boolean
-    } & Partial<PowerLoss>)
+  | Omit<Death, 'node' | 'timeUs'>
   | { readonly type: 'node-paused' }
   | { readonly type: 'node-resumed' }
   | MachineEvent
@@ -190,7 +185,7 @@ export class NodeChild {
   #reportPowerCut(): void {
     const loss = this.#loss
     this.#loss = undefined
-    this.#options.emit({ type: 'node-dead', wanted: true, how: 'power cut', ...loss })
+    this.#options.emit({ type: 'node-dead', wanted: true, how: 'power cut', cause: 'power-cut', ...loss })
   }
 
   /** Only the last damage can be undone, so the files must not be damaged again while this is true. */
@@ -284,7 +279,7 @@ export class NodeChild {
         trace: (event) => emit({ type: 'trace', event }),
         diskFault: (effect) => this.machine?.diskFault(effect),
         harness: (what) => emit({ type: 'harness', what }),
-        exit: (how) => this.#onExit(how),
+        exit: (exit) => this.#onExit(exit),
       })
     } catch (error) {
       // The log file could not be opened: the disk may be full, or too many files are open.
@@ -294,54 +289,66 @@ export class NodeChild {
     this.disk.nodeStarted()
   }
 
-  #onExit(how: string): void {
+  #onExit(exit: Exit): void {
     this.#stopPolling()
     this.#stopping?.cancel()
     this.#isReady = false
     this.#hasExited = true
     this.disk.nodeDied((hasFailed) => {
-      this.#reportDeath = () => this.#onDeath(how, hasFailed)
+      this.#reportDeath = () => this.#onDeath(exit, hasFailed)
       this.#continueWhileDead()
     })
   }
 
-  #onDeath(how: string, hasDiskFailed: boolean): void {
+  #onDeath(exit: Exit, hasDiskFailed: boolean): void {
     const { emit } = this.#options
     const stopping = this.#stopping
     this.#process = this.#stopping = undefined
-    const crashPoint = how === 'SIGKILL' || this.#traced ? this.disk.crashPoint : undefined
+    const crashPoint = exit.signal === 'SIGKILL' || this.#traced ? this.disk.crashPoint : undefined
     const hasBadDisk = hasDiskFailed || this.#damage !== undefined
-    const atCrashPoint = crashPoint?.name === undefined ? how : `crash point ${crashPoint.name}`
+    const death = { type: 'node-dead', wanted: true, ...exit } as const
+    const killed: NodeEvent = { ...death, cause: 'kill' }
+    const atCrashPoint: NodeEvent =
+      crashPoint?.name === undefined
+        ? killed
+        : { ...death, how: `crash point ${crashPoint.name}`, cause: 'crash-point', crashPoint: crashPoint.name }
     if (this.#isKilled && this.#traced && crashPoint?.name) {
-      emit({ type: 'node-dead', wanted: true, how: atCrashPoint })
+      emit(atCrashPoint)
       if (this.#hasLostPower) this.#reportPowerCut()
     } else if (this.#isKilled && this.#hasLostPower) this.#reportPowerCut()
     else if (stopping?.isLate) {
-      const late = `killed, as it had not exited ${stopping.limitMs / 1000} s after ${stopping.signal}`
-      emit({ type: 'node-dead', wanted: true, how: late, stop: 'killed' })
-    } else if (this.#isKilled) emit({ type: 'node-dead', wanted: true, how })
+      const how = `killed, as it had not exited ${stopping.limitMs / 1000} s after ${stopping.signal}`
+      emit({ ...death, how, cause: 'stop', stop: 'killed' })
+    } else if (this.#isKilled) emit(killed)
     else if (crashPoint) {
       // The node was told too late that it is no longer armed.
       if (!crashPoint.isStillArmed && !stopping) this.#isRestartWanted = true
-      emit({ type: 'node-dead', wanted: true, how: atCrashPoint })
+      emit(atCrashPoint)
     } else if (stopping) {
-      const exit = how === stopping.signal ? how : `${how} after ${stopping.signal}`
-      emit({ type: 'node-dead', wanted: hasBadDisk || !isProgramError(how), how: exit, stop: 'exited' })
-    } else if (hasBadDisk) emit({ type: 'node-dead', wanted: true, how: `disk: ${how}` })
-    else if (this.#isJoining && !isProgramError(how)) this.#rejoinLater(how)
-    else emit({ type: 'node-dead', wanted: false, how })
+      const how = exit.how === stopping.signal ? exit.how : `${exit.how} after ${stopping.signal}`
+      emit({ ...death, wanted: hasBadDisk || !isProgramError(exit), how, cause: 'stop', stop: 'exited' })
+    } else if (hasBadDisk) emit({ ...death, how: `disk: ${exit.how}`, cause: 'disk' })
+    else if (this.#isJoining && !isProgramError(exit)) this.#rejoinLater(exit)
+    else emit({ ...death, wanted: false, cause: 'itself' })
     if (!this.#isKilled && !stopping) this.#onceDead(() => this.#repair())
   }
 
   /** A kill cancels the next start, like any other. */
-  #rejoinLater(how: string): void {
+  #rejoinLater(exit: Exit): void {
     const { clock, emit } = this.#options
     this.#isRestartWanted = this.#waitsToRejoin = true
     clock.after(rejoinUs, () => {
       this.#waitsToRejoin = false
       if (this.#isRestartWanted) this.#spawnInTurn()
     })
-    emit({ type: 'node-dead', wanted: true, how: `${how} before it had joined`, wasJoining: true })
+    emit({
+      type: 'node-dead',
+      wanted: true,
+      ...exit,
+      how: `${exit.how} before it had joined`,
+      cause: 'itself',
+      wasJoining: true,
+    })
   }
 
   #setPaused(isPaused: boolean): void {

@@ -7,6 +7,7 @@ import type { Clock } from '../../base/clock.ts'
 import type { Versions } from '../../base/upgrade.ts'
 import type { DiskEffect } from '../../disk/disk.ts'
 import type { LinkProxies, NodePorts } from '../../network/links.ts'
+import type { Exit } from '../../processes/children.ts'
 import type { StopSignal } from '../../processes/process-tree.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
 import type { Member, MemberRequests } from '../../system/members.ts'
@@ -64,8 +65,8 @@ export interface ProcessEvents {
   diskFault(effect: DiskEffect): void
   /** The tester or this machine failed. */
   harness(what: string): void
-  /** Called once, when no process is left. `how`: `exit 70`, `SIGKILL`, or why the node could not be started. */
-  exit(how: string): void
+  /** Called once, when no process is left. */
+  exit(exit: Exit): void
 }
 
 /** The runner's part of `MembersControl`. The system itself kills a node, empties its directory and starts it again. */

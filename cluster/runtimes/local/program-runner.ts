@@ -118,7 +118,7 @@ export class ProgramRunner implements NodeRunner {
         else if (line.event === 'disk') events.diskFault(line.effect)
         else events.trace(line.trace)
       },
-      onExit: (how) => events.exit(how),
+      onExit: (exit) => events.exit(exit),
     })
     child.write(JSON.stringify(this.#configFor(node, incarnation)))
     return { ...child, stop: child.signal, setFaults: (faults) => child.write(JSON.stringify(faults)) }

@@ -371,7 +371,7 @@ class ProcessSystem implements System {
   #onNodeEvent(node: NodeId, event: NodeEvent): void {
     this.#emit(event.type === 'harness' ? event : { ...event, node })
     if (event.type !== 'node-dead' || event.wanted) return
-    const advice = event.how.startsWith('exit 0') ? ', but its command must stay in the foreground' : ''
+    const advice = event.exitCode === 0 ? ', but its command must stay in the foreground' : ''
     this.#failStart(this.#whyNotReady(node, `exited during startup (${event.how})${advice}`))
   }
 

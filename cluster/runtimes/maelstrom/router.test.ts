@@ -137,8 +137,14 @@ test('each kind of protocol error is reported once, and so is each unknown desti
     print('c1', '{"type":"add_ok","delta":1}')
     router.receive('n2', 'Listening')
   }
-  expect(events).toEqual([
-    { type: 'protocol-error', node: 'n1', kind: 'unknown destination', detail: 'n0' },
+  expect(events).toMatchObject([
+    {
+      type: 'protocol-error',
+      node: 'n1',
+      kind: 'unknown destination',
+      detail: 'n0',
+      what: expect.stringMatching(/^n1 sent/),
+    },
     { type: 'protocol-error', node: 'n1', kind: 'unknown destination', detail: 'n7' },
     { type: 'protocol-error', node: 'n1', kind: 'extra field', detail: 'delta in add_ok' },
     { type: 'protocol-error', node: 'n2', kind: 'malformed line', detail: 'Listening' },

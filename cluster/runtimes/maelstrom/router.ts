@@ -12,7 +12,7 @@ import type { Link, LinkWeather, MessageCounts, NodeId, NodeMessage, ProtocolErr
 import type { LineInput, LineRouter } from '../third-party/process.ts'
 import { Backlog } from './backlog.ts'
 import { parseExact, stringifyExact } from './exact-json.ts'
-import { extraField } from './protocol-errors.ts'
+import { extraField, protocolErrorText } from './protocol-errors.ts'
 import { type Body, createServices, type Service } from './services.ts'
 
 /** A client with its own id, which sends all its requests to one node. */
@@ -221,7 +221,7 @@ export class Router implements LineRouter {
     const error = { node, kind, detail: readable(detail, 80) }
     if (earlier.some((each) => each.detail === error.detail)) return
     this.#protocolErrors.push(error)
-    this.#options.emit({ type: 'protocol-error', ...error })
+    this.#options.emit({ type: 'protocol-error', ...error, what: protocolErrorText(error) })
   }
 
   #warn(node: NodeId, what: string): void {

@@ -251,7 +251,7 @@ function rowOf(dir: string, hasReport: boolean): RunRow {
     name: basename(dir),
     state: outcome === undefined ? 'open' : 'judged',
     ...(outcome === undefined || outcome.outcome === 'valid' ? {} : { title: headlineOf(outcome).title }),
-    cause: outcome?.cause ?? 'no outcome yet',
+    cause: (outcome?.asStored ?? outcome)?.cause ?? 'no outcome yet',
     ...(outcome === undefined ? {} : { outcome: outcome.outcome }),
     ...(anomaly?.class === undefined ? {} : { class: anomaly.class }),
     mode: environment.mode,

@@ -1,0 +1,54 @@
+/** Translates the findings and campaign summaries of releases up to 0.2.0 when they are loaded. */
+import { headlineOf, nameOf } from '../report/headline.ts'
+import { damageIn, rewordedCause, rewordedWhy, setupErrorIn, traitsIn } from '../store/older-releases.ts'
+import type { OutcomeName } from '../store/outcome.ts'
+import { traits } from '../store/traits.ts'
+import type { Finding, Sighting } from './finding.ts'
+import type { CampaignRun } from './findings.ts'
+
+/** A run in the summary of a campaign. */
+export function translatedCampaignRun(run: CampaignRun): CampaignRun {
+  if (run.outcome === 'valid' || run.traits !== undefined) return run
+  return { ...run, ...headlineIn(run), traits: run.outcome === 'illegal' ? traitsIn(run.cause) : [] }
+}
+
+export function translatedFinding(finding: Finding): Finding {
+  const { example, outcome, sightings, signature } = finding
+  return {
+    ...finding,
+    example: { ...example, ...headlineIn({ ...example, outcome, signature }) },
+    sightings: sightings.map(translatedSighting),
+  }
+}
+
+/** A finding in the summary of a campaign. */
+export function translatedFindingRow<Row extends Sighting & Headed>(row: Row): Row {
+  return { ...translatedSighting(row), ...headlineIn(row) }
+}
+
+function translatedSighting<Seen extends Sighting>(sighting: Seen): Seen {
+  const { common } = sighting
+  const trait = Object.values(traits).find(({ stored }) => common?.endsWith(stored))
+  return trait && common ? { ...sighting, common: common.replace(trait.stored, trait.shown) } : sighting
+}
+
+interface Headed {
+  readonly outcome: OutcomeName
+  readonly title?: string
+  /** The whole headline as one paragraph. */
+  readonly cause: string
+  readonly signature?: string
+}
+
+/** 0.1.0 stored no titles, so the signature names the anomaly. */
+function headlineIn({ cause, outcome, signature = '', title }: Headed): { title: string; cause: string } {
+  if (title !== undefined) return { title, cause }
+  const now = outcome === 'illegal' ? rewordedWhy(cause) : rewordedCause(cause)
+  const [, , kind] = signature.split('/')
+  if (kind === undefined) {
+    const setupError = outcome === 'harness' ? setupErrorIn(cause) : undefined
+    return { title: headlineOf({ outcome, cause, ...(setupError && { setupError }) }).title, cause: now }
+  }
+  const [name, damage] = [nameOf(kind.replaceAll('-', ' ')), damageIn(cause)]
+  return { title: damage === undefined ? name : `${name}: ${damage}`, cause: now }
+}
