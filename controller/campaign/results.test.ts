@@ -27,7 +27,17 @@ function resultsOf(options: Partial<ResultsOptions> = {}): CampaignResults {
 function finished(id: string, outcome: OutcomeName = 'valid', mode: 'real' | 'sim' = 'real'): CampaignRun {
   const signature = outcome === 'valid' || outcome === 'vacuous' ? {} : { signature: `raft-kv/${outcome}` }
   const group = mode === 'sim' ? 'register' : id.split(' ').slice(0, -1).join(' ')
-  return { id, mode, group, outcome, cause: `${id} is ${outcome}`, ...signature, seconds: 3, repeat: `repeat ${id}` }
+  return {
+    id,
+    mode,
+    group,
+    outcome,
+    cause: `${id} is ${outcome}`,
+    ...(outcome !== 'valid' && { title: outcome, traits: [] }),
+    ...signature,
+    seconds: 3,
+    repeat: `repeat ${id}`,
+  }
 }
 
 describe('a campaign on real processes', () => {
