@@ -36,7 +36,7 @@ async function run(fault: string, pick: string, given: Case) {
       crash: { ...controls.crash, ...noting('stop', 'upgrade') },
       disk: { ...controls.disk, ...noting('truncate'), whyNoDamage },
       leadership: noting('transfer'),
-      members: { ...noting('add', 'remove', 'promote', 'wipe', 'join', 'mark'), list },
+      members: { ...noting('add', 'remove', 'promote', 'wipe', 'join', 'mark', 'report'), list },
     })
   Object.assign(system, { access: { nodes: nodes.map((id) => ({ id }) as DefinedNode) } })
   system.elect('n1', 1)

@@ -35,7 +35,7 @@ test('an event after a line of 50 MB is found at once', { timeout: 10_000 }, () 
   const unfollow = followLog({ path, clock: realClock(), logEvents, trace: (event) => events.push(event) })
   writeFileSync(path, `${'x'.repeat(50_000_000)}\nn1 leads term 7\n`)
   unfollow()
-  expect(events).toEqual([{ type: 'role', role: 'leader', term: 7 }])
+  expect(events).toEqual([{ type: 'role', role: 'leader', term: 7, isLogged: true }])
   rmSync(directory, { recursive: true })
 })
 
@@ -52,4 +52,18 @@ test('a removed node does not count as a second leader, and a wiped one need not
   }
   expect([['n1', 'n2'], ['n1', 'n3'], ['n1']].map(agreesWith)).toEqual([false, false, true])
   monitor.close()
+})
+
+test.each([
+  ['a term', { leads: () => ({ term: 4 }) }, { term: 4 }],
+  ['no term', { leads: () => true }, { term: 1, isAmbiguous: true }],
+  ['a term and a shard', { leads: () => ({ term: 4 }), group: () => 'a' }, { term: 4, group: 'a' }],
+  ['an unknown shard', { leads: () => ({ term: 4 }), group: () => undefined }, { term: 4, isAmbiguous: true }],
+])('the report of a leader with %s says whether its term can be compared', async (_title, fields, expected) => {
+  const definition = { ports: {}, start: () => [], connect: () => undefined, operations: {}, ...fields }
+  const nodes = definedNodes({ definition, directory: '/', ports: { n1: {} }, shared: {}, options: {} })
+  const monitor = new NodeMonitor(definition, nodes, realClock())
+  const event = await new Promise((onRole) => monitor.follow(nodes[0]!, onRole))
+  monitor.close()
+  expect(event).toEqual({ type: 'role', role: 'leader', ...expected })
 })

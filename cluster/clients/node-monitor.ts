@@ -148,8 +148,15 @@ export class NodeMonitor {
 
   #learn(node: DefinedNode, followed: Followed, answer: Leadership): void {
     const { group, leads } = followed
+    const isAmbiguous = answer === true || (this.#definition.group !== undefined && group === undefined)
     const report = (role: 'leader' | 'follower', term: number): void =>
-      followed.trace({ type: 'role', role, term, ...(group === undefined ? {} : { group }) })
+      followed.trace({
+        type: 'role',
+        role,
+        term,
+        ...(group !== undefined && { group }),
+        ...(isAmbiguous && { isAmbiguous }),
+      })
     const term = this.#terms.get(node)
     followed.leads = answer !== undefined && answer !== false
     if (answer === undefined || answer === false) {
@@ -169,6 +176,8 @@ interface FollowedLog {
   readonly path: string
   readonly clock: Clock
   readonly logEvents: NonNullable<SystemDefinition['logEvents']>
+  /** Whether the system has shards. A log line does not name its shard. Default: false. */
+  readonly hasGroups?: boolean
   trace(event: ReportedEvent): void
 }
 
@@ -177,7 +186,7 @@ const logPollUs = 50_000
 const lineLength = 65_536
 
 /** Reports each new line from now on, until the returned function is called. That function reports the last lines. */
-export function followLog({ path, clock, logEvents, trace }: FollowedLog): () => void {
+export function followLog({ path, clock, logEvents, hasGroups = false, trace }: FollowedLog): () => void {
   const patterns = Object.entries(logEvents) as [LogEventName, RegExp][]
   const file = openSync(path, 'a+')
   let at = statSync(path).size
@@ -185,7 +194,7 @@ export function followLog({ path, clock, logEvents, trace }: FollowedLog): () =>
   const split = lineSplitter((line) => {
     for (const [name, pattern] of patterns) {
       const found = pattern.exec(line)
-      if (found) trace(eventOf(name, Number(found.groups?.term ?? found.groups?.index ?? 0)))
+      if (found) trace(eventOf(name, Number(found.groups?.term ?? found.groups?.index ?? 0), hasGroups))
     }
   }, lineLength)
   const read = (): void => {
@@ -206,12 +215,13 @@ export function followLog({ path, clock, logEvents, trace }: FollowedLog): () =>
   }
 }
 
-function eventOf(name: LogEventName, position: number): ReportedEvent {
+function eventOf(name: LogEventName, position: number, isAmbiguous: boolean): ReportedEvent {
+  const logged = { type: 'role', term: position, isLogged: true, ...(isAmbiguous && { isAmbiguous }) } as const
   switch (name) {
     case 'leader-elected':
-      return { type: 'role', role: 'leader', term: position }
+      return { ...logged, role: 'leader' }
     case 'leader-deposed':
-      return { type: 'role', role: 'follower', term: position }
+      return { ...logged, role: 'follower' }
     case 'snapshot-taken':
     case 'snapshot-installed':
       return { type: name, index: position }

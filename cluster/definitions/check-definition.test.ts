@@ -41,7 +41,7 @@ test.each([
   [{ faults: ['kill'] }, 'faults[0] is "kill"; expected a fault created with defineFault'],
   [{ vary: { timeLimitS: [5, 0] } }, 'vary.timeLimitS[1] is 0; expected seconds above 0'],
   [{ vary: { options: { level: [1] } } }, 'vary.options.level is not in options'],
-  [{ protocol: 'http' }, `protocol is "http"; expected 'maelstrom', or no protocol`],
+  [{ protocol: 'http' }, `protocol is "http"; expected 'raft', 'maelstrom', or no protocol`],
 ])('%o is refused', (fields, message) => {
   expect(() => checkForm({ ...system, ...fields })).toThrow(message)
 })

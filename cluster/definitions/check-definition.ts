@@ -102,14 +102,21 @@ const jepsenNames = new Map([['nemesis', 'faults']])
 
 /** Whether a definition describes a cluster that already runs, even if its fields are wrong. */
 export function describesCluster(value: unknown): boolean {
-  if (!isObject(value) || 'start' in value || 'protocol' in value) return false
+  if (!isObject(value) || 'start' in value || describesMaelstrom(value)) return false
   const hasAddresses = value.nodes !== undefined && typeof value.nodes !== 'number'
   return hasAddresses || Object.keys(commandFields).some((name) => name in value)
 }
 
+/** Whether a definition describes a program for Maelstrom, even if its fields are wrong. */
+export function describesMaelstrom(value: unknown): value is Pick<MaelstromDefinition, 'protocol'> {
+  if (!isObject(value) || value.protocol === undefined || value.protocol === 'raft') return false
+  // With a misspelled protocol, the other fields show which kind of definition was meant.
+  return value.protocol === 'maelstrom' || !('operations' in value)
+}
+
 function schemaOf(value: unknown) {
   if (describesCluster(value)) return clusterSchema
-  return isObject(value) && value.protocol !== undefined ? maelstromSchema : systemSchema
+  return describesMaelstrom(value) ? maelstromSchema : systemSchema
 }
 
 /** Calls the functions that describe a node, and looks for the commands, packages and ports that it names. */

@@ -8,7 +8,7 @@ import type { StopSignal } from '../processes/process-tree.ts'
 import type { DefinedNode } from '../system/defined-node.ts'
 import type { Fault } from '../system/fault.ts'
 import type { TxnPart } from '../system/operation.ts'
-import type { PromisedIsolation } from '../system/system-kind.ts'
+import type { PromisedIsolation, Protocol } from '../system/system-kind.ts'
 import type { ReturnedBy, ValueOf, WorkloadSpec } from '../system/workload-spec.ts'
 
 export type { DefinedNode }
@@ -163,6 +163,11 @@ export interface SystemDefinition<Client = unknown> {
   readonly retries?: boolean
   /** Closes a connection, also one that still waits for an answer. */
   close?(client: Client): unknown
+  /**
+   * `raft` promises that a term has at most one leader in each group, and that the term of a node never decreases. The
+   * terms come from `leads` or `logEvents`. `leads` must read the role and the term at the same moment.
+   */
+  readonly protocol?: Protocol
   /**
    * Whether this node leads; `undefined` if it does not know. Faults can then choose the leader, and the report shows
    * it.

@@ -104,6 +104,10 @@ const generalFields = {
   isolationLevels: v.optional(names),
 }
 
+const aProtocol = "'raft', 'maelstrom', or no protocol"
+export const raftProtocol = v.literal('raft', aProtocol)
+export const maelstromProtocol = v.literal('maelstrom', aProtocol)
+
 /** The fields that do not depend on who starts the nodes. */
 const clientFields = {
   ...generalFields,
@@ -120,6 +124,7 @@ const clientFields = {
   close: v.nullish(v.function()),
   prepare: v.nullish(v.function()),
   servesClients: v.optional(v.function()),
+  protocol: v.optional(raftProtocol),
   leads: v.optional(v.function()),
   group: v.optional(v.function()),
   applied: v.optional(v.function()),
@@ -175,10 +180,8 @@ export const systemSchema = object({
   ...clientFields,
 } satisfies FieldsOf<SystemDefinition>)
 
-export const protocol = v.literal('maelstrom', "'maelstrom', or no protocol")
-
 export const maelstromSchema = object({
-  protocol,
+  protocol: maelstromProtocol,
   start: v.function(),
   nodes: v.optional(wholeAbove0),
   workload: v.optional(v.string()),

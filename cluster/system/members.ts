@@ -12,6 +12,21 @@ export interface Member {
   readonly isLearner?: boolean
 }
 
+/** The members as one node has listed them. */
+export interface MemberList {
+  readonly node: NodeId
+  readonly members: readonly Member[]
+}
+
+/** A list that contradicts an earlier one about `member`, or the first list that agrees with the earlier one again. */
+export interface OddList extends MemberList {
+  readonly member: Member
+  /** `missing`: its removal was not requested. `returned`: it was removed, and its addition was not requested. */
+  readonly finding: 'missing' | 'returned' | 'corrected'
+  /** The last list before the contradiction, which arrived `agoUs` before this one. */
+  readonly earlier: MemberList & { readonly agoUs: number }
+}
+
 /** `fail`: the request surely changed nothing. `info`: it may have changed the members, or may still change them. */
 export type ChangeReply = { readonly type: 'ok' } | { readonly type: 'fail' | 'info'; readonly error: string }
 
@@ -53,6 +68,8 @@ export interface MembersControl extends MemberRequests {
   damagedNodes?(): readonly NodeId[]
   /** Records the state of a node as an event `member`. */
   mark(node: NodeId, state: MemberState, why: string): void
+  /** Records a list as an event `member-list`. */
+  report(list: OddList): void
 }
 
 export function isMember(state: MemberState = 'member'): boolean {

@@ -27,6 +27,8 @@ export interface SystemKind {
    * after the faults only what the system did before them.
    */
   readonly isBlackBox: boolean
+  /** The protocol whose rules its nodes promise to keep. Default: none, so only their responses are checked. */
+  readonly protocol?: Protocol
   /** The events that the tester learns of. */
   readonly reports: readonly Report[]
   /** The fields that would let its definition report more. Default: none. */
@@ -56,6 +58,9 @@ export interface SystemKind {
   /** Warnings about its definition, such as an unknown field. Each run has them in its notes. */
   definitionWarnings?(): readonly string[]
 }
+
+/** `raft`: a term has at most one leader in each group, and the term of a node never decreases. */
+export type Protocol = 'raft'
 
 export const leaderReports = ['leader-elected', 'leader-deposed'] as const
 export const allReports = [...leaderReports, 'snapshot-taken', 'snapshot-installed'] as const

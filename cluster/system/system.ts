@@ -6,7 +6,7 @@
 import type { Versions } from '../base/upgrade.ts'
 import type { DefinedNode } from './defined-node.ts'
 import type { FaultCode } from './fault-code.ts'
-import { type ChangeReply, isMember, type MemberState, type MembersControl, type Via } from './members.ts'
+import { type ChangeReply, isMember, type MemberState, type MembersControl, type OddList, type Via } from './members.ts'
 import type { NodeId, Reply, Request } from './operation.ts'
 
 export type { NodeId }
@@ -46,6 +46,10 @@ export type ReportedEvent =
       readonly term: number
       /** The shard of the node, if the system has several. */
       readonly group?: string
+      /** The event comes from a log line. Those of polls may arrive earlier or later. */
+      readonly isLogged?: true
+      /** The term cannot be compared with others: the tester has numbered the leader, or the node's shard is unknown. */
+      readonly isAmbiguous?: true
     }
   | { readonly type: 'snapshot-taken'; readonly index: number }
   | { readonly type: 'snapshot-sent'; readonly to: NodeId; readonly index: number }
@@ -129,6 +133,7 @@ export type SystemEvent = { readonly timeUs: number } & (
   | { readonly type: 'clock-reset'; readonly node: NodeId; readonly jumpedUs: number }
   /** The tester's knowledge of a node's membership has changed. `why`: the request or the list that changed it. */
   | { readonly type: 'member'; readonly node: NodeId; readonly state: MemberState; readonly why: string }
+  | ({ readonly type: 'member-list' } & OddList)
   /** The node has confirmed that the member which it was asked to hand over to now leads. */
   | { readonly type: 'leadership-transferred'; readonly node: NodeId; readonly to: NodeId }
   | { readonly type: 'trace'; readonly node: NodeId; readonly event: ReportedEvent }
@@ -294,10 +299,12 @@ export interface NodeStatus {
 /** What the nodes' own records show of their inside. The checker's verdict does not depend on it. */
 export interface AuditResult {
   readonly invariant?: BrokenInvariant
+  /** The first violation of each rule, in order of time. Absent if `invariant` is the only one. */
+  readonly invariants?: readonly BrokenInvariant[]
   readonly readings?: readonly Reading[]
 }
 
-/** The first invariant that broke, and when. */
+/** An invariant that broke, and when. */
 export interface BrokenInvariant {
   readonly name: string
   readonly node: NodeId

@@ -101,9 +101,13 @@ export const etcd = defineSystem({
     generate: async ({ http }, key: string) =>
       (await http.call('POST', '/v3/kv/put', { key: encode(key) })).header.revision,
   },
+  protocol: 'raft',
   async leads({ http }) {
-    const { header, leader, raftTerm } = await http.call('POST', '/v3/maintenance/status', {})
-    return leader === header.member_id && { term: Number(raftTerm) }
+    const { header, leader } = await http.call('POST', '/v3/maintenance/status', {})
+    if (leader !== header.member_id) return false
+    // `raftTerm` of that status is the term of the last applied entry, so a new leader may report that of its predecessor.
+    const { raftState, term } = (await http.call('GET', '/debug/vars'))['raft.status']
+    return raftState === 'StateLeader' && { term: Number(term) }
   },
   async applied({ http }) {
     const { raftAppliedIndex } = await http.call('POST', '/v3/maintenance/status', {})

@@ -47,7 +47,7 @@ export function readDefinition(
   if (isCluster(definition)) checkCluster(definition)
   else checkDefinition(definition)
   for (const warning of definitionWarnings(definition)) warn(warning)
-  return isCluster(definition) || 'protocol' in definition
+  return isCluster(definition) || definition.protocol === 'maelstrom'
     ? { directory, ...definition }
     : withFilesOf(directory, definition)
 }

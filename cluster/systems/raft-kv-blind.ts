@@ -27,6 +27,7 @@ const definition = defineSystem({
     delete: (client, key) => call(client, 'DELETE', `/kv/${key}`),
     append: (client, key, value) => call(client, 'POST', `/kv/${key}/append`, { value }),
   },
+  protocol: 'raft',
   async leads(client) {
     const { role, term } = await client.call('GET', '/status')
     return role === 'leader' && { term }

@@ -39,6 +39,7 @@ export const raftKvSystem = builtInSystem({
   }),
   search,
   summary: 'a key-value store replicated by Raft',
+  protocol: 'raft',
   nodes: { default: 5, min: 1, max: 9 },
   options: raftKvOptions,
   bugs,

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { Command } from 'commander'
 import pc from 'picocolors'
 import { UsageError } from '../../cluster/base/usage.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { rateText, signatureOf } from '../../results/findings/findings.ts'
 import { count, plural } from '../../results/report/figures.ts'
@@ -17,6 +18,7 @@ import { defaultRoot, files, readRun, readWithoutHistory, resolveRun } from '../
 import { doRuns } from '../batch/do-runs.ts'
 import { type Trials, tryPlans } from '../batch/try-plans.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
+import { checkRules } from '../judge/rules/rules.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
@@ -89,8 +91,15 @@ async function replaySimulated(run: LoadedRun): Promise<number> {
   }
   const { outcome } = again.outcome
   const { history, events, evidence } = run
+  const was = run.outcome?.outcome
+  const judged =
+    was === outcome
+      ? 'and the outcome'
+      : was
+        ? `but the recorded outcome ${was} missed a broken rule`
+        : 'but no outcome was recorded'
   console.log(
-    `${pc.green('identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${evidence.length} faults, ${run.outcome ? 'and the outcome' : 'but no outcome was recorded'}`,
+    `${pc.green('identical')}: ${history.length} history events, ${events.length} system events, the evidence of ${evidence.length} faults, ${judged}`,
   )
   console.log(`${outcome}: ${explanationOf(again.outcome)}`)
   return outcomes[outcome].exitCode
@@ -205,18 +214,27 @@ type Simulated = Pick<LoadedRun, 'history' | 'events' | 'evidence' | 'outcome'>
  */
 export function differences(recorded: Simulated, again: Simulated): Difference[] {
   const { outcome } = recorded
+  // Earlier versions did not record odd member lists.
+  const isOddList = ({ type }: SystemEvent): boolean => type === 'member-list'
+  const events = recorded.events.some(isOddList) ? again.events : again.events.filter((event) => !isOddList(event))
   const judged =
     outcome === undefined
       ? []
       : [
           firstOf('evidence of fault', recorded.evidence, again.evidence),
-          differing('outcome', outcome.outcome, again.outcome?.outcome),
+          breaksNewRule(recorded, again) ? undefined : differing('outcome', outcome.outcome, again.outcome?.outcome),
         ]
   return [
     firstOf('op', recorded.history, again.history),
-    firstOf('system event', recorded.events, again.events),
+    firstOf('system event', recorded.events, events),
     ...judged,
   ].filter((difference) => difference !== undefined)
+}
+
+/** Whether the run is now `invariant` by a rule for events, which the version that recorded it did not check. */
+function breaksNewRule(recorded: Simulated, { events, outcome }: Simulated): boolean {
+  if (recorded.outcome?.invariant !== undefined || outcome?.outcome !== 'invariant') return false
+  return checkRules(events, 'raft').broken.some(({ name }) => name === outcome.invariant?.name)
 }
 
 function firstOf(kind: string, recorded: readonly unknown[], now: readonly unknown[]): Difference | undefined {

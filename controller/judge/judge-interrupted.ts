@@ -18,6 +18,7 @@ import { workloadNamed } from '../../workloads/index.ts'
 import { judge } from './judge.ts'
 import { decideKeyValue } from './key-value.ts'
 import { withStoreErrors } from './problems.ts'
+import { checkRules } from './rules/rules.ts'
 
 /** Reads the list of runs, and judges those that were interrupted. */
 export function readJudgedRows(root: string): RunRow[] {
@@ -54,7 +55,7 @@ const unchecked = defineWorkload({ name: 'unchecked', operations: {}, check: () 
 
 /** `undefined` without operations. The history is freed when this returns, before the report reads it again. */
 function outcomeOfInterrupted(dir: string): Outcome | undefined {
-  const { plan, history, events, evidence: written } = readRun(dir)
+  const { plan, environment, history, events, evidence: written } = readRun(dir)
   if (history.length === 0) return undefined
   // A killed controller leaves no evidence, but its faults count as planned.
   const evidence = written.length > 0 ? written : plan.faults.map((planned) => ({ planned }))
@@ -67,7 +68,9 @@ function outcomeOfInterrupted(dir: string): Outcome | undefined {
   const incomplete =
     crashes.length === 0 ? [] : [files.history, files.events].filter((file) => endsWithinLine(join(dir, file)))
   const errors = incomplete.map((file) => `${file} ends within a line, so the disk was probably full`)
-  return judge(plan, workload, withStoreErrors({ ...result, events: known, isInterrupted: true }, errors))
+  return judge(plan, workload, withStoreErrors({ ...result, events: known, isInterrupted: true }, errors), {
+    rules: checkRules(events, environment.protocol),
+  })
 }
 
 /**

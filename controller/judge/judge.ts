@@ -32,6 +32,7 @@ import {
   untriedFindings,
   vacuousFindings,
 } from './problems.ts'
+import { type RuleResult, withRules } from './rules/rules.ts'
 
 /** Without final reads, two stale reads just before the end of a history look the same as a lost write. */
 const unprovenLossNote =
@@ -42,6 +43,8 @@ export interface Conditions {
   readonly lagMs?: number
   /** The audit of the nodes' traces. Absent if the system has none. */
   readonly audited?: AuditResult
+  /** What the events show of elections and member lists. Default: no violation. */
+  readonly rules?: RuleResult
   /** Where the files of the nodes are that `--fail-fast` has frozen. */
   readonly kept?: string
   /** Default: those of `decide`. */
@@ -49,7 +52,13 @@ export interface Conditions {
 }
 
 export function judge(plan: Plan, workload: Workload, result: SessionResult, conditions: Conditions = {}): Outcome {
-  const { lagMs, audited = {}, kept = '', limits } = conditions
+  const { lagMs, rules = { broken: [], notes: [] }, kept = '', limits } = conditions
+  const audited = withRules(conditions.audited ?? {}, rules)
+  const broken = (audited.invariants ?? [audited.invariant ?? []].flat()).map(({ sentence }) =>
+    finding('invariant', sentence),
+  )
+  // Without an audit, a broken rule is all that explains why a system does not recover.
+  const isBeforeStuck = conditions.audited?.invariant === undefined
   const guarantee = guaranteeOf(workload, plan.workload.options, { faults: faultsOf(plan).map(({ fault }) => fault) })
   const recorded = operationsOf(result.history)
   const { history, isInterrupted } = result
@@ -68,8 +77,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...harnessProblems(result).filter(({ cause }) => !mistakes.includes(cause)),
     ...[problem ?? [], unmeasured ?? []].flat().map((message) => setupProblem('workload', message)),
     ...absenceFindings(result),
-    ...recoveryFindings(result),
-    ...(audited.invariant ? [finding('invariant', audited.invariant.sentence)] : []),
+    ...(isBeforeStuck ? [...broken, ...recoveryFindings(result)] : [...recoveryFindings(result), ...broken]),
     ...(unavailable ? [unavailable] : []),
     ...(problem === undefined && !isVacuous ? unknownFindings(verdict, guarantee, reason) : []),
     ...(problem === undefined ? vacuousFindings(verdict, plan, result) : []),
@@ -113,6 +121,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
         .filter(({ cause }) => !explanation.why?.includes(cause))
         // A run with a proven failure is not vacuous, so these notes do not say so.
         .map(({ outcome, cause }) => (outcome === 'vacuous' ? cause : `also ${outcome}: ${cause}`)),
+      ...rules.notes,
       ...(available.notes ?? []),
       ...maelstromNotes(plan, result, verdict.verdict === 'valid'),
       ...notesOf(plan, result),

@@ -86,7 +86,7 @@ export function systemNamed(name: string, inline: Inline = {}): SystemPart {
 
 /** The paths of its workloads start in `directory`. */
 export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>, directory: string): SystemPart {
-  if ('protocol' in definition) return withSecrets(maelstromSystem(definition))
+  if (definition.protocol === 'maelstrom') return withSecrets(maelstromSystem(definition))
   const listed = (definition.workloads ?? []).map((each, at) =>
     typeof each === 'string' ? workloadIn(resolve(directory, each)) : checkedWorkload(each, `workloads[${at}]`),
   )

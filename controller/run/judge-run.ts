@@ -7,6 +7,7 @@ import type { Outcome } from '../../results/store/outcome.ts'
 import { maskedOutcome } from '../../results/store/store.ts'
 import { misspellingNotes } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
+import { checkRules } from '../judge/rules/rules.ts'
 import { isolationNotes } from '../plan/expected-isolation.ts'
 import type { PreparedRun } from './prepare.ts'
 import type { Recording } from './record.ts'
@@ -31,6 +32,7 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     {
       lagMs,
       audited: run.nodes.system.audited?.(startUs) ?? {},
+      rules: checkRules(result.events, kind.protocol),
       kept: `; their files are in ${basename(stored.nodes)}/ and their logs in ${basename(stored.logs)}/`,
     },
   )

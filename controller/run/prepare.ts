@@ -67,6 +67,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     ...describeEnvironment('real', options.repeat),
     ...(options.isLibrary && { command: 'a program that called run' }),
     ...(systemVersion === undefined ? {} : { systemVersion }),
+    ...(kind.protocol && { protocol: kind.protocol }),
     ...(runtime.network && { network: runtime.network(faultsOf(plan).map(({ fault }) => fault)) }),
   }
   const stored = createDirectory(plan, environment, options)

@@ -8,6 +8,7 @@ import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
 import { type Plan, setupOf } from '../../nemesis/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { judge } from '../judge/judge.ts'
+import { checkRules } from '../judge/rules/rules.ts'
 import { partsOf, runtimeOf } from '../plan/parts.ts'
 import type { SessionResult } from '../session/result.ts'
 import { Session } from '../session/session.ts'
@@ -77,7 +78,7 @@ export async function runSimulated(plan: Plan, options: SimulateOptions = {}): P
     const steps = await simulation.runUntil(() => result !== undefined)
     assert(result !== undefined, 'the simulation returned before the run had ended')
     const { startUs } = session
-    const conditions = { audited: system.audited?.(startUs) ?? {} }
+    const conditions = { audited: system.audited?.(startUs) ?? {}, rules: checkRules(result.events, kind.protocol) }
     let outcome = judge(plan, workload, result, conditions)
     await setImmediate() // Node.js reports the promises that were rejected meanwhile only now.
     if (uncaught !== undefined) {

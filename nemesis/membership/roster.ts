@@ -6,6 +6,7 @@
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import type { ChangeReply, Member, MemberState, MembersControl, Via } from '../../cluster/system/members.ts'
 import type { NodeId } from '../../cluster/system/system.ts'
+import { OddLists } from './odd-lists.ts'
 
 export interface RosterOptions {
   readonly nodes: readonly NodeId[]
@@ -45,6 +46,7 @@ export class Roster {
   hasListed = false
   readonly #options: RosterOptions
   readonly #seats: ReadonlyMap<NodeId, Seat>
+  readonly #oddLists: OddLists
   #isListing = false
   #waiting: (() => void)[] = []
   #isStopped = false
@@ -52,6 +54,7 @@ export class Roster {
 
   constructor(options: RosterOptions) {
     this.#options = options
+    this.#oddLists = new OddLists(options.clock, (list) => options.control.report(list))
     const founder = {
       state: 'member',
       id: undefined,
@@ -86,8 +89,10 @@ export class Roster {
     const { id } = seat
     if (id === undefined) return done({ type: 'fail', error: `${node} never appeared in a member list` })
     this.#request(node, 'leaving', `${receiver} was asked to remove it`)
+    const onReply = this.#oddLists.removalRequested({ id, node })
     this.#options.control.remove(via(receiver), { id, node }, (reply) => {
       if (this.#isStopped) return
+      onReply(reply)
       if (seat.id === id && seat.state === 'leaving') {
         if (reply.type === 'ok') {
           seat.version++
@@ -103,8 +108,10 @@ export class Roster {
   add(receiver: NodeId, node: NodeId, done: (reply: ChangeReply) => void): void {
     const seat = this.#seat(node)
     this.#request(node, 'joining', `${receiver} was asked to add it`)
+    const onReply = this.#oddLists.additionRequested(node)
     this.#options.control.add(via(receiver), node, (reply) => {
       if (this.#isStopped) return
+      onReply(reply)
       if (seat.state === 'joining' && reply.type === 'fail' && --seat.doubts === 0)
         this.#mark(node, 'wiped', `refused: ${reply.error}`)
       if (reply.type !== 'fail') this.refresh()
@@ -150,6 +157,7 @@ export class Roster {
         onFailure(receiver)
         return this.#listAfter(pollUs)
       }
+      this.#oddLists.observe({ node: receiver, members })
       this.hasListed = true
       this.hasLearners ||= members.some(({ isLearner }) => isLearner)
       for (const [at, node] of nodes.entries()) {

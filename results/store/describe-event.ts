@@ -37,6 +37,8 @@ export function describeEvent(event: SystemEvent): string {
       return `clock corrected by ${event.jumpedUs / 1000} ms`
     case 'member':
       return `${event.state}: ${event.why}`
+    case 'member-list':
+      return `listed ${event.members.map(({ node }) => node).join(', ')} (${event.member.node}: ${event.finding})`
     case 'leadership-transferred':
       return `transferred its leadership to ${event.to}`
     case 'trace':

@@ -14,7 +14,7 @@ export const outcomes = {
   valid: { exitCode: 0, sign: '✓', meaning: 'the checker found no anomaly' },
   illegal: { exitCode: 1, sign: '✕', meaning: 'the history has an anomaly' },
   stuck: { exitCode: 1, sign: '■', meaning: 'the system did not recover after all faults had ended' },
-  invariant: { exitCode: 1, sign: '‡', meaning: "the nodes' own traces break an invariant of Raft" },
+  invariant: { exitCode: 1, sign: '‡', meaning: 'the nodes broke an invariant of Raft, or of their member lists' },
   'node-crash': { exitCode: 1, sign: '†', meaning: 'a node exited unexpectedly' },
   unknown: { exitCode: 2, sign: '?', meaning: 'the checker could not decide the history' },
   vacuous: {

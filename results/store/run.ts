@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import type { Header, HistoryEvent, Matched } from 'porcupine-ts/formats'
 import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { Protocol } from '../../cluster/system/system-kind.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { type Fields, isFields } from './fields.ts'
 import type { StoredMessage } from './messages.ts'
@@ -45,6 +46,8 @@ export interface Environment {
   readonly systemVersion?: string
   /** How the nodes were connected. Absent if the system has only one way. */
   readonly network?: string
+  /** The protocol that the system promises. With it, an interrupted run is judged without loading the definition. */
+  readonly protocol?: Protocol
   /** Git state of the clone that faultline runs from, or that its package was made in. Absent if it is unknown. */
   readonly git?: { readonly commit: string; readonly dirty: boolean }
   /** The command line as typed. */

@@ -5,7 +5,17 @@
 import * as v from 'valibot'
 import { described, object, record, scalar, wholeAbove0 } from '../../base/schema.ts'
 import type { LogEventName } from '../definition.ts'
-import { addresses, commandFields, names, ports, protocol, stopFields, upgradeField, vary } from '../schema.ts'
+import {
+  addresses,
+  commandFields,
+  maelstromProtocol,
+  names,
+  ports,
+  raftProtocol,
+  stopFields,
+  upgradeField,
+  vary,
+} from '../schema.ts'
 import { faultsField } from './faults.ts'
 
 export type ReadyFields = v.InferOutput<typeof ready>
@@ -57,6 +67,11 @@ const operation = combined(
       v.optional(v.boolean()),
     ),
   },
+  senderForms,
+)
+
+const leads = combined(
+  { ...senderFields, term: text("The path to the node's term in the same response, for protocol: raft.") },
   senderForms,
 )
 
@@ -159,7 +174,11 @@ const clientFields = {
   ),
   retries: described('Whether the client may retry requests. Default: false.', v.nullish(v.boolean())),
   servesClients: described('The nodes that serve clients. Default: all.', v.optional(names)),
-  leads: described('Asks a node whether it is the leader, so that faults can target the leader.', v.optional(sender)),
+  protocol: described(
+    'raft promises that a term has at most one leader, and that terms never decrease. Needs leads.term or logEvents.',
+    v.optional(raftProtocol),
+  ),
+  leads: described('Asks a node whether it is the leader, so that faults can target the leader.', v.optional(leads)),
   group: described('Asks a node for its shard, if each shard has its own leader.', v.optional(sender)),
   applied: described('Asks a node how many changes it has applied, such as an index in its log.', v.optional(sender)),
   url: text("The scheme and user of requests: 'https://USER:PASSWORD@{address}'. Default: 'http://{address}'."),
@@ -224,7 +243,7 @@ export const clusterFile = object({
 })
 
 export const maelstromFile = object({
-  protocol: described("The nodes speak Maelstrom's protocol on standard input and output.", protocol),
+  protocol: described("The nodes speak Maelstrom's protocol on standard input and output.", maelstromProtocol),
   ...startFields,
   ...generalFields,
 })

@@ -7,13 +7,13 @@ import { resolve } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { execa } from '../../base/lazy-packages.ts'
 import { extract, fill, fillEnvironment, fillJson, parsed } from '../../base/placeholders.ts'
-import { isObject } from '../../base/schema.ts'
 import { masked } from '../../base/secrets.ts'
 import type { Variations } from '../../base/settings.ts'
 import { type ClientProgram, program } from '../../clients/client-program.ts'
 import { type HttpClient, http, httpLines, parsedLines, requireSuccess } from '../../clients/http.ts'
 import { operationsFor } from '../../clients/signatures.ts'
 import type { Json, Request } from '../../system/operation.ts'
+import { describesMaelstrom } from '../check-definition.ts'
 import { words } from '../command-words.ts'
 import {
   type AnyOperations,
@@ -88,7 +88,7 @@ export function clientFields(
   directory: string,
   file = resolve(directory, 'definition.yaml'),
 ): Omit<SystemDefinition<Client>, 'nodes' | 'ports' | 'start'> {
-  const { applied, group, leads, operations, retries, servesClients, version, workload, workloads } = fields
+  const { applied, group, leads, operations, protocol, retries, servesClients, version, workload, workloads } = fields
   const surelyFailed = fields.surelyFailed ?? []
   const client = words(fields.client ?? '')
   if (Array.isArray(operations) !== client.length > 0) {
@@ -118,7 +118,8 @@ export function clientFields(
     ...(workloads && { workloads: workloads.map((path) => resolve(directory, path)) }),
     ...(fields.faults && { faults: faultsIn(fields.faults, file) }),
     ...(retries && { retries }),
-    ...(leads && { leads: questionOf<Leadership>(leads) }),
+    ...(protocol && { protocol }),
+    ...(leads && { leads: leadsOf(leads) }),
     ...(group && { group: questionOf<Group>(group) }),
     ...(servesClients && { servesClients: isAmong(servesClients) }),
     ...(applied && { applied: questionOf<number>(applied) }),
@@ -132,10 +133,10 @@ function versionOf(command: string): NonNullable<SystemDefinition['version']> {
   return command.includes('{options.') ? (options) => split.map((word) => fill(word, { options })) : split
 }
 
-/** Reads the definition of a program for Maelstrom. Returns `undefined` if the text has no field `protocol`. */
+/** Reads the definition of a program for Maelstrom. Returns `undefined` if the text describes another kind. */
 export function maelstromTemplate(text: string): MaelstromDefinition | undefined {
   const given = parseText(text)
-  if (!isObject(given) || given.protocol === undefined) return undefined
+  if (!describesMaelstrom(given)) return undefined
   const fields = readFields(maelstromFile, given)
   const { nodes, protocol, workload } = fields
   const start = words(fields.start)
@@ -225,6 +226,19 @@ function isAmong(names: readonly string[]): (node: DefinedNode) => boolean {
 function questionOf<Answer>(fields: Sender) {
   const send = senderOf(fields, [])
   return (client: Client) => send(client, {}) as Promise<Answer>
+}
+
+/** The role and the term come from one response, so that they belong together. */
+function leadsOf({ term: termPath, ...fields }: NonNullable<ClientFields['leads']>) {
+  if (termPath === undefined) return questionOf<Leadership>(fields)
+  const ask = questionOf<unknown>({ ...fields, value: '' })
+  return async (client: Client): Promise<Leadership> => {
+    const response = await ask(client)
+    const isLeader = extract(response, fields.value ?? '')
+    if (isLeader !== true) return isLeader as Leadership
+    const term = Number(extract(response, termPath))
+    return Number.isSafeInteger(term) ? { term } : true
+  }
 }
 
 function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields): Members<Client> {

@@ -49,6 +49,7 @@ function clusterControls(system: ControlledSystem, crash: Controls['crash']): Pi
         system.node(id)?.join(api.identityOf(id))
       },
       mark: (node, state, why) => system.emit({ type: 'member', node, state, why }),
+      report: (list) => system.emit({ type: 'member-list', ...list }),
     },
   }
 }

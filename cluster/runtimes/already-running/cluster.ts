@@ -25,6 +25,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
     options,
     definitionWarnings: () => definitionWarnings(definition),
     isBlackBox: true,
+    ...(definition.protocol && { protocol: definition.protocol }),
     reports: leads === undefined ? [] : leaderReports,
     reportingFields: ['leads'],
     ...(defaults && { defaults }),

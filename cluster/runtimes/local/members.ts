@@ -44,6 +44,7 @@ export function processMembers({ damaged, directory, emit, retire, runner, wiped
     },
     damagedNodes: () => [...damaged],
     mark: (node, state, why) => emit({ type: 'member', node, state, why }),
+    report: (list) => emit({ type: 'member-list', ...list }),
   }
 }
 

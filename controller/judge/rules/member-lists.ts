@@ -1,0 +1,111 @@
+/**
+ * The members of a cluster change only on request: a member stays until it is removed, and a removed one stays out until
+ * it is added. `nemesis/membership/odd-lists.ts` reports the lists that say otherwise.
+ *
+ * `members.list` promises to be linearizable, so one such list already breaks a promise. But the mistake may be in the
+ * definition, which lets a lagging node respond. A lagging node catches up when the faults leave it alone. So a
+ * contradiction is a violation only if no later list corrects it, and it has outlasted `catchUpUs` without faults.
+ */
+import { LeaderTracker } from '../../../cluster/system/events.ts'
+import { isMember, type MemberList } from '../../../cluster/system/members.ts'
+import type { NodeId, SystemEvent } from '../../../cluster/system/system.ts'
+import { moment } from '../../../results/report/figures.ts'
+import type { Suspicion } from './suspicion.ts'
+
+type ListEvent = Extract<SystemEvent, { type: 'member-list' }>
+
+/** The lists that have said the same wrong thing about one member. */
+interface Contradiction {
+  readonly first: ListEvent
+  /** The highest term that was known at the first list, or 0. */
+  readonly term: number
+  /** The time without faults, from the start of the events until the first list. */
+  readonly calmBeforeUs: number
+  last: ListEvent
+  /** The time without faults between the first list and the last. */
+  calmUs: number
+  isCorrected: boolean
+}
+
+const catchUpUs = 3_000_000
+
+export function memberSuspicions(events: readonly SystemEvent[]): Suspicion[] {
+  if (!events.some(({ type }) => type === 'member-list')) return []
+  const all: Contradiction[] = []
+  const [leaders, calm] = [new LeaderTracker(), new CalmTime()]
+  for (const event of events) {
+    leaders.observe(event)
+    calm.observe(event)
+    if (event.type !== 'member-list') continue
+    const { id, node } = event.member
+    const latest = all.findLast(({ first: { member } }) => member.id === id && member.node === node)
+    if (latest && event.finding === 'corrected') latest.isCorrected = true
+    else if (latest && !latest.isCorrected && latest.first.finding === event.finding) {
+      latest.last = event
+      latest.calmUs = calm.totalUs - latest.calmBeforeUs
+    } else {
+      const term = leaders.term ?? 0
+      all.push({ first: event, last: event, term, calmBeforeUs: calm.totalUs, calmUs: 0, isCorrected: false })
+    }
+  }
+  return all.map(suspicionOf)
+}
+
+function suspicionOf({ calmUs, first, isCorrected, last, term }: Contradiction): Suspicion {
+  const { earlier, finding, member, node, timeUs } = first
+  const isMissing = finding === 'missing'
+  const what = isMissing
+    ? `${member.node} vanished from the members, although its removal was not requested`
+    : `${member.node} returned to the members after its removal, although its addition was not requested`
+  const lists = [
+    shown(earlier, timeUs - earlier.agoUs),
+    shown(first, timeUs),
+    ...(last === first ? [] : [shown(last, last.timeUs)]),
+  ]
+  const stale = isCorrected ? 'a later list was right again' : 'these lists may only have been stale'
+  return {
+    ...{ name: isMissing ? 'member-vanished' : 'removed-member-returned', node, timeUs, term },
+    sentence: `${what}: ${lists.join('; ')}`,
+    excuse: isCorrected || calmUs < catchUpUs ? `${stale}. Check that \`members.list\` is linearizable` : undefined,
+  }
+}
+
+function shown({ members, node }: MemberList, timeUs: number): string {
+  const names = members.map((member) => `${member.node}${member.isLearner ? ' (learner)' : ''}`).sort()
+  return `${node} listed ${names.join(', ')} at ${moment(timeUs)}`
+}
+
+/**
+ * Adds up the time in which no link is cut, and no member is down, paused or has a broken disk. A lossy network has no
+ * event at its start, but it only delays the list that corrects a stale one.
+ */
+class CalmTime {
+  totalUs = 0
+  #lastUs: number | undefined
+  readonly #cuts = new Set<string>()
+  readonly #down = new Set<NodeId>()
+  readonly #paused = new Set<NodeId>()
+  readonly #disks = new Set<NodeId>()
+  readonly #outside = new Set<NodeId>()
+
+  observe(event: SystemEvent): void {
+    const hindered = [...this.#down, ...this.#paused, ...this.#disks].filter((node) => !this.#outside.has(node))
+    if (this.#cuts.size === 0 && hindered.length === 0) this.totalUs += event.timeUs - (this.#lastUs ?? event.timeUs)
+    this.#lastUs = event.timeUs
+    const { type } = event
+    if (type === 'link-cut' || type === 'link-healed')
+      toggle(this.#cuts, `${event.link.from} ${event.link.to}`, type === 'link-cut')
+    if (type === 'node-dead' || type === 'node-ready') toggle(this.#down, event.node, type === 'node-dead')
+    if (type === 'node-paused' || type === 'node-resumed' || type === 'node-dead')
+      toggle(this.#paused, event.node, type === 'node-paused')
+    if (type === 'disk-broken' || type === 'disk-healed') toggle(this.#disks, event.node, type === 'disk-broken')
+    if (type === 'member') toggle(this.#outside, event.node, !isMember(event.state))
+    // The member in question cannot help the others to catch up, and may never become ready.
+    if (type === 'member-list') toggle(this.#outside, event.member.node, event.finding !== 'corrected')
+  }
+}
+
+function toggle(set: Set<string>, item: string, isIn: boolean): void {
+  if (isIn) set.add(item)
+  else set.delete(item)
+}

@@ -1,0 +1,63 @@
+/**
+ * Checks the rules that the events of any system can break, also without traces. A violation is proof; a suspicion is
+ * only a note. The rules are pure functions of the events, and share their names with the audit of traces.
+ */
+import type { AuditResult, BrokenInvariant, SystemEvent } from '../../../cluster/system/system.ts'
+import type { Protocol } from '../../../cluster/system/system-kind.ts'
+import { moment } from '../../../results/report/figures.ts'
+import { electionSuspicions, reportsTerms } from './elections.ts'
+import { memberSuspicions } from './member-lists.ts'
+
+export interface RuleResult {
+  /** The first violation of each rule, in order of time. */
+  readonly broken: readonly BrokenInvariant[]
+  readonly notes: readonly string[]
+}
+
+const noTermsNote =
+  'no leader was reported with its term, so the elections were not checked. `protocol: raft` needs the term from `leads` or `logEvents`'
+
+export function checkRules(events: readonly SystemEvent[], protocol: Protocol | undefined): RuleResult {
+  const isRaft = protocol === 'raft'
+  const suspicions = [...(isRaft ? electionSuspicions(events) : []), ...memberSuspicions(events)].map((suspicion) => ({
+    ...suspicion,
+    excuse: suspicion.excuse ?? damageBefore(suspicion.timeUs, events),
+  }))
+  const proven = suspicions.flatMap(({ excuse, ...broken }) => (excuse === undefined ? broken : []))
+  const excused = suspicions.filter(({ name }) => !proven.some((broken) => broken.name === name))
+  const hasStarted = events.some(({ timeUs }) => timeUs >= 0)
+  return {
+    broken: firstOfEachRule(byTime(proven)),
+    notes: [
+      ...firstOfEachRule(byTime(excused)).map(
+        ({ excuse, sentence, timeUs }) =>
+          `at ${moment(timeUs)}, ${sentence}. This alone proves no violation, because ${excuse}`,
+      ),
+      ...(isRaft && hasStarted && !reportsTerms(events) ? [noTermsNote] : []),
+    ],
+  }
+}
+
+/** Adds the broken rules to an audit of traces. Where both have found a rule, the audit knows the exact moment. */
+export function withRules(audited: AuditResult, { broken }: RuleResult): AuditResult {
+  const invariants = byTime(firstOfEachRule([...(audited.invariant ? [audited.invariant] : []), ...broken]))
+  const [invariant] = invariants
+  return { ...audited, ...(invariant && { invariant }), ...(invariants.length > 1 && { invariants }) }
+}
+
+/** All rules rest on stable storage. A node with a damaged file may have lost its term, its vote or committed entries. */
+function damageBefore(timeUs: number, events: readonly SystemEvent[]): string | undefined {
+  for (const event of events) {
+    if (event.type === 'disk-broken' && ['flip', 'truncate'].includes(event.how) && event.timeUs <= timeUs)
+      return `a fault had damaged a file of ${event.node}`
+  }
+  return undefined
+}
+
+function firstOfEachRule<Broken extends BrokenInvariant>(all: readonly Broken[]): Broken[] {
+  return all.filter((broken) => all.find(({ name }) => name === broken.name) === broken)
+}
+
+function byTime<Broken extends BrokenInvariant>(all: readonly Broken[]): Broken[] {
+  return all.toSorted((a, b) => a.timeUs - b.timeUs)
+}
