@@ -24,7 +24,7 @@ function withPlan(options: string): string {
 }
 
 for (const each of cases.filter(({ isShort }) => isShort)) {
-  const expected = each.isCorrect ? 'valid' : 'illegal'
+  const expected = each.isCorrect ? 'valid' : each.rule ? 'invariant' : 'illegal'
   test.concurrent(`run ${each.options} is ${expected}`, { tags: ['slow'] }, async ({ skip }) => {
     const { cause, mistake, outcome } = await runCase(each, 1, directory)
     skip(outcome === 'skipped', cause)

@@ -6,6 +6,8 @@ export interface Case {
   readonly options: string
   /** Whether the short form runs it, which is part of `npm run check`. */
   readonly isShort: boolean
+  /** The rule that a broken twin must be reported for, if its clients see nothing wrong. */
+  readonly rule?: string
 }
 
 const correct = (options: string, isShort = false): Case => ({ isCorrect: true, options, isShort })
@@ -194,6 +196,21 @@ const membership = [
   correct(`--system mongodb ${changing}`),
 ]
 
+/** Elections and member lists. The bugs of these nodes show only in what they report. */
+const coordinator = '--system calibration/systems/coordinator.ts --with rate=10'
+const failovers = `${coordinator} --faults kill:leader --time 6 --fault-length 2 --calm 1`
+const removals = `${coordinator} --faults membership:remove --time 12 --fault-length 1 --calm 6`
+const breaking = (rule: string, options: string, isShort = false): Case => ({ ...broken(options, isShort), rule })
+const rules = [
+  correct(failovers, short),
+  breaking('election-safety', `${failovers} --set bug=same-term`, short),
+  correct(`${failovers} --nodes 1`),
+  breaking('term-went-back', `${failovers} --nodes 1 --set bug=falling-term`),
+  correct(removals, short),
+  breaking('member-vanished', `${removals} --set bug=loses-member`, short),
+  breaking('removed-member-returned', `${removals} --set bug=revives-member`),
+]
+
 const thirdParty = [
   correct(`${redis} --time 8 --fault-length 2.5 --faults pause:all`, short),
   correct(`${redis} ${paced} --faults kill,pause,clock --workload append`),
@@ -235,5 +252,6 @@ export const cases: readonly Case[] = [
   ...crashPoints,
   ...combinations,
   ...membership,
+  ...rules,
   ...thirdParty,
 ]

@@ -21,7 +21,11 @@ const project = join(import.meta.dirname, '..')
 const checkExitCodes = { valid: 0, illegal: 1, unknown: 2, unchecked: 2 }
 
 /** Stores the run in a new folder of `directory`. */
-export async function runCase({ isCorrect, options }: Case, seed: number, directory: string): Promise<CaseResult> {
+export async function runCase(
+  { isCorrect, options, rule }: Case,
+  seed: number,
+  directory: string,
+): Promise<CaseResult> {
   const root = mkdtempSync(join(directory, 'case-'))
   const faultline = (...words: readonly string[]) =>
     execa(process.execPath, ['controller/launch.js', ...words, '--root', root], { cwd: project, reject: false })
@@ -32,13 +36,14 @@ export async function runCase({ isCorrect, options }: Case, seed: number, direct
   }
   const stored = exitCode !== undefined && exitCode <= 3 ? readSmallFiles(join(root, latest)).outcome : undefined
   if (stored === undefined) return { outcome: 'harness', cause: stderr, mistake: `exit ${exitCode}`, root }
-  const { cause, outcome, verdict } = stored
+  const { cause, invariant, outcome, verdict } = stored
   const checked = await faultline('check', latest, '--brief')
   const isFinding = outcomes[outcome].exitCode === 1
   const [mistake] = [
     ...(outcome === 'harness' ? ['the tester failed'] : []),
     ...(isCorrect && isFinding ? ['a false alarm'] : []),
     ...(!isCorrect && outcome === 'valid' ? ['a false pass'] : []),
+    ...(rule !== undefined && isFinding && invariant?.name !== rule ? [`the rule ${rule} was not named`] : []),
     ...(checked.exitCode === checkExitCodes[verdict] ? [] : [`check disagrees: ${checked.stdout}${checked.stderr}`]),
   ]
   return { outcome, cause, root, ...(mistake === undefined ? {} : { mistake }) }
