@@ -1,4 +1,4 @@
-/** The outcome of a run: the checker's verdict, and the findings about crashes, recovery and faults. */
+/** The outcome of a run: the checker's verdict, and the problems with crashes, recovery and faults. */
 
 import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
@@ -6,6 +6,7 @@ import type { AuditResult, MessageCounts, NodeStatus } from '../../cluster/syste
 import type { Recovery } from '../../nemesis/plan.ts'
 import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'
+import type { Problem } from './problems.ts'
 import type { Counts, FaultCounts } from './statistics.ts'
 import type { Trait } from './traits.ts'
 
@@ -110,6 +111,8 @@ export interface Outcome extends AuditResult {
   readonly clientsBeganAt?: string
   readonly verdict: 'valid' | 'illegal' | 'unknown' | 'unchecked'
   readonly anomaly?: Anomaly
+  /** Each kind of failure of the system, the most important first. Read it with `problemsOf`: old runs lack it. */
+  readonly problems?: readonly Problem[]
   /** The first few keys that were not decided, with advice. */
   readonly undecided?: readonly UnknownAdvice[]
   readonly counts: Counts

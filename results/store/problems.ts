@@ -1,0 +1,86 @@
+/** The kinds of failure of the system that a run showed: anomalies, crashes, broken rules, and a failed recovery. */
+import type { BrokenInvariant } from '../../cluster/system/system.ts'
+import type { FaultEvidence } from '../../nemesis/plan.ts'
+import type { Anomaly, Outcome, OutcomeName, SetupError } from './outcome.ts'
+
+/** A reason for an outcome other than `valid`. */
+export interface Reason {
+  readonly outcome: OutcomeName
+  /** The reason in one sentence. Further lines are the output of a program. */
+  readonly cause: string
+  /** A more exact title than that of its outcome. */
+  readonly title?: string
+  readonly setupError?: SetupError
+}
+
+/** A reason that is a failure of the system. It stands for all occurrences of one kind. */
+export interface Problem extends Reason {
+  readonly type: 'anomaly' | 'crash' | 'rule' | 'recovery'
+  /** The same in all runs: the class of the anomaly, the name of the crash or the rule, or how the recovery failed. */
+  readonly name: string
+  /** How many occurrences were found. There may have been more. */
+  readonly count: number
+  /** When they occurred, ascending: the first, the last, and a sample of the others. Empty if that is unknown. */
+  readonly timesUs: readonly number[]
+  /** Whether a fault had begun before the first occurrence. Absent if that is unknown. */
+  readonly isAfterFault?: boolean
+  /** The example of an anomaly. It need not be the first occurrence. */
+  readonly anomaly?: Anomaly
+}
+
+/** A chart has no room for more marks. */
+const maxTimes = 200
+
+/** The ranked problems of a run. Releases up to 0.2.0 kept facts about at most the headline and one broken rule. */
+export function problemsOf(judged: Outcome): readonly Problem[] {
+  const { anomaly, cause, invariant, outcome, problems, title } = judged
+  if (problems !== undefined) return problems
+  const headline = { outcome, cause, ...(title !== undefined && { title }), name: outcome, count: 1, timesUs: [] }
+  const rules = invariant === undefined ? [] : [ruleProblem(invariant)]
+  return [
+    ...(anomaly ? [anomalyProblem(anomaly)] : []),
+    ...(outcome === 'node-crash' ? [{ ...headline, type: 'crash' } as const] : []),
+    ...(outcome === 'stuck' ? [{ ...headline, type: 'recovery' } as const] : []),
+    ...rules,
+  ]
+}
+
+/** Without `timesUs`, the example is the only known occurrence. */
+export function anomalyProblem(anomaly: Anomaly, timesUs: readonly number[] = timesOf(anomaly)): Problem {
+  const name = anomaly.class ?? 'anomaly'
+  return { outcome: 'illegal', cause: namedSentence(anomaly), type: 'anomaly', name, ...occurrences(timesUs), anomaly }
+}
+
+export function ruleProblem({ name, sentence, timeUs }: BrokenInvariant): Problem {
+  return { outcome: 'invariant', cause: sentence, type: 'rule', name, ...occurrences([timeUs]) }
+}
+
+/** The count and the sampled times of a problem, from the times of all its occurrences. */
+export function occurrences(all: readonly number[]): Pick<Problem, 'count' | 'timesUs'> {
+  const sorted = all.toSorted((a, b) => a - b)
+  if (sorted.length <= maxTimes) return { count: Math.max(1, sorted.length), timesUs: sorted }
+  // One from each slice of time, so that a burst does not displace a single occurrence elsewhere.
+  const [first = 0, last = 0] = [sorted[0], sorted.at(-1)]
+  const slices = Map.groupBy(sorted, (timeUs) => Math.floor(((timeUs - first) / (last - first || 1)) * (maxTimes - 1)))
+  return { count: sorted.length, timesUs: [...slices.values()].flatMap((slice) => slice.slice(0, 1)) }
+}
+
+/** Adds whether a fault had begun. */
+export function withFaults(problem: Problem, evidence: readonly FaultEvidence[]): Problem {
+  const [firstUs] = problem.timesUs
+  if (firstUs === undefined) return problem
+  return { ...problem, isAfterFault: evidence.some(({ beganUs }) => beganUs !== undefined && beganUs <= firstUs) }
+}
+
+/** The sentences of an anomaly, for places without a title. Those of the checker's models begin with their name. */
+export function namedSentence({ class: kind, damage, sentence }: Anomaly): string {
+  if (damage === undefined) return sentence
+  const name = `${kind}: `
+  return `${kind}, ${damage}: ${sentence.startsWith(name) ? sentence.slice(name.length) : sentence}`
+}
+
+/** An anomaly occurs when the last operation of its sentence returns. */
+function timesOf({ core, mentioned }: Anomaly): number[] {
+  const times = core.flatMap(({ callUs, returnUs = callUs }, at) => (mentioned?.includes(at) === false ? [] : returnUs))
+  return times.length === 0 ? [] : [Math.max(...times)]
+}
