@@ -5,7 +5,7 @@
  */
 
 import type { Picker, Random } from '../cluster/base/random.ts'
-import { UsageError } from '../cluster/base/usage.ts'
+import { setting, UsageError } from '../cluster/base/usage.ts'
 import { drawTarget } from '../cluster/system/fault.ts'
 import { type DrawFaultsOptions, drawFaults } from './draw.ts'
 import { weather } from './link-faults.ts'
@@ -82,7 +82,7 @@ export function tooShortFor(
   return new UsageError({
     given: `a main phase of ${durationMs / 1000} s, which is too short for ${missing.join(', ')}`,
     expected: `about ${neededS} s or more for ${count} faults`,
-    type: `--time ${neededS}, or --faults none`,
+    type: [setting('time', neededS), ', or ', setting('faults', [])],
   })
 }
 

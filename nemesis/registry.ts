@@ -1,6 +1,6 @@
 /** The built-in faults, and how a user chooses among these and their own. */
 
-import { lookUp, UsageError } from '../cluster/base/usage.ts'
+import { lookUp, setting, UsageError } from '../cluster/base/usage.ts'
 import { type Fault, nodePicks, type OwnFault } from '../cluster/system/fault.ts'
 import type { Place, Target } from '../cluster/system/fault-target.ts'
 import type { NodeId } from '../cluster/system/system.ts'
@@ -71,7 +71,7 @@ const usualNames = Array.from({ length: 9 }, (_none, at) => `n${at + 1}`)
 /** Parses `NAME`, `NAME:TARGET` or `NAME:TARGET:PLACE`. Throws a `UsageError` for an unknown fault, target or node. */
 export function parseFault(text: string, { known = builtInFaults, names = usualNames }: FaultNames = {}): FaultChoice {
   const [name = '', ...words] = text.split(':')
-  const fault = lookUp<Fault>('fault', known, name, '--faults')
+  const fault = faultIn(known, name)
   const picks = Object.keys(fault.picks)
   const nodes = fault.takesNodes ? names : []
   const at = fault.takesNodes && fault.places ? chosenPlaces : []
@@ -88,8 +88,13 @@ export function parseFault(text: string, { known = builtInFaults, names = usualN
   throw new UsageError({
     given: `fault '${text}'`,
     expected: `${name}: followed by one of ${picks.join(', ')}${also}`,
-    type: `--faults ${name}:${picks[0]}`,
+    type: setting('faults', [`${name}:${picks[0]}`]),
   })
+}
+
+/** Throws a `UsageError` for an unknown name. */
+export function faultIn(known: Readonly<Record<string, Fault>>, name: string): Fault {
+  return lookUp('fault', known, name, (similar) => setting('faults', [similar]))
 }
 
 /** The name in `NAME:TARGET`. */

@@ -4,7 +4,7 @@
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
-import { lookUp, UsageError } from '../cluster/base/usage.ts'
+import { UsageError } from '../cluster/base/usage.ts'
 import type { Action, ClusterView, Fault, OwnFault } from '../cluster/system/fault.ts'
 import { membersOf, type NodeId, type System, type SystemEvent } from '../cluster/system/system.ts'
 import { type DirectedFault, Director } from './director.ts'
@@ -16,6 +16,7 @@ import { powerLossOf } from './node-faults.ts'
 import { Occurrence } from './own-fault.ts'
 import type { FaultEvidence, PlannedFault, ResolvedTarget, Trigger, TriggerEvent } from './plan.ts'
 import { PlanClock } from './plan-clock.ts'
+import { faultIn } from './registry.ts'
 import type { Scenarios } from './scenario.ts'
 import { type BegunFault, SharedControls } from './shared-controls.ts'
 
@@ -208,7 +209,7 @@ export class Schedule {
   }
 
   #entry(planned: PlannedFault): Entry {
-    const fault = lookUp('fault', this.#options.known, planned.fault, '--faults')
+    const fault = faultIn(this.#options.known, planned.fault)
     const entry: Entry = { planned, fault, state: 'planned', counted: 0, begun: [], cancel: () => {} }
     if ('code' in fault) {
       if (this.#options.system.access !== undefined) return entry

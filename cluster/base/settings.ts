@@ -2,7 +2,7 @@
 import { fillEnvironment } from './placeholders.ts'
 import { storedOptions } from './secrets.ts'
 import { withUpgradeSpecs } from './upgrade.ts'
-import { UsageError } from './usage.ts'
+import { setting, UsageError } from './usage.ts'
 
 /** An option of a system or workload. Plans and the command line can set it. */
 export interface OptionSpec {
@@ -76,11 +76,14 @@ const largest = 1_000_000_000
 export function readOptions<Specs extends Readonly<Record<string, OptionSpec>>>(
   specs: Specs,
   given: Readonly<Record<string, unknown>>,
-  { owner, flag } = { owner: 'the system', flag: '--set' },
+  { owner, flag } = { owner: 'the system', flag: 'set' },
 ): Record<keyof Specs & string, number | boolean | string> {
   const names = Object.keys(specs)
   const refuse = (given: string, expected: string, name = names[0]): UsageError => {
-    const type = name === undefined ? `the command without ${flag}` : `${flag} ${name}=${specs[name]?.default}`
+    const type =
+      name === undefined
+        ? ['the command without ', setting(flag)]
+        : setting(flag, { name, value: specs[name]?.default })
     return new UsageError({ given, expected, type })
   }
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(specs, name))

@@ -7,7 +7,7 @@ import { type AddressInfo, connect as connectTo, createServer, type Socket } fro
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { DefinitionError } from '../base/definition-error.ts'
-import { UsageError } from '../base/usage.ts'
+import { setting, UsageError } from '../base/usage.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import { clientPort, loopback, servingNodes } from '../definitions/nodes.ts'
 import { realClock } from '../processes/clock.ts'
@@ -121,7 +121,7 @@ function errorOfMistake({ name }: WorkloadSpec, what: string, cause: unknown): E
   return new UsageError({
     given: `the workload '${name}', which the system cannot run: ${what}`,
     expected: 'a workload that fits the results of its operations',
-    type: `--workload ${cause.workload}`,
+    type: setting('workload', cause.workload),
   })
 }
 

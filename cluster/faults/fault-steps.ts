@@ -84,10 +84,15 @@ async function perform(step: Step, node: DefinedNode, context: FaultContext<Clie
   const { runCommand } = await import('../runtimes/already-running/run-command.ts') // It loads execa.
   context.signal.throwIfAborted()
   const command = commandFor(step.command, node)
-  const { isOk, output, text } = await runCommand(command, dirname(steps.file), steps.timeoutMs, context.signal)
+  const { isMissing, isOk, output, text } = await runCommand(
+    command,
+    dirname(steps.file),
+    steps.timeoutMs,
+    context.signal,
+  )
   if (isOk) return output
-  // The program does not exist or cannot be executed, which no other fault causes.
-  if (/ (exited with code 12[67]\b|could not be run: )/.test(text)) throw new DefinitionError(text)
+  // No other fault causes that.
+  if (isMissing) throw new DefinitionError(text)
   throw new AttemptFailed(`${node.id}: ${text}`)
 }
 

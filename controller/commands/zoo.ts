@@ -73,7 +73,7 @@ function timeOption(flag: string, what: string, minutes: number): Option {
 }
 
 async function zoo(names: readonly string[], options: ZooOptions): Promise<number> {
-  for (const name of names) if (name !== noBug) lookUp('bug', bugs, name, 'npx faultline zoo')
+  for (const name of names) if (name !== noBug) lookUp('bug', bugs, name, (similar) => `npx faultline zoo ${similar}`)
   if (options.write !== undefined) requireRows(options.write, names)
   const { signal } = interruptSignal()
   if (options.blind) {

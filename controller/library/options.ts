@@ -1,7 +1,7 @@
 /** The options of `run`, and their check. Programs in JavaScript have no compiler that would find a misspelled one. */
 import * as v from 'valibot'
 import { isObject } from '../../cluster/base/schema.ts'
-import { nearest, UsageError } from '../../cluster/base/usage.ts'
+import { nearest, type Setting, UsageError } from '../../cluster/base/usage.ts'
 import type { MaelstromDefinition, SystemDefinition } from '../../cluster/definitions/definition.ts'
 import type { ClusterDefinition } from '../../cluster/runtimes/already-running/definition.ts'
 import type { Fault } from '../../cluster/system/fault.ts'
@@ -88,6 +88,7 @@ const optionOfFlag: Readonly<Record<string, keyof Given>> = {
   scenarios: 'hasScenarios',
   changes: 'hasChanges',
   vary: 'isVaried',
+  'fail-fast': 'failFast',
 }
 
 /** Throws a `UsageError` for an unknown option or a wrong value. */
@@ -108,45 +109,16 @@ export function checkedOptions(options: RunOptions): CheckedOptions {
   return Object.fromEntries(given)
 }
 
-/** The planner's errors name flags of the command. Returns the same error with the options of `run`. */
-export function inOptions(error: UsageError): UsageError {
-  const { given, expected, type } = error.usage
-  const translated = (words: string): string =>
-    words.includes('npx faultline')
-      ? words
-      : words.replace(/(?<=^| )--([a-z-]+)(?: ([^\s,]+(?:,[^\s,]+)*))?/g, asOption)
-  // The text of a definition's error may quote the flags of the user's program.
-  const usage = { given: given.startsWith('--') ? translated(given) : given, expected }
-  return new UsageError({ ...usage, ...(type !== undefined && { type: translated(type) }) }, { cause: error.cause })
+/** Returns the same error with the options of `run` instead of flags. */
+export function inOptions({ facts, cause }: UsageError): UsageError {
+  return new UsageError(facts, { cause }, asOption)
 }
 
-function asOption(words: string, flag: string, value = ''): string {
-  const [name, setting] = value.split('=')
-  switch (flag) {
-    case 'system':
-    case 'workload':
-    case 'bug':
-    case 'root':
-      return `${flag}: '${value}'`
-    case 'nodes':
-    case 'clients':
-      return `${flag}: ${value}`
-    case 'faults':
-      return `faults: [${value === 'none' ? '' : `'${value.replaceAll(',', "', '")}'`}]`
-    case 'time':
-      return `durationMs: ${Number(value) * 1000}`
-    case 'set':
-    case 'with':
-      return `${optionOfFlag[flag]}: { ${name}: '${setting ?? '…'}' }`
-    case 'yes':
-      return 'yes: true'
-    case 'plan':
-      return `plan: ${value}`
-    case 'fail-fast':
-      return `failFast ${value}`.trim()
-    default:
-      return words
-  }
+function asOption({ flag, value }: Setting): string {
+  const option = optionOfFlag[flag] ?? flag
+  if (value === undefined) return flag === 'yes' ? 'yes: true' : option
+  if (typeof value === 'object' && 'name' in value) return `${option}: { ${value.name}: '${value.value}' }`
+  return `${option}: ${shown(flag === 'time' ? Number(value) * 1000 : value)}`
 }
 
 function unknownOption(name: string): UsageError {

@@ -1,6 +1,6 @@
 /** The isolation level that a run expects: the one that the system promises for its settings, unless another is given. */
 import { isolationLevels } from 'porcupine-ts'
-import { UsageError } from '../../cluster/base/usage.ts'
+import { setting, UsageError } from '../../cluster/base/usage.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
@@ -23,7 +23,7 @@ export function promisedIsolation(
   throw new UsageError({
     given: `${name}${settings.length === 0 ? '' : ` with ${settings.join(', ')}`}, which promises no known isolation level`,
     expected: `settings that promise one of ${isolationLevels.join(', ')}, or the level to expect`,
-    type: '--with isolation=read-committed',
+    type: setting('with', { name: 'isolation', value: 'read-committed' }),
   })
 }
 

@@ -1,6 +1,6 @@
 /** Reads a plan that was stored or written by hand, and reports exactly what is wrong with it. */
 import { readFileSync } from 'node:fs'
-import { UsageError } from '../../cluster/base/usage.ts'
+import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { type Plan, planVersion } from '../../nemesis/plan.ts'
 import { planProblem } from '../../nemesis/plan-schema.ts'
 import { isFields } from '../../results/store/fields.ts'
@@ -37,7 +37,7 @@ export function checkedPlan(given: unknown, inline: Inline = {}, file?: string):
 }
 
 function wrongPlan(file: string | undefined, what: string, cause?: unknown): UsageError {
-  const given = `${file === undefined ? 'a plan' : `--plan ${file}`}: ${what}`
+  const given = [file === undefined ? 'a plan' : setting('plan', file), `: ${what}`]
   const expected = `a plan of version ${planVersion}, as in a run's plan.json`
-  return new UsageError({ given, expected, type: '--plan results/runs/latest/plan.json' }, { cause })
+  return new UsageError({ given, expected, type: setting('plan', 'results/runs/latest/plan.json') }, { cause })
 }

@@ -1,7 +1,7 @@
 /** The subject of a plan: a system in one of its runtimes, perhaps with a known bug. Decides which faults it supports. */
 
 import type { KnownBug, RunSettings } from '../../cluster/base/settings.ts'
-import { lookUp, UsageError } from '../../cluster/base/usage.ts'
+import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
 import type { Fault } from '../../cluster/system/fault.ts'
 import type { ClusterSettings, Mode, Runtime } from '../../cluster/system/runtime.ts'
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
@@ -29,10 +29,13 @@ export function subjectOf(options: Pick<PlanOptions, 'system' | 'bug' | 'isSimul
   const kind = systemNamed(name, inline)
   const runtime = runtimeOf(name, kind, mode)
   if (options.bug !== undefined && kind.bugs === undefined) {
+    const hasOption = Object.hasOwn(kind.options, 'bug')
     throw new UsageError({
-      given: `--bug ${options.bug} with --system ${name}`,
+      given: [setting('bug', options.bug), ' with ', setting('system', name)],
       expected: `a system that supports bugs, such as ${defaults.system}`,
-      type: `--bug ${options.bug}`,
+      type: hasOption
+        ? [setting('system', name), ' ', setting('set', { name: 'bug', value: options.bug })]
+        : setting('bug', options.bug),
     })
   }
   const bug =
@@ -64,7 +67,7 @@ export function refuseUnsupported(faults: readonly string[], whyNot: WhyNot): vo
   throw new UsageError({
     given: `the fault ${refused}, which this system does not support: ${whyNot(refused)}`,
     expected: 'faults that the system supports',
-    type: `--faults ${supported.join(',') || 'none'}`,
+    type: setting('faults', supported),
   })
 }
 

@@ -2,9 +2,9 @@
 
 import { optionsToStore, readOptions } from '../../cluster/base/settings.ts'
 import { withUpgradeSpecs } from '../../cluster/base/upgrade.ts'
-import { lookUp, UsageError } from '../../cluster/base/usage.ts'
+import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
-import { isExtra } from '../../nemesis/registry.ts'
+import { faultIn, isExtra } from '../../nemesis/registry.ts'
 import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'
 import { promisedIsolation } from './expected-isolation.ts'
 import { defaults, type PlanOptions } from './options.ts'
@@ -45,16 +45,16 @@ export function planWithoutFaults(subject: Subject, settings: Settings): Plan {
   const { stored, values } = checkedSystem(subject, settings)
   if (clients > maxClients) {
     throw new UsageError({
-      given: `--clients ${clients}`,
+      given: setting('clients', clients),
       expected: `at most ${maxClients} clients`,
-      type: `--clients ${defaults.clients}`,
+      type: setting('clients', defaults.clients),
     })
   }
   if (sessionTtl > 0 && !subject.kind.sessions) {
     throw new UsageError({
-      given: `--sessions ${sessionTtl} with --system ${subject.name}`,
+      given: [setting('sessions', sessionTtl), ' with ', setting('system', subject.name)],
       expected: `a system with client sessions, such as ${defaults.system}`,
-      type: 'the command without --sessions',
+      type: ['the command without ', setting('sessions')],
     })
   }
   return {
@@ -81,14 +81,14 @@ export function checkedSystem(
   const { min, max } = kind.nodes
   if (!Number.isInteger(nodes) || nodes < min || nodes > max) {
     throw new UsageError({
-      given: `--nodes ${nodes}`,
+      given: setting('nodes', nodes),
       expected: `${min === max ? min : `${min} to ${max}`} ${max === 1 ? 'node' : 'nodes'} for ${name}`,
-      type: `--nodes ${kind.nodes.default}`,
+      type: setting('nodes', kind.nodes.default),
     })
   }
   const written = { ...preset.options, ...systemOptions }
   const specs = mode === 'sim' ? kind.options : withUpgradeSpecs(kind.options, written)
-  const values = readOptions(specs, written, { owner: `system '${name}'`, flag: '--set' })
+  const values = readOptions(specs, written, { owner: `system '${name}'`, flag: 'set' })
   const options = optionsToStore(specs, written, values)
   const firstNumber = kind.firstNumber?.(values) ?? 1
   return {
@@ -111,7 +111,7 @@ function checkedWorkload(subject: Subject, settings: Settings, system: Plan['sys
     throw new UsageError({
       given: `the workload '${name}' for the system '${subject.name}'`,
       expected: `one of ${kind.workloads.join(', ')}`,
-      type: `--workload ${kind.workloads.find((each) => each.endsWith(name)) ?? kind.workloads[0]}`,
+      type: setting('workload', kind.workloads.find((each) => each.endsWith(name)) ?? kind.workloads[0]),
     })
   }
   const workload = workloadFor(kind, name, inline)
@@ -139,7 +139,7 @@ function checkTargets({ known }: Subject, plan: Plan): void {
   )
   for (const planned of [...plan.faults, ...steps]) {
     const { id, fault, target } = planned
-    const { picks: weights, places, takesNodes } = lookUp('fault', known, fault, '--faults')
+    const { picks: weights, places, takesNodes } = faultIn(known, fault)
     const picks = Object.keys(weights)
     const namesNodes = target.pick === 'these' && takesNodes && !places && ('on' in planned || areKnown(target.nodes))
     if (picks.includes(target.pick) || namesNodes) continue

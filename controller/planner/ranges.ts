@@ -224,7 +224,7 @@ function refuseUnknownOptions({ inline, kind, preset }: Subject, given: PlanOpti
     ...named.map((name) => workloadFor(kind, name, inline)),
   ]
   const known = Object.assign({}, ...all.map(({ options }) => options))
-  for (const name of Object.keys(vary.workloadOptions ?? {})) lookUp('workload option', known, name, '--with')
+  for (const name of Object.keys(vary.workloadOptions ?? {})) lookUp('workload option', known, name, String)
 }
 
 function oneIn(count: number): boolean[] {

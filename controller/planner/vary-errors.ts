@@ -3,7 +3,7 @@
  * field of `vary` that caused such an error, by drawing the plan again without each field.
  */
 import type { Variations } from '../../cluster/base/settings.ts'
-import { UsageError } from '../../cluster/base/usage.ts'
+import { phraseParts, UsageError } from '../../cluster/base/usage.ts'
 import type { Subject } from '../plan/subject.ts'
 
 /** Returns `draw(subject)`. If a value in `vary` makes it throw a `UsageError`, the error names its field. */
@@ -18,9 +18,10 @@ export function namingVary<Result>(subject: Subject, draw: (subject: Subject) =>
     const without = (field: string): Variations => Object.fromEntries(entries.filter(([name]) => name !== field))
     const [field] = entries.find(([name]) => errorWith(without(name)) !== cause.message) ?? []
     if (field === undefined) throw cause
-    const { given, expected } = cause.usage
+    const { given, expected } = cause.facts
+    const values = phraseParts(given).map((part) => (typeof part === 'string' ? part : String(part.value)))
     throw new UsageError(
-      { given: `the system ${subject.name}: vary.${field} gives ${given.replace(/^--[\w-]+ /, '')}`, expected },
+      { given: [`the system ${subject.name}: vary.${field} gives `, ...values], expected },
       { cause },
     )
   }

@@ -2,7 +2,7 @@
 import { HistoryError, type HistoryEvent } from 'porcupine-ts/formats'
 import { modelNamed } from 'porcupine-ts/models'
 import { type HistoryAlarm, HistoryMonitor, type LogAlarm, LogMonitor } from 'porcupine-ts/monitor'
-import { UsageError } from '../../cluster/base/usage.ts'
+import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import type { NamedModel } from '../../workloads/checking/op.ts'
 import { guaranteeOf, keyValueModelOf } from '../../workloads/definition/guarantee.ts'
@@ -25,9 +25,9 @@ export function watcherOf(workload: Workload, plan: Plan): Watcher {
   const { model } = guaranteeOf(workload, plan.workload.options, { faults })
   if (model?.name === 'log') return logWatcher(model)
   throw new UsageError({
-    given: `--fail-fast with the workload '${workload.name}'`,
+    given: [setting('fail-fast'), ` with the workload '${workload.name}'`],
     expected: 'a workload for a key-value store or a log, which shows anomalies during the run',
-    type: 'the command without --fail-fast',
+    type: ['the command without ', setting('fail-fast')],
   })
 }
 

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline/promises'
 import { fillEnvironment } from '../../cluster/base/placeholders.ts'
-import { UsageError } from '../../cluster/base/usage.ts'
+import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { stateDirectory } from '../../cluster/runtimes/already-running/open-faults.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
 
@@ -25,7 +25,7 @@ export async function requireConsent(name: string, warning: string | undefined, 
     throw new UsageError({
       given: `a running cluster:\n${warning}\n`,
       expected: 'your consent',
-      type: '--yes',
+      type: setting('yes'),
     })
   if (!consent.isGiven && !(await saysYes())) {
     throw new UsageError({

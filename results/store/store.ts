@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, renameSync, rmSync, statSync, symlinkSync, trunc
 import { basename, dirname, join, parse, resolve } from 'node:path'
 import { encodeEvent, encodeHeader, type HistoryEvent, type Json } from 'porcupine-ts/formats'
 import { masked } from '../../cluster/base/secrets.ts'
-import { UsageError } from '../../cluster/base/usage.ts'
+import { setting, UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { LineFile, StoreError, wrapStoreError } from './disk.ts'
@@ -99,7 +99,7 @@ export function createRoot(root: string): void {
       {
         given: `a root that cannot be created: ${path}`,
         expected: 'a directory, or a path where one can be created',
-        type: '--root results/runs',
+        type: setting('root', 'results/runs'),
       },
       { cause },
     )

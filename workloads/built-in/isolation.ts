@@ -49,7 +49,10 @@ export const isolationCheck = {
 }
 
 function levelOf({ isolation: name }: WorkloadOptions): IsolationLevel {
-  return lookUp('isolation', levels, String(name), '--with isolation') as IsolationLevel
+  return lookUp('isolation', levels, String(name), (value) => ({
+    flag: 'with',
+    value: { name: 'isolation', value },
+  })) as IsolationLevel
 }
 
 interface Reads<Value> {

@@ -2,7 +2,7 @@
 
 import { seededRandom } from '../../cluster/base/random.ts'
 import { readOptions } from '../../cluster/base/settings.ts'
-import { UsageError } from '../../cluster/base/usage.ts'
+import { setting, UsageError } from '../../cluster/base/usage.ts'
 import type { WorkloadOptions } from '../../cluster/system/workload-spec.ts'
 import { guaranteeOf } from './guarantee.ts'
 import type { Workload } from './workload.ts'
@@ -34,12 +34,12 @@ export function optionsFor(
     const names = missing.map(({ f }) => f).join(', ')
     const fix =
       workload.source === undefined
-        ? `--workload ${others[0] ?? './your-workload.ts'}`
+        ? setting('workload', others[0] ?? './your-workload.ts')
         : `${names} under \`operations\` in the system definition`
     throw new UsageError({
       given: `the workload '${workload.name}'${asked ? ` with ${asked}=${given[asked]}` : ''}, for a system without ${names}`,
       expected: `operations that the system has: ${operations.join(', ')}`,
-      type: asked ? `--with ${asked}=0` : fix,
+      type: asked ? setting('with', { name: asked, value: 0 }) : fix,
     })
   }
   return { ...given, ...Object.fromEntries(missing.map(({ weight }) => [weight, 0])) }
@@ -51,7 +51,7 @@ export function optionsFor(
  */
 export function workloadOptions(workload: Workload, given: Given = {}): WorkloadOptions {
   const { name, source } = workload
-  const options = readOptions(workload.options, given, { owner: `workload '${name}'`, flag: '--with' })
+  const options = readOptions(workload.options, given, { owner: `workload '${name}'`, flag: 'with' })
   guaranteeOf(workload, options) // Throws now what it would throw after the run.
   if (source !== undefined) return options // An error of a user's client ends the run as `harness`.
   try {
@@ -63,7 +63,7 @@ export function workloadOptions(workload: Workload, given: Given = {}): Workload
       {
         given: JSON.stringify(given),
         expected: 'options that allow at least one operation',
-        type: `--workload ${name}`,
+        type: setting('workload', name),
       },
       { cause },
     )

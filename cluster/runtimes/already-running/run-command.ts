@@ -18,6 +18,8 @@ export interface Ended {
   /** The command, how it ended and, if it failed, the end of its output. */
   readonly text: string
   readonly output: string
+  /** The program does not exist, or cannot be executed. */
+  readonly isMissing?: boolean
 }
 
 /** A command that takes longer than `limitMs` is killed, with all that it has started. So is one that is aborted. */
@@ -61,7 +63,8 @@ export async function runCommand(
     const ended = signal === undefined ? exited : `was killed by ${signal}`
     const how = isLate ? `did not exit within ${limitMs / 1000} s` : ended
     const why = failed && text.trim() !== '' ? `: ${text.trim().slice(-500)}` : ''
-    return { isOk: !failed, text: readable(`${shown(command)} ${how}${why}`), output: text }
+    const isMissing = !isLate && signal === undefined && [undefined, 126, 127].includes(exitCode)
+    return { isOk: !failed, text: readable(`${shown(command)} ${how}${why}`), output: text, isMissing }
   } finally {
     closeSync(output)
     rmSync(outputDirectory, { recursive: true, force: true })

@@ -34,4 +34,4 @@ export function protocolErrorText({ detail, kind, node }: ProtocolError): string
   }
 }
 
-export const maelstromNamesFlag = '--set maelstromNames=true'
+const maelstromNamesFlag = '--set maelstromNames=true'

@@ -3,10 +3,10 @@
  * requests show it. Depending on its library, a program answers an unknown request with an error, exits, or ignores it.
  */
 import { DefinitionError } from '../../base/definition-error.ts'
-import { UsageError } from '../../base/usage.ts'
+import { setting, UsageError } from '../../base/usage.ts'
 import { readable } from '../../processes/program-output.ts'
 import type { NodeId, ProtocolError } from '../../system/system.ts'
-import { maelstromNamesFlag, protocolErrorText } from './protocol-errors.ts'
+import { protocolErrorText } from './protocol-errors.ts'
 import type { MaelstromClient } from './router.ts'
 import type { Body } from './services.ts'
 
@@ -68,7 +68,10 @@ export class ServedRequests {
     if (this.#misaddressed?.detail === 'n0') {
       const given = `a program whose node ${this.#misaddressed.node} sent messages to n0, which does not exist`
       const expected = `the names in its init message (${nodes.join(', ')}), or Maelstrom's names, which begin with n0`
-      return new UsageError({ given, expected, type: maelstromNamesFlag }, { cause: error })
+      return new UsageError(
+        { given, expected, type: setting('set', { name: 'maelstromNames', value: true }) },
+        { cause: error },
+      )
     }
     if (this.#misaddressed !== undefined)
       return new Error(`${protocolErrorText(this.#misaddressed)}; ${error.message}`, { cause: error })
@@ -78,7 +81,7 @@ export class ServedRequests {
       {
         given: `the workload '${workload}', ${why}`,
         expected: `the workload that the program was written for: one of ${workloads.join(', ')}`,
-        type: '--workload NAME',
+        type: setting('workload', 'NAME'),
       },
       { cause: error },
     )

@@ -1,6 +1,6 @@
 /** The neighbours that the workload `broadcast` suggests to each node, under the names of Maelstrom's `--topology`. */
 
-import { lookUp } from '../../base/usage.ts'
+import { lookUp, setting } from '../../base/usage.ts'
 import type { NodeId } from '../../system/system.ts'
 
 /** Whether the nodes at two places are neighbours, for `low < high`. */
@@ -26,7 +26,7 @@ const topologies: Readonly<Record<string, Topology>> = {
 
 /** Throws a `UsageError` for an unknown name. */
 export function neighbours(name: string, nodes: readonly NodeId[]): Record<NodeId, NodeId[]> {
-  const topology = lookUp('topology', topologies, name, '--set topology=')
+  const topology = lookUp('topology', topologies, name, (value) => setting('set', { name: 'topology', value }))
   const areLinked = (a: number, b: number): boolean => a !== b && topology(Math.min(a, b), Math.max(a, b), nodes.length)
   return Object.fromEntries(nodes.map((node, at) => [node, nodes.filter((_other, place) => areLinked(at, place))]))
 }

@@ -131,7 +131,7 @@ function rangesOf(kind: SystemPart, named: RunSettings, vary: Variations, given:
   const others = [given.workload ?? [], named.workload ?? [], vary.workloads ?? []].flat().map(find)
   const all = [...Object.values(workloads), ...(kind.listed ?? []), ...others]
   const known = Object.assign({}, ...all.map(({ options }) => options))
-  for (const name of Object.keys(vary.workloadOptions ?? {})) lookUp('workload option', known, name, '--with')
+  for (const name of Object.keys(vary.workloadOptions ?? {})) lookUp('workload option', known, name, String)
   return {
     nodes: sizes,
     workloads: vary.workloads ?? (named.workload === undefined ? openWorkloads(kind, given) : [named.workload]),
