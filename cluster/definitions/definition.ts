@@ -133,6 +133,11 @@ export interface SystemDefinition<Client = unknown> {
   readonly stopSignal?: StopSignal
   /** Time after that signal at which the node is killed. Default: 10 s. */
   readonly stopTimeoutMs?: number
+  /**
+   * Parts of the names or errors of crashes that are no failures. Reports count them, and the node is started again after
+   * one second. Default: none.
+   */
+  readonly expectedCrashes?: readonly string[]
   /** The second version, for the fault `upgrade`. What it leaves out stays as in the first one. */
   readonly upgrade?: {
     readonly start?: SystemDefinition['start']

@@ -146,6 +146,10 @@ export const stopFields = {
     'Milliseconds to wait after that signal before the node is killed. Default: 10000.',
     v.optional(v.pipe(wholeAbove0, v.maxValue(3_600_000, 'at most 3600000'))),
   ),
+  expectedCrashes: described(
+    'Parts of the names or errors of crashes that are no failures. The node is started again.',
+    v.optional(v.array(v.pipe(v.string(), v.regex(/\S/, 'a part of the name or error of a crash')))),
+  ),
 }
 
 /** The second version of a system. */

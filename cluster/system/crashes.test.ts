@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { crashesIn, joinNotes } from './crashes.ts'
+import { crashesIn, crashName, isCrashAtStart, joinNotes } from './crashes.ts'
 import type { MemberState } from './members.ts'
 import type { SystemEvent } from './system.ts'
 
@@ -29,6 +29,34 @@ test.each<[Step[], number]>([
 ])('%j has %i crashes, and one if removed nodes must keep running', (steps, crashes) => {
   expect(crashesIn(steps.map(eventOf))).toHaveLength(crashes)
   expect(crashesIn(steps.map(eventOf), { mayExitIfRemoved: false })).toHaveLength(1)
+})
+
+const exit = { timeUs: 2, type: 'node-dead', node: 'n1', wanted: false, how: 'exit 2', exitCode: 2 } as const
+
+test.each([
+  ['panic', 1],
+  ['defect', 1],
+  ['exception', 0],
+] as const)('a removed node that exits with an error of the kind %s has %i crashes', (errorKind, crashes) => {
+  expect(crashesIn([eventOf('removed', 1), { ...exit, errorKind }])).toHaveLength(crashes)
+})
+
+test.each([
+  [true, ['n1'], { error: 'Error: a bug', errorKind: 'exception' }],
+  [true, ['n1'], { signal: 'SIGSEGV' }],
+  [true, ['n2'], { error: 'TypeError: x is undefined', errorKind: 'defect' }],
+  [false, [], { error: 'TypeError: x is undefined', errorKind: 'defect' }],
+  [false, ['n2'], { error: 'panic: unknown flag', errorKind: 'panic' }],
+  [false, ['n1'], { error: 'Error: listen EADDRINUSE', errorKind: 'exception' }],
+  [false, ['n1'], { error: "Error: Cannot find module 'level'", errorKind: 'exception' }],
+  [false, ['n1'], {}],
+] as const)('a crash at the start: %s, if %j had been ready and n1 exits with %j', (expected, ready, death) => {
+  expect(isCrashAtStart({ ...exit, ...death }, new Set(ready))).toBe(expected)
+})
+
+test('a crash without a log is named by its signal, its exit code, or the error of a simulated node', () => {
+  const deaths = [{ how: 'SIGSEGV after SIGTERM', signal: 'SIGSEGV' }, exit, { how: 'entry 7 of n2 is committed' }]
+  expect(deaths.map(crashName)).toEqual(['SIGSEGV', 'exit 2', 'entry N of nN is committed'])
 })
 
 test('repeated exits of a joining node are one note', () => {

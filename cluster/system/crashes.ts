@@ -1,4 +1,4 @@
-/** Finds the deaths of nodes that the system is to blame for. */
+/** Finds the deaths of nodes that the system is to blame for, and names them. */
 import type { MemberState } from './members.ts'
 import type { NodeId, SystemEvent } from './system.ts'
 
@@ -6,7 +6,7 @@ export type Death = Extract<SystemEvent, { type: 'node-dead' }>
 
 /**
  * The deaths that the tester did not cause. With `mayExitIfRemoved`, a node may exit after its removal, as those of etcd
- * do. The proof of that removal may come after the exit.
+ * do, but it must not panic. The proof of that removal may come after the exit.
  */
 export function crashesIn(events: readonly SystemEvent[], { mayExitIfRemoved = true } = {}): Death[] {
   const states = new Map<NodeId, MemberState>()
@@ -39,12 +39,70 @@ export function joinNotes(events: readonly SystemEvent[]): string[] {
   return [...new Set(notes)]
 }
 
-/** Whether a process died by a signal that reports an error in its program. No program ends this way on purpose. */
-export function isProgramError({ signal = '' }: Pick<Death, 'signal'>): boolean {
-  return ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE'].includes(signal)
+/** Whether a process died in a way that no program chooses: by a failed assertion, a null pointer or the like. */
+export function isDefect({ errorKind, signal = '' }: Pick<Death, 'errorKind' | 'signal'>): boolean {
+  return errorKind === 'defect' || ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE'].includes(signal)
 }
 
-/** The exits of removed nodes with an error. They are no crashes, but may be panics. */
+/** Whether a death is a crash even if the node was allowed to exit. */
+export function isProgramError(death: Pick<Death, 'errorKind' | 'signal'>): boolean {
+  return isDefect(death) || death.errorKind === 'panic'
+}
+
+/** A node has crashed before the clients began. The system is to blame, and not its setup. */
+export class CrashAtStart extends Error {}
+
+/** Errors that a wrong command, address or directory causes. */
+const setupErrors =
+  /E(ADDR\w+|ACCES|PERM|NOENT|NOSPC|MFILE|NOTFOUND|AI_AGAIN|CONNREFUSED|\w+UNREACH)\b|fetch failed|address already in use|assign requested address|permission denied|no such (file|host)|no space left|connection refused|unreachable network|network is unreachable|UnknownHost|(cannot find|no) (module|package)|ClassNotFound|NoClassDef|ImportError/i
+
+/**
+ * Whether a death during the start of the system is a crash. A wrong flag can cause nearly any error, so the command must
+ * have proven itself: the node had been ready, or it shows a defect after another node had been ready.
+ */
+export function isCrashAtStart(death: Omit<Death, 'timeUs'>, readyNodes: ReadonlySet<NodeId>): boolean {
+  if (setupErrors.test(death.error ?? '')) return false
+  if (readyNodes.has(death.node)) return death.error !== undefined || isDefect(death)
+  return readyNodes.size > 0 && isDefect(death)
+}
+
+type Named = Pick<Death, 'how' | 'error' | 'frame' | 'exitCode' | 'signal'>
+
+/** The error and the top frame of a crash, without the parts that differ between runs, nodes and builds. */
+export function crashName({ error, exitCode, frame, how, signal }: Named): string {
+  if (error === undefined) return signal ?? (exitCode === undefined ? withoutData(how) : `exit ${exitCode}`)
+  const place = frame?.replace(/ \(.*\)$|:\d+$/, '')
+  return place === undefined ? withoutData(error) : `${withoutData(error)} in ${place}`
+}
+
+const maxNameLength = 120
+
+function withoutData(error: string): string {
+  return error
+    .replace(/\b\w+:\/\/\S+|(?<![\w.])\.{0,2}\/[^\s'":,)]+/g, 'PATH')
+    .replace(/"[^"]*"|\{(?!env\.).*\}|(?<=\s)\[[^A-Za-z]*\]/g, '…')
+    .replace(/\b\d{4}-\d\d-\d\dT[\d:.]+Z?/g, 'N')
+    .replace(/\b(0x)?[\da-f-]*\d[\da-f-]*\b|\b(?=[a-z]*\d[a-z]+\d)\w{8,}\b/gi, 'N')
+    .replace(/(\b\d[\d.]*[a-zµ]*|\d+\b)/g, 'N')
+    .replace(/N([.:, ]+N)+\b/g, 'N')
+    .slice(0, maxNameLength)
+    .toWellFormed()
+    .trim()
+}
+
+/** The exit of a process with its error, for readers. */
+export function crashText({ error, frame, how }: Named): string {
+  if (error === undefined) return how
+  const text = frame === undefined ? error : `${error}, at ${frame}`
+  return how.includes(error) ? text : `${how}; ${text}`
+}
+
+/** Whether one of the strings of `expectedCrashes` occurs in the name of a crash or in its error. */
+export function isListed(death: Named, expected: readonly string[]): boolean {
+  return expected.some((part) => crashName(death).includes(part) || death.error?.includes(part))
+}
+
+/** The exits of removed nodes with an error code, but without a panic in their logs. They are no crashes. */
 export function failedExitsIn(events: readonly SystemEvent[]): Death[] {
   const crashes = crashesIn(events)
   const deaths = crashesIn(events, { mayExitIfRemoved: false })

@@ -4,6 +4,7 @@
  */
 
 import type { Versions } from '../base/upgrade.ts'
+import type { LastError } from '../processes/last-error.ts'
 import type { DefinedNode } from './defined-node.ts'
 import type { FaultCode } from './fault-code.ts'
 import { type ChangeReply, isMember, type MemberState, type MembersControl, type OddList, type Via } from './members.ts'
@@ -94,6 +95,13 @@ export type SystemEvent = { readonly timeUs: number } & (
       readonly stop?: 'exited' | 'killed'
       /** The node exited by itself before it was ready as a new member, and is started again. */
       readonly wasJoining?: boolean
+      /** The last error in the log of a node that exited by itself, its kind and its top frame. Secrets are masked. */
+      readonly error?: string
+      readonly errorKind?: LastError['kind']
+      readonly frame?: string
+      readonly logEnd?: string
+      /** The definition lists this crash. It counts as `wanted`, and the node is started again. */
+      readonly isExpected?: true
     }
   /** The node starts with the second version of the system, for the first time. */
   | ({ readonly type: 'node-upgraded'; readonly node: NodeId } & Versions)

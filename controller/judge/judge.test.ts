@@ -446,6 +446,7 @@ test.each<[string | undefined, Partial<SessionResult>]>([
   ['start', { harness: ['no start'], startError: new Error('the port is taken') }],
   ['trial', { harness: ['no start'], startError: new TrialError('no read') }],
   ['definition', { harness: ['no id'], events: [{ timeUs: 0, type: 'harness', what: 'no id', isInDefinition: true }] }],
+  ['workload', { harness: ['it threw'], workloadErrors: ['it threw'] }],
   ['fault', { evidence: [evidence('kill', { mistake: 'it threw' })] }],
   [undefined, { harness: ['the proxy read no definition'] }],
 ])('the kind of a setup error follows from its source: %s', (kind, result) => {

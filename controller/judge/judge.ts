@@ -13,6 +13,7 @@ import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import type { SessionResult } from '../session/result.ts'
 import { availabilityOf } from './availability.ts'
+import { crashProblems } from './crashes.ts'
 import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import type { Verdict } from './key-value.ts'
@@ -20,7 +21,6 @@ import { maelstromNotes } from './maelstrom-notes.ts'
 import { lagNotes, notesOf, shortenedNotes } from './notes.ts'
 import {
   absenceFindings,
-  crashFindings,
   type Finding,
   finding,
   harnessProblems,
@@ -73,7 +73,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const findings: Finding[] = [
     ...mistakes.map((message) => setupProblem('fault', message)),
     ...(anomaly ? [finding('illegal', namedSentence(anomaly))] : []),
-    ...crashFindings(result),
+    ...crashProblems(result.crashes),
     ...harnessProblems(result).filter(({ cause }) => !mistakes.includes(cause)),
     ...[problem ?? [], unmeasured ?? []].flat().map((message) => setupProblem('workload', message)),
     ...absenceFindings(result),

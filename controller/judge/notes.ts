@@ -1,5 +1,5 @@
 /** The notes of a run: what it did not test, and what may point to a mistake in its setup. They change no outcome. */
-import { failedExitsIn, joinNotes } from '../../cluster/system/crashes.ts'
+import { crashText, failedExitsIn, joinNotes } from '../../cluster/system/crashes.ts'
 import { baselineNotes, unservedNote } from '../../nemesis/baseline.ts'
 import { sparedNotes } from '../../nemesis/node-faults.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
@@ -7,6 +7,7 @@ import { stopNotes } from '../../nemesis/restart-faults.ts'
 import { moment, plural } from '../../results/report/figures.ts'
 import { noticeableLagMs } from '../../results/store/outcome.ts'
 import type { SessionResult } from '../session/result.ts'
+import { expectedCrashNotes } from './crashes.ts'
 import { needlessFaults } from './problems.ts'
 
 export function notesOf(plan: Plan, result: SessionResult): string[] {
@@ -22,6 +23,7 @@ export function notesOf(plan: Plan, result: SessionResult): string[] {
     ...silentNotes(result),
     ...sparedNotes(events),
     ...stopNotes(events),
+    ...expectedCrashNotes(events),
     ...removedExitNotes(result),
     ...joinNotes(events),
     ...Object.entries(plan.leftOut ?? {}).map(([fault, why]) => `the fault ${fault} was left out: ${why}`),
@@ -38,8 +40,12 @@ export function lagNotes(lagMs = 0): string[] {
 function silentNotes({ events, history }: SessionResult): string[] {
   const errors = new Map<string, Set<string>>()
   const explained = new Set(events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])))
-  for (const { type, node, error } of history) {
-    if (type === 'invoke' || node === undefined) continue
+  const asked = new Map<number, string>()
+  for (const { type, process, node, error } of history) {
+    if (node === undefined) continue
+    if (type === 'invoke') asked.set(process, node)
+    // A node that has redirected a client has done its part.
+    if (type === 'ok') explained.add(asked.get(process) ?? node)
     if (error !== undefined) errors.set(node, (errors.get(node) ?? new Set<string>()).add(error))
     if (type === 'ok' || error === 'not_leader') explained.add(node)
   }
@@ -62,9 +68,9 @@ function unconfirmedNotes(evidence: readonly FaultEvidence[]): string[] {
 function removedExitNotes({ crashes, events }: SessionResult): string[] {
   const exits = failedExitsIn(events).filter((exit) => !crashes.includes(exit))
   if (exits.length === 0) return []
-  const list = exits.map(({ how, node, timeUs }) => `${node} at ${moment(timeUs)} (${how})`).join(', ')
+  const list = exits.map((exit) => `${exit.node} at ${moment(exit.timeUs)} (${crashText(exit)})`).join(', ')
   return [
-    `removed nodes exited with an error: ${list}. This does not count as a crash, but their logs may show a panic`,
+    `removed nodes exited with an error: ${list}. This does not count as a crash, because no panic or failed assertion was found`,
   ]
 }
 

@@ -46,14 +46,13 @@ export function setupProblem(kind: SetupError['kind'], message: string, cause = 
 }
 
 /** The failures of the tester or its setup that the session has seen, each once. */
-export function harnessProblems({ events, harness, startError }: SessionResult): Finding[] {
+export function harnessProblems({ events, harness, startError, workloadErrors = [] }: SessionResult): Finding[] {
   const inDefinition = events.flatMap((event) => (event.type === 'harness' && event.isInDefinition ? event.what : []))
   return [...new Set(harness)].map((cause, place) => {
     if (startError && place === 0)
       return setupProblem(startError instanceof TrialError ? 'trial' : 'start', startError.message, cause)
     if (inDefinition.includes(cause)) return setupProblem('definition', cause)
-    // The session keeps only the message of this error.
-    return cause.startsWith('the client of the workload ') ? setupProblem('workload', cause) : finding('harness', cause)
+    return workloadErrors.includes(cause) ? setupProblem('workload', cause) : finding('harness', cause)
   })
 }
 
@@ -62,17 +61,6 @@ export function namedSentence({ class: kind, damage, sentence }: Anomaly): strin
   if (damage === undefined) return sentence
   const name = `${kind}: `
   return `${kind}, ${damage}: ${sentence.startsWith(name) ? sentence.slice(name.length) : sentence}`
-}
-
-/** One finding for each way in which nodes died. Numbers, such as times in a panic, make no difference. */
-export function crashFindings({ crashes: all }: Pick<SessionResult, 'crashes'>): Finding[] {
-  const nodesOf = (some: typeof all): string => [...new Set(some.map(({ node }) => node))].sort().join(', ')
-  const isOnceEach = (some: typeof all): boolean => new Set(some.map(({ node }) => node)).size === some.length
-  const detail = isOnceEach(all) ? nodesOf(all) : `${nodesOf(all)} (${count(all.length)} crashes)`
-  return [...Map.groupBy(all, ({ how }) => how.replace(/\d{2,}/g, '')).values()].map((same) => {
-    const times = isOnceEach(same) ? '' : `, ${count(same.length)} times in all`
-    return finding('node-crash', `${nodesOf(same)} exited unexpectedly${times} (${same[0]?.how})`, detail)
-  })
 }
 
 /**
@@ -211,7 +199,7 @@ export function vacuousFindings(
     return [finding('vacuous', `no operation of the main phase succeeded. ${advice}`, 'all operations timed out')]
   }
   const total = counts.ok + counts.fail + counts.info
-  if (total === 0 && result.harness.length > 0) return [] // The clients never began.
+  if (total === 0 && result.harness.length + result.crashes.length > 0) return [] // The clients never began.
   if (counts.ok < fewOks || counts.ok < total * fewOksShare) {
     // Few answers can still prove that a history is illegal.
     const meaning = verdict === 'illegal' ? '' : ', too few to prove anything'

@@ -29,6 +29,8 @@ export interface SessionResult {
   readonly crashes: readonly Death[]
   /** Failures of the tester or its environment. */
   readonly harness: readonly string[]
+  /** Those of `harness` that a client of the workload has thrown. Default: none. */
+  readonly workloadErrors?: readonly string[]
   /** Why the system did not start. Absent if it did. */
   readonly startError?: Error
   readonly traffic?: Traffic

@@ -6,7 +6,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
-import { crashesIn } from '../../cluster/system/crashes.ts'
+import { CrashAtStart, crashesIn } from '../../cluster/system/crashes.ts'
 import { LeaderTracker } from '../../cluster/system/events.ts'
 import type { MessageCounts, NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
@@ -63,6 +63,7 @@ export class Session {
   #messagesBefore: MessageCounts | undefined
   #traffic: Traffic | undefined
   #harness: string[] = []
+  #workloadErrors: string[] = []
   #isInterrupted = false
   #log: EventLog
   #cancelTimer: Cancel = () => undefined
@@ -74,6 +75,7 @@ export class Session {
     // Not synchronously, because a client calls the workload.
     this.#workload = withGuardedClients(options.parts.workload, (what) => {
       this.#harness.push(what)
+      this.#workloadErrors.push(what)
       clock.after(0, () => this.interrupt())
     })
     this.#options = { ...options, parts: { ...options.parts, workload: this.#workload } }
@@ -104,6 +106,7 @@ export class Session {
     this.#enter('start')
     this.#options.system.start((error) => {
       if (this.#phase !== 'start') return
+      if (error instanceof CrashAtStart) return this.#finish([])
       if (error) {
         this.#startError = error
         this.#harness = [`the system did not start: ${error.message}`]
@@ -326,6 +329,7 @@ export class Session {
       unread: this.#finalReads?.unread ?? [],
       crashes,
       harness: this.#harness,
+      ...(this.#workloadErrors.length > 0 && { workloadErrors: this.#workloadErrors }),
       ...(this.#startError && { startError: this.#startError }),
       ...(this.#traffic && { traffic: this.#traffic }),
       ...(this.#options.system.messageCounts?.()?.betweenNodes === 0 && { hasSilentNodes: true }),

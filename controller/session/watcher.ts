@@ -1,6 +1,6 @@
 /** Chooses the monitor that checks the history during a run with `--fail-fast`. */
 import { HistoryError, type HistoryEvent } from 'porcupine-ts/formats'
-import { modelNamed } from 'porcupine-ts/models'
+import { modelNamed, traitsOf } from 'porcupine-ts/models'
 import { type HistoryAlarm, HistoryMonitor, type LogAlarm, LogMonitor } from 'porcupine-ts/monitor'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
@@ -23,7 +23,7 @@ export function watcherOf(workload: Workload, plan: Plan): Watcher {
   if (name !== undefined) return new HistoryMonitor(modelNamed(name))
   const faults = faultsOf(plan).map(({ fault }) => fault)
   const { model } = guaranteeOf(workload, plan.workload.options, { faults })
-  if (model?.name === 'log') return logWatcher(model)
+  if (model && traitsOf(model.name).monitor === 'log') return logWatcher(model)
   throw new UsageError({
     given: [setting('fail-fast'), ` with the workload '${workload.name}'`],
     expected: 'a workload for a key-value store or a log, which shows anomalies during the run',

@@ -49,7 +49,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
   const { hosts, logEvents, members, nodes, ports, ready } = fields
   const lists = fields.lists ?? {}
   const [start, join] = [words(fields.start), words(members?.start ?? fields.start)]
-  const { stopSignal, stopTimeoutMs, upgrade } = fields
+  const { expectedCrashes, stopSignal, stopTimeoutMs, upgrade } = fields
   const second = upgrade?.start === undefined ? undefined : words(upgrade.start)
   if (second && members?.start !== undefined)
     throw new DefinitionError(
@@ -65,6 +65,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     start: (node) => (node.joins ? join : start).map((word) => fill(word, withLists(node, lists))),
     ...(stopSignal && { stopSignal }),
     ...(stopTimeoutMs && { stopTimeoutMs }),
+    ...(expectedCrashes && { expectedCrashes }),
     ...(upgrade && {
       upgrade: {
         ...(second && { start: (node) => second.map((word) => fill(word, withLists(node, lists))) }),

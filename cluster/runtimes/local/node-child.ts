@@ -7,16 +7,19 @@ import type { PowerLoss, VulnerableFiles } from '../../disk/damage.ts'
 import { type SyncWatcher, TracedDisk } from '../../disk/tracer/traced-disk.ts'
 import type { Exit } from '../../processes/children.ts'
 import type { StopSignal } from '../../processes/process-tree.ts'
-import { type Death, isProgramError } from '../../system/crashes.ts'
+import { type Death, isDefect, isListed, isProgramError } from '../../system/crashes.ts'
 import type { NodeId, ReportedEvent } from '../../system/system.ts'
+import { type LastWords, watchLog } from './last-words.ts'
 import { Machine, type MachineEvent } from './machine.ts'
 import type { NodeProcess, NodeRunner } from './node-runner.ts'
+
+type NodeDeath = Omit<Death, 'node' | 'timeUs'>
 
 /** A system event of this node, without its name and time. */
 export type NodeEvent =
   | { readonly type: 'node-started' }
   | { readonly type: 'node-ready' }
-  | Omit<Death, 'node' | 'timeUs'>
+  | NodeDeath
   | { readonly type: 'node-paused' }
   | { readonly type: 'node-resumed' }
   | MachineEvent
@@ -44,6 +47,12 @@ export interface NodeChildOptions {
   readonly files?: VulnerableFiles | undefined
   /** Exists if the tracer of disk faults and crash points also serves power cuts. */
   readonly watcher?: SyncWatcher | undefined
+  /** The path of the node's log. Default: its deaths have no error. */
+  readonly log?: string
+  /** See `SystemDefinition`. Default: none. */
+  readonly expectedCrashes?: readonly string[] | undefined
+  /** Whether the node is started again after an expected crash. Default: always. */
+  readonly isNeeded?: () => boolean
   emit(event: NodeEvent): void
 }
 
@@ -51,8 +60,8 @@ export interface NodeChildOptions {
 const POLL_US = 2000
 const MAX_POLLS = 1000
 const defaultStopMs = 10_000
-/** The time after which a node that has failed to join is started again. */
-const rejoinUs = 1_000_000
+/** The time after which a node that has failed to join, or has crashed as expected, is started again. */
+const restartDelayUs = 1_000_000
 
 /** The methods return at once and may be repeated; events report their effects. */
 export class NodeChild {
@@ -76,7 +85,7 @@ export class NodeChild {
   #isRestartWanted = false
   /** Whether a third-party node has not been ready since its wipe. Many programs exit if they cannot reach a member. */
   #isJoining = false
-  #waitsToRejoin = false
+  #waitsToStart = false
   #hasLostPower = false
   /** What the power cuts since the last start have removed. */
   #loss: PowerLoss | undefined
@@ -92,6 +101,7 @@ export class NodeChild {
   #reportDeath: (() => void) | undefined
   #isPaused = false
   #stopPolling: Cancel = () => {}
+  #lastWords: ((exit: Exit) => LastWords) | undefined
 
   constructor(options: NodeChildOptions) {
     this.#options = options
@@ -253,18 +263,19 @@ export class NodeChild {
 
   #spawnInTurn(): void {
     this.#options.spawnInTurn(() => {
-      if (this.#waitsToRejoin) return
+      if (this.#waitsToStart) return
       if (this.#isRestartWanted && this.#process === undefined && !this.#isLosingPower) this.#spawn()
     })
   }
 
   #spawn(): void {
-    const { emit, id, runner } = this.#options
+    const { emit, id, log, runner } = this.#options
     const incarnation = ++this.#incarnation
     this.#isReady = this.#isKilled = this.#isRestartWanted = this.#isPaused = this.#hasLostPower = false
     this.#hasExited = false
     this.#loss = undefined
     try {
+      this.#lastWords = log === undefined ? undefined : watchLog(log)
       this.#process = runner.start(id, incarnation, {
         ready: () => {
           if (this.#isKilled || this.#stopping || this.#process === undefined || this.#incarnation !== incarnation)
@@ -326,28 +337,38 @@ export class NodeChild {
       emit(atCrashPoint)
     } else if (stopping) {
       const how = exit.how === stopping.signal ? exit.how : `${exit.how} after ${stopping.signal}`
-      emit({ ...death, wanted: hasBadDisk || !isProgramError(exit), how, cause: 'stop', stop: 'exited' })
+      const stopped = { ...death, how, cause: 'stop', stop: 'exited' } as const
+      const crashed = { ...stopped, ...this.#lastWords?.(exit) }
+      emit(hasBadDisk || !isProgramError(crashed) ? stopped : this.#asCrash(crashed))
     } else if (hasBadDisk) emit({ ...death, how: `disk: ${exit.how}`, cause: 'disk' })
-    else if (this.#isJoining && !isProgramError(exit)) this.#rejoinLater(exit)
-    else emit({ ...death, wanted: false, cause: 'itself' })
+    else this.#onOwnExit({ ...death, cause: 'itself', ...this.#lastWords?.(exit) })
     if (!this.#isKilled && !stopping) this.#onceDead(() => this.#repair())
   }
 
+  /** A joining node may give up, also with a panic, if it cannot reach a member. */
+  #onOwnExit(death: NodeDeath): void {
+    const { emit, isNeeded } = this.#options
+    if (this.#isJoining && !isDefect(death)) {
+      this.#startLater()
+      return emit({ ...death, how: `${death.how} before it had joined`, wasJoining: true })
+    }
+    const crash = this.#asCrash(death)
+    if (crash.isExpected) this.#startLater(isNeeded)
+    emit(crash)
+  }
+
+  #asCrash(death: NodeDeath): NodeDeath {
+    const isExpected = isListed(death, this.#options.expectedCrashes ?? [])
+    return { ...death, wanted: isExpected, ...(isExpected && { isExpected }) }
+  }
+
   /** A kill cancels the next start, like any other. */
-  #rejoinLater(exit: Exit): void {
-    const { clock, emit } = this.#options
-    this.#isRestartWanted = this.#waitsToRejoin = true
-    clock.after(rejoinUs, () => {
-      this.#waitsToRejoin = false
+  #startLater(isNeeded = () => true): void {
+    this.#isRestartWanted = this.#waitsToStart = true
+    this.#options.clock.after(restartDelayUs, () => {
+      this.#waitsToStart = false
+      this.#isRestartWanted &&= isNeeded()
       if (this.#isRestartWanted) this.#spawnInTurn()
-    })
-    emit({
-      type: 'node-dead',
-      wanted: true,
-      ...exit,
-      how: `${exit.how} before it had joined`,
-      cause: 'itself',
-      wasJoining: true,
     })
   }
 

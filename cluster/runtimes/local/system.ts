@@ -11,6 +11,7 @@ import type { VulnerableFiles } from '../../disk/damage.ts'
 import type { SyncWatcher } from '../../disk/tracer/traced-disk.ts'
 import { LinkProxies, type NodePorts, type SharedPort } from '../../network/links.ts'
 import { tailOf } from '../../processes/children.ts'
+import { CrashAtStart, crashText, isCrashAtStart } from '../../system/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
 import type { MemberState } from '../../system/members.ts'
 import {
@@ -56,6 +57,8 @@ export interface ProcessSystemOptions extends StopOptions {
   readonly startTimeoutMs?: number
   /** A sentence for the case that a node does not start. */
   readonly startAdvice?: string
+  /** See `SystemDefinition`. Default: none. */
+  readonly expectedCrashes?: readonly string[] | undefined
   /** May replace the error of a failed start, for example by a `UsageError`. */
   readonly explainStart?: (error: Error) => Error
   /** Exists if the nodes' processes simulate the faults of their machines; decides which data a power cut loses. */
@@ -90,6 +93,8 @@ class ProcessSystem implements System {
   readonly #damaged = new Set<NodeId>()
   readonly #upgrades = new Map<NodeId, 'at next start' | 'done'>()
   readonly #wiped = new Set<NodeId>()
+  /** The nodes that have been ready at least once. */
+  readonly #readyNodes = new Set<NodeId>()
   #proxies: LinkProxies | undefined
   /** `undefined` until the proxies have opened their ports. */
   #runner: NodeRunner | undefined
@@ -175,7 +180,10 @@ class ProcessSystem implements System {
       .finally(cancel)
       .then(
         () => done(),
-        (error: unknown) => done(explainStart(error instanceof Error ? error : new Error(String(error)))),
+        (error: unknown) => {
+          if (error instanceof CrashAtStart) done(error)
+          else done(explainStart(error instanceof Error ? error : new Error(String(error))))
+        },
       )
   }
 
@@ -333,6 +341,9 @@ class ProcessSystem implements System {
         this.#lastSpawn = this.#lastSpawn.then(() => sleep(1)).then(spawn)
       },
       clock: this.#options.clock,
+      log: this.#log(id),
+      expectedCrashes: this.#options.expectedCrashes,
+      isNeeded: () => this.memberState(id) !== 'removed',
       machineRandom: this.#options.machineRandom?.fork(id),
       files: this.#options.files?.get(id),
       watcher: this.#options.watchers?.get(id),
@@ -370,7 +381,12 @@ class ProcessSystem implements System {
 
   #onNodeEvent(node: NodeId, event: NodeEvent): void {
     this.#emit(event.type === 'harness' ? event : { ...event, node })
+    if (event.type === 'node-ready') this.#readyNodes.add(node)
     if (event.type !== 'node-dead' || event.wanted) return
+    if (isCrashAtStart({ ...event, node }, this.#readyNodes)) {
+      const what = `${node} crashed (${crashText(event)}). Its log ${this.#log(node)} ends with:\n${event.logEnd ?? ''}`
+      return this.#failStart(new CrashAtStart(what))
+    }
     const advice = event.exitCode === 0 ? ', but its command must stay in the foreground' : ''
     this.#failStart(this.#whyNotReady(node, `exited during startup (${event.how})${advice}`))
   }

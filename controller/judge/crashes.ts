@@ -1,0 +1,44 @@
+/** Turns the deaths of nodes into problems, one for each name of a crash. */
+import { crashName, crashText, type Death } from '../../cluster/system/crashes.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
+import { count, moment } from '../../results/report/figures.ts'
+import { outcomeTitles } from '../../results/report/headline.ts'
+import { occurrences, type Problem } from '../../results/store/problems.ts'
+
+/** In order of their first occurrence. The cause quotes the end of the log of that one. */
+export function crashProblems(crashes: readonly Death[]): Problem[] {
+  const detail = isOnceEach(crashes) ? nodesOf(crashes) : `${nodesOf(crashes)} (${count(crashes.length)} crashes)`
+  return byName(crashes).map(({ first, name, same }) => {
+    const times = isOnceEach(same) ? '' : `, ${count(same.length)} times in all`
+    const log = first.logEnd === undefined ? '' : `. The log of ${first.node} ends with:\n${first.logEnd}`
+    return {
+      outcome: 'node-crash',
+      type: 'crash',
+      name,
+      title: `${outcomeTitles['node-crash']}: ${detail}`,
+      cause: `${nodesOf(same)} exited unexpectedly${times} (${crashText(first)})${log}`,
+      ...occurrences(same.map(({ timeUs }) => timeUs)),
+    }
+  })
+}
+
+/** Counts the crashes that the definition lists in `expectedCrashes`. */
+export function expectedCrashNotes(events: readonly SystemEvent[]): string[] {
+  const expected = events.flatMap((event) => (event.type === 'node-dead' && event.isExpected ? event : []))
+  return byName(expected).map(({ first, name, same }) => {
+    const crashes = same.length === 1 ? '1 expected crash' : `${count(same.length)} expected crashes`
+    return `${crashes} of ${nodesOf(same)}, first at ${moment(first.timeUs)}: ${name}`
+  })
+}
+
+function byName(deaths: readonly Death[]): { name: string; first: Death; same: Death[] }[] {
+  return [...Map.groupBy(deaths, crashName)].flatMap(([name, same]) => (same[0] ? { name, first: same[0], same } : []))
+}
+
+function nodesOf(deaths: readonly Death[]): string {
+  return [...new Set(deaths.map(({ node }) => node))].sort().join(', ')
+}
+
+function isOnceEach(deaths: readonly Death[]): boolean {
+  return new Set(deaths.map(({ node }) => node)).size === deaths.length
+}
