@@ -1,0 +1,174 @@
+/** The cause of a failure as typed facts. `results/origin/` finds them, and `results/report/why.ts` writes the sentences. */
+import type { BrokenInvariant, NodeStatus } from '../../cluster/system/system.ts'
+
+export interface Origin {
+  readonly kind: OriginKind
+  /** The most telling fact comes first. */
+  readonly facts: readonly Fact[]
+}
+
+/**
+ * The class of a cause, which does not depend on nodes or times.
+ *
+ * - `two-leaders`: one term had two leaders.
+ * - `outdated-node`: the responding node was partitioned from the majority, or another leader had replaced it.
+ * - `power-cut`, `election`, `restart`: a value vanished, and this is the first of the three that happened meanwhile.
+ * - `follower`: the node that served a read was not the leader.
+ * - `new-leader`, `restarted-node`: the node that served a read had just been elected, or restarted or resumed.
+ * - `member-change`: the members had just changed, or the responding node had been removed.
+ * - `own-fault`: a fault of the user or of the definition came before.
+ * - `no-fault`: no fault had begun.
+ */
+export type OriginKind =
+  | 'isolation-level'
+  | 'other-key'
+  | 'two-leaders'
+  | 'outdated-node'
+  | 'power-cut'
+  | 'election'
+  | 'restart'
+  | 'follower'
+  | 'new-leader'
+  | 'restarted-node'
+  | 'member-change'
+  | 'own-fault'
+  | 'no-fault'
+  | 'unknown'
+
+export type Fact =
+  /** Transactions missed each other's changes, which depends on this setting. */
+  | { readonly type: 'isolation-level'; readonly level: string }
+  /** A phantom value was sent to another key. */
+  | { readonly type: 'other-key'; readonly key: string; readonly value: string; readonly timeUs: number }
+  | { readonly type: 'two-leaders'; readonly first: Election; readonly second: Election }
+  | Outdated
+  | Loss
+  /** The node was down or paused when another one acknowledged an element. */
+  | { readonly type: 'stopped'; readonly response: Response; readonly state: string; readonly sinceUs: number }
+  | { readonly type: 'follower'; readonly response: Response; readonly leader: Election }
+  /** What happened to a node shortly before it served a read, or shortly after it acknowledged a write. */
+  | { readonly type: 'near'; readonly response: Response; readonly event: NearEvent }
+  /** The fault nearest to a response. A built-in one is only named if it was active, and nothing else is known. */
+  | { readonly type: 'fault'; readonly response: Response; readonly fault: NamedFault; readonly isOwn: boolean }
+  | { readonly type: 'member-change'; readonly change: MemberChange; readonly atUs: number }
+  | { readonly type: 'versions'; readonly upgrade: Upgrade; readonly atUs?: number; readonly crashed?: string }
+  | { readonly type: 'invariant'; readonly invariant: BrokenInvariant }
+  | { readonly type: 'no-fault'; readonly hasLaterFaults: boolean }
+  /** No operation succeeded from `lastOkUs` to the end of the run. It is absent if none ever succeeded. */
+  | { readonly type: 'outage'; readonly lastOkUs?: number; readonly endUs: number }
+  | { readonly type: 'last-reports'; readonly nodes: readonly LastReport[] }
+
+/** The response to one operation. */
+export interface Response {
+  readonly node: string
+  readonly callUs: number
+  readonly timeUs: number
+  readonly f: string
+  readonly isRead: boolean
+  /** The name of a transaction, such as `T12`. */
+  readonly transaction?: string
+  /** The example has no other operation of this function. */
+  readonly isOnlyOfFunction?: boolean
+  /** The example has no other response of this node. */
+  readonly isOnlyOfNode?: boolean
+  /** Another node acknowledged the write, and this one lacks it for good. */
+  readonly isMissed?: boolean
+}
+
+/** The first report of a node that it leads a term. A restart in the same term is no election. */
+export interface Election {
+  readonly node: string
+  /** Absent if the system does not report terms that can be compared. */
+  readonly term?: number
+  readonly timeUs: number
+}
+
+/** The responding node may not have known the newest writes. It has a `cut`, a `successor`, or both. */
+export interface Outdated {
+  readonly type: 'outdated'
+  readonly response: Response
+  readonly cut?: Cut
+  readonly isLeader: boolean
+  readonly successor?: Election
+}
+
+/** Cut links that left no majority on the side of a node. */
+export interface Cut {
+  readonly peers: readonly string[]
+  /** The peers are all other members. */
+  readonly isIsolated: boolean
+  readonly sinceUs: number
+  /** Present if the partition had just ended. */
+  readonly healedUs?: number
+}
+
+/** A value vanished between the request of `had` and the response of `lacked`. The lists are about that period. */
+export interface Loss {
+  readonly type: 'loss'
+  /** The last operation that showed the value, which is its write if no read did. */
+  readonly had: Response
+  /** The first later operation that lacked it. */
+  readonly lacked: Response
+  /** Power cuts that removed data come first. */
+  readonly outages: readonly Deaths[]
+  readonly elections: readonly Election[]
+  /** The other faults that were active and took effect. */
+  readonly faults: readonly NamedFault[]
+}
+
+/** Nodes that died together and in the same way. */
+export interface Deaths {
+  readonly nodes: readonly string[]
+  readonly areAll: boolean
+  readonly timeUs: number
+  readonly how: string
+  readonly isPowerCut: boolean
+  readonly isShutdown: boolean
+  /** Absent if the runtime does not count them. */
+  readonly lostBytes?: number
+  readonly hadUnsyncedData: boolean
+}
+
+export type NearEvent = { readonly timeUs: number } & (
+  | { readonly type: 'started' | 'resumed' | 'elected' | 'paused' }
+  | { readonly type: 'cut'; readonly cut: Cut }
+  | { readonly type: 'died'; readonly deaths: Deaths }
+)
+
+export interface NamedFault {
+  readonly id: string
+  readonly fault: string
+  readonly target: string
+  readonly beganUs: number
+  /** Absent if it lasted until the end of the run. */
+  readonly endedUs?: number
+  /** The evidence of a user's fault. Absent if that fault is unconfirmed, and for built-in faults. */
+  readonly effect?: string
+}
+
+export interface MemberChange {
+  readonly node: string
+  readonly timeUs: number
+  /** `leaving`: the removal was requested, but not proven. */
+  readonly what: 'added' | 'leaving' | 'removed'
+}
+
+/** The nodes ran `from` at the start. Those that were upgraded have run `to` since their time, on the history's clock. */
+export interface Upgrade {
+  readonly from: string
+  readonly to: string
+  readonly upgraded: readonly { readonly node: string; readonly timeUs: number }[]
+  readonly notUpgraded: readonly string[]
+}
+
+/** What is last known of a node. Each part is absent if there was no such report. */
+export interface LastReport {
+  readonly node: string
+  readonly stopped?: { readonly state: string; readonly sinceUs: number }
+  /** Its response to the status request at the end of the run. */
+  readonly status?: Pick<NodeStatus, 'role' | 'term' | 'commit' | 'applied'>
+  /** Its last change of role, if it gave no status. */
+  readonly role?: { readonly role: string; readonly term?: number; readonly timeUs: number }
+  /** The result of the last operation that was sent to it. `error` is absent if that succeeded. */
+  readonly operation?: { readonly error?: string; readonly timeUs: number }
+}
