@@ -72,6 +72,8 @@ const gaps: [title: string, ops: string[], gap: Gap | undefined][] = [
   ['with a gap until the end', ['ok 0-10', 'info 5-300'], { fromUs: 10, toUs: 300 }],
   ['although the clients were silent for longer', ['ok 0-10', 'ok 100-120'], { fromUs: 100, toUs: 120 }],
   ['after a failure and a silence', ['ok 0-10', 'fail 11-12', 'ok 900000-900020'], { fromUs: 900000, toUs: 900020 }],
+  ['across a silence if ops fail again', ['ok 0-10', 'fail 11-12', 'fail 900000-900020'], { fromUs: 11, toUs: 900020 }],
+  ['before a silence', ['ok 0-10', 'info 11-500', 'ok 900000-900020'], { fromUs: 11, toUs: 500 }],
   ['without any successful op', ['fail 7-10', 'info 20-'], { fromUs: 7, toUs: 20 }],
 ]
 

@@ -114,10 +114,13 @@ export function latencies(operations: readonly Matched[]): Latency[] {
     })
 }
 
-/** If no client asks anything for so long, as before the last reads, that is no outage. */
+/** If no client asks anything for so long, as before the last reads, the history does not show an outage. */
 const silenceUs = 500_000
 
-/** The longest time in which clients waited and no op succeeded; `undefined` without ops. */
+/**
+ * The longest time in which clients waited and no op succeeded; `undefined` without ops. A silence of the clients ends an
+ * outage unless ops fail again after it.
+ */
 export function longestUnavailability(operations: readonly Matched[]): Gap | undefined {
   const [first] = operations
   if (first === undefined) return undefined
@@ -129,19 +132,26 @@ export function longestUnavailability(operations: readonly Matched[]): Gap | und
   let askedUs = Number.NEGATIVE_INFINITY
   for (let at = 0; at <= times.length; at++) {
     const toUs = times[at] ?? endOf(operations)
-    let beganUs = askedUs > fromUs ? fromUs : toUs
-    let isAsked = askedUs > fromUs
+    let beganUs = askedUs > fromUs ? fromUs : undefined
+    /** The last silence, unless an op has failed since. */
+    let silence: Gap | undefined
     for (let op = operations[next]; op !== undefined && op.invocation.timeUs < toUs; op = operations[++next]) {
-      const endUs = op.completion?.timeUs ?? Number.POSITIVE_INFINITY
+      const [callUs, endUs] = [op.invocation.timeUs, op.completion?.timeUs ?? Number.POSITIVE_INFINITY]
       if (endUs <= fromUs) continue
-      if (!isAsked || op.invocation.timeUs > askedUs + silenceUs) beganUs = Math.max(fromUs, op.invocation.timeUs)
-      isAsked = true
+      if (beganUs !== undefined && callUs > askedUs + silenceUs) silence = { fromUs: askedUs, toUs: callUs }
+      if (!isAnswered(op) && (endUs <= toUs || at === times.length)) silence = undefined
+      beganUs ??= Math.max(fromUs, callUs)
       askedUs = Math.max(askedUs, endUs)
     }
-    if (toUs - beganUs > longest.toUs - longest.fromUs) longest = { fromUs: beganUs, toUs }
+    longest = longer(longest, { fromUs: beganUs ?? toUs, toUs: silence?.fromUs ?? toUs })
+    longest = longer(longest, { fromUs: silence?.toUs ?? toUs, toUs })
     fromUs = Math.max(fromUs, toUs)
   }
   return longest
+}
+
+function longer(a: Gap, b: Gap): Gap {
+  return b.toUs - b.fromUs > a.toUs - a.fromUs ? b : a
 }
 
 /** The first successful op after each fault that ended, in the order in which the faults ended. */
