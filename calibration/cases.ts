@@ -200,14 +200,18 @@ const membership = [
 const coordinator = '--system calibration/systems/coordinator.ts --with rate=10'
 const failovers = `${coordinator} --faults kill:leader --time 6 --fault-length 2 --calm 1`
 const removals = `${coordinator} --faults membership:remove --time 12 --fault-length 1 --calm 6`
+const replacements = `${coordinator} --faults membership:replace --time 6 --fault-length 4 --calm 1`
 const breaking = (rule: string, options: string, isShort = false): Case => ({ ...broken(options, isShort), rule })
 const rules = [
   correct(failovers, short),
   breaking('election-safety', `${failovers} --set bug=same-term`, short),
   correct(`${failovers} --nodes 1`),
   breaking('term-went-back', `${failovers} --nodes 1 --set bug=falling-term`),
-  correct(removals, short),
-  breaking('member-vanished', `${removals} --set bug=loses-member`, short),
+  correct(removals),
+  breaking('member-vanished', `${removals} --set bug=loses-member`),
+  correct(replacements, short),
+  // The lost learner also keeps the cluster from recovering, which must not hide the violation.
+  breaking('member-vanished', `${replacements} --recovery 6000 --set bug=loses-learner`, short),
   breaking('removed-member-returned', `${removals} --set bug=revives-member`),
 ]
 

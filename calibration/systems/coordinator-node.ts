@@ -51,11 +51,11 @@ const handlers: Readonly<Record<string, (body: Body) => unknown>> = {
     const removed = get<readonly Member[]>('removed') ?? []
     if (removed.length === 0) return listed
     if (bug === 'loses-member') return listed.slice(1)
-    if (bug !== 'revives-member') return listed
-    // Only the first list shows the removal.
-    const wasShown = get<boolean>('shown')
-    set('shown', true)
-    return wasShown ? [...listed, ...removed.slice(0, 1)] : listed
+    if (bug === 'revives-member') return isFirstTime() ? listed : [...listed, ...removed.slice(0, 1)]
+    const added = listed.find(({ id }) => !founders.some((founder) => founder.id === id))
+    if (bug !== 'loses-learner' || added === undefined) return listed
+    const others = listed.filter((each) => each !== added)
+    return isFirstTime() ? [...others, { ...added, isLearner: true }] : others
   },
   '/add': ({ id, node }) => set('members', [...members().filter((each) => each.id !== id), { id, node }]),
   '/remove'({ id }) {
@@ -76,6 +76,13 @@ createServer((request, response) => {
   }
   json(request).then(respond, () => response.destroy())
 }).listen(Number(port))
+
+/** True for the first call in the whole cluster. */
+function isFirstTime(): boolean {
+  const wasCalled = get<boolean>('called') ?? false
+  set('called', true)
+  return !wasCalled
+}
 
 function nextTerm(last: Election | undefined): number {
   if (last === undefined) return 100

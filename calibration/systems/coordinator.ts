@@ -8,7 +8,9 @@ const call = async (client: HttpClient, path: string, body = {}) => (await clien
 export default defineSystem({
   summary: 'nodes that share one database, and report terms and members from it',
   protocol: 'raft',
-  options: { bug: { summary: 'same-term, falling-term, loses-member or revives-member', default: 'none' } },
+  options: {
+    bug: { summary: 'same-term, falling-term, loses-member, loses-learner or revives-member', default: 'none' },
+  },
   ports: { http: 'clients' },
   start: ({ all, dir, id, options, port }) => [
     ...[process.execPath, program, id, all.map((node) => node.id).join()],
