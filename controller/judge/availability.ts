@@ -14,6 +14,8 @@ import type { SessionResult } from '../session/result.ts'
 export interface Availability {
   /** Present if too few requests succeeded. */
   readonly anomaly?: Anomaly
+  /** When the requests of the anomaly failed. */
+  readonly timesUs?: readonly number[]
   /** Why the run does not show whether the system is available. */
   readonly untested?: string
   readonly notes?: readonly string[]
@@ -76,7 +78,7 @@ export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly 
     guarantee: `${wanted} of the requests to running nodes succeed`,
     confirmed: false,
   }
-  return { anomaly, notes }
+  return { anomaly, timesUs: failed.map(({ invocation, completion = invocation }) => completion.timeUs), notes }
 }
 
 /**

@@ -6,7 +6,8 @@ import type { History } from 'porcupine-ts/formats'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf } from '../../nemesis/plan.ts'
 import { readSmallFiles } from '../../results/store/load.ts'
-import { operationsOf } from '../../results/store/operations.ts'
+import { matchedOperations } from '../../results/store/operations.ts'
+import { namedSentence } from '../../results/store/problems.ts'
 import { files, type LoadedRun } from '../../results/store/run.ts'
 import { kindOf } from '../../workloads/checking/model.ts'
 import { type Guarantee, guaranteeOf, keyValueModelOf } from '../../workloads/definition/guarantee.ts'
@@ -17,7 +18,6 @@ import { workloadOf } from '../plan/parts.ts'
 import { asEventsOfRun, withEvidenceRequired } from './check-recorded.ts'
 import { decide, unfinished } from './decide.ts'
 import { ownModel } from './history-header.ts'
-import { interruptedCause, namedSentence } from './problems.ts'
 
 /** Histories for which the checker has a model, or the user names one, go to the checker as they are. */
 export function checkRun(path: string, history: History, options: CheckHistoryOptions): CheckedHistory {
@@ -94,9 +94,7 @@ function checkFor({ model, ...own }: Guarantee, history: History, options: RunCh
 
 /** A run that was interrupted or frozen can be illegal all the same. */
 function lacksFinalReads(options: RunCheckOptions): boolean {
-  return (
-    isInterrupted(options) || options.run?.outcome?.notes.some((note) => note.startsWith(interruptedCause)) === true
-  )
+  return isInterrupted(options) || options.run?.outcome?.isInterrupted === true
 }
 
 function isInterrupted({ run }: RunCheckOptions): boolean {
@@ -106,7 +104,7 @@ function isInterrupted({ run }: RunCheckOptions): boolean {
 /** For the part of a guarantee that is code of the workload. It is about all operations, and needs the final reads. */
 function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptions): CheckedHistory {
   const { initial, isolation, key } = options
-  const operations = operationsOf(history.events)
+  const operations = matchedOperations(history.events)
   const ownKey = operations[0]?.invocation.key
   const run = { events: history.events, recorded: operations, isInterrupted: isInterrupted(options) }
   const { anomaly, checker, problem, reason, verdict: found } = decide(guarantee, run)

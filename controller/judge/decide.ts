@@ -4,6 +4,7 @@ import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/form
 import { isModelName, traitsOf } from 'porcupine-ts/models'
 import { shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly } from '../../results/store/outcome.ts'
+import { anomalyProblem } from '../../results/store/problems.ts'
 import { countsOf } from '../../results/store/statistics.ts'
 import { type NamedModel, opOf, type Violation, type WorkloadVerdict } from '../../workloads/checking/op.ts'
 import { type Guarantee, violationOf } from '../../workloads/definition/guarantee.ts'
@@ -53,8 +54,12 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
     return { ...spent(), verdict: 'unknown', problem: error.message }
   }
   if (typeof found === 'object') {
-    const { notes } = found
-    return { ...spent(), verdict: 'illegal', anomaly: anomalyOf(found, guarantee, recorded), ...(notes && { notes }) }
+    const { notes, others = [] } = found
+    const anomaly = anomalyOf(found, guarantee, recorded)
+    const problems = [anomaly, ...others.map((each) => anomalyOf(each, guarantee, recorded))].map((each) =>
+      anomalyProblem(each),
+    )
+    return { ...spent(), verdict: 'illegal', anomaly, problems, ...(notes && { notes }) }
   }
   // Without its final reads, such a history shows only that no rule is broken so far.
   if (isInterrupted && (check || (model && traitsOf(model.name).needsFinalReads)))

@@ -17,7 +17,7 @@ import { defineWorkload } from '../../workloads/definition/workload.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { judge } from './judge.ts'
 import { decideKeyValue } from './key-value.ts'
-import { withStoreErrors } from './problems.ts'
+import { withStoreErrors } from './reasons.ts'
 import { checkRules } from './rules/rules.ts'
 
 /** Reads the list of runs, and judges those that were interrupted. */

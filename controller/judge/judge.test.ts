@@ -160,7 +160,7 @@ test.each<[OutcomeName, Partial<SessionResult>]>([
 ])('a broken invariant comes after what clients saw, and before doubts: %s', (outcome, result) => {
   const judged = judge(plan, workloads.register, left(result), { ...calm, audited: brokenInvariant })
   expect(judged).toMatchObject({ outcome, ...brokenInvariant })
-  expect([judged.cause, ...judged.notes].join()).toContain('n1 and n2 both became leader of term 1')
+  expect(judged.problems?.map(({ cause }) => cause).join()).toContain('n1 and n2 both became leader of term 1')
 })
 
 test('a late tester gets a note only if it may have hidden an anomaly', () => {
@@ -180,7 +180,8 @@ test('crashes of one kind are reported once, and the title counts them', () => {
   expect(judge(plan, workloads.register, left({ crashes }))).toMatchObject({
     title: 'Node crash: n1, n2, n3 (4 crashes)',
     cause: 'n1, n3 exited unexpectedly, 3 times in all (exit 2 at 1001)',
-    notes: ['also node-crash: n2 exited unexpectedly (SIGSEGV)'],
+    problems: [{ count: 3 }, { type: 'crash', cause: 'n2 exited unexpectedly (SIGSEGV)', count: 1 }],
+    notes: [],
   })
 })
 
@@ -276,7 +277,7 @@ describe('if a run has several problems', () => {
   })
 
   test.each(wrongs.slice(0, -1).map(([name], at) => [name, at] as const))(
-    '%s is the outcome, and less severe problems are notes',
+    '%s is the outcome, and less severe reasons are problems or notes',
     (name, at) => {
       // A history is illegal or undecided, never both.
       const below = wrongs.slice(at).filter(([other]) => name !== 'illegal' || other !== 'unknown')
@@ -284,7 +285,11 @@ describe('if a run has several problems', () => {
       const conditions = Object.assign({}, calm, ...below.map(([, , condition]) => condition))
       const judged = judge(plan, workloads.register, left(result), conditions)
       const lesser = judged.notes.map((note) => /^also (\S+): /.exec(note)?.[1] ?? 'vacuous')
-      expect([judged.outcome, ...lesser]).toEqual(below.map(([other]) => other))
+      const names = below.map(([other]) => other)
+      const isOfSystem = (other: string) => ['illegal', 'node-crash', 'stuck'].includes(other)
+      expect(judged.outcome).toBe(name)
+      expect((judged.problems ?? []).map(({ outcome }) => outcome)).toEqual(names.filter(isOfSystem))
+      expect(lesser).toEqual(names.slice(1).filter((other) => !isOfSystem(other)))
     },
   )
 })

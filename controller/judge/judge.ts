@@ -6,8 +6,9 @@ import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { moment, plural } from '../../results/report/figures.ts'
 import { upgradeOf, upgradeText } from '../../results/report/versions.ts'
 import { type Explanation, whyOf } from '../../results/report/why.ts'
-import { operationsOf } from '../../results/store/operations.ts'
+import { matchedOperations } from '../../results/store/operations.ts'
 import { hasNotBegun, type Outcome } from '../../results/store/outcome.ts'
+import { anomalyProblem, isProblem, type Reason, ruleProblem, withFaults } from '../../results/store/problems.ts'
 import { faultCounts } from '../../results/store/statistics.ts'
 import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
@@ -20,18 +21,16 @@ import type { Verdict } from './key-value.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
 import { lagNotes, notesOf, shortenedNotes } from './notes.ts'
 import {
-  absenceFindings,
-  type Finding,
-  finding,
-  harnessProblems,
-  namedSentence,
+  absenceReasons,
+  harnessReasons,
   needlessFaults,
-  recoveryFindings,
-  setupProblem,
-  unknownFindings,
-  untriedFindings,
-  vacuousFindings,
-} from './problems.ts'
+  reasonFor,
+  recoveryProblems,
+  setupReason,
+  unknownReasons,
+  untriedReasons,
+  vacuousReasons,
+} from './reasons.ts'
 import { type RuleResult, withRules } from './rules/rules.ts'
 
 /** Without final reads, two stale reads just before the end of a history look the same as a lost write. */
@@ -54,38 +53,38 @@ export interface Conditions {
 export function judge(plan: Plan, workload: Workload, result: SessionResult, conditions: Conditions = {}): Outcome {
   const { lagMs, rules = { broken: [], notes: [] }, kept = '', limits } = conditions
   const audited = withRules(conditions.audited ?? {}, rules)
-  const broken = (audited.invariants ?? [audited.invariant ?? []].flat()).map(({ sentence }) =>
-    finding('invariant', sentence),
-  )
+  const broken = (audited.invariants ?? [audited.invariant ?? []].flat()).map(ruleProblem)
   // Without an audit, a broken rule is all that explains why a system does not recover.
   const isBeforeStuck = conditions.audited?.invariant === undefined
   const guarantee = guaranteeOf(workload, plan.workload.options, { faults: faultsOf(plan).map(({ fault }) => fault) })
-  const recorded = operationsOf(result.history)
+  const recorded = matchedOperations(result.history)
   const { history, isInterrupted } = result
   const decided = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
-  const { problem, reason, isVacuous, notes = [], ...verdict } = decided
+  const { problem, reason, isVacuous, notes = [], problems: anomalies = [], ...verdict } = decided
   const { durations, mistake: unmeasured } = measure(workload, recorded)
   const { evidence } = result
   const mistakes = evidence.flatMap(({ mistake }) => mistake ?? [])
   const available = availabilityOf(plan, result, recorded)
-  const { anomaly } = verdict
-  const unavailable = available.anomaly && finding('illegal', namedSentence(available.anomaly))
-  const findings: Finding[] = [
-    ...mistakes.map((message) => setupProblem('fault', message)),
-    ...(anomaly ? [finding('illegal', namedSentence(anomaly))] : []),
+  const unavailable = available.anomaly && anomalyProblem(available.anomaly, available.timesUs)
+  const reasons: Reason[] = [
+    ...mistakes.map((message) => setupReason('fault', message)),
+    ...anomalies,
     ...crashProblems(result.crashes),
-    ...harnessProblems(result).filter(({ cause }) => !mistakes.includes(cause)),
-    ...[problem ?? [], unmeasured ?? []].flat().map((message) => setupProblem('workload', message)),
-    ...absenceFindings(result),
-    ...(isBeforeStuck ? [...broken, ...recoveryFindings(result)] : [...recoveryFindings(result), ...broken]),
+    ...harnessReasons(result).filter(({ cause }) => !mistakes.includes(cause)),
+    ...[problem ?? [], unmeasured ?? []].flat().map((message) => setupReason('workload', message)),
+    ...absenceReasons(result),
+    ...(isBeforeStuck ? [...broken, ...recoveryProblems(result)] : [...recoveryProblems(result), ...broken]),
     ...(unavailable ? [unavailable] : []),
-    ...(problem === undefined && !isVacuous ? unknownFindings(verdict, guarantee, reason) : []),
-    ...(problem === undefined ? vacuousFindings(verdict, plan, result) : []),
-    ...(available.untested ? [finding('vacuous', available.untested, 'availability was not tested')] : []),
-    ...(workload.trial === undefined ? untriedFindings(recorded) : []),
-    ...(isVacuous && reason ? [finding('vacuous', reason)] : []),
+    ...(problem === undefined && !isVacuous ? unknownReasons(verdict, guarantee, reason) : []),
+    ...(problem === undefined ? vacuousReasons(verdict, plan, result) : []),
+    ...(available.untested ? [reasonFor('vacuous', available.untested, 'availability was not tested')] : []),
+    ...(workload.trial === undefined ? untriedReasons(recorded) : []),
+    ...(isVacuous && reason ? [reasonFor('vacuous', reason)] : []),
   ]
-  const [worst] = findings
+  const [worst] = reasons
+  // A killed controller leaves no record of when its faults began.
+  const areFaultsKnown = evidence.length === 0 || result.events.length > 0
+  const problems = reasons.filter(isProblem).map((each) => (areFaultsKnown ? withFaults(each, evidence) : each))
   const outcome = worst?.outcome ?? 'valid'
   const { core = [], mentioned, class: kind } = verdict.anomaly ?? {}
   const operations = mentioned === undefined ? core : core.filter((_, place) => mentioned.includes(place))
@@ -104,6 +103,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(worst?.title && { title: worst.title }),
     cause: worst?.cause ?? `${validCause(plan, verdict, result)}. The history shows that ${guarantee.text}`,
     ...(worst?.outcome === 'stuck' && whyStuck(events)),
+    ...(problems.length > 0 && { problems }),
     traits: [],
     ...explanation,
     ...(worst?.setupError && { setupError: worst.setupError }),
@@ -116,9 +116,9 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     notes: [
       ...notes,
       ...shortenedNotes(result, plan),
-      ...findings
+      ...reasons
         .slice(1)
-        .filter(({ cause }) => !explanation.why?.includes(cause))
+        .filter((each) => !isProblem(each))
         // A run with a proven failure is not vacuous, so these notes do not say so.
         .map(({ outcome, cause }) => (outcome === 'vacuous' ? cause : `also ${outcome}: ${cause}`)),
       ...rules.notes,
@@ -177,6 +177,6 @@ function withAlarm(judged: Outcome, { frozen }: SessionResult, kept: string): Ou
     outcome: 'harness',
     title: 'Bug in faultline',
     cause,
-    notes: [`also ${judged.outcome}: ${judged.cause}`, ...notes],
+    notes: judged.problems ? notes : [`also ${judged.outcome}: ${judged.cause}`, ...notes],
   }
 }

@@ -3,20 +3,21 @@
 import { adviseUnknown, type CheckOptions, type Examination, examine } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
 import { proofOf } from 'porcupine-ts/visualize'
-import { operationsOf, shownOperation } from '../../results/store/operations.ts'
+import { matchedOperations, shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly, Outcome } from '../../results/store/outcome.ts'
+import { anomalyProblem } from '../../results/store/problems.ts'
 import { countsOf } from '../../results/store/statistics.ts'
 import { runLimits } from '../../workloads/checking/model.ts'
 
 /** The checker's part of an outcome. */
-export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'checker' | 'counts'> & {
+export type Verdict = Pick<Outcome, 'verdict' | 'anomaly' | 'undecided' | 'problems' | 'checker' | 'counts'> & {
   /** The reason if the history could not be checked. */
   readonly problem?: string
   /** Why the check of a workload has not decided. */
   readonly reason?: string
   /** The history has nothing to check, for that reason. */
   readonly isVacuous?: boolean
-  /** Sentences about further anomalies. */
+  /** What else the check has to say, such as what it did not examine. */
   readonly notes?: readonly string[]
 }
 
@@ -25,19 +26,20 @@ export function decideKeyValue(
   model: string,
   events: readonly HistoryEvent[],
   limits: CheckOptions = runLimits,
-  recorded: readonly Matched[] = operationsOf(events),
+  recorded: readonly Matched[] = matchedOperations(events),
 ): Verdict {
   const startMs = performance.now()
   const counts = countsOf(recorded)
   try {
     const { verdict, anomalies, undecided, ...spent } = examine({ events, model }, { limits, recorded })
     const ms = performance.now() - startMs - spent.explainMs
-    const [first] = anomalies
+    const problems = anomalies.map((each) => anomalyProblem(anomalyOf(each, recorded)))
+    const anomaly = problems[0]?.anomaly
     return {
       counts,
       verdict,
       checker: { configurations: spent.explored, ms, partitions: spent.partitionCount },
-      ...(first && { anomaly: anomalyOf(first, recorded) }),
+      ...(anomaly && { anomaly, problems }),
       ...(verdict === 'unknown' && { undecided: undecided.map(adviseUnknown) }),
     }
   } catch (error) {

@@ -40,14 +40,14 @@ test.each<[string, Json, boolean, string, string]>([
   expect(judged(polled, isInterrupted)).toMatchObject({ outcome, cause: expect.stringContaining(cause) })
 })
 
-test('the outcome has the two operations of its anomaly, and a note about each further kind', () => {
-  const { anomaly, notes } = judged(withHole.toReversed())
+test('the outcome has the two operations of its anomaly, and a problem for each further kind', () => {
+  const { anomaly, problems } = judged(withHole.toReversed())
   expect(anomaly).toMatchObject({ class: 'lost write', key: 'k' })
   expect(anomaly?.core.map(({ text }) => text)).toEqual([
     'send k 107 -> position 7',
     'poll k from 0 -> [59,159] [58,158] [57,157] … [1,101] [0,100] (59 entries)',
   ])
-  expect(notes).toEqual([expect.stringMatching(/^also illegal: reordered entries: /)])
+  expect(problems?.map(({ name }) => name)).toEqual(['lost write', 'reordered entries'])
 })
 
 test.each<[string, Json, unknown]>([

@@ -8,7 +8,7 @@ import { moment, plural } from '../../results/report/figures.ts'
 import { noticeableLagMs } from '../../results/store/outcome.ts'
 import type { SessionResult } from '../session/result.ts'
 import { expectedCrashNotes } from './crashes.ts'
-import { needlessFaults } from './problems.ts'
+import { needlessFaults } from './reasons.ts'
 
 export function notesOf(plan: Plan, result: SessionResult): string[] {
   const { baseline, events, evidence, onlyLeader } = result

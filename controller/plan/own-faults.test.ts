@@ -91,14 +91,18 @@ test('campaigns draw the faults of a definition, and scenarios begin them during
   expect(faultsOf(planOf({ seed: '1', system })).map(({ fault }) => fault)).not.toContain('flush')
 })
 
-test('an anomaly in a run whose fault threw is a note, and no finding', async () => {
+test('an anomaly in a run whose fault threw is listed, and does not decide the outcome', async () => {
   const plan = planOf({ seed: '1', system: 'stale-replica', isSimulated: true, durationMs: 4000, faults: ['pause'] })
   const result = await runSimulated(plan)
   expect(result.outcome.outcome).toBe('illegal')
   const evidence = result.evidence.map((each) => ({ ...each, mistake: 'it threw' })).slice(0, 1)
-  const { cause, notes, outcome } = judge(plan, partsOf(plan).workload, { ...result, evidence, harness: ['it threw'] })
+  const { cause, problems, outcome } = judge(plan, partsOf(plan).workload, {
+    ...result,
+    evidence,
+    harness: ['it threw'],
+  })
   expect([outcome, cause]).toEqual(['harness', 'it threw'])
-  expect(notes.filter((note) => note.startsWith('also '))).toEqual([expect.stringMatching(/^also illegal: /)])
+  expect(problems?.[0]).toMatchObject({ outcome: 'illegal', type: 'anomaly' })
 })
 
 test('a campaign draws only sizes that have the named node', () => {

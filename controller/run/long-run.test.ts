@@ -2,7 +2,7 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import { opsAtMost, pageData } from '../../results/report/data.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
-import { operationsOf } from '../../results/store/operations.ts'
+import { matchedOperations } from '../../results/store/operations.ts'
 import { decideKeyValue } from '../judge/key-value.ts'
 import { historyLimits, limitReached } from './history-limits.ts'
 
@@ -27,7 +27,7 @@ test('the anomaly of a long run is found in a later batch, and its page keeps al
     if (op % 100 === 0) return { index, timeUs: index, process: 0, type, f: 'write', key, value: 1 }
     return { index, timeUs: index, process: 0, type, f: 'read', key, output }
   })
-  const operations = operationsOf(history)
+  const operations = matchedOperations(history)
   const verdict = decideKeyValue('cas-register', history, undefined, operations)
   expect(verdict).toMatchObject({
     verdict: 'illegal',

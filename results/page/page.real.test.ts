@@ -8,7 +8,7 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { reportHtml } from '../report/page.ts'
 import { bigRun } from '../store/big-run.fixture.ts'
-import { operationsOf } from '../store/operations.ts'
+import { matchedOperations } from '../store/operations.ts'
 import { browserPath, launchBrowser, reportReady, watchedPage } from './browser.fixture.ts'
 
 const root = join(import.meta.dirname, '..', '..')
@@ -163,7 +163,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
   describe('of 10,000 ops, the first of them late', () => {
     const valid = bigRun(10_000)
     const history = valid.history.map((event) => ({ ...event, timeUs: event.timeUs + 2_000_000 }))
-    const operations = operationsOf(history)
+    const operations = matchedOperations(history)
     let file: string
     beforeAll(() => {
       file = written('late.html', reportHtml({ ...valid, history, operations }))
@@ -257,7 +257,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
     const attack = '</script><img src=x onerror="document.title=1"><!-- \u2028 $1 $& {{x}}'
     const run = bigRun(300, { keys: 3 })
     const history = run.history.map((event) => ({ ...event, key: event.key + attack, error: attack, node: attack }))
-    await open(written('attack.html', reportHtml({ ...run, name: attack, operations: operationsOf(history) })))
+    await open(written('attack.html', reportHtml({ ...run, name: attack, operations: matchedOperations(history) })))
     await page.getByLabel('search operations').fill('#0')
     await page.locator('.op[href]').last().click()
     expect(await detail()).toContain('<img')

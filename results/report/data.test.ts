@@ -1,14 +1,14 @@
 import { inflateRawSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { illegalRun, validRun } from '../store/examples.fixture.ts'
-import { operationsOf } from '../store/operations.ts'
+import { matchedOperations } from '../store/operations.ts'
 import { packData, pageData } from './data.ts'
 
 test.each(['</script><script>alert(1)</script>', '<!--', ']]>', '\u2028\u2029', '\u0000\ud800', '&lt;', '\'"`'])(
   'a key %j cannot end the element that contains the data, and is read back unchanged',
   (key) => {
     const history = validRun({ ops: 20 }).history.map((event) => ({ ...event, key }))
-    const run = { ...validRun({ ops: 20 }), operations: operationsOf(history) }
+    const run = { ...validRun({ ops: 20 }), operations: matchedOperations(history) }
     const text = packData(pageData(run, 1e6))
     expect(text).toMatch(/^[A-Za-z0-9+/]+={0,2}$/)
     const data = JSON.parse(inflateRawSync(Buffer.from(text, 'base64')).toString())

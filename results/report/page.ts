@@ -18,6 +18,7 @@ import { anomalyTitle, asSentence, exampleOf, headlineOf } from './headline.ts'
 import { type Html, html, trusted } from './html.ts'
 import { messagesPanel } from './messages.ts'
 import { notesOf } from './notes.ts'
+import { listedProblems, problemEntries, problemsHeading } from './problems.ts'
 import { pageProgram, policyFor } from './program.ts'
 import { style } from './style.ts'
 import { auditLines, factsOf, hasFailed } from './text.ts'
@@ -80,11 +81,22 @@ ${output.length === 0 ? undefined : html`<pre class="output">${output.map((line)
 ${cause === '' ? undefined : html`<p class="lead">${cause}</p>`}
 ${further && html`<h2>${anomalyTitle(further)}</h2><p>${exampleOf(further)}</p>`}
 ${failurePicture(run, endUs)}
+${problemList(run)}
 <h2>Repeat this run</h2>
 <div class="repeat"><pre id="repeat">${commandOf(environment.repeat)}</pre><button type="button" data-copies="repeat" hidden>Copy</button></div>
 <p class="note">${installText(environment)}${hasFailed(run) && !run.plan.inline ? html` <code>npx faultline shrink ${run.name}</code> searches for a smaller reproducer.` : undefined}</p>
 ${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${asSentence(note)}</li>`)}</ul>`}
 </section>`
+}
+
+function problemList({ outcome }: LoadedRun): Html | undefined {
+  const items = problemEntries(listedProblems(outcome), outcome?.outcome).map(({ title, when, lines }) => {
+    const [example, ...output] = lines
+    const printed =
+      output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`
+    return html`<li><b>${title}</b> <span class="note">${when}</span>${example && html`<br>${example}`}${printed}</li>`
+  })
+  return items.length === 0 ? undefined : html`<h2>${problemsHeading}</h2><ol id="problems">${items}</ol>`
 }
 
 /** A browser would break a line between the hyphens of a flag and its name. */

@@ -12,6 +12,7 @@ export const style = `${common}
 .repeat { display: flex; border: 1px solid var(--line); border-radius: 9px; background: var(--ground); overflow: hidden }
 .repeat pre { flex: 1; margin: 0; padding: 8px 14px; font: 13.5px/1.5 var(--mono); white-space: pre-wrap; overflow-wrap: anywhere }
 .repeat button { border: 0; border-left: 1px solid var(--line); border-radius: 0; background: none; font: 600 13px var(--sans); min-width: 84px }
+#problems { margin: 8px 0; padding-left: 22px; font-size: 14px } #problems li { margin: 6px 0; overflow-wrap: anywhere }
 .notes { margin: 12px 0 0; padding: 10px 16px 10px 32px; background: var(--warn-ground); border-radius: 9px; font-size: 14px }
 dl { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 4px 18px; font-size: 13.5px; margin: 8px 0 }
 dl div { display: contents }

@@ -12,6 +12,7 @@ import { count, duration, moment, momentsOf, plural, share, shortened } from './
 import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from './headline.ts'
 import { visible } from './html.ts'
 import { notesOf } from './notes.ts'
+import { listedProblems, problemLines } from './problems.ts'
 import { upgradeOf, upgradeText } from './versions.ts'
 
 const barWidth = 40
@@ -24,6 +25,7 @@ export function reportText(run: LoadedRun): string {
   const paragraphs = [
     [`${(outcome?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`, ...linesBelowTitle(headline)],
     ...(outcome?.anomaly === undefined ? [] : anomalyParagraphs(outcome.anomaly, outcome)),
+    problemLines(listedProblems(outcome), outcome?.outcome),
     auditLines(outcome ?? {}).filter((line, place) => place > 0 || line !== ''),
     factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
     notesOf(run).map((note) => `note: ${note}`),
@@ -205,24 +207,14 @@ function recoverySentence({ servedMs, caughtUpMs, behind, boundMs }: Recovery): 
   return `${served}, but not every node caught up within ${bound} (${behind.join('; ')}).`
 }
 
-/** What the audit of the nodes' traces found, with the lines that show it, unless the headline has already said it. */
-export function auditLines({
-  invariant,
-  readings = [],
-  cause,
-  why,
-}: AuditResult & Partial<Pick<Outcome, 'cause' | 'why'>>): string[] {
-  return [
-    ...(invariant === undefined || `${cause} ${why}`.includes(invariant.sentence)
-      ? []
-      : [`The Raft invariant ${invariant.name} broke at ${moment(invariant.timeUs)}. ${invariant.sentence}.`]),
-    ...readings.flatMap(({ sentence, lookAt, lines }) => [
-      '',
-      `${sentence}.`,
-      ...lines.map(({ timeUs, node, text }) =>
-        text.startsWith('{"type"') ? `  ${moment(timeUs)} ${node} ${text}` : `  ${text}`,
-      ),
-      `Look at ${lookAt}`,
-    ]),
-  ]
+/** The patterns that the audit of the nodes' traces found, with the lines that show them. */
+export function auditLines({ readings = [] }: AuditResult): string[] {
+  return readings.flatMap(({ sentence, lookAt, lines }) => [
+    '',
+    `${sentence}.`,
+    ...lines.map(({ timeUs, node, text }) =>
+      text.startsWith('{"type"') ? `  ${moment(timeUs)} ${node} ${text}` : `  ${text}`,
+    ),
+    `Look at ${lookAt}`,
+  ])
 }

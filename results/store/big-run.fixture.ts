@@ -2,7 +2,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { validRun } from './examples.fixture.ts'
-import { operationsOf } from './operations.ts'
+import { matchedOperations } from './operations.ts'
 import type { LoadedRun } from './run.ts'
 
 const gapUs = 9_000
@@ -65,5 +65,5 @@ export function bigRun(ops: number, { clients = 20, keys = 25, stale = false } =
   const history = events.map((event, index) => ({ index, ...event }))
   const base = validRun({ ops: 10 })
   const header = { 'faultline-history': 1, workload: 'register', model: 'cas-register' } as const
-  return { ...base, header, history, operations: operationsOf(history) }
+  return { ...base, header, history, operations: matchedOperations(history) }
 }

@@ -5,7 +5,7 @@ import type { NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { type Plan, planVersion } from '../../nemesis/plan.ts'
 import type { StoredMessage } from './messages.ts'
-import { operationsOf, shownOperation } from './operations.ts'
+import { matchedOperations, shownOperation } from './operations.ts'
 import type { Anomaly, Outcome } from './outcome.ts'
 import type { Environment, LoadedRun } from './run.ts'
 import { countsOf } from './statistics.ts'
@@ -147,7 +147,7 @@ export function stuckRun(): LoadedRun {
   return {
     ...run,
     history,
-    operations: operationsOf(history),
+    operations: matchedOperations(history),
     outcome: {
       ...outcome,
       outcome: 'stuck',
@@ -273,7 +273,7 @@ function eventsOf(evidence: readonly FaultEvidence[]): SystemEvent[] {
 function outcomeFacts(history: readonly HistoryEvent[], evidence: readonly FaultEvidence[], endUs: number) {
   const begun = evidence.filter(({ beganUs }) => beganUs !== undefined)
   return {
-    counts: countsOf(operationsOf(history)),
+    counts: countsOf(matchedOperations(history)),
     checker: { configurations: 18_204, ms: 41, partitions: 6 },
     recovery: { servedMs: 312, caughtUpMs: 1_240, behind: [], boundMs: 10_000 },
     nodes: ['n1', 'n2', 'n3'].map((node) => statusOf(node, Math.floor(endUs / 5_000))),
@@ -304,7 +304,7 @@ function loadedRun(
     plan: { ...examplePlan, faults: evidence.map(({ planned }) => planned) },
     environment: exampleEnvironment,
     history,
-    operations: operationsOf(history),
+    operations: matchedOperations(history),
     events,
     evidence,
     outcome,

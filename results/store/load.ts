@@ -11,7 +11,7 @@ import { reasonOf } from './disk.ts'
 import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
 import { translatedEnvironment, translatedEvent, translatedEvidence, translatedOutcome } from './older-releases.ts'
-import { operationsOf } from './operations.ts'
+import { matchedOperations } from './operations.ts'
 import { isOutcome, type Outcome } from './outcome.ts'
 import {
   type Environment,
@@ -41,7 +41,7 @@ export function readRun(dir: string): LoadedRun {
     ...run,
     ...(decoded === undefined ? {} : { header: decoded.header }),
     history,
-    operations: operationsOf(history),
+    operations: matchedOperations(history),
     notes: [...notes, ...run.notes],
   }
 }

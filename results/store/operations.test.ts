@@ -1,6 +1,6 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
-import { actorOf, describeOp, operationsOf, outcomeOf, shownOperation } from './operations.ts'
+import { actorOf, describeOp, matchedOperations, outcomeOf, shownOperation } from './operations.ts'
 
 type Fields = Omit<HistoryEvent, 'index' | 'timeUs' | 'process' | 'type'>
 
@@ -66,14 +66,14 @@ test('events are paired by process, ops keep the order of invocation, and an op 
     event('invoke', 1, 40),
     event('fail', 1, 50),
   ]
-  const operations = operationsOf(history)
+  const operations = matchedOperations(history)
   expect(operations).toEqual([
     { invocation: history[0], completion: undefined },
     { invocation: history[1], completion: history[2] },
     { invocation: history[3], completion: history[4] },
   ])
   expect(operations.map(outcomeOf)).toEqual(['info', 'ok', 'fail'])
-  expect(operationsOf([...history, event('ok', 9, 60)])).toEqual([]) // Nothing is known of a history that contradicts itself.
+  expect(matchedOperations([...history, event('ok', 9, 60)])).toEqual([]) // Nothing is known of a history that contradicts itself.
 })
 
 test('an op that timed out is shown without a return time', () => {

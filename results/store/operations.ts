@@ -22,7 +22,7 @@ export interface ShownOperation {
 }
 
 /** The ops of a history in order of invocation. None if its events contradict each other, which the checker reports. */
-export function operationsOf(history: readonly HistoryEvent[]): readonly Matched[] {
+export function matchedOperations(history: readonly HistoryEvent[]): readonly Matched[] {
   try {
     return matched(history)
   } catch (error) {

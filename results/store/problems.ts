@@ -31,6 +31,10 @@ export interface Problem extends Reason {
 /** A chart has no room for more marks. */
 const maxTimes = 200
 
+export function isProblem(reason: Reason): reason is Problem {
+  return 'type' in reason
+}
+
 /** The ranked problems of a run. Releases up to 0.2.0 kept facts about at most the headline and one broken rule. */
 export function problemsOf(judged: Outcome): readonly Problem[] {
   const { anomaly, cause, invariant, outcome, problems, title } = judged

@@ -2,7 +2,7 @@ import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
-import { operationsOf } from './operations.ts'
+import { matchedOperations } from './operations.ts'
 import {
   countsOf,
   type Gap,
@@ -153,6 +153,6 @@ describe('lost appends', () => {
     ['a key without a later read is left out', ['read a - ok', 'append a 1.1 ok', 'read b - ok'], 0, 0],
     ['only whole texts count', ['append a 1.1 ok', 'read a 11.1 ok'], 1, 1],
   ])('%s', (_, ops, lost, acknowledged) => {
-    expect(lostAppends(operationsOf(history(...ops)))).toMatchObject({ lost, acknowledged })
+    expect(lostAppends(matchedOperations(history(...ops)))).toMatchObject({ lost, acknowledged })
   })
 })

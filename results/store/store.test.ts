@@ -14,7 +14,7 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import { exampleEnvironment as environment, illegalRun, examplePlan as plan } from './examples.fixture.ts'
-import { operationsOf } from './operations.ts'
+import { matchedOperations } from './operations.ts'
 import { createRun, listRuns, readRun, resolveRun, runName } from './store.ts'
 
 const head = { workload: 'register', model: 'register' }
@@ -76,7 +76,7 @@ test('a run is read back exactly as it was written', () => {
     environment,
     header: expect.objectContaining({ 'faultline-history': 1, ...head }),
     history: history.map((event) => expect.objectContaining(event)),
-    operations: operationsOf(loaded.history),
+    operations: matchedOperations(loaded.history),
     events,
     evidence,
     outcome,

@@ -6,6 +6,7 @@ import type { BrokenInvariant } from '../../cluster/system/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { headlineOf } from '../report/headline.ts'
 import { reportHtml } from '../report/page.ts'
+import { type ListedProblem, listedProblems, problemLines } from '../report/problems.ts'
 import { reportText } from '../report/text.ts'
 import { type Upgrade, upgradeOf } from '../report/versions.ts'
 import { type Durations, lookOf, type OutcomeName, outcomes, type Traffic } from '../store/outcome.ts'
@@ -69,6 +70,7 @@ export function runJunit(summary: RunSummary): string {
           details: [
             ...example.split('\n'),
             ...(why === undefined ? [] : [why]),
+            ...problemLines(summary.problems ?? [], outcome),
             `repeat: ${summary.repeat}`,
             ...summary.notes.map((note) => `note: ${note}`),
           ],
@@ -113,6 +115,8 @@ export interface RunSummary {
   /** What is known about the nodes that gave the responses of the anomaly. */
   readonly why?: string
   readonly anomaly?: { readonly key: string; readonly class?: string; readonly sentence: string }
+  /** Each kind of failure of the system, the most important first. Absent without any. */
+  readonly problems?: readonly ListedProblem[]
   /** The first invariant of Raft that broke inside the nodes. */
   readonly invariant?: BrokenInvariant
   readonly mode: string
@@ -164,6 +168,7 @@ export function summaryOf(
   const gap = longestUnavailability(operations)
   const { anomaly, durations, invariant, messages, recovery } = outcome ?? {}
   const { title, example, output } = headlineOf(run.outcome)
+  const problems = listedProblems(run.outcome)
   const { bug } = plan.system
   const { git, systemVersion: version } = environment
   return {
@@ -185,6 +190,7 @@ export function summaryOf(
             sentence: anomaly.sentence,
           },
         }),
+    ...(problems.length > 0 && { problems }),
     ...(invariant === undefined ? {} : { invariant }),
     mode: environment.mode,
     system: {

@@ -1,6 +1,15 @@
 /** Checks operations for linearizability with respect to a model: one of the checker, or a sequential one of a workload. */
 import { inspect, isDeepStrictEqual } from 'node:util'
-import { check, describeCore, examine, longestPrefix, type Model, nothingPolled, type Operation } from 'porcupine-ts'
+import {
+  type Anomaly,
+  check,
+  describeCore,
+  examine,
+  longestPrefix,
+  type Model,
+  nothingPolled,
+  type Operation,
+} from 'porcupine-ts'
 import { traitsOf } from 'porcupine-ts/models'
 import type { Json } from '../../cluster/system/operation.ts'
 import { asStored, isJson, type OperationSpecs, type WorkloadOptions } from '../../cluster/system/workload-spec.ts'
@@ -34,21 +43,18 @@ export function checkModel(model: NamedModel, operations: readonly Op[]): Worklo
     if (reason === undefined) return undefined
     return reason === nothingPolled ? `vacuous: ${reason}` : `undecided: ${reason}`
   }
-  const { arrows, confirmed, damage, example, input, key, shown, text } = anomaly
-  const kind = kindOf(model, anomaly)
-  if (!hasRules) {
-    const ids = new Set(shown.map(({ id }) => id))
-    return { kind, text, damage, operations: operations.filter(({ index }) => ids.has(index)), arrows, confirmed }
+  const violationOf = (found: Anomaly): Violation => {
+    const { arrows, confirmed, damage, example, input, key, shown, text } = found
+    const kind = kindOf(model, found)
+    if (!hasRules) {
+      const ids = new Set(shown.map(({ id }) => id))
+      return { kind, text, damage, operations: operations.filter(({ index }) => ids.has(index)), arrows, confirmed }
+    }
+    const described = describeCore(input, shown).map((each) => ({ index: each.id, text: each.text }))
+    // The whole text ends with the counts of all kinds, which the damage of each kind has too.
+    return { kind, text: example ?? text, damage, key, operations: described }
   }
-  return {
-    kind,
-    // The text counts the entries of each kind. With one kind, the damage says the same.
-    text: others.length === 0 ? (example ?? text) : text,
-    damage,
-    key,
-    operations: describeCore(input, shown).map((each) => ({ index: each.id, text: each.text })),
-    notes: others.map((each) => `also illegal: ${each.text}`),
-  }
+  return { ...violationOf(anomaly), ...(others.length > 0 && { others: others.map(violationOf) }) }
 }
 
 /** The name of an anomaly in a run, where each one has a name. */

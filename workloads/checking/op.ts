@@ -48,7 +48,9 @@ export interface Violation {
   readonly operations: readonly (Pick<Op, 'index'> & { readonly text?: string | undefined })[]
   /** The key that it is about. Default: that of the first operation. */
   readonly key?: string | undefined
-  /** Sentences about further violations, for the notes of the report. */
+  /** One violation of each further kind. Reports list them below this one. */
+  readonly others?: readonly Omit<Violation, 'others' | 'notes'>[] | undefined
+  /** Sentences for the notes of the report. */
   readonly notes?: readonly string[] | undefined
   /** Why each of these operations must come before another one, by their places. */
   readonly arrows?: readonly Arrow[] | undefined

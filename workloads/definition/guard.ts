@@ -134,12 +134,15 @@ function findingProblem(found: unknown, history: readonly Op[]): string | undefi
   const isOp = (op: unknown): boolean => isObject(op) && indexes.has(op.index) && optional(isString)(op.text)
   const isArrow = (arrow: unknown): boolean =>
     isObject(arrow) && places.has(arrow.from) && places.has(arrow.to) && isString(arrow.text)
+  const isFurther = (other: unknown): boolean =>
+    isObject(other) && other.others === undefined && findingProblem(other, history) === undefined
   const fields: Record<keyof Violation, readonly [Test, string]> = {
     kind: [isString, 'a string'],
     text: [isString, 'a string'],
     operations: [listOf(isOp), 'a list of operations of the history, each with an optional string as `text`'],
     damage: [optional(isString), 'a string'],
     key: [optional(isString), 'a string'],
+    others: [optional(listOf(isFurther)), 'a list of violations without `others`'],
     notes: [optional(listOf(isString)), 'a list of strings'],
     arrows: [optional(listOf(isArrow)), 'a list of { from, to, text }, where from and to are places in `operations`'],
     confirmed: [optional((value) => typeof value === 'boolean'), 'true or false'],

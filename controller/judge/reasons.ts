@@ -5,7 +5,8 @@ import type { NodeId, SystemEvent } from '../../cluster/system/system.ts'
 import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { outcomeTitles } from '../../results/report/headline.ts'
-import type { Anomaly, OutcomeName, SetupError } from '../../results/store/outcome.ts'
+import type { OutcomeName, SetupError } from '../../results/store/outcome.ts'
+import type { Problem, Reason } from '../../results/store/problems.ts'
 import type { Guarantee } from '../../workloads/definition/guarantee.ts'
 import type { SessionResult } from '../session/result.ts'
 import type { Verdict } from './key-value.ts'
@@ -26,41 +27,24 @@ const shortTimeoutMs = 1000
 /** Scenarios use a kind of fault by chance, perhaps once. Its lack of effect counts only after this many tries. */
 const tellingTries = 3
 
-/** The start of the cause, or of a note, of a run that has no final reads. */
-export const interruptedCause = 'the run was interrupted'
-
-export interface Finding {
-  readonly outcome: OutcomeName
-  readonly cause: string
-  readonly title?: string
-  readonly setupError?: SetupError
-}
-
 /** `detail` follows the name of the outcome in the title. */
-export function finding(outcome: OutcomeName, cause: string, detail?: string): Finding {
+export function reasonFor(outcome: OutcomeName, cause: string, detail?: string): Reason {
   return { outcome, cause, ...(detail && { title: `${outcomeTitles[outcome]}: ${detail}` }) }
 }
 
-export function setupProblem(kind: SetupError['kind'], message: string, cause = message): Finding {
-  return { ...finding('harness', cause), setupError: { kind, message } }
+export function setupReason(kind: SetupError['kind'], message: string, cause = message): Reason {
+  return { ...reasonFor('harness', cause), setupError: { kind, message } }
 }
 
 /** The failures of the tester or its setup that the session has seen, each once. */
-export function harnessProblems({ events, harness, startError, workloadErrors = [] }: SessionResult): Finding[] {
+export function harnessReasons({ events, harness, startError, workloadErrors = [] }: SessionResult): Reason[] {
   const inDefinition = events.flatMap((event) => (event.type === 'harness' && event.isInDefinition ? event.what : []))
   return [...new Set(harness)].map((cause, place) => {
     if (startError && place === 0)
-      return setupProblem(startError instanceof TrialError ? 'trial' : 'start', startError.message, cause)
-    if (inDefinition.includes(cause)) return setupProblem('definition', cause)
-    return workloadErrors.includes(cause) ? setupProblem('workload', cause) : finding('harness', cause)
+      return setupReason(startError instanceof TrialError ? 'trial' : 'start', startError.message, cause)
+    if (inDefinition.includes(cause)) return setupReason('definition', cause)
+    return workloadErrors.includes(cause) ? setupReason('workload', cause) : reasonFor('harness', cause)
   })
-}
-
-/** The sentences of an anomaly, for places without a title. Those of the checker's models begin with their name. */
-export function namedSentence({ class: kind, damage, sentence }: Anomaly): string {
-  if (damage === undefined) return sentence
-  const name = `${kind}: `
-  return `${kind}, ${damage}: ${sentence.startsWith(name) ? sentence.slice(name.length) : sentence}`
 }
 
 /**
@@ -75,33 +59,33 @@ export function withStoreErrors(result: SessionResult, errors: readonly string[]
 }
 
 /** Nodes that never came back. If commands had to bring them back, the commands may be wrong, and the system correct. */
-export function absenceFindings({ crashes, events, recovery }: SessionResult): Finding[] {
+export function absenceReasons({ crashes, events, recovery }: SessionResult): Reason[] {
   if (recovery?.absent === undefined) return []
   const { absent, behind, boundMs, servedMs } = recovery
   const notBack = `${boundMs / 1000} s after the last fault, ${absent.nodes.join(', ')} had not come back`
   if (!absent.isByCommand) {
-    if (behind.length > 0 || crashes.length > 0) return [] // These are findings already.
+    if (behind.length > 0 || crashes.length > 0) return [] // These are problems already.
     return absent.nodes.every((node) => hasDamagedFiles(node, events))
       ? [
-          finding(
+          reasonFor(
             'vacuous',
             `${notBack}, perhaps because of the files that faultline had damaged`,
             'damaged nodes did not come back',
           ),
         ]
-      : [finding('stuck', notBack, `${absent.nodes.join(', ')} did not come back`)]
+      : [stuck('node did not come back', notBack, `${absent.nodes.join(', ')} did not come back`)]
   }
   const title = 'A fault was not undone'
   const closed = absent.nodes.filter((node) => isStarting(node, events)).join(', ')
   if (closed !== '') {
     const advice = 'Does the command `restart` always start a node? If it does, see the log of the node'
-    return [{ ...finding('harness', `${closed} accepted no connection after the restart. ${advice}`), title }]
+    return [{ ...reasonFor('harness', `${closed} accepted no connection after the restart. ${advice}`), title }]
   }
   // A cluster whose nodes all run and serve no request is stuck.
   if (servedMs === undefined) return []
   return [
     {
-      ...finding('harness', `${notBack}. Do the commands \`restart\`, \`resume\` and \`heal\` undo their faults?`),
+      ...reasonFor('harness', `${notBack}. Do the commands \`restart\`, \`resume\` and \`heal\` undo their faults?`),
       title,
     },
   ]
@@ -119,13 +103,13 @@ function isStarting(node: NodeId, events: readonly SystemEvent[]): boolean {
   return lives.findLast((event) => 'node' in event && event.node === node)?.type === 'node-started'
 }
 
-export function recoveryFindings({ recovery, unread }: SessionResult): Finding[] {
+export function recoveryProblems({ recovery, unread }: SessionResult): Problem[] {
   if (!recovery) return []
   if (unread.length > 0 && recovery.servedMs !== undefined) {
     const some = unread.slice(0, 3).join(', ')
     return [
-      finding(
-        'stuck',
+      stuck(
+        'unreadable keys',
         `after the recovery, ${plural(unread.length, 'key')} could not be read (${some}${unread.length > 3 ? ' …' : ''})`,
         `${plural(unread.length, 'key')} unreadable`,
       ),
@@ -134,8 +118,8 @@ export function recoveryFindings({ recovery, unread }: SessionResult): Finding[]
   const { servedMs, caughtUpMs, behind, boundMs } = recovery
   if (servedMs === undefined) {
     return [
-      finding(
-        'stuck',
+      stuck(
+        'no service',
         `${boundMs / 1000} s after the last fault, ${behind.join('; ')}`,
         `no service within ${boundMs / 1000} s`,
       ),
@@ -143,27 +127,32 @@ export function recoveryFindings({ recovery, unread }: SessionResult): Finding[]
   }
   if (caughtUpMs !== undefined || behind.length === 0) return []
   return [
-    finding(
-      'stuck',
+    stuck(
+      'nodes still behind',
       `${boundMs / 1000} s after the last fault, some nodes had not caught up (${behind.join('; ')})`,
       `nodes still behind after ${boundMs / 1000} s`,
     ),
   ]
 }
 
-export function unknownFindings(
+/** A failed recovery is a state at the end of the run, so it has no time. */
+function stuck(name: string, cause: string, detail: string): Problem {
+  return { ...reasonFor('stuck', cause, detail), type: 'recovery', name, count: 1, timesUs: [] }
+}
+
+export function unknownReasons(
   { verdict, checker, undecided }: Omit<Verdict, 'problem'>,
   guarantee: Guarantee,
   reason?: string,
-): Finding[] {
+): Reason[] {
   if (verdict !== 'unknown') return []
   if (undecided === undefined) {
-    return [finding('unknown', `the history does not show whether ${guarantee.text}${reason ? `: ${reason}` : ''}`)]
+    return [reasonFor('unknown', `the history does not show whether ${guarantee.text}${reason ? `: ${reason}` : ''}`)]
   }
   const cause = `the checker reached its limit after ${plural(checker.configurations, 'search step')} on ${plural(checker.partitions, 'key')}`
   const [first] = undecided
   return [
-    finding(
+    reasonFor(
       'unknown',
       first === undefined
         ? cause
@@ -173,20 +162,20 @@ export function unknownFindings(
   ]
 }
 
-export function vacuousFindings(
+export function vacuousReasons(
   { counts, verdict }: Omit<Verdict, 'problem'>,
   plan: Plan,
   result: SessionResult,
-): Finding[] {
+): Reason[] {
   const { evidence } = result
   if (result.isInterrupted) {
     const missing = result.recovery ? 'before its final reads' : 'before the recovery'
-    return [finding('vacuous', `${interruptedCause} ${missing}`, 'interrupted')]
+    return [reasonFor('vacuous', `the run was interrupted ${missing}`, 'interrupted')]
   }
   const refuted = evidence.find((each) => each.refuted !== undefined)
   if (refuted)
     return [
-      finding(
+      reasonFor(
         'vacuous',
         `the fault ${refuted.planned.fault} was refuted: ${refuted.refuted}`,
         `the fault ${refuted.planned.fault} did not happen`,
@@ -196,7 +185,7 @@ export function vacuousFindings(
   const isServed = result.history.some(({ timeUs, type }) => type === 'ok' && timeUs < plan.durationMs * 1000)
   if (!isServed && counts.info > 0 && plan.opTimeoutMs < shortTimeoutMs) {
     const advice = `The timeout of ${plan.opTimeoutMs} ms may be too short. Use --op-timeout 1000`
-    return [finding('vacuous', `no operation of the main phase succeeded. ${advice}`, 'all operations timed out')]
+    return [reasonFor('vacuous', `no operation of the main phase succeeded. ${advice}`, 'all operations timed out')]
   }
   const total = counts.ok + counts.fail + counts.info
   if (total === 0 && result.harness.length + result.crashes.length > 0) return [] // The clients never began.
@@ -204,7 +193,7 @@ export function vacuousFindings(
     // Few answers can still prove that a history is illegal.
     const meaning = verdict === 'illegal' ? '' : ', too few to prove anything'
     return [
-      finding(
+      reasonFor(
         'vacuous',
         `only ${count(counts.ok)} of ${plural(total, 'operation')} succeeded${meaning}`,
         'too few operations succeeded',
@@ -214,10 +203,10 @@ export function vacuousFindings(
   const { served, seconds } = servedUnderFaults(evidence, result.history)
   if (seconds >= fewestFaultSeconds && served < seconds * fewServedShare) {
     const text = `the system was down. From the first to the last fault, it served requests in only ${served} of ${seconds} seconds`
-    return [finding('vacuous', text, 'the system was down')]
+    return [reasonFor('vacuous', text, 'the system was down')]
   }
   if (evidence.length === 0 && faultsOf(plan).length > 0)
-    return [finding('vacuous', 'no scenario began in time', 'no fault began')]
+    return [reasonFor('vacuous', 'no scenario began in time', 'no fault began')]
   const tookEffect = evidence.some(({ effect }) => effect !== undefined)
   const needless = needlessFaults(plan, result)
   const kinds = [...new Set(evidence.map(({ planned }) => planned.fault))].filter((kind) => !needless.includes(kind))
@@ -228,12 +217,12 @@ export function vacuousFindings(
     const unconfirmed = ofKind.find((each) => each.unconfirmed !== undefined)?.unconfirmed
     if (unconfirmed !== undefined)
       return [
-        finding('vacuous', `the fault ${kind} is unconfirmed: ${unconfirmed}`, `the fault ${kind} is unconfirmed`),
+        reasonFor('vacuous', `the fault ${kind} is unconfirmed: ${unconfirmed}`, `the fault ${kind} is unconfirmed`),
       ]
     const why =
       ofKind.map(({ skipped }) => skipped).find((reason) => reason !== undefined) ??
       'there is no evidence that it took effect'
-    return [finding('vacuous', `the fault ${kind} had no effect: ${why}`, `the fault ${kind} had no effect`)]
+    return [reasonFor('vacuous', `the fault ${kind} had no effect: ${why}`, `the fault ${kind} had no effect`)]
   })
 }
 
@@ -249,11 +238,11 @@ export function needlessFaults({ system }: Plan, { evidence, hasSilentNodes }: S
 }
 
 /** Without a trial before the run, a mistake in one operation of a definition shows only here. */
-export function untriedFindings(recorded: readonly Matched[]): Finding[] {
+export function untriedReasons(recorded: readonly Matched[]): Reason[] {
   return [...Map.groupBy(recorded, ({ invocation }) => invocation.f)].flatMap(([f, ops]) => {
     if (ops.some(({ completion }) => completion?.type === 'ok')) return []
     const error = ops.findLast(({ completion }) => completion?.error !== undefined)?.completion?.error
-    return finding(
+    return reasonFor(
       'vacuous',
       `${f} never succeeded in ${plural(ops.length, 'attempt')}. The last error was: ${error}`,
       `${f} never succeeded`,
