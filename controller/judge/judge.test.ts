@@ -343,7 +343,10 @@ test('the nodes of the operations are explained that the sentence is about', () 
   const { anomaly, why } = judge(plan, workloads.register, left({ history: stamped(lost), events }), calm)
   expect(anomaly).toMatchObject({ class: 'lost acknowledged write', mentioned: [1, 2] })
   expect(anomaly?.core.map(({ f }) => f)).toEqual(['delete', 'write', 'read'])
-  expect(why).toBe('No fault had begun yet.')
+  expect(why).toBe(
+    'The value was acknowledged on n2 at 0.003 s, and first missing on n3 at 0.005 s. ' +
+      'In that time, no election was seen and no fault took effect. No fault had begun yet.',
+  )
 })
 
 test('an anomaly with a name is preferred to one that has none', () => {

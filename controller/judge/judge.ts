@@ -1,11 +1,12 @@
 /** Decides the outcome of a run from its history, its faults and its recovery. */
 import type { CheckOptions } from 'porcupine-ts'
-import type { AuditResult, SystemEvent } from '../../cluster/system/system.ts'
+import type { Matched } from 'porcupine-ts/formats'
+import type { AuditResult } from '../../cluster/system/system.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { type Observed, originOf } from '../../results/origin/origin.ts'
 import { moment, plural } from '../../results/report/figures.ts'
-import { upgradeOf, upgradeText } from '../../results/report/versions.ts'
-import { type Explanation, whyOf } from '../../results/report/why.ts'
+import { explain } from '../../results/report/why.ts'
 import { matchedOperations } from '../../results/store/operations.ts'
 import { hasNotBegun, type Outcome } from '../../results/store/outcome.ts'
 import { anomalyProblem, isProblem, type Reason, ruleProblem, withFaults } from '../../results/store/problems.ts'
@@ -84,17 +85,13 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const [worst] = reasons
   // A killed controller leaves no record of when its faults began.
   const areFaultsKnown = evidence.length === 0 || result.events.length > 0
-  const problems = reasons.filter(isProblem).map((each) => (areFaultsKnown ? withFaults(each, evidence) : each))
+  const observed = observedOf(plan, workload, { result, recorded, audited })
+  const problems = reasons
+    .filter(isProblem)
+    .map((each) => (areFaultsKnown ? withFaults(each, evidence) : each))
+    .map((each) => (result.events.length === 0 ? each : { ...each, origin: originOf(each, observed) }))
   const outcome = worst?.outcome ?? 'valid'
-  const { core = [], mentioned, class: kind } = verdict.anomaly ?? {}
-  const operations = mentioned === undefined ? core : core.filter((_, place) => mentioned.includes(place))
-  const { events } = result
-  const isolation = 'isolation' in plan.workload.options ? plan.system.options.isolation?.toString() : undefined
-  const reads = Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly)
-  const explanation: Explanation =
-    events.length === 0
-      ? {}
-      : whyOf({ events, faults: evidence, operations, reads, kind, isolation, invariant: audited.invariant })
+  const [headline] = worst !== undefined && isProblem(worst) ? problems : []
   const judged: Outcome = {
     ...verdict,
     ...(available.anomaly && worst === unavailable && { anomaly: available.anomaly }),
@@ -102,10 +99,9 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     outcome,
     ...(worst?.title && { title: worst.title }),
     cause: worst?.cause ?? `${validCause(plan, verdict, result)}. The history shows that ${guarantee.text}`,
-    ...(worst?.outcome === 'stuck' && whyStuck(events)),
     ...(problems.length > 0 && { problems }),
     traits: [],
-    ...explanation,
+    ...(headline && explain(headline)),
     ...(worst?.setupError && { setupError: worst.setupError }),
     ...(isInterrupted && { isInterrupted }),
     ...(result.recovery ? { recovery: result.recovery } : {}),
@@ -131,10 +127,21 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   return withAlarm(judged, result, kept)
 }
 
-/** Names the versions that the nodes ran in the end. */
-function whyStuck(events: readonly SystemEvent[]): Explanation {
-  const upgrade = upgradeOf(events)
-  return upgrade === undefined ? {} : { why: `Nodes had been upgraded ${upgradeText(upgrade)}.` }
+function observedOf(
+  plan: Plan,
+  workload: Workload,
+  { result, recorded, audited }: { result: SessionResult; recorded: readonly Matched[]; audited: AuditResult },
+): Observed {
+  return {
+    operations: recorded,
+    events: result.events,
+    faults: result.evidence,
+    statuses: result.nodes,
+    recovery: result.recovery,
+    reads: Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly),
+    isolation: 'isolation' in plan.workload.options ? plan.system.options.isolation?.toString() : undefined,
+    invariant: audited.invariant,
+  }
 }
 
 /** Faults depose leaders, so it says little that one is elected again and again. */

@@ -43,7 +43,9 @@ function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }:
 
 /** Finds the messages around the failure of a simulated run, by repeating the run. */
 export async function messagesNear(plan: Plan, { startUs }: SimulatedRun, failure: Failure): Promise<StoredMessage[]> {
-  const onItsClock = { ...failure, timeUs: failure.timeUs + startUs }
-  const { messages } = await runSimulated(plan, { keepsMessage: (times) => isNear(onItsClock, times) })
+  const { messages } = await runSimulated(plan, {
+    keepsMessage: ({ sentUs, receivedUs = sentUs }) =>
+      isNear(failure, { sentUs: sentUs - startUs, receivedUs: receivedUs - startUs }),
+  })
   return messagesAround(failure, messages, startUs)
 }

@@ -35,19 +35,33 @@ function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
   const operations = core.map((operation) => operationStep(operation, at))
   const lastUs = Math.max(...operations.map(({ toUs }) => toUs))
   const broken = invariantStep(run.outcome, at).filter(({ fromUs }) => fromUs <= lastUs)
-  const explainedUs = run.outcome?.explained?.timeUs
+  const { timeUs: explainedUs, period } = run.outcome?.explained ?? {}
   const moments = explainedUs === undefined ? operations.flatMap(({ fromUs, toUs }) => [fromUs, toUs]) : [explainedUs]
   const focus = [...moments, ...broken.map(({ fromUs }) => fromUs)]
+  const steps = [...operations, ...lossSteps(run.outcome, core, at), ...broken]
   const whole = {
     label: 'timeline of the anomaly',
     at,
-    ...withContext(run, { steps: [...operations, ...broken], focus, at }, endUs),
+    ...withContext(run, { steps, focus, period, at }, endUs),
     caption: `The bar of an operation spans from request to response.${guarantee === undefined ? inRealTime : ''}`,
   }
   const searched = confirmed ? ' An exhaustive search confirms it.' : ''
   return html`${corePicture(whole, arrows, proof)}
 <p class="note">${guarantee === undefined ? '' : `This workload checks that ${guarantee}.`}</p>
 ${proof && html`<p class="note">No order fits the times and responses of these operations.${searched}</p>`}`
+}
+
+/** The operations between which a value was lost, unless the core has them. */
+function lossSteps(outcome: Outcome | undefined, core: readonly ShownOperation[], at: (us: number) => string): Step[] {
+  const facts = outcome?.problems?.find(({ anomaly }) => anomaly !== undefined)?.origin?.facts
+  const loss = facts?.find((fact) => fact.type === 'loss')
+  if (loss === undefined) return []
+  return [
+    { ...loss.had, text: 'showed the value for the last time' },
+    { ...loss.lacked, text: 'lacked the value for the first time' },
+  ]
+    .filter(({ callUs, timeUs }) => !core.some((each) => each.callUs === callUs && each.returnUs === timeUs))
+    .map(({ node, timeUs, text }) => eventStep(timeUs, { name: node, text }, at))
 }
 
 /** Microseconds are needed only to tell the times of different operations apart. Each row says how long its own took. */

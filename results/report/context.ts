@@ -1,8 +1,7 @@
 /** Chooses the faults and leaders that the picture of a failure shows, and puts them in order with its operations. */
 import type { Row } from 'porcupine-ts/visualize'
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import { type Reign, reignsOf, shareTerm } from '../origin/leaders.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { type Leadership, leaderships } from '../store/statistics.ts'
 import { type Band, bandsOf } from './data.ts'
 import { moment } from './figures.ts'
 import { hasTerms } from './lane-states.ts'
@@ -19,12 +18,15 @@ export interface Story {
   readonly steps: readonly Step[]
   /** The moments whose faults and leaders matter. */
   readonly focus: readonly number[]
+  /** The time in which a value was lost. Its faults and leaders matter, too. */
+  readonly period?: Period | undefined
   /** Formats the time at which a row begins. */
   at(us: number): string
 }
 
 /** Of more faults or leaders, those nearest to the focus are drawn. */
 const rowsAtMost = 3
+const rowsOfLoss = 5
 /** A fault that has just ended still has effects, and a fault or election soon after a write may have undone it. */
 const nearUs = 1_000_000
 /** An election is related to a fault that ended at most this long before it. */
@@ -32,35 +34,36 @@ const electionUs = 2_000_000
 
 /** All rows in the order of their beginnings, and the time of the first one. */
 export function withContext(
-  { events, evidence }: Pick<LoadedRun, 'events' | 'evidence'>,
-  { steps, focus, at }: Story,
+  { events, evidence, environment }: Pick<LoadedRun, 'events' | 'evidence' | 'environment'>,
+  { steps, focus, period, at }: Story,
   endUs: number,
 ): { readonly rows: Row[]; readonly from: number } {
   const lastUs = Math.max(...steps.map(({ toUs }) => toUs))
   const away = ({ fromUs, toUs }: Period) => Math.min(...focus.map((us) => Math.max(0, fromUs - us, us - toUs)))
+  const isInPeriod = ({ fromUs, toUs }: Period) => period && fromUs <= period.toUs && toUs >= period.fromUs
   const nearest = <T extends Period>(all: readonly T[]) =>
     all
-      .filter((each) => each.fromUs <= lastUs && away(each) <= nearUs)
+      .filter((each) => each.fromUs <= lastUs && (away(each) <= nearUs || isInPeriod(each)))
       .toSorted((a, b) => away(a) - away(b) || b.fromUs - a.fromUs)
-      .slice(0, rowsAtMost)
+      .slice(0, period === undefined ? rowsAtMost : rowsOfLoss)
   const bands = bandsOf(evidence, endUs)
-  const near = nearest(bands)
-  const shards = shardsOf(events)
-  const leaders = nearest(leaderships(events, endUs).map((each): Leader => ({ ...each, shard: shards.get(each.node) })))
+  const effective = bands.filter(({ effect }) => effect !== undefined)
+  const near = nearest(period === undefined ? bands : effective)
+  const leaders = nearest(reignsOf(events, endUs))
   const successors = leaders.filter((leader) => leaders.some((other) => replaces(leader, other)))
   // The fault that led to an election may have ended long before the failure.
   const causes = successors.flatMap(
-    ({ fromUs }) => bands.findLast((band) => band.fromUs <= fromUs && band.toUs >= fromUs - electionUs) ?? [],
+    ({ fromUs }) => effective.findLast((band) => band.fromUs <= fromUs && band.toUs >= fromUs - electionUs) ?? [],
   )
   const faults = [...new Set([...causes, ...near])]
   const from = Math.min(...[...steps, ...faults, ...successors].map(({ fromUs }) => fromUs))
   // Without faults, a single leader that served all operations explains nothing, unless it was just elected.
-  const isQuiet = ({ node, fromUs }: Leader) =>
+  const isQuiet = ({ node, fromUs }: Reign) =>
     faults.length === 0 &&
     leaders.length === 1 &&
     fromUs < Math.max(0, from - nearUs) &&
     steps.every((step) => step.node === node)
-  const scene = { steps, leaders, from, endUs, hasTerms: hasTerms(events), at }
+  const scene = { steps, leaders, from, endUs, hasTerms: hasTerms(events) || environment.protocol === 'raft', at }
   const all = [
     ...faults.map((fault) => faultStep(fault, scene)),
     ...leaders.filter((leader) => !isQuiet(leader)).map((leader) => leaderStep(leader, scene)),
@@ -69,12 +72,8 @@ export function withContext(
   return { rows: all.toSorted((a, b) => a.fromUs - b.fromUs).map(({ row }) => row), from }
 }
 
-interface Leader extends Leadership {
-  readonly shard: string | undefined
-}
-
-interface Scene extends Omit<Story, 'focus'> {
-  readonly leaders: readonly Leader[]
+interface Scene extends Pick<Story, 'steps' | 'at'> {
+  readonly leaders: readonly Reign[]
   /** Where the picture begins. */
   readonly from: number
   readonly endUs: number
@@ -91,7 +90,7 @@ function faultStep({ id, fault, target, effect, fromUs, toUs }: Band, { endUs, a
 }
 
 /** A leader from before the picture stands above the first operation that it served, or served after it was replaced. */
-function leaderStep(leader: Leader, { steps, leaders, from, endUs, hasTerms, at }: Scene): Step {
+function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, at }: Scene): Step {
   const { node, term, fromUs, toUs } = leader
   const served = steps.filter((step) => step.node === node && step.fromUs < toUs && step.toUs > fromUs)
   const late = served.find((step) =>
@@ -99,35 +98,27 @@ function leaderStep(leader: Leader, { steps, leaders, from, endUs, hasTerms, at 
   )
   const title = `${node} acted as leader from ${moment(fromUs)} ${until(toUs, endUs)}`
   const look = late === undefined ? { text: `leader ${node}` } : { text: `old leader ${node}`, ground: 'var(--stale)' }
-  const detail = `${hasTerms ? `term ${term}, ` : ''}${until(toUs, endUs)}`
+  const detail = `${term > 0 && (hasTerms || leaders.some((other) => shareTerm(leader, other))) ? `term ${term}, ` : ''}${until(toUs, endUs)}`
   const row = { kind: 'leader', name: node, detail, bars: [{ start: fromUs, end: toUs, title, ...look }] } as const
   if (fromUs < from) {
     const text = late === undefined ? 'was the leader' : 'still acted as leader'
     return { fromUs: (late ?? served[0])?.fromUs ?? from, toUs, row: { ...row, text } }
   }
   const isOutdated = leaders.some((other) => follows(leader, other) && !replaces(leader, other))
-  const text = isOutdated ? 'also acted as leader' : 'became leader'
+  const began = leader.election.timeUs < fromUs ? 'led again in the same term' : 'became leader'
+  const text = isOutdated ? 'also acted as leader' : began
   return { fromUs, toUs, row: { ...row, when: at(fromUs), text } }
 }
 
-function follows(later: Leader, earlier: Leader): boolean {
+function follows(later: Reign, earlier: Reign): boolean {
   return later.node !== earlier.node && later.shard === earlier.shard && later.fromUs > earlier.fromUs
 }
 
-/** A former leader may come back from a restart with its old term. Term 0 is unknown. */
-function replaces(later: Leader, earlier: Leader): boolean {
-  return follows(later, earlier) && (later.term === 0 || later.term >= earlier.term)
+/** A former leader may come back from a restart with its old term. Two leaders of one term are rivals. Term 0 is unknown. */
+function replaces(later: Reign, earlier: Reign): boolean {
+  return follows(later, earlier) && !shareTerm(later, earlier) && (later.term === 0 || later.term >= earlier.term)
 }
 
 function until(toUs: number, endUs: number): string {
   return toUs < endUs ? `until ${moment(toUs)}` : 'until the end'
-}
-
-/** The shard of each node that has reported a role. */
-function shardsOf(events: readonly SystemEvent[]): ReadonlyMap<string, string | undefined> {
-  return new Map(
-    events.flatMap((each) =>
-      each.type === 'trace' && each.event.type === 'role' ? [[each.node, each.event.group]] : [],
-    ),
-  )
 }

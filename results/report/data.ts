@@ -83,7 +83,7 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
     members: memberHistory(events, endUs),
     versions: versionPeriods(events, endUs),
     events: nodeEvents(events).slice(0, eventsAtMost),
-    logs: readLogs(run, broke.timeUs),
+    logs: readLogs(run, broke.timeUs, broke.period?.toUs),
     broke,
   }
 }

@@ -31,14 +31,17 @@ export interface Logs {
 /** The rest of a longer line is not read into memory. */
 export const longestLogLine = 65_536
 const [linesBefore, linesAfter] = [1000, 500]
+/** More lines follow the moment while a value was being lost. */
+const linesInPeriod = 2000
 const lineLength = 1000
 /** Of a long stack trace, this many lines of its start and of its end are kept. */
 const [moreFirst, moreLast] = [60, 40]
 
-/** Returns the lines of each node around a moment, or the last ones if they have no times. */
+/** Returns the lines of each node around a moment and on to `untilUs`, or the last ones if they have no times. */
 export function readLogs(
   { dir, files, outcome, environment }: Pick<LoadedRun, 'dir' | 'files' | 'outcome' | 'environment'>,
   aroundUs: number,
+  untilUs = aroundUs,
 ): Logs {
   // An unfinished run has not recorded when its history began. Its logs can still be merged with each other.
   const isAligned = outcome?.clientsBeganAt !== undefined
@@ -47,7 +50,9 @@ export function readLogs(
     .filter((file) => file.startsWith('logs/') && file.endsWith('.log'))
     // A run may come from elsewhere: a link could lead outside of its directory, and reading a pipe could block.
     .filter((file) => lstatSync(join(dir, file), { throwIfNoEntry: false })?.isFile())
-    .map((file) => readLog(join(dir, file), zeroMs, isAligned ? aroundUs : Number.POSITIVE_INFINITY))
+    .map((file) =>
+      readLog(join(dir, file), zeroMs, { aroundUs: isAligned ? aroundUs : Number.POSITIVE_INFINITY, untilUs }),
+    )
     .filter(({ lines }) => lines.length > 0)
   const placeOf = ({ timeUs = Number.MAX_SAFE_INTEGER }: LogLine) => timeUs
   const lines = logs.flatMap((log) => log.lines).sort((a, b) => placeOf(a) - placeOf(b))
@@ -66,18 +71,19 @@ interface Entry {
 }
 
 /** Reads a file up to its last line that is needed, and holds only a few thousand entries at a time. */
-function readLog(path: string, zeroMs: number, aroundUs: number) {
+function readLog(path: string, zeroMs: number, { aroundUs, untilUs }: { aroundUs: number; untilUs: number }) {
   const node = basename(path, '.log')
   const kept: Entry[] = []
   let [all, later] = [0, 0]
   for (const entry of entriesOf(path, zeroMs)) {
     all++
-    if (later > 0 || (entry.stamp !== undefined && entry.stamp.timeUs > aroundUs)) later++
-    if (later > linesAfter) break
+    const timeUs = entry.stamp?.timeUs ?? Number.NEGATIVE_INFINITY
+    if (later >= (timeUs > untilUs ? linesAfter : linesInPeriod)) break
+    if (later > 0 || timeUs > aroundUs) later++
     kept.push(entry)
     if (later === 0 && kept.length > 2 * linesBefore) kept.splice(0, linesBefore)
   }
-  const shown = kept.slice(-linesBefore - Math.min(later, linesAfter))
+  const shown = kept.slice(-linesBefore - later)
   const nextUs = (from: number) => shown.find(({ stamp }, at) => at >= from && stamp !== undefined)?.stamp?.timeUs
   let placeUs = nextUs(0)
   const lines = shown.map(({ text, stamp, more, omitted }, at): LogLine => {

@@ -1,6 +1,7 @@
 /** Who was a member when, for the timeline and for the explanation of an anomaly. */
 import { isMember, type MemberState } from '../../cluster/system/members.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { MemberChange } from '../store/origin.ts'
 
 /** A period in which the members stayed the same. */
 export interface MembersPeriod {
@@ -52,15 +53,6 @@ export function memberHistory(events: readonly SystemEvent[], endUs: number): Me
   return { periods: starts.map((start, at) => ({ ...start, toUs: starts[at + 1]?.fromUs ?? endUs })), states }
 }
 
-export interface MemberChange {
-  readonly node: string
-  readonly timeUs: number
-  /** `n3 had been removed` */
-  readonly text: string
-  /** The node was removed, and has not joined again by the time in question. */
-  readonly isOutside: boolean
-}
-
 /** The newest change of each node until `untilUs`, oldest first. Refused requests changed nothing and do not count. */
 export function lastChanges(events: readonly SystemEvent[], untilUs: number): MemberChange[] {
   const states = new Map<string, MemberState>()
@@ -72,10 +64,9 @@ export function lastChanges(events: readonly SystemEvent[], untilUs: number): Me
     const wasMember = isMember(states.get(node))
     states.set(node, state)
     requested.delete(node)
-    if (state === 'leaving')
-      requested.set(node, { node, timeUs, text: `The removal of ${node} had been requested`, isOutside: false })
+    if (state === 'leaving') requested.set(node, { node, timeUs, what: 'leaving' })
     if (wasMember === isMember(state)) continue
-    done.set(node, { node, timeUs, text: `${node} had been ${wasMember ? 'removed' : 'added'}`, isOutside: wasMember })
+    done.set(node, { node, timeUs, what: wasMember ? 'removed' : 'added' })
   }
   return [...new Map([...done, ...requested]).values()].sort((a, b) => a.timeUs - b.timeUs)
 }

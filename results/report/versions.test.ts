@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import type { SystemEvent } from '../../cluster/system/system.ts'
+import { originOf } from '../origin/origin.ts'
 import { upgradeOf, upgradeText, versionPeriods } from './versions.ts'
-import { whyOf } from './why.ts'
+import { explain } from './why.ts'
 
 const events: SystemEvent[] = [
   ...['n1', 'n2'].map((node) => ({ type: 'node-started', node, timeUs: -1 }) as const),
@@ -26,23 +27,21 @@ test('the report says which node ran which version, and when', () => {
 })
 
 test('the cause of a crash names only the upgrades before it', () => {
-  const whyAt = (timeUs: number) => whyOf({ events: [...events, crashAt(timeUs)], faults: [], operations: [] }).why
+  const whyAt = (timeUs: number) => whyOf('crash', timeUs, [...events, crashAt(timeUs)])
   expect(whyAt(2_300_000)).toBe(
-    'When n2 crashed, n1 still ran v1, and the others had been upgraded to v2 (n2 300 ms earlier).',
+    'When n2 crashed, n1 still ran v1, and the others had been upgraded to v2 (n2 300 ms earlier). The run had no faults.',
   )
-  expect(whyAt(1_000_000)).toBeUndefined()
-})
-
-test('the exit of a removed node is not explained as a crash', () => {
-  const removal: SystemEvent = { timeUs: 2_200_000, type: 'member', node: 'n2', state: 'removed', why: '' }
-  expect(whyOf({ events: [...events, removal, crashAt(2_300_000)], faults: [], operations: [] })).toEqual({})
+  expect(whyAt(1_000_000)).toBe('The run had no faults.')
 })
 
 test('the cause of a crash or of a broken invariant names the last change of members', () => {
   const removal: SystemEvent = { timeUs: 100_000, type: 'member', node: 'n3', state: 'removed', why: '' }
-  const situation = { events: [removal], faults: [], operations: [] }
-  const invariant = { name: 'election-safety', node: 'n1', term: 1, timeUs: 1_300_000, sentence: '' }
-  const expected = { why: 'n3 had been removed 1.2 s earlier.' }
-  expect(whyOf({ ...situation, events: [removal, crashAt(1_300_000)] })).toEqual(expected)
-  expect(whyOf({ ...situation, invariant })).toEqual(expected)
+  const expected = 'n3 had been removed 1.2 s earlier. The run had no faults.'
+  expect(whyOf('crash', 1_300_000, [removal, crashAt(1_300_000)])).toBe(expected)
+  expect(whyOf('rule', 1_300_000, [removal])).toBe(expected)
 })
+
+function whyOf(type: 'crash' | 'rule', timeUs: number, all: readonly SystemEvent[]): string | undefined {
+  const origin = originOf({ type, timesUs: [timeUs] }, { events: all, faults: [], operations: [] })
+  return explain({ type, origin }).why
+}

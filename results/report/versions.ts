@@ -1,14 +1,7 @@
 /** Which node ran which version of the system, and when. */
 import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { Upgrade } from '../store/origin.ts'
 import { duration, moment } from './figures.ts'
-
-/** The nodes ran `from` at the start. Those that were upgraded have run `to` since their time, on the history's clock. */
-export interface Upgrade {
-  readonly from: string
-  readonly to: string
-  readonly upgraded: readonly { readonly node: string; readonly timeUs: number }[]
-  readonly notUpgraded: readonly string[]
-}
 
 /** Returns `undefined` if no node was upgraded until this time. */
 export function upgradeOf(events: readonly SystemEvent[], untilUs = Number.POSITIVE_INFINITY): Upgrade | undefined {
@@ -30,15 +23,12 @@ export function upgradeText({ from, notUpgraded, to, upgraded }: Upgrade): strin
   return `from ${from} to ${to}: ${times}${notUpgraded.length === 0 ? '' : `; ${notUpgraded.join(', ')} stayed on ${from}`}`
 }
 
-/** Says which versions the nodes ran when something happened. Without an upgrade before that, there is no sentence. */
-export function versionsAt(events: readonly SystemEvent[], timeUs: number, when: string): string[] {
-  const upgrade = upgradeOf(events, timeUs)
-  if (upgrade === undefined) return []
-  const { from, notUpgraded, to, upgraded } = upgrade
+/** Says which versions the nodes ran at this time. */
+export function versionsText({ from, notUpgraded, to, upgraded }: Upgrade, timeUs: number): string {
   const nodes = upgraded.map((each) => `${each.node} ${duration(timeUs - each.timeUs)} earlier`).join(', ')
   const state =
     notUpgraded.length === 0 ? 'all nodes had' : `${notUpgraded.join(', ')} still ran ${from}, and the others had`
-  return [`When ${when}, ${state} been upgraded to ${to} (${nodes})`]
+  return `${state} been upgraded to ${to} (${nodes})`
 }
 
 /** One period for each version that a node ran. Empty if no node was upgraded. */

@@ -1,10 +1,18 @@
 import { expect, test } from 'vitest'
 import type { MemberState } from '../../cluster/system/members.ts'
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { Link, SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { type Observed, originOf } from '../origin/origin.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import type { Trait } from '../store/traits.ts'
-import { type Situation, whyOf } from './why.ts'
+import { type Explanation, explain } from './why.ts'
+
+interface Situation extends Omit<Observed, 'operations'> {
+  readonly operations: readonly ShownOperation[]
+  readonly kind?: string
+}
+
+const unknown = 'The cause is unknown.'
 
 const started = ['n1', 'n2', 'n3'].map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))
 const before = fault('kill', 'n2', 1, 1.5)
@@ -36,7 +44,7 @@ test.each<[string, Partial<Situation>, string]>([
   ],
   [
     'a node dies after two writes',
-    { events: death('n1', 10.2), operations: [op('write', 'n1', 9.9), write] },
+    { events: death('n1', 10.2), operations: [op('write', 'n1', 9.9), write, op('read', 'n2', 12)] },
     'n1 acknowledged the write at 10.000 s, 200 ms before it died (power cut).',
   ],
   [
@@ -72,17 +80,17 @@ test.each<[string, Partial<Situation>, string]>([
   [
     'a follower acknowledges a write, which it may have forwarded',
     { events: role('n2', 1, 7), operations: [write] },
-    '',
+    unknown,
   ],
   [
     'a node that is cut off from a minority is not cut off',
     { events: [...role('n1', 1, 5), ...cut('n1', 9).slice(0, 2)] },
-    '',
+    unknown,
   ],
   [
     'a healed node is not cut off',
     { events: [...role('n1', 1, 5), ...cut('n1', 7), ...cut('n1', 8, 'link-healed')] },
-    '',
+    unknown,
   ],
   [
     'a node dies after a write, and a new leader answers a read',
@@ -131,8 +139,8 @@ test.each<[string, Partial<Situation>, string]>([
   ],
   [
     'only a fault is known',
-    { faults: [fault('clock', 'n3: 2 s ahead', 9, 12)] },
-    'n1 served this read during the fault clock (n3: 2 s ahead).',
+    { faults: [{ ...fault('clock', 'n3: 2 s ahead', 9, 12), effect: 'it jumped' }] },
+    'The cause is unknown. n1 served this read during the fault clock (n3: 2 s ahead).',
   ],
   [
     'the nearest own fault that took effect is named with its evidence',
@@ -158,10 +166,34 @@ test.each<[string, Partial<Situation>, string]>([
     },
     'The fault flush on n1 began 200 ms after n1 acknowledged this write (3 keys).',
   ],
+  ['a fault without an effect is not named', { faults: [fault('slow-disk', 'n1', 9, 12)] }, unknown],
+  [
+    'a partition without an effect isolates no node',
+    {
+      events: cut('n1', 9),
+      faults: [{ ...fault('partition', 'n1', 9, 12), resolved: { nodes: [], links: linksOf('n1'), text: 'n1' } }],
+    },
+    unknown,
+  ],
+  [
+    'a partition that began after the wrong read is not named',
+    { events: cut('n1', 10.5), operations: [write, op('read', 'n2', 10.2)], kind: 'lost acknowledged write' },
+    unknown,
+  ],
+  [
+    'a restart in the same term is no takeover',
+    { events: [...role('n1', 1, 1), ...role('n2', 2, 3), ...death('n2', 5), ...role('n2', 2, 6)], operations: [write] },
+    'n1 still acted as leader. n2 had taken over 7 s earlier.',
+  ],
+  [
+    'two nodes lead the same term',
+    { events: [...role('n1', 2, 5), ...cut('n1', 7), ...role('n2', 2, 8)] },
+    'Term 2 had two leaders, n1 from 5.000 s and n2 from 8.000 s. n1 had been isolated for 3 s.',
+  ],
   ['an invariant broke before', { invariant }, 'The first Raft invariant broke at 2.000 s: n2 voted twice.'],
-  ['an invariant broke afterwards, so it explains nothing', { invariant: { ...invariant, timeUs: 11e6 } }, ''],
+  ['an invariant broke afterwards, so it explains nothing', { invariant: { ...invariant, timeUs: 11e6 } }, unknown],
   ['no fault had begun', { faults: [fault('kill', 'n1', 11, 12)] }, 'No fault had begun yet.'],
-  ['nothing is known', {}, ''],
+  ['nothing is known', {}, unknown],
   ['a removed node answers', { events: member('n1', 'removed', 8.8) }, 'n1 had been removed 1.2 s earlier.'],
   [
     'a node that was removed long ago answers',
@@ -183,27 +215,29 @@ test.each<[string, Partial<Situation>, string]>([
     { events: [...cut('n3', 9), ...member('n1', 'removed', 9.5), ...member('n2', 'removed', 9.5)] },
     'n1 had been removed 500 ms earlier.',
   ],
-  ['a removal was refused', { events: [...member('n3', 'leaving', 9), ...member('n3', 'member', 9.1)] }, ''],
-  ['no operation was answered', { operations: [{ process: 1, f: 'read', text: '', callUs: 1 }], faults: [] }, ''],
+  ['a removal was refused', { events: [...member('n3', 'leaving', 9), ...member('n3', 'member', 9.1)] }, unknown],
+  ['no operation was answered', { operations: [{ process: 1, f: 'read', text: '', callUs: 1 }], faults: [] }, unknown],
 ])('%s', (_title, { events = [], ...situation }, sentence) => {
   const { why = '' } = whyOf({ operations: [read], faults: [before], ...situation, events: [...started, ...events] })
   expect(why).toBe(sentence)
 })
 
-test.each<[string, Partial<Situation>, Trait[] | undefined]>([
+test.each<[string, Partial<Situation>, Trait[]]>([
   ['an isolated node', { events: cut('n1', 7.2) }, ['partitioned']],
   ['a follower in a run without faults', { events: role('n2', 1, 5), faults: [] }, ['not-leader', 'no-faults']],
   ['a new leader', { events: role('n1', 1, 9.9) }, ['new-leader']],
   ['a read before the first fault', { faults: [fault('kill', 'n2', 11, 12)] }, ['before-faults']],
-  [
-    'a fault whose evidence reads like a cause',
-    { faults: [{ ...before, isOwn: true, effect: 'did not lead' }] },
-    undefined,
-  ],
+  ['a fault whose evidence reads like a cause', { faults: [{ ...before, isOwn: true, effect: 'did not lead' }] }, []],
 ])('the traits of %s', (_title, { events = [], ...situation }, traits) => {
   const explanation = whyOf({ operations: [read], faults: [before], ...situation, events: [...started, ...events] })
   expect(explanation.traits).toEqual(traits)
 })
+
+function whyOf({ operations: core, kind, ...observed }: Situation): Explanation {
+  const anomaly = { core, ...(kind && { class: kind }) }
+  const origin = originOf({ type: 'anomaly', timesUs: [], anomaly }, { ...observed, operations: [] })
+  return explain({ type: 'anomaly', origin })
+}
 
 function op(f: string, node: string, atS: number): ShownOperation {
   return { process: 1, f, node, text: '', callUs: atS * 1e6 - 1000, returnUs: atS * 1e6 }
@@ -222,13 +256,16 @@ function death(node: string, atS: number, lostBytes = 0): SystemEvent[] {
 }
 
 function cut(node: string, atS: number, type: 'link-cut' | 'link-healed' = 'link-cut'): SystemEvent[] {
-  const links = ['n1', 'n2', 'n3']
+  return linksOf(node).map((link) => ({ timeUs: atS * 1e6, type, link, held: 0, destroyed: 0 }))
+}
+
+function linksOf(node: string): Link[] {
+  return ['n1', 'n2', 'n3']
     .filter((peer) => peer !== node)
     .flatMap((peer) => [
       { from: node, to: peer },
       { from: peer, to: node },
     ])
-  return links.map((link) => ({ timeUs: atS * 1e6, type, link, held: 0, destroyed: 0 }))
 }
 
 function fault(name: string, text: string, beganS: number, endedS: number): FaultEvidence {

@@ -9,6 +9,8 @@ export type StoredMessage = NodeMessage
 export interface Failure {
   readonly timeUs: number
   readonly what: string
+  /** The time in which a value was lost. */
+  readonly period?: { readonly fromUs: number; readonly toUs: number }
 }
 
 /** Messages are kept from `beforeUs` before the failure until `afterUs` after it, at most `keptAtMost` of them. */
@@ -41,15 +43,18 @@ export function brokeAt(outcome: Outcome | undefined, events: readonly SystemEve
   const { invariant, explained } = outcome ?? {}
   const inside = invariant && { timeUs: invariant.timeUs, what: `${invariant.node} broke an invariant` }
   const known = [inside ?? [], explained ?? [], failureOf(outcome, events, endUs)].flat()
-  return known.reduce((first, each) => (each.timeUs < first.timeUs ? each : first))
+  const earliest = known.reduce((first, each) => (each.timeUs < first.timeUs ? each : first))
+  return { ...earliest, ...(explained?.period && { period: explained.period }) }
 }
 
 /** Whether a message was sent or received near enough to a failure to be kept. */
 export function isNear(
-  { timeUs }: Failure,
+  { timeUs, period }: Failure,
   { sentUs, receivedUs }: Pick<StoredMessage, 'sentUs' | 'receivedUs'>,
 ): boolean {
-  return sentUs <= timeUs + afterUs && (receivedUs ?? sentUs) >= timeUs - beforeUs
+  const overlaps = (fromUs: number, toUs: number): boolean =>
+    sentUs <= toUs + afterUs && (receivedUs ?? sentUs) >= fromUs
+  return overlaps(timeUs - beforeUs, timeUs) || (period !== undefined && overlaps(period.fromUs, period.toUs))
 }
 
 /** The messages to store for a failure. Those given have the times of a clock on which the history began at `startUs`. */
@@ -59,9 +64,13 @@ export function messagesAround(failure: Failure, messages: readonly NodeMessage[
     ...(receivedUs === undefined ? {} : { receivedUs: receivedUs - startUs }),
     ...message,
   }))
-  return nearest(
+  const { timeUs, period } = failure
+  // If a loss has too many messages, those in the middle of its period are left out first.
+  const moments = period === undefined ? [timeUs] : [timeUs, period.fromUs, period.toUs]
+  return nearestTo(
+    moments,
     onClock.filter((message) => isNear(failure, message)),
-    failure,
+    keptAtMost,
   )
 }
 
@@ -71,7 +80,16 @@ export function nearest<T extends Pick<StoredMessage, 'sentUs' | 'receivedUs'>>(
   { timeUs }: Failure,
   atMost: number = keptAtMost,
 ): T[] {
-  const away = (us: number): number => (us <= timeUs ? timeUs - us : (us - timeUs) * afterWeight)
+  return nearestTo([timeUs], messages, atMost)
+}
+
+function nearestTo<T extends Pick<StoredMessage, 'sentUs' | 'receivedUs'>>(
+  moments: readonly number[],
+  messages: readonly T[],
+  atMost: number,
+): T[] {
+  const away = (us: number): number =>
+    Math.min(...moments.map((timeUs) => (us <= timeUs ? timeUs - us : (us - timeUs) * afterWeight)))
   const distance = ({ sentUs, receivedUs }: T): number => Math.min(away(sentUs), away(receivedUs ?? sentUs))
   return messages
     .toSorted((a, b) => distance(a) - distance(b) || a.sentUs - b.sentUs)

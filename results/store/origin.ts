@@ -111,6 +111,7 @@ export interface Loss {
   readonly lacked: Response
   /** Power cuts that removed data come first. */
   readonly outages: readonly Deaths[]
+  /** The election of the node of `lacked` may have been recorded just after the period, because roles are polled. */
   readonly elections: readonly Election[]
   /** The other faults that were active and took effect. */
   readonly faults: readonly NamedFault[]

@@ -7,7 +7,7 @@ import type { Recovery } from '../../nemesis/plan.ts'
 import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'
 import type { Problem } from './problems.ts'
-import type { Counts, FaultCounts } from './statistics.ts'
+import type { Counts, FaultCounts, Gap } from './statistics.ts'
 import type { Trait } from './traits.ts'
 
 /** Only `valid` is a pass. The signs are there so that no reader has to rely on colour. */
@@ -105,8 +105,8 @@ export interface Outcome extends AuditResult {
   readonly setupError?: SetupError
   /** The run ended early, so its history may lack the final reads. */
   readonly isInterrupted?: boolean
-  /** The answer that `why` explains. */
-  readonly explained?: { readonly timeUs: number; readonly what: string }
+  /** The response or event that `why` is about. If a value was lost, that happened in `period`. */
+  readonly explained?: { readonly timeUs: number; readonly what: string; readonly period?: Gap }
   /** ISO 8601: when the history's clock was 0. Only runs on real processes have it. */
   readonly clientsBeganAt?: string
   readonly verdict: 'valid' | 'illegal' | 'unknown' | 'unchecked'

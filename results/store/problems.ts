@@ -1,6 +1,7 @@
 /** The kinds of failure of the system that a run showed: anomalies, crashes, broken rules, and a failed recovery. */
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
+import type { Origin } from './origin.ts'
 import type { Anomaly, Outcome, OutcomeName, SetupError } from './outcome.ts'
 
 /** A reason for an outcome other than `valid`. */
@@ -26,6 +27,8 @@ export interface Problem extends Reason {
   readonly isAfterFault?: boolean
   /** The example of an anomaly. It need not be the first occurrence. */
   readonly anomaly?: Anomaly
+  /** The cause of the example, or of the first occurrence. Absent if the run has no events. */
+  readonly origin?: Origin
 }
 
 /** A chart has no room for more marks. */

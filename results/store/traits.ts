@@ -1,4 +1,5 @@
 /** The circumstances of an anomaly by which campaigns tell causes apart. */
+import type { Fact, Origin } from './origin.ts'
 
 /** Findings and known issues keep the names in `stored`, so these must never change. The most telling trait comes first. */
 export const traits = {
@@ -13,3 +14,14 @@ export const traits = {
 } as const
 
 export type Trait = keyof typeof traits
+
+export function traitsOf({ facts }: Origin): Trait[] {
+  return [...new Set(facts.flatMap((fact) => traitOf(fact) ?? []))]
+}
+
+function traitOf(fact: Fact): Trait | undefined {
+  if (fact.type === 'outdated') return fact.cut && 'partitioned'
+  if (fact.type === 'follower') return 'not-leader'
+  if (fact.type === 'no-fault') return fact.hasLaterFaults ? 'before-faults' : 'no-faults'
+  return fact.type === 'near' && fact.event.type === 'elected' ? 'new-leader' : undefined
+}

@@ -1,0 +1,369 @@
+/**
+ * Checks the sentences of a cause against the records of a simulated run. It reads only the sentences, and shares no code
+ * with `results/origin/`, so that a mistake there does not recur here.
+ */
+import { type Matched, matched } from 'porcupine-ts/formats'
+import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SimulatedRun } from '../simulate/simulate.ts'
+
+export type Records = Pick<SimulatedRun, 'events' | 'evidence' | 'history' | 'nodes' | 'outcome'>
+
+/** Returns the sentences that are false, or of a form that is not known here. */
+export function falseSentences(run: Records): string[] {
+  const { why = '', anomaly, invariant } = run.outcome
+  const responses = (anomaly?.core ?? []).flatMap(({ node = '', returnUs: us }) => (us ? { node, us } : []))
+  const failedUs = Math.max(...(anomaly ? responses.map(({ us }) => us) : (run.outcome.problems?.[0]?.timesUs ?? [])))
+  const reader: Reader = { run, responses, failedUs, subjects: responses, fromUs: 0, toUs: 0 }
+  // The sentence of an invariant is quoted, and may have several parts.
+  const sentences = why.replace(invariant?.sentence ?? '\0', 'it').split(/(?<=\.) (?=[A-Zn])/)
+  return sentences.filter((sentence) => sentence !== '' && !isTrue(sentence.replace(/\.$/, ''), reader))
+}
+
+interface Moment {
+  readonly node: string
+  readonly us: number
+}
+
+interface Reader {
+  readonly run: Records
+  readonly responses: readonly Moment[]
+  readonly failedUs: number
+  /** The responses that the previous sentence may be about. */
+  subjects: readonly Moment[]
+  /** The period of the last loss. */
+  fromUs: number
+  toUs: number
+}
+
+function isTrue(sentence: string, reader: Reader): boolean {
+  const plain = sentence.replace(/^In that time, /, '')
+  return forms.some(([form, check]) => {
+    const found = new RegExp(`^${expanded(form)}$`, 'i').exec(plain)
+    return found !== null && check(found.slice(1), reader)
+  })
+}
+
+function expanded(form: string): string {
+  return form
+    .replaceAll('SUBJECT', '(?:When )?NODE(?: (?:served|acknowledged) [^,]+, it)?')
+    .replaceAll('RESPONSE', 'NODE (?:served|acknowledged) (?:this \\S+|T\\d+|the \\S+ at \\S+ s),?')
+    .replaceAll('CUT', '(isolated|partitioned from [n\\d, ]+?)')
+    .replaceAll('NODE', '(n\\d+)')
+    .replaceAll('TIME', '(-?[\\d.]+) s')
+    .replaceAll('SPAN', '([\\d.]+ [µm]?s|just)')
+}
+
+/** How late a change of role may be recorded. */
+const pollUs = 251_000
+
+type Check = (parts: readonly string[], reader: Reader) => boolean
+
+const forms: readonly (readonly [string, Check])[] = [
+  ['The cause is unknown', () => true],
+  ['The run had no faults', (_, { run }) => run.evidence.length === 0],
+  [
+    'No fault had begun yet',
+    (_, r) => r.run.evidence.every(({ beganUs = Infinity }) => beganUs >= (r.toUs || r.failedUs)),
+  ],
+  [
+    'The first Raft invariant broke at TIME: it',
+    ([time], { run, failedUs }) =>
+      isAt(time, run.outcome.invariant?.timeUs ?? Number.NaN) && usOf(time) <= failedUs + 500,
+  ],
+  [
+    'Term (\\d+) had two leaders, NODE from TIME and NODE from TIME',
+    ([term, a, aTime, b, bTime], { run, failedUs }) =>
+      a !== b &&
+      isElection(run, [a, term, aTime]) &&
+      isElection(run, [b, term, bTime]) &&
+      usOf(bTime) <= failedUs + pollUs,
+  ],
+  [
+    'SUBJECT had been CUT for SPAN( and still acted as leader)?',
+    ([node, cut, span, leads], r) =>
+      about(r, node, (at) => isCut(r.run, at, cut) && began(r.run, at, span) && (!leads || isSoleLeader(r.run, at))),
+  ],
+  [
+    'SUBJECT was CUT until SPAN earlier( and still acted as leader)?',
+    ([node, cut, span, leads], r) =>
+      about(r, node, (at) => {
+        const heals = r.run.events.filter(({ type, timeUs }) => type === 'link-healed' && isSpan(span, at.us - timeUs))
+        const wasCut = heals.some(({ timeUs }) => isCut(r.run, { ...at, us: timeUs - 1 }, cut))
+        return wasCut && (!leads || isSoleLeader(r.run, at))
+      }),
+  ],
+  ['SUBJECT still acted as leader', ([node], r) => about(r, node, (at) => isSoleLeader(r.run, at))],
+  ['SUBJECT was not the leader', ([node], r) => about(r, node, (at) => termLedAt(r.run, at) === undefined)],
+  [
+    'NODE had (?:taken over|been leader for) SPAN(?: earlier)?',
+    ([node = '', span], { run, subjects }) => subjects.some((at) => tookOver(run, at, node, span)),
+  ],
+  [
+    'RESPONSE SPAN after NODE had taken over as leader',
+    ([node, span, other = ''], r) => about(r, node, (at) => tookOver(r.run, at, other, span)),
+  ],
+  [
+    'RESPONSE SPAN after it had become the leader',
+    ([node, span], r) =>
+      about(r, node, (at) => elections(r.run).some((each) => each.node === node && isSpan(span, at.us - each.us))),
+  ],
+  [
+    'RESPONSE SPAN after it had (started|been resumed from a pause)',
+    ([node, span, what], r) =>
+      about(r, node, (at) =>
+        eventsOf(r.run, node, what === 'started' ? 'node-ready' : 'node-resumed').some((us) =>
+          isSpan(span, at.us - us),
+        ),
+      ),
+  ],
+  [
+    'RESPONSE SPAN before (?:it|all nodes) (died|was paused).*',
+    ([node, span, what], r) =>
+      about(r, node, (at) =>
+        eventsOf(r.run, node, what === 'died' ? 'node-dead' : 'node-paused').some(
+          (us) => isSpan(span, us - at.us) && us <= r.failedUs,
+        ),
+      ),
+  ],
+  [
+    'RESPONSE SPAN before it was CUT',
+    ([node, span, cut], r) =>
+      about(r, node, (at) =>
+        r.run.events.some(
+          ({ timeUs: us }) => isSpan(span, us - at.us) && us <= r.failedUs && isCut(r.run, { ...at, us }, cut),
+        ),
+      ),
+  ],
+  [
+    'RESPONSE during the fault (.+)',
+    ([node, fault], r) => about(r, node, ({ us }) => activeFaults(r.run, us, us).includes(fault ?? '')),
+  ],
+  ['The value was (?:acknowledged|last read|last seen) on NODE at TIME, and first missing on NODE at TIME', isLoss],
+  [
+    '(all nodes|[n\\d, ]+) (lost power|died \\(.*\\)) at TIME( with unsynced data)?',
+    ([who, what, time, unsynced], { run, fromUs, toUs }) => {
+      const nodes = who?.toLowerCase() === 'all nodes' ? nodesOf(run) : (who?.split(', ') ?? [])
+      const deaths = run.events
+        .filter((each) => each.type === 'node-dead')
+        .filter(
+          ({ node, timeUs }) => nodes.includes(node) && timeUs >= Math.max(fromUs, usOf(time) - 500) && timeUs <= toUs,
+        )
+        .filter(({ cause, how }) => (what === 'lost power' ? cause === 'power-cut' : what === `died (${how})`))
+      const isUnsynced = !unsynced || deaths.some(({ hadUnsyncedData }) => hadUnsyncedData)
+      const haveDied = nodes.every((node) => deaths.some((each) => each.node === node))
+      return haveDied && isUnsynced && isAt(time, deaths[0]?.timeUs ?? Number.NaN)
+    },
+  ],
+  [
+    'NODE became leader of term (\\d+) at TIME',
+    (parts, { run, fromUs, toUs }) =>
+      isElection(run, parts) && usOf(parts[2]) >= fromUs - 500 && usOf(parts[2]) <= toUs + 500,
+  ],
+  [
+    '(?:the fault (.+) was active|these faults were active: (.+))',
+    ([one, several], { run, fromUs, toUs }) =>
+      (one ?? several ?? '')
+        .split(/(?<=\)), (?=[a-z-]+ \()/)
+        .every((each) => activeFaults(run, fromUs, toUs).includes(each)),
+  ],
+  [
+    'no election was seen and no fault took effect',
+    (_, { run, fromUs, toUs }) =>
+      activeFaults(run, fromUs, toUs).length === 0 && elections(run).every(({ us }) => us < fromUs || us > toUs),
+  ],
+  [
+    'there were (\\d+) elections in all',
+    ([all], { run, fromUs, toUs }) =>
+      elections(run).filter(({ us }) => us >= fromUs && us <= toUs).length === Number(all),
+  ],
+  [
+    '(\\d+) (?:other )?faults? took effect',
+    ([more], { run, fromUs, toUs }) => Number(more) <= activeFaults(run, fromUs, toUs).length,
+  ],
+  [
+    'NODE was first seen as leader of term (\\d+) just afterwards, at TIME',
+    (parts, { run, toUs }) => isElection(run, parts) && usOf(parts[2]) >= toUs - 500 && usOf(parts[2]) <= toUs + pollUs,
+  ],
+  [
+    'RESPONSE SPAN before it was first seen as leader',
+    ([node, span], r) =>
+      about(r, node, (at) => elections(r.run).some((each) => each.node === node && isSpan(span, each.us - at.us))),
+  ],
+  [
+    '(?:The removal of )?NODE had been (added|removed|requested) SPAN earlier',
+    ([node, what = '', span], { run, responses, failedUs, toUs }) => {
+      const states = { added: ['member', 'learner', 'joining'], removed: ['removed', 'wiped'], requested: ['leaving'] }
+      const moments = [...responses.map(({ us }) => us), failedUs, toUs, ...(run.outcome.problems?.[0]?.timesUs ?? [])]
+      return run.events.some(
+        (each) =>
+          each.type === 'member' &&
+          each.node === node &&
+          Object.entries(states).some(([name, all]) => name === what && all.includes(each.state)) &&
+          moments.some((us) => isSpan(span, us - each.timeUs)),
+      )
+    },
+  ],
+  [
+    'No operation succeeded after TIME, for the last SPAN of the run',
+    ([time, span], { run: { history, events } }) => {
+      const lastUs = history.findLast(({ type }) => type === 'ok')?.timeUs ?? Number.NaN
+      return (
+        isAt(time, lastUs) && isSpan(span, Math.max(history.at(-1)?.timeUs ?? 0, events.at(-1)?.timeUs ?? 0) - lastUs)
+      )
+    },
+  ],
+  ['NODE ((?:reported|last|had been (?:dead|paused) since|ended its) .+)', isLastReport],
+]
+
+/** The first operation must show a value that the second one lacks, and that no later operation shows again. */
+function isLoss([hadNode, hadTime, node, time]: readonly string[], reader: Reader): boolean {
+  const { history, outcome } = reader.run
+  const all = matched(history).filter(
+    ({ invocation, completion }) => completion?.type === 'ok' && invocation.key === outcome.anomaly?.key,
+  )
+  const at = (name: string | undefined, when: string | undefined): Matched[] =>
+    all.filter(
+      ({ invocation, completion }) =>
+        (completion?.node ?? invocation.node) === name && isAt(when, endOf({ invocation, completion })),
+    )
+  const shown = ({ completion }: Matched): string[] => wordsIn(completion?.output)
+  return at(hadNode, hadTime).some((had) =>
+    at(node, time).some((lacked) => {
+      const later = all.filter(({ invocation }) => invocation.timeUs > endOf(had))
+      const sentAgain = history.filter(({ type, timeUs }) => type === 'invoke' && timeUs > endOf(had))
+      const isGone = (word: string): boolean =>
+        !shown(lacked).includes(word) &&
+        (later.every((each) => !shown(each).includes(word)) ||
+          sentAgain.some(({ value }) => wordsIn(value).includes(word)))
+      Object.assign(reader, { fromUs: had.invocation.timeUs, toUs: endOf(lacked) })
+      const hadWords = had.invocation.f === 'delete' ? ['null'] : [...shown(had), ...wordsIn(had.invocation.value)]
+      return later.includes(lacked) && reader.toUs <= reader.failedUs && hadWords.some(isGone)
+    }),
+  )
+}
+
+/** The values in a request or response, without versions. */
+function wordsIn(value: unknown): string[] {
+  if (typeof value === 'string') return value.trim().split(' ')
+  if (typeof value !== 'object' || value === null) return value === undefined ? [] : [String(value)]
+  return Object.entries(value).flatMap(([name, each]) => (['version', 'swapped'].includes(name) ? [] : wordsIn(each)))
+}
+
+function isLastReport([node, text = '']: readonly string[], { run }: Reader): boolean {
+  const status = run.nodes.find((each) => each.node === node)
+  const role = roles(run).findLast((each) => each.node === node)
+  const last = matched(run.history).findLast(
+    ({ invocation, completion }) => completion && (completion.node ?? invocation.node) === node,
+  )
+  const at = (us = Number.NaN): string => `${(us / 1e6).toFixed(3)} s`
+  const { type, error, timeUs } = last?.completion ?? {}
+  const truths = [
+    `reported ${status?.role} in term ${status?.term}, with ${status?.applied} of ${status?.commit} committed entries applied`,
+    `reported ${status?.role}, with ${status?.applied} of ${status?.commit} committed entries applied`,
+    `last reported ${role?.role} in term ${role?.term} at ${at(role?.us)}`,
+    `had been dead since ${at(eventsOf(run, node, 'node-dead').at(-1))}`,
+    type === 'ok'
+      ? `last served an operation at ${at(timeUs)}`
+      : `ended its last operation with "${error}" at ${at(timeUs)}`,
+  ]
+  return text.split(', and ').every((part) => truths.includes(part))
+}
+
+/** Whether a claim holds for a response of this node. The next sentence is about the same response. */
+function about(reader: Reader, node: string | undefined, holds: (at: Moment) => boolean): boolean {
+  reader.subjects = reader.responses.filter((at) => at.node === node && holds(at))
+  return reader.subjects.length > 0
+}
+
+function isCut(run: Records, { node, us }: Moment, state = ''): boolean {
+  const cut = new Set<string>()
+  for (const each of run.events.filter(({ timeUs }) => timeUs <= us)) {
+    if (each.type === 'link-cut') cut.add(`${each.link.from}>${each.link.to}`)
+    if (each.type === 'link-healed') cut.delete(`${each.link.from}>${each.link.to}`)
+  }
+  const wasOutside = (peer: string) => run.events.some((each) => each.type === 'member' && each.node === peer)
+  const others = nodesOf(run).filter((peer) => peer !== node && !wasOutside(peer))
+  const peers = state === 'isolated' ? others : state.replace('partitioned from ', '').split(', ')
+  return peers.every((peer) => cut.has(`${node}>${peer}`) || cut.has(`${peer}>${node}`))
+}
+
+/** Whether a link of the node was cut this long ago. */
+function began({ events }: Records, { node, us }: Moment, span: string | undefined): boolean {
+  return events.some(
+    (each) =>
+      each.type === 'link-cut' && [each.link.from, each.link.to].includes(node) && isSpan(span, us - each.timeUs),
+  )
+}
+
+function roles({ events }: Records): (Moment & { role: string; term: number })[] {
+  return events.flatMap((each) =>
+    each.type === 'trace' && each.event.type === 'role' ? [{ node: each.node, us: each.timeUs, ...each.event }] : [],
+  )
+}
+
+/** The first report of each leader and term. */
+function elections(run: Records): (Moment & { term: number })[] {
+  return roles(run)
+    .filter(({ role }) => role === 'leader')
+    .filter((each, _, all) => all.find(({ node, term }) => node === each.node && term === each.term) === each)
+}
+
+function isElection(run: Records, [node, term, time]: readonly (string | undefined)[]): boolean {
+  return elections(run).some((each) => each.node === node && each.term === Number(term) && isAt(time, each.us))
+}
+
+function termLedAt(run: Records, { node, us }: Moment): number | undefined {
+  const last = roles(run).findLast((each) => each.node === node && each.us < us)
+  const hasDied = eventsOf(run, node, 'node-dead').some((deadUs) => last && deadUs >= last.us && deadUs < us)
+  return last?.role === 'leader' && !hasDied ? last.term : undefined
+}
+
+/** Whether the node led a term that had no other leader yet. */
+function isSoleLeader(run: Records, at: Moment): boolean {
+  const term = termLedAt(run, at)
+  return (
+    term !== undefined && !elections(run).some((each) => each.node !== at.node && each.term === term && each.us < at.us)
+  )
+}
+
+/** Whether another node led at this moment, in a later term, and had been elected this long before. */
+function tookOver(run: Records, at: Moment, node: string, span: string | undefined): boolean {
+  const term = termLedAt(run, { node, us: at.us }) ?? 0
+  const election = elections(run).find((each) => each.node === node && each.term === term)
+  return term > (termLedAt(run, at) ?? 0) && isSpan(span, at.us - (election?.us ?? Number.NaN))
+}
+
+/** The faults that took effect, and were active at some time of this period. */
+function activeFaults({ evidence }: Records, fromUs: number, toUs: number): string[] {
+  return evidence
+    .filter(({ effect, beganUs = Infinity, endedUs = Infinity }) => effect && beganUs < toUs && endedUs >= fromUs)
+    .map(({ planned, resolved }) => `${planned.fault} (${resolved?.text})`)
+}
+
+function eventsOf({ events }: Records, node: string | undefined, type: SystemEvent['type']): number[] {
+  return events.filter((each) => each.type === type && 'node' in each && each.node === node).map(({ timeUs }) => timeUs)
+}
+
+function nodesOf({ events }: Records): string[] {
+  return [...new Set(events.flatMap((each) => (each.type === 'node-started' ? each.node : [])))]
+}
+
+function endOf({ completion }: Matched): number {
+  return completion?.timeUs ?? Infinity
+}
+
+function usOf(seconds: string | undefined): number {
+  return Number(seconds) * 1e6
+}
+
+function isAt(seconds: string | undefined, us: number): boolean {
+  return Math.abs(usOf(seconds) - us) <= 501
+}
+
+/** Spans have three digits. */
+function isSpan(span: string | undefined, us: number): boolean {
+  if (span === 'just') return us >= 0 && us < 1000
+  const [value, unit] = span?.split(' ') ?? []
+  const said = Number(value) * (unit === 's' ? 1e6 : unit === 'ms' ? 1e3 : 1)
+  return Math.abs(said - us) <= said * 0.0051
+}

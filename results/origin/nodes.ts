@@ -1,0 +1,141 @@
+/** What the events show of the nodes: partitions, deaths, and their last reports. */
+import type { Matched } from 'porcupine-ts/formats'
+import type { NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
+import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { statesOf } from '../report/lane-states.ts'
+import { lastChanges } from '../report/members.ts'
+import { shownOperation } from '../store/operations.ts'
+import type { Cut, Deaths, LastReport } from '../store/origin.ts'
+
+/** Only events within this time before or after a response are related to it. */
+export const nearUs = 1_000_000
+
+/** Removes the cuts of partitions that ended without any effect. Every other event is its own proof. */
+export function withoutIdleCuts(events: readonly SystemEvent[], faults: readonly FaultEvidence[]): SystemEvent[] {
+  return events.filter((event) => {
+    if (event.type !== 'link-cut') return true
+    const { link, timeUs } = event
+    const holders = faults.filter(
+      ({ beganUs = Number.POSITIVE_INFINITY, endedUs = Number.POSITIVE_INFINITY, resolved }) =>
+        beganUs <= timeUs + nearUs &&
+        timeUs < endedUs &&
+        resolved?.links.some(({ from, to }) => from === link.from && to === link.to),
+    )
+    return holders.length === 0 || holders.some(({ effect, endedUs }) => effect !== undefined || endedUs === undefined)
+  })
+}
+
+/**
+ * The partition of a node at this time, if it left no majority on its side. The members are those at the first cut,
+ * because a removal that an isolated leader has confirmed since then does not isolate the others.
+ */
+export function cutOff(node: string, timeUs: number, events: readonly SystemEvent[]): Cut | undefined {
+  const started = startedNodes(events)
+  const links = new Map<string, { peer: string; sinceUs: number }>()
+  for (const event of events) {
+    if (event.timeUs > timeUs || (event.type !== 'link-cut' && event.type !== 'link-healed')) continue
+    const { from, to } = event.link
+    const peer = from === node ? to : to === node ? from : undefined
+    if (peer === undefined || !started.has(peer)) continue
+    const name = `${from} ${to}`
+    if (event.type === 'link-healed') links.delete(name)
+    else if (!links.has(name)) links.set(name, { peer, sinceUs: event.timeUs })
+  }
+  const cuts = new Map<string, number>()
+  for (const { peer, sinceUs } of links.values()) if (!cuts.has(peer)) cuts.set(peer, sinceUs)
+  const outside = lastChanges(events, Math.min(timeUs, ...cuts.values())).filter(
+    (change) => change.what === 'removed' && change.node !== node,
+  )
+  for (const each of outside) cuts.delete(each.node)
+  const members = started.size - outside.length
+  if (cuts.size === 0 || members - cuts.size > members / 2) return undefined
+  return { peers: [...cuts.keys()].sort(), isIsolated: cuts.size === members - 1, sinceUs: Math.max(...cuts.values()) }
+}
+
+/** A leader learns of its successor only some time after the heal, so a partition that has just ended is still the cause. */
+export function healedCut(node: string, timeUs: number, events: readonly SystemEvent[]): Cut | undefined {
+  const ends = events.flatMap(({ type, timeUs: healedUs }) => {
+    const isNear = type === 'link-healed' && healedUs <= timeUs && timeUs - healedUs <= nearUs
+    const cut = isNear ? cutOff(node, healedUs - 1, events) : undefined
+    return cut === undefined ? [] : [{ ...cut, healedUs }]
+  })
+  // Links heal one by one, and only the first heal of a partition sees all of it.
+  return ends.find(({ sinceUs }) => sinceUs >= (ends.at(-1)?.sinceUs ?? 0))
+}
+
+type Death = Extract<SystemEvent, { type: 'node-dead' }>
+
+/** The deaths of a period. Those of different nodes count as one if they had the same reason and were close in time. */
+export function deathsIn(events: readonly SystemEvent[], period: { fromUs: number; toUs: number }): Deaths[] {
+  const groups: { first: Death; all: Death[] }[] = []
+  for (const event of events) {
+    if (event.type !== 'node-dead' || event.timeUs < period.fromUs || event.timeUs > period.toUs) continue
+    const group = groups.findLast(({ first }) => first.how === event.how && event.timeUs - first.timeUs < togetherUs)
+    if (group === undefined || group.all.some(({ node }) => node === event.node))
+      groups.push({ first: event, all: [event] })
+    else group.all.push(event)
+  }
+  const size = startedNodes(events).size
+  return groups.map(({ first, all }) => {
+    const counted = all.flatMap(({ lostBytes }) => lostBytes ?? [])
+    const lostBytes = counted.reduce((sum, bytes) => sum + bytes, 0)
+    return {
+      nodes: all.map(({ node }) => node).sort(),
+      areAll: all.length === size && size > 1,
+      timeUs: first.timeUs,
+      how: first.how,
+      isPowerCut: first.cause === 'power-cut',
+      isShutdown: first.stop === 'exited',
+      ...(counted.length > 0 && { lostBytes }),
+      hadUnsyncedData: lostBytes > 0 || all.some(({ hadUnsyncedData }) => hadUnsyncedData),
+    }
+  })
+}
+
+/** Real processes that one fault kills are reported dead one after the other. */
+const togetherUs = 500_000
+
+/** Whether a node was down or paused at this time. */
+export function stoppedAt(node: string, timeUs: number, events: readonly SystemEvent[]): LastReport['stopped'] {
+  const found = statesOf(events, [], timeUs).find(
+    (each) => each.node === node && each.fromUs < timeUs && each.toUs >= timeUs,
+  )
+  return found && { state: found.state, sinceUs: found.fromUs }
+}
+
+/** The last reports of the members, at the end of a run. */
+export function lastReports(
+  run: { events: readonly SystemEvent[]; operations: readonly Matched[]; statuses: readonly NodeStatus[] },
+  endUs: number,
+): LastReport[] {
+  const { events, operations, statuses } = run
+  const removed = lastChanges(events, endUs).flatMap(({ node, what }) => (what === 'removed' ? node : []))
+  const members = [...startedNodes(events)].filter((node) => !removed.includes(node)).sort()
+  return members.map((node) => {
+    const stopped = stoppedAt(node, endUs, events)
+    const status = statuses.find((each) => each.node === node)
+    const role = status === undefined ? lastRole(node, events) : undefined
+    const last = operations.findLast((each) => each.completion && shownOperation(each).node === node)?.completion
+    const error = last?.type === 'ok' ? undefined : (last?.error ?? 'no response')
+    return {
+      node,
+      ...(stopped && { stopped }),
+      ...(status && {
+        status: { role: status.role, term: status.term, commit: status.commit, applied: status.applied },
+      }),
+      ...(role && { role }),
+      ...(last && { operation: { timeUs: last.timeUs, ...(error !== undefined && { error }) } }),
+    }
+  })
+}
+
+function lastRole(node: string, events: readonly SystemEvent[]): LastReport['role'] {
+  const last = events.findLast((each) => each.type === 'trace' && each.node === node && each.event.type === 'role')
+  if (last?.type !== 'trace' || last.event.type !== 'role') return undefined
+  const { role, term, isAmbiguous } = last.event
+  return { role, ...(term > 0 && !isAmbiguous && { term }), timeUs: last.timeUs }
+}
+
+function startedNodes(events: readonly SystemEvent[]): ReadonlySet<string> {
+  return new Set(events.flatMap((event) => (event.type === 'node-started' ? event.node : [])))
+}

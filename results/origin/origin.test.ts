@@ -1,0 +1,136 @@
+import type { HistoryEvent, Json, Matched } from 'porcupine-ts/formats'
+import { expect, test } from 'vitest'
+import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { explain } from '../report/why.ts'
+import { shownOperation } from '../store/operations.ts'
+import { type Observed, originOf } from './origin.ts'
+
+const nodes = ['n1', 'n2', 'n3']
+const started = nodes.map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))
+const lost = 'lost acknowledged write'
+
+/** The example of the checker has the write and the last read. The value vanished between 3 s and 6 s. */
+const register = [op(0.5, 'write', 1), op(1, 'write', 2), read(2, 2), read(3, 2), read(6, 1), read(9, 1)]
+const period = 'The value was last read on n1 at 3.000 s, and first missing on n1 at 6.000 s.'
+
+test('a loss is explained between the last read with the value and the first one without it', () => {
+  const events = [leader(1.5, 'n1', 1), leader(4, 'n2', 2), leader(7, 'n3', 3)]
+  const faults = [
+    fault('pause', 1, 2),
+    fault('partition', 3.5, 5),
+    idle(fault('slow-disk', 3, 6)),
+    fault('clock', 7, 8),
+  ]
+  expect(explained(lost, register, [1, 5], { events, faults })).toEqual({
+    kind: 'election',
+    why: `${period} In that time, n2 became leader of term 2 at 4.000 s. The fault partition (n1) was active.`,
+    traits: [],
+    explained: { timeUs: 4e6, what: 'n2 became leader', period: { fromUs: 2_999_000, toUs: 6e6 } },
+  })
+})
+
+test.each([lost, 'non-monotonic read'])('a power cut that removed data comes first in the cause of a %s', (kind) => {
+  const cut = { type: 'node-dead', timeUs: 5e6, wanted: true, how: 'power cut', cause: 'power-cut' } as const
+  const kill: SystemEvent = { ...cut, node: 'n2', timeUs: 3.5e6, how: 'SIGKILL', cause: 'kill' }
+  const events = [kill, leader(4, 'n3', 2), ...nodes.map((node) => ({ ...cut, node, lostBytes: 400 }))]
+  expect(explained(kind, register, [3, 5], { events })).toMatchObject({
+    kind: 'power-cut',
+    why: `${period} In that time, all nodes lost power at 5.000 s and lost 1,200 unsynced bytes. n2 died (SIGKILL) at 3.500 s. n3 became leader of term 2 at 4.000 s.`,
+  })
+})
+
+test('a loss without any event has an unknown cause', () => {
+  expect(explained(lost, register, [1, 5]).why).toBe(
+    `The cause is unknown. ${period} In that time, no election was seen and no fault took effect.`,
+  )
+})
+
+test('a value that returns was not lost', () => {
+  const events = [leader(4, 'n1', 2)]
+  expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events }).kind).toBe('unknown')
+})
+
+test('a leader that the tester has numbered has no term', () => {
+  const event = { type: 'role', role: 'leader', term: 7, isAmbiguous: true } as const
+  const events: SystemEvent[] = [{ timeUs: 4e6, type: 'trace', node: 'n1', event }]
+  expect(explained(lost, register, [1, 5], { events }).why).toBe(`${period} In that time, n1 became leader at 4.000 s.`)
+})
+
+const txn = (atS: number, ...parts: Json[]): Matched => op(atS, 'txn', parts, { value: parts })
+
+test.each<[string, Matched[]]>([
+  ['appended word', [op(1, 'append', '1 '), read(3, '1 '), read(6, '21 '), read(9, '21 ')]],
+  ['element of a set', [op(1, 'add', 1), read(3, [1]), read(6, [2]), read(9, [2])]],
+  [
+    'append of a transaction',
+    [txn(1, ['append', 'x', 1]), txn(3, ['r', 'x', [1]]), txn(6, ['r', 'x', []]), txn(9, ['r', 'x', []])],
+  ],
+])('a lost %s is followed through the reads', (_title, history) => {
+  expect(explained('lost write', history, [0, 3]).why).toContain(period)
+})
+
+test('a phantom value that was sent to another key names that key', () => {
+  const { invocation, completion } = op(1, 'write', 7)
+  const history = [{ invocation: { ...invocation, key: 'other' }, completion }, read(2, 7)]
+  expect(explained('phantom', history, [1]).why).toBe('The value 7 had been sent to another key, other, at 0.999 s.')
+})
+
+test('a write that failed is not said to be acknowledged', () => {
+  const { invocation } = op(1, 'write', 7)
+  const history: Matched[] = [{ invocation, completion: { ...invocation, type: 'fail' } }, read(3, 7)]
+  const events: SystemEvent[] = [{ timeUs: 1.1e6, type: 'node-paused', node: 'n1' }]
+  expect(explained('value of a failed write', history, [0, 1], { events }).why).toBe('The cause is unknown.')
+})
+
+test('a stuck run says since when nothing succeeded, and what each node last reported', () => {
+  const { invocation } = read(9, 1)
+  const refused: Matched = { invocation, completion: { ...invocation, type: 'fail', error: 'no leader', timeUs: 9e6 } }
+  const events: SystemEvent[] = [...started, leader(1, 'n2', 1), { timeUs: 4e6, type: 'node-paused', node: 'n2' }]
+  const statuses = [{ node: 'n1', role: 'candidate', term: 8, leader: undefined, commit: 5, applied: 4, counters: {} }]
+  const observed = { operations: [read(2, 1), refused], events, faults: [], statuses }
+  const origin = originOf({ type: 'recovery', timesUs: [] }, observed)
+  expect(explain({ type: 'recovery', origin }).why?.split(/(?<=\.) /)).toEqual([
+    'No operation succeeded after 2.000 s, for the last 7 s of the run.',
+    'n1 reported candidate in term 8, with 4 of 5 committed entries applied, and ended its last operation with "no leader" at 9.000 s.',
+    'n2 had been paused since 4.000 s, and last reported leader in term 1 at 1.000 s.',
+    'n3 reported nothing.',
+  ])
+})
+
+function explained(kind: string, operations: readonly Matched[], example: number[], observed: Partial<Observed> = {}) {
+  const core = operations.filter((_, place) => example.includes(place)).map(shownOperation)
+  const { events = [], faults = [fault('kill', 0, 0.1)] } = observed
+  const symptom = { type: 'anomaly', timesUs: [], anomaly: { class: kind, core } } as const
+  const origin = originOf(symptom, { operations, events: [...started, ...events], faults })
+  return { kind: origin.kind, ...explain({ type: 'anomaly', origin }) }
+}
+
+function op(atS: number, f: string, value?: Json, output: Json = {}): Matched {
+  const common = { index: 0, process: 1, f, key: 'k', node: 'n1' }
+  const invocation: HistoryEvent = {
+    ...common,
+    type: 'invoke',
+    timeUs: atS * 1e6 - 1000,
+    ...(value !== undefined && { value }),
+  }
+  return { invocation, completion: { ...common, type: 'ok', timeUs: atS * 1e6, output } }
+}
+
+function read(atS: number, value: Json): Matched {
+  return op(atS, 'read', undefined, { value })
+}
+
+function leader(atS: number, node: string, term: number): SystemEvent {
+  return { timeUs: atS * 1e6, type: 'trace', node, event: { type: 'role', role: 'leader', term } }
+}
+
+function fault(name: string, beganS: number, endedS: number): FaultEvidence {
+  const planned = { id: name, fault: name, target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 1 }
+  const resolved = { nodes: ['n1'], links: [], text: 'n1' }
+  return { planned, beganUs: beganS * 1e6, endedUs: endedS * 1e6, resolved, effect: 'it took effect' }
+}
+
+function idle({ effect: _effect, ...evidence }: FaultEvidence): FaultEvidence {
+  return evidence
+}

@@ -1,0 +1,237 @@
+/** Finds the cause of a failure. It joins recorded facts about the nodes that gave the responses, and never guesses. */
+import type { Matched } from 'porcupine-ts/formats'
+import type { BrokenInvariant, NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
+import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
+import { lastChanges } from '../report/members.ts'
+import { upgradeOf } from '../report/versions.ts'
+import { type ShownOperation, shownOperation } from '../store/operations.ts'
+import type { Fact, Loss, Origin, OriginKind, Response } from '../store/origin.ts'
+import type { Anomaly } from '../store/outcome.ts'
+import type { Problem } from '../store/problems.ts'
+import { endOf } from '../store/statistics.ts'
+import { type Reign, reignsOf, twoLeaders } from './leaders.ts'
+import { lastReports, withoutIdleCuts } from './nodes.ts'
+import { activeFault, follower, lagOf, lossBetween, near, outdated, ownFault, type Scene } from './responses.ts'
+import { otherKeyOf, vanishedIn, withoutFailed } from './values.ts'
+
+/** The fields of a problem that its cause depends on. */
+export interface Symptom extends Pick<Problem, 'type' | 'timesUs'> {
+  readonly anomaly?: Pick<Anomaly, 'class' | 'core' | 'mentioned'>
+}
+
+/** The records of a run. */
+export interface Observed {
+  readonly operations: readonly Matched[]
+  readonly events: readonly SystemEvent[]
+  readonly faults: readonly FaultEvidence[]
+  /** The status of the nodes at the end of the run. */
+  readonly statuses?: readonly NodeStatus[]
+  readonly recovery?: Recovery | undefined
+  /** The names of the operations that change nothing. Default: `read`. */
+  readonly reads?: readonly string[]
+  /** The isolation level that was set, for transactions. */
+  readonly isolation?: string | undefined
+  /** The first invariant that broke. */
+  readonly invariant?: BrokenInvariant | undefined
+}
+
+export function originOf(symptom: Symptom, observed: Observed): Origin {
+  const facts = factsOf(symptom, observed).filter((fact) => fact !== undefined)
+  return { kind: facts.map(kindOf).find((kind) => kind !== undefined) ?? 'unknown', facts }
+}
+
+type Facts = (Fact | undefined)[]
+
+/** A wrong change of members shows only after the next election. */
+const changeNearUs = 5_000_000
+
+const missedChanges = ['lost update', 'non-repeatable read', 'read skew', 'long fork', 'G-nonadjacent', 'write skew']
+/** These anomalies are about a write. The reads that miss it may have come much later. */
+const lostWrites = ['lost acknowledged write', 'lost write', 'lost update', 'split-brain CAS']
+
+function factsOf({ type, anomaly, timesUs: [timeUs] }: Symptom, observed: Observed): Facts {
+  if (anomaly !== undefined) return anomalyFacts(anomaly, observed)
+  if (type === 'recovery') return recoveryFacts(observed)
+  if (timeUs === undefined) return []
+  const { events, faults, invariant } = observed
+  const death = events.find((event) => type === 'crash' && event.type === 'node-dead' && event.timeUs === timeUs)
+  const crashed = death?.type === 'node-dead' ? death.node : undefined
+  const upgrade = upgradeOf(events, timeUs)
+  return [
+    memberChange({ node: crashed ?? invariant?.node ?? '', timeUs }, events),
+    upgrade && crashed !== undefined ? { type: 'versions', upgrade, atUs: timeUs, crashed } : undefined,
+    withoutFaults(faults, timeUs),
+  ]
+}
+
+function recoveryFacts({ operations, events, statuses = [], recovery }: Observed): Facts {
+  const isServing = recovery?.servedMs !== undefined
+  const endUs = Math.max(endOf(operations), events.at(-1)?.timeUs ?? 0)
+  const succeeded = operations.filter(({ completion }) => completion?.type === 'ok')
+  const nodes = lastReports({ operations, events, statuses }, endUs)
+  const upgrade = upgradeOf(events)
+  return [
+    isServing ? undefined : { type: 'outage', ...(succeeded.length > 0 && { lastOkUs: endOf(succeeded) }), endUs },
+    nodes.length > 0 ? { type: 'last-reports', nodes } : undefined,
+    upgrade && { type: 'versions', upgrade },
+  ]
+}
+
+function anomalyFacts(anomaly: NonNullable<Symptom['anomaly']>, observed: Observed): Facts {
+  const { class: kind = '', core, mentioned } = anomaly
+  const { operations, faults, reads = ['read'], isolation, invariant } = observed
+  const example = core.filter((_, place) => mentioned?.includes(place) ?? true)
+  // A refusal is no response that a node could be blamed for.
+  const all = responsesOf(withoutFailed(example, operations), reads)
+  if (all.length === 0 || kind === 'unavailable') return []
+  const events = withoutIdleCuts(observed.events, faults)
+  // The isolation level decides whether transactions miss changes of others that run at the same time.
+  const isAboutLevel = isolation !== undefined && missedChanges.includes(kind)
+  const responses = isAboutLevel ? [] : suspects(all, kind)
+  const vanished = isAboutLevel ? undefined : vanishedIn(example, operations)
+  const [had, lacked] = responsesOf(vanished ? [vanished.had, vanished.lacked].map(shownOperation) : [], reads)
+  const isLost = lostWrites.includes(kind) || kind === 'lost element'
+  const shownUs = Math.max(...all.map(({ timeUs }) => timeUs))
+  const lastUs = isLost && lacked !== undefined ? lacked.timeUs : shownUs
+  const scene = { events, faults, reigns: reignsOf(events), lastUs }
+  const isBroken = invariant !== undefined && invariant.timeUs <= lastUs
+  const leaders = isAboutLevel ? undefined : twoLeaders(seenBy(all, scene))
+  const loss = had && lacked && lossBetween({ had, lacked }, scene)
+  const known = nodeFacts({ responses, loss, isLost, isExplained: isBroken || leaders !== undefined }, scene)
+  const [first] = known
+  const subject = (first?.type === 'loss' ? first.lacked : first && 'response' in first && first.response) || undefined
+  const response = subject ?? responses.at(-1)
+  const upgrade = upgradeOf(events, lastUs)
+  // The rule of one leader in a term says the same as the two elections.
+  const isRepeated = isBroken && leaders !== undefined && invariant.timeUs === leaders.second.timeUs
+  return [
+    isAboutLevel ? { type: 'isolation-level', level: isolation } : undefined,
+    kind === 'phantom' ? otherKeyOf(example, operations) : undefined,
+    leaders && { type: 'two-leaders', ...leaders },
+    ...known,
+    response && memberChange(response, events),
+    response && first?.type !== 'loss' ? ownFault(response, scene) : undefined,
+    upgrade && { type: 'versions', upgrade, atUs: lastUs },
+    isBroken && !isRepeated ? { type: 'invariant', invariant } : undefined,
+    withoutFaults(faults, lastUs),
+  ]
+}
+
+/** The reigns that had begun by the end of the failure. That of a responding node may have been recorded just after it. */
+function seenBy(responses: readonly Response[], { events, reigns, lastUs }: Scene): Reign[] {
+  const lagUs = lagOf(events)
+  return reigns.filter(
+    ({ node, fromUs }) => fromUs <= lastUs + (responses.some((each) => each.node === node) ? lagUs : 0),
+  )
+}
+
+interface Clues {
+  readonly responses: readonly Response[]
+  readonly loss: Loss | undefined
+  /** The anomaly proves that the value is gone. Otherwise the read that lacked it may only have been stale. */
+  readonly isLost: boolean
+  /** A broken rule is known, so mere nearness in time is not worth a sentence. */
+  readonly isExplained: boolean
+}
+
+/** The best explanation of the responses. */
+function nodeFacts({ responses, loss, isLost, isExplained }: Clues, scene: Scene): Fact[] {
+  const about = (find: (response: Response, scene: Scene) => Fact | undefined): Fact[] =>
+    responses.flatMap((response) => (response.timeUs <= scene.lastUs && find(response, scene)) || [])
+  const stale = about(outdated).slice(-1)
+  const hasLostData = loss?.outages.some(({ hadUnsyncedData }) => hadUnsyncedData)
+  const isEventful = loss !== undefined && kindOf(loss) !== undefined
+  if (loss !== undefined && isLost && (isEventful || stale.length === 0))
+    return hasLostData ? [loss, ...stale] : [...stale, loss]
+  if (stale.length > 0) return stale
+  if (loss !== undefined && hasLostData) return [loss]
+  const followers = about(follower).slice(-1)
+  if (isEventful) return [loss, ...followers]
+  if (isExplained) return []
+  const nearby = about((response) => follower(response, scene) ?? near(response, scene))
+    .slice(-2)
+    .filter((fact, _, [, next]) => fact === next || !areWritesOfOneNode(fact, next))
+  return nearby.length > 0 ? nearby : about(activeFault).slice(-1)
+}
+
+/** Two writes of one node before the same event say the same thing. */
+function areWritesOfOneNode(a: Fact, b: Fact | undefined): boolean {
+  if (a.type !== 'near' || b?.type !== 'near') return false
+  return a.response.node === b.response.node && !a.response.isRead && !b.response.isRead
+}
+
+function kindOf(fact: Fact): OriginKind | undefined {
+  switch (fact.type) {
+    case 'isolation-level':
+    case 'other-key':
+    case 'two-leaders':
+    case 'follower':
+    case 'member-change':
+    case 'no-fault':
+      return fact.type
+    case 'outdated':
+    case 'stopped':
+      return 'outdated-node'
+    case 'loss':
+      if (fact.outages.some(({ hadUnsyncedData }) => hadUnsyncedData)) return 'power-cut'
+      if (fact.elections.length > 0) return 'election'
+      if (fact.outages.length > 0) return 'restart'
+      return fact.faults.some(({ effect }) => effect !== undefined) ? 'own-fault' : undefined
+    case 'near':
+      if (fact.event.type === 'elected') return 'new-leader'
+      if (fact.event.type === 'died') return fact.event.deaths.hadUnsyncedData ? 'power-cut' : 'restart'
+      return fact.response.isRead ? 'restarted-node' : undefined
+    case 'fault':
+      return fact.isOwn ? 'own-fault' : undefined
+    default:
+      return undefined
+  }
+}
+
+function responsesOf(operations: readonly ShownOperation[], reads: readonly string[]): Response[] {
+  return operations.flatMap(({ f, node, callUs, returnUs, transaction }) => {
+    if (node === undefined || returnUs === undefined) return []
+    const isRead = transaction?.isReadOnly ?? reads.includes(f)
+    return { node, callUs, timeUs: returnUs, f, isRead, ...(transaction && { transaction: transaction.name }) }
+  })
+}
+
+/** The responses whose nodes may be to blame, with what tells them from the others. */
+function suspects(all: readonly Response[], kind: string): Response[] {
+  const named = all.map((each) => ({ ...each, isOnlyOfFunction: all.filter(({ f }) => f === each.f).length === 1 }))
+  const chosen = chosenOf(named, kind)
+  return chosen.map((each) => ({ ...each, isOnlyOfNode: chosen.filter(({ node }) => node === each.node).length === 1 }))
+}
+
+function chosenOf(responses: readonly Response[], kind: string): readonly Response[] {
+  const writes = responses.filter(({ isRead }) => !isRead)
+  const reads = responses.filter(({ isRead }) => isRead)
+  const [write] = writes
+  if (write === undefined) return responses
+  if (lostWrites.includes(kind)) return writes
+  // These entries exist, or their write was not acknowledged.
+  if (['skipped entry', 'aborted read'].includes(kind)) return reads
+  if (kind !== 'lost element') return responses
+  // Other nodes may show the element.
+  const lacking = reads.filter(({ node }) => node !== write.node)
+  return [write, ...lacking.map(({ node }) => ({ ...write, node, isMissed: true }))]
+}
+
+/** The removal of the node, or else its own last change or that of any node shortly before this time. */
+function memberChange(
+  { node, timeUs }: Pick<Response, 'node' | 'timeUs'>,
+  events: readonly SystemEvent[],
+): Fact | undefined {
+  const changes = lastChanges(events, timeUs)
+  const recent = changes.filter((each) => timeUs - each.timeUs <= changeNearUs)
+  const change =
+    changes.find((each) => each.node === node && each.what === 'removed') ??
+    recent.find((each) => each.node === node) ??
+    recent.at(-1)
+  return change && { type: 'member-change', change, atUs: timeUs }
+}
+
+function withoutFaults(faults: readonly FaultEvidence[], untilUs: number): Fact | undefined {
+  const hasBegun = faults.some(({ beganUs = untilUs }) => beganUs < untilUs)
+  return hasBegun ? undefined : { type: 'no-fault', hasLaterFaults: faults.length > 0 }
+}

@@ -1,0 +1,158 @@
+/** What is known about a node at the time of one response. */
+import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { hasTerms } from '../report/lane-states.ts'
+import type { Election, Fact, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
+import { electionsOf, leadersAt, type Reign, shareTerm } from './leaders.ts'
+import { cutOff, deathsIn, healedCut, nearUs, stoppedAt } from './nodes.ts'
+
+export interface Scene {
+  readonly events: readonly SystemEvent[]
+  readonly faults: readonly FaultEvidence[]
+  readonly reigns: readonly Reign[]
+  /** When the failure was complete. Later events explain nothing. */
+  readonly lastUs: number
+}
+
+/** Third-party systems are asked every 200 ms who leads, so their changes of role are recorded up to this much later. */
+export function lagOf(events: readonly SystemEvent[]): number {
+  return hasTerms(events) ? 0 : 250_000
+}
+
+/** An election of the node that was recorded just after its response, and may have come before it. */
+function lateElection({ node, timeUs }: Response, { events, reigns }: Scene): Election | undefined {
+  const untilUs = timeUs + lagOf(events)
+  return electionsOf(reigns).find((each) => each.node === node && timeUs < each.timeUs && each.timeUs <= untilUs)
+}
+
+/** A node that was cut off, or a leader that another one had replaced, may not have known the newest writes. */
+export function outdated(response: Response, { events, reigns }: Scene): Fact | undefined {
+  const { node, timeUs, isMissed } = response
+  const stopped = isMissed ? stoppedAt(node, timeUs, events) : undefined
+  if (stopped !== undefined) return { type: 'stopped', response, ...stopped }
+  const { own, other } = leadersAt(reigns, response)
+  // Neither of two leaders of one term has replaced the other.
+  const isShared = own !== undefined && reigns.some((each) => each.fromUs < timeUs && shareTerm(each, own))
+  const successor = own !== undefined && other !== undefined && shareTerm(own, other) ? undefined : other?.election
+  const open = cutOff(node, timeUs, events)
+  if (open === undefined && (successor === undefined || own === undefined)) return undefined
+  const cut = open ?? healedCut(node, timeUs, events)
+  const isLeader = own !== undefined && !isShared && own.toUs > timeUs + lagOf(events)
+  return { type: 'outdated', response, isLeader, ...(cut && { cut }), ...(successor && { successor }) }
+}
+
+/** A write that a follower acknowledges says nothing, as followers of many systems forward writes to the leader. */
+export function follower(response: Response, scene: Scene): Fact | undefined {
+  const { own, other } = leadersAt(scene.reigns, response)
+  if (!response.isRead || own !== undefined || other === undefined || lateElection(response, scene)) return undefined
+  return { type: 'follower', response, leader: other.election }
+}
+
+/** What happened to the node shortly before it served a read, or shortly after it acknowledged a write. */
+export function near(response: Response, scene: Scene): Fact | undefined {
+  const event = response.isRead ? beforeRead(response, scene) : afterWrite(response, scene)
+  return event && { type: 'near', response, event }
+}
+
+function beforeRead(response: Response, scene: Scene): NearEvent | undefined {
+  const { node, timeUs: readUs } = response
+  const { events, reigns } = scene
+  const late = lateElection(response, scene)
+  if (late !== undefined) return { type: 'elected', timeUs: late.timeUs }
+  const own = events.flatMap((event): NearEvent[] => {
+    // The first start of a node, before the clients begin, is no fault.
+    if (!('node' in event) || event.node !== node || event.timeUs <= 0) return []
+    if (event.type === 'node-ready') return [{ type: 'started', timeUs: event.timeUs }]
+    return event.type === 'node-resumed' ? [{ type: 'resumed', timeUs: event.timeUs }] : []
+  })
+  const elected = electionsOf(reigns).flatMap((each): NearEvent[] =>
+    each.node === node ? [{ type: 'elected', timeUs: each.timeUs }] : [],
+  )
+  return [...own, ...elected]
+    .filter(({ timeUs }) => timeUs <= readUs && readUs - timeUs <= nearUs)
+    .toSorted((a, b) => b.timeUs - a.timeUs)[0]
+}
+
+function afterWrite({ node, timeUs: fromUs }: Response, { events, lastUs }: Scene): NearEvent | undefined {
+  const toUs = Math.min(fromUs + nearUs, lastUs)
+  for (const event of events) {
+    const { timeUs } = event
+    if (timeUs < fromUs || timeUs > toUs) continue
+    const cut = event.type === 'link-cut' ? cutOff(node, timeUs, events) : undefined
+    if (cut !== undefined) return { type: 'cut', timeUs, cut }
+    if (event.type === 'node-paused' && event.node === node) return { type: 'paused', timeUs }
+    if (event.type !== 'node-dead' || event.node !== node) continue
+    const together = deathsIn(events, { fromUs, toUs: lastUs }).find(({ nodes }) => nodes.includes(node))
+    const [deaths] = together?.areAll ? [together] : deathsIn(events.filter(isOnly(event)), { fromUs, toUs })
+    return deaths && { type: 'died', timeUs, deaths }
+  }
+  return undefined
+}
+
+/** Keeps one death, and all events that are no deaths. */
+function isOnly(death: SystemEvent): (event: SystemEvent) => boolean {
+  return (event) => event === death || event.type !== 'node-dead'
+}
+
+/** What happened between the last operation that had a value and the first one that lacked it. */
+export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, scene: Scene): Loss {
+  const { events, faults, reigns } = scene
+  const late = lateElection(lacked, scene)
+  const [fromUs, toUs] = [had.callUs, lacked.timeUs]
+  const deaths = deathsIn(events, { fromUs, toUs })
+  const hasKilled = ({ beganUs = 0, endedUs = toUs, resolved }: FaultEvidence): boolean =>
+    deaths.some(
+      ({ nodes, timeUs }) =>
+        beganUs <= timeUs && timeUs <= endedUs && nodes.some((node) => resolved?.nodes.includes(node)),
+    )
+  const active = faults.filter(
+    ({ effect, beganUs = toUs, endedUs = toUs }) => effect !== undefined && beganUs < toUs && endedUs >= fromUs,
+  )
+  return {
+    type: 'loss',
+    had,
+    lacked,
+    outages: deaths.toSorted((a, b) => Number(b.hadUnsyncedData) - Number(a.hadUnsyncedData)),
+    elections: electionsOf(reigns).filter((each) => each === late || (fromUs <= each.timeUs && each.timeUs <= toUs)),
+    faults: active.filter((each) => !(killers.includes(each.planned.fault) && hasKilled(each))).map(namedFault),
+  }
+}
+
+/** The deaths say all about these faults. */
+const killers = ['kill', 'power', 'crash-point']
+
+/** No event shows what a fault of the user did to the nodes, so the one nearest to the response is named. */
+export function ownFault(response: Response, { faults, lastUs }: Scene): Fact | undefined {
+  const [nearest] = faults
+    .filter(({ isOwn, effect, unconfirmed }) => isOwn && (effect ?? unconfirmed) !== undefined)
+    .filter(({ beganUs = lastUs }) => beganUs < lastUs)
+    .map((evidence) => {
+      const { beganUs = lastUs, endedUs = lastUs, effect } = evidence
+      const awayUs = Math.max(0, beganUs - response.timeUs, response.timeUs - endedUs)
+      // Faults after a write can lose it, and faults before a read can make it wrong.
+      const isOnOtherSide = awayUs > 0 && beganUs > response.timeUs === response.isRead
+      return { evidence, awayUs, doubt: 2 * Number(effect === undefined) + Number(isOnOtherSide) }
+    })
+    .toSorted((a, b) => a.doubt - b.doubt || a.awayUs - b.awayUs)
+  return nearest && { type: 'fault', response, fault: namedFault(nearest.evidence), isOwn: true }
+}
+
+export function activeFault(response: Response, { faults }: Scene): Fact | undefined {
+  const { timeUs } = response
+  const active = faults.findLast(
+    ({ isOwn, effect, beganUs = timeUs, endedUs = timeUs }) =>
+      !isOwn && effect !== undefined && beganUs < timeUs && endedUs >= timeUs,
+  )
+  return active && { type: 'fault', response, fault: namedFault(active), isOwn: false }
+}
+
+function namedFault({ planned, resolved, beganUs = 0, endedUs, effect, isOwn }: FaultEvidence): NamedFault {
+  return {
+    id: planned.id,
+    fault: planned.fault,
+    target: resolved?.text ?? planned.target.pick,
+    beganUs,
+    ...(endedUs !== undefined && { endedUs }),
+    ...(isOwn && effect !== undefined && { effect }),
+  }
+}
