@@ -22,6 +22,8 @@ export interface Anomaly extends Omit<Diagnosis<AnyOperation>, 'key' | 'others'>
   readonly damage: string | undefined
   /** When the last of the mentioned operations returned. For an operation that never did, its call counts. */
   readonly time: number
+  /** The times of all occurrences of this kind that were found, ascending. This anomaly is one of them. */
+  readonly times: readonly number[]
 }
 
 /** Explains an illegal partition. Only a log has further anomalies, one of each kind. */
@@ -38,15 +40,20 @@ export function damageOf(affected: number, all: number, things: string): string 
   return `${affected.toLocaleString('en-US')} of ${all.toLocaleString('en-US')} ${things} (${share} %)`
 }
 
+/** The time of an anomaly that consists of these operations. */
+export function timeOf(operations: readonly AnyOperation[]): number {
+  return operations.reduce(
+    (latest, { call, return: end }) => Math.max(latest, Number.isFinite(end) ? end : call),
+    Number.NEGATIVE_INFINITY,
+  )
+}
+
 function anomalyOf({ input, partition }: Illegal, found: Omit<Diagnosis<AnyOperation>, 'others'>): Anomaly {
   const { extent, key = partition.key, mentioned } = found
   const unit = isObjectName(input.name) ? objects[input.name].extentUnit : undefined
   const damage = extent && unit && (extent.isLowerBound ? 'at least ' : '') + damageOf(extent.count, extent.of, unit)
-  const time = mentioned.reduce(
-    (latest, { call, return: end }) => Math.max(latest, Number.isFinite(end) ? end : call),
-    Number.NEGATIVE_INFINITY,
-  )
-  return { ...found, key, damage, time, input, partition }
+  const time = timeOf(mentioned)
+  return { ...found, key, damage, time, times: [time], input, partition }
 }
 
 function unconfirmed({ kind, operations = [], ...rest }: CoreExplanation<AnyOperation>): Diagnosis<AnyOperation> {

@@ -1,6 +1,6 @@
 /** Pairs a recorded history with a model: reads its operations for that model, and explains illegal ones. */
 import { type WeakerConsistency, weakerConsistency } from '../explain/consistency.ts'
-import { explain } from '../explain/explain.ts'
+import { explain, explainResponse } from '../explain/explain.ts'
 import { eventFor, modelsKnowing } from '../formats/events/functions.ts'
 import type { History, HistoryEvent } from '../formats/events/history.ts'
 import { expandDrains } from '../formats/events/order.ts'
@@ -36,6 +36,8 @@ export interface CheckInput<S, I, O, Op extends Operation<I, O>> {
     partition: PartitionResult<Op>,
     at: (time: number) => string,
   ): CoreExplanation<Op> | undefined
+  /** Finds an anomaly with a name that this operation is part of. `history` has all operations of its key. */
+  anomalyAt?(operation: Op, history: readonly Op[]): CoreExplanation<Op> | undefined
   /** Which weaker kinds of consistency an illegal partition still has. */
   weaker?(operations: readonly Op[]): WeakerConsistency | undefined
 }
@@ -65,6 +67,8 @@ export function kvCheckInput(
       const found = explained(among, partition)
       return found.kind === 'no order' ? undefined : found
     },
+    anomalyAt: (operation: (typeof operations)[number], history: typeof operations) =>
+      explainResponse(operation, { history, failed, initial, isInitialAssumed }),
     weaker: (illegal: typeof operations) =>
       illegal.length > maxOperationsForWeaker ? undefined : weakerConsistency(model, illegal),
   }

@@ -13,6 +13,7 @@ import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, type Illeg
 import { check } from './check.ts'
 import { type CustomModel, customCheckInput, kvCheckInput, objectCheckInput } from './check-input.ts'
 import { rankedAnomalies } from './ranking.ts'
+import { type Survey, survey, type Unexamined } from './survey.ts'
 
 export interface ExamineOptions {
   /** The user's own model. It replaces the named one. */
@@ -38,10 +39,12 @@ export interface ExamineOptions {
 export interface Examination {
   readonly verdict: Verdict
   /**
-   * The anomaly that names the history comes first. The others were found while looking for it, at most one of each kind.
-   * Empty unless the verdict is `illegal`.
+   * The anomaly that names the history comes first. One of each further kind follows. Empty unless
+   * the verdict is `illegal`.
    */
   readonly anomalies: readonly Anomaly[]
+  /** Where the search for further anomalies reached its limit. */
+  readonly unexamined: Unexamined
   /** The first few undecided partitions. Empty unless the verdict is `unknown`. */
   readonly undecided: readonly PartitionResult<AnyOperation>[]
   /** Empty without `keepsPartitions`. */
@@ -68,16 +71,26 @@ const maxUndecided = 3
 export function examine(history: Subject, options: ExamineOptions = {}): Examination {
   const limits = { maxConfigurations, ...options.limits }
   const inputOf = (events: readonly HistoryEvent[]) => inputFor({ ...history, events }, options)
-  const { illegal, ...checked } = checkBatches(inputsOf(history, options, inputOf), limits, options)
+  const batches = inputsOf(history, options, inputOf)
+  const { illegal, ...checked } = checkBatches(batches, limits, options)
   const startMs = performance.now()
-  const anomalies = illegal === undefined || options.isBrief ? [] : explained(illegal)
-  return { ...checked, anomalies, explainMs: performance.now() - startMs }
+  const found = illegal === undefined || options.isBrief ? withoutSurvey([]) : explained(illegal)
+  return { ...checked, ...found, explainMs: performance.now() - startMs }
 
-  function explained(first: Illegal): readonly Anomaly[] {
-    if (!isModelName(first.input.name)) return anomaliesOf(first)
-    const { recorded = matched(history.events) } = options
-    return rankedAnomalies(first, { recorded, inputOf, limits })
+  function explained(first: Illegal): Survey {
+    const { anomalyAt, model, name } = first.input
+    const ranked = isModelName(name)
+      ? rankedAnomalies(first, { recorded: options.recorded ?? matched(history.events), inputOf, limits })
+      : anomaliesOf(first)
+    const hasMore = model.partition === undefined && (anomalyAt !== undefined || checked.partitionCount > 1)
+    return hasMore
+      ? survey(ranked, batches.length === 1 ? [() => first.input] : batches, limits)
+      : withoutSurvey(ranked)
   }
+}
+
+function withoutSurvey(anomalies: readonly Anomaly[]): Survey {
+  return { anomalies, unexamined: { keys: 0, partlyExaminedKeys: 0 } }
 }
 
 function inputFor(history: Subject, options: ExamineOptions): AnyInput {
@@ -112,7 +125,7 @@ function checkBatches(
   [first, ...rest]: readonly [Batch, ...Batch[]],
   limits: CheckOptions,
   { keepsPartitions = false }: ExamineOptions,
-): Omit<Examination, 'anomalies' | 'explainMs'> & { readonly illegal?: Illegal } {
+): Omit<Examination, keyof Survey | 'explainMs'> & { readonly illegal?: Illegal } {
   const kept: (readonly PartitionResult<AnyOperation>[])[] = []
   const undecided: PartitionResult<AnyOperation>[] = []
   const spent = { explored: 0, partitionCount: 0, checkMs: 0 }

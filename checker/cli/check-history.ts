@@ -5,7 +5,8 @@ import { type CustomModel, customModelName } from '../api/check-input.ts'
 import { type DescribedOperation, type Diagnosis, describeCore } from '../api/diagnose.ts'
 import { type Examination, type ExamineOptions, examine } from '../api/examine.ts'
 import { refuseInitial, refuseIsolation, refuseLogRules, refuseOtherKeys } from '../api/option-error.ts'
-import { hasTimes } from '../explain/evidence.ts'
+import { unexaminedNote } from '../api/survey.ts'
+import { hasTimes, timeFormatOf } from '../explain/evidence.ts'
 import { adviseUnknown } from '../explain/unknown.ts'
 import type { History, HistoryEvent } from '../formats/events/history.ts'
 import { isRefusal, withRefusals } from '../formats/events/normalize.ts'
@@ -54,6 +55,8 @@ export interface CheckedHistory {
   readonly partitions: readonly CheckedPartition[]
   /** Why the history is illegal; `undefined` for other verdicts. */
   readonly cause: Cause | undefined
+  /** Each kind of anomaly that was found. The first is that of `cause`. Absent without a cause. */
+  readonly kinds?: readonly CheckedKind[]
   /** If the verdict is unknown: how far the search got, and which option to change. */
   readonly advice: readonly string[]
   readonly notes: readonly string[]
@@ -69,6 +72,13 @@ export interface Cause extends Pick<Diagnosis<unknown>, 'kind' | 'text' | 'confi
   readonly core: readonly DescribedOperation[]
   /** Only for a log, whose core proves the anomaly without a search: one anomaly of each further kind. */
   readonly others?: readonly Pick<Cause, 'key' | 'kind' | 'text' | 'core'>[]
+}
+
+export interface CheckedKind extends Pick<Cause, 'key' | 'kind' | 'text'> {
+  /** How many occurrences were found. `key` and `text` are those of one of them. */
+  readonly count: number
+  /** The time of the first one as a text: `12.481 s`, or `event 85` in a history without times. */
+  readonly first: string
 }
 
 export interface CheckedPartition {
@@ -174,7 +184,12 @@ function decided(
   // A remark about one batch need not hold for the others.
   const isWhole = input.operations.length === operations.length
   const remark = verdict === 'valid' && isWhole && !options.isBrief ? input.remark?.(partitions) : undefined
-  const allNotes = [...history.notes, ...(isAnswered ? [] : [nothing]), ...(remark === undefined ? [] : [remark])]
+  const allNotes = [
+    history.notes,
+    isAnswered ? [] : nothing,
+    remark ?? [],
+    unexaminedNote(examined.unexamined) ?? [],
+  ].flat()
   return {
     verdict,
     model: input.name,
@@ -190,13 +205,14 @@ function decided(
       reason,
     })),
     cause: found && causeOf(found, others),
+    ...(found && { kinds: anomalies.map(checkedKind) }),
     advice: undecided.map((each) => adviseUnknown(each).text),
     notes: allNotes,
     page(title, shown = verdict) {
       const unit = hasTimes(operations) ? { name: 's', size: 1_000_000 } : { name: '', size: 1 }
       const explanation =
         found === undefined ? {} : { kind: found.kind, cause: found.text, core: found.core, arrows: found.arrows ?? [] }
-      const further = others?.map(({ text }) => `Also: ${text}`) ?? []
+      const further = anomalies.slice(1).map(({ text }) => `Also: ${text}`)
       // The page draws the first illegal partition.
       const isNamed = (each: PartitionResult<AnyOperation>) =>
         each.verdict === 'illegal' && each.key === found?.partition.key
@@ -229,6 +245,10 @@ function partitionsOf({ partitions, anomalies }: Examination): readonly Partitio
     const { engine, explored } = illegal
     return { key, verdict: 'illegal', operations, size, engine, explored, linearization: [], blocked: [] }
   })
+}
+
+function checkedKind({ input, key, kind, text, time, times }: Anomaly): CheckedKind {
+  return { key, kind, text, count: times.length, first: timeFormatOf(input.operations)(times[0] ?? time) }
 }
 
 function causeOf(anomaly: Anomaly, others: readonly Anomaly[] | undefined): Cause {

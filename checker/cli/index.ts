@@ -2,6 +2,12 @@
 
 export { load, Misfit, UnknownModel } from '../api/released.ts'
 export { isWorkloadName } from '../formats/recorded/workloads.ts'
-export { type Cause, type CheckedHistory, type CheckHistoryOptions, checkHistory } from './check-history.ts'
+export {
+  type Cause,
+  type CheckedHistory,
+  type CheckedKind,
+  type CheckHistoryOptions,
+  checkHistory,
+} from './check-history.ts'
 export { type Harness, main, type Output } from './main.ts'
 export { asJson, type Damage, exitCodeOf, type Report, reportLines as told, schemaVersion } from './report.ts'

@@ -3,7 +3,7 @@ import { customModelName } from '../api/check-input.ts'
 import { plural } from '../plural.ts'
 import type { Verdict } from '../result.ts'
 import { visible } from '../visible.ts'
-import type { Cause, CheckedHistory } from './check-history.ts'
+import type { Cause, CheckedHistory, CheckedKind } from './check-history.ts'
 
 /** The version of the JSON output. It increases with every change that is not just an addition. */
 export const schemaVersion = 1
@@ -42,6 +42,7 @@ export function reportLines(report: Report, hasColour: boolean): readonly string
     ...notes.map((note) => `  note: ${note}`),
     ...(cause === undefined ? [] : causeLines(cause)),
     ...(!cause?.weaker?.text ? [] : [`  ${cause.weaker.text}`]),
+    ...(cause?.others === undefined ? kindLines(checked.kinds ?? []) : []),
     ...advice.slice(0, maxAdvice).map((each) => `  ${each}`),
     ...(page === undefined ? [] : [`  page: ${page}`]),
     ...(pageError === undefined ? [] : [`  the page could not be written: ${pageError}`]),
@@ -58,6 +59,16 @@ function causeLines(cause: Cause): readonly string[] {
     `  ${text}`,
     ...core.map((each) => `    event ${each.id}, c${each.process}: ${each.text}`),
   ])
+}
+
+/** Lists all kinds of anomaly, unless the cause is the only occurrence. */
+function kindLines(kinds: readonly CheckedKind[]): readonly string[] {
+  if (kinds.length < 2 && kinds.every(({ count }) => count === 1)) return []
+  const lines = kinds.flatMap(({ kind = 'anomaly', count, first, text }, place) => [
+    `    ${kind} (${count > 1 ? `${plural(count, 'time')}, first ` : ''}at ${first})`,
+    ...(place === 0 ? [] : [`      ${text.startsWith(`${kind}: `) ? text.slice(kind.length + 2) : text}`]),
+  ])
+  return ['  all anomalies:', ...lines]
 }
 
 function confirmation(cause: Cause): string {

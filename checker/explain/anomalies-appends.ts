@@ -61,8 +61,9 @@ export const lostAppend: Anomaly = (evidence) =>
     if (append === undefined) return undefined
     const reads = readsIn(evidence.history)
     if (reads.some((each) => precedes(read, each) && shownBy(each).includes(textOf(append)))) return undefined
-    const lacking = reads.filter((each) => precedes(append, each) && missingFrom(each, evidence) !== undefined)
-    return lacking.length < 2 ? undefined : missing(evidence, append, read, 'lost acknowledged write')
+    const isLackingToo = (each: RecordedOperation) =>
+      each !== read && precedes(append, each) && missingFrom(each, evidence) !== undefined
+    return reads.some(isLackingToo) ? missing(evidence, append, read, 'lost acknowledged write') : undefined
   })
 
 /** A read lacks a text whose append was acknowledged before the read began. */

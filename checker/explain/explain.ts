@@ -105,10 +105,41 @@ const miscounts: readonly Anomaly[] = [appliedAgain, tooManyWithoutFailed, tooFe
 /** In a longer history, only the core is searched. */
 const maxHistory = 2000
 
+/** Some anomalies consist of two operations of the core. The second one is searched among this many. */
+const maxNear = 20
+
 const maxListed = 6
 
 /** Explains a small illegal core, as `minimize` finds it. */
 export function explain(minimizedCore: readonly RecordedOperation[], context: ExplainContext = {}): Explanation {
+  const evidence = evidenceOf(minimizedCore, context)
+  const { history } = evidence
+  const whole = history.length > maxHistory ? evidence : { ...evidence, core: history }
+  const found =
+    firstOf(anomalies, (anomaly) => anomaly(evidence)) ??
+    firstOf([...anomalies, ...miscounts], (anomaly) => anomaly(whole))
+  return found === undefined ? noOrder(evidence, timeFormatOf(history)) : named(found)
+}
+
+/** Names the worst anomaly that this operation is part of. Other anomalies of the history are ignored. */
+export function explainResponse(operation: RecordedOperation, context: ExplainContext): Explanation | undefined {
+  const alone = evidenceOf([operation], context)
+  const earlier = alone.history.filter((each) => each.call <= operation.return)
+  const near = { ...alone, core: [...new Set([...alone.core, ...earlier.slice(-maxNear)])] }
+  const search = (some: readonly Anomaly[], evidence: Evidence) =>
+    firstOf(some, (anomaly) => {
+      const found = anomaly(evidence)
+      return found?.operations.some(({ id }) => id === operation.id) ? found : undefined
+    })
+  const found = search(anomalies, alone) ?? search(anomalies, near) ?? search(miscounts, alone)
+  return found && named(found)
+}
+
+function named(found: Explanation): Explanation {
+  return { ...found, text: `${found.kind}: ${found.text}` }
+}
+
+function evidenceOf(minimizedCore: readonly RecordedOperation[], context: ExplainContext): Evidence {
   const history = (context.history ?? minimizedCore).toSorted(byCall)
   const recorded = new Map(history.map((operation) => [operation.id, operation]))
   // `minimize` may have removed versions from outputs or made operations pending, so the recorded ones are shown.
@@ -118,7 +149,7 @@ export function explain(minimizedCore: readonly RecordedOperation[], context: Ex
   const timeText = timeFormatOf(history)
   const name = key ?? 'the register'
   const at = (time: number) => `at ${timeText(time)}`
-  const evidence: Evidence = {
+  return {
     key: name,
     core,
     history,
@@ -129,11 +160,6 @@ export function explain(minimizedCore: readonly RecordedOperation[], context: Ex
     did: (each) => `${nameOf(each)} ${actionOf(each, name)}${onNode(each)} ${at(each.return)}`,
     didPlainly: (each) => `${nameOf(each)} ${actionWithoutVersion(each, name)}${onNode(each)} ${at(each.return)}`,
   }
-  const whole = history.length > maxHistory ? evidence : { ...evidence, core: history }
-  const found =
-    firstOf(anomalies, (anomaly) => anomaly(evidence)) ??
-    firstOf([...anomalies, ...miscounts], (anomaly) => anomaly(whole))
-  return found === undefined ? noOrder(evidence, timeText) : { ...found, text: `${found.kind}: ${found.text}` }
 }
 
 function noOrder({ core, key }: Evidence, timeText: (time: number) => string): Explanation {

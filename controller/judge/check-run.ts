@@ -1,13 +1,20 @@
 /** Checks the history of a stored run as the run itself did: for the guarantee of its workload, with the plan's options. */
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { type CheckedHistory, type CheckHistoryOptions, checkHistory, isWorkloadName } from 'porcupine-ts/cli'
+import {
+  type CheckedHistory,
+  type CheckedKind,
+  type CheckHistoryOptions,
+  checkHistory,
+  isWorkloadName,
+} from 'porcupine-ts/cli'
 import type { History } from 'porcupine-ts/formats'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf } from '../../nemesis/plan.ts'
+import { moment } from '../../results/report/figures.ts'
 import { readSmallFiles } from '../../results/store/load.ts'
 import { matchedOperations } from '../../results/store/operations.ts'
-import { namedSentence } from '../../results/store/problems.ts'
+import { namedSentence, type Problem } from '../../results/store/problems.ts'
 import { files, type LoadedRun } from '../../results/store/run.ts'
 import { kindOf } from '../../workloads/checking/model.ts'
 import { type Guarantee, guaranteeOf, keyValueModelOf } from '../../workloads/definition/guarantee.ts'
@@ -86,7 +93,10 @@ function checkFor({ model, ...own }: Guarantee, history: History, options: RunCh
   const isolation = options.isolation ?? model.isolation
   const checked = checkHistory({ ...history, events }, { ...options, isolation, logRules })
   const { cause, verdict } = checked
-  if (verdict === 'illegal') return { ...checked, cause: cause && { ...cause, kind: kindOf(model, cause) } }
+  if (verdict === 'illegal') {
+    const kinds = checked.kinds?.map((each) => ({ ...each, kind: kindOf(model, each) }))
+    return { ...checked, cause: cause && { ...cause, kind: kindOf(model, cause) }, ...(kinds && { kinds }) }
+  }
   if (own.check === undefined || isInterrupted(options)) return checked
   const further = checkOwn(own, history, { ...options, isolation: undefined })
   return further.verdict === 'illegal' || (verdict === 'valid' && further.verdict !== 'valid') ? further : checked
@@ -101,13 +111,18 @@ function isInterrupted({ run }: RunCheckOptions): boolean {
   return run !== undefined && (run.outcome?.verdict ?? 'unchecked') === 'unchecked'
 }
 
+function checkedKind({ anomaly, cause, count, name, timesUs: [firstUs] }: Problem): CheckedKind {
+  const first = firstUs === undefined ? 'an unknown time' : moment(firstUs)
+  return { key: anomaly?.key, kind: name, text: cause, count, first }
+}
+
 /** For the part of a guarantee that is code of the workload. It is about all operations, and needs the final reads. */
 function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptions): CheckedHistory {
   const { initial, isolation, key } = options
   const operations = matchedOperations(history.events)
   const ownKey = operations[0]?.invocation.key
   const run = { events: history.events, recorded: operations, isInterrupted: isInterrupted(options) }
-  const { anomaly, checker, problem, reason, verdict: found } = decide(guarantee, run)
+  const { anomaly, checker, problem, problems = [], reason, verdict: found } = decide(guarantee, run)
   if (problem !== undefined) throw new WorkloadError(problem)
   const verdict = found === 'unchecked' ? 'unknown' : found
   const ignored = Object.entries({ initial, isolation, key: key === ownKey ? undefined : key }).filter(
@@ -136,6 +151,7 @@ function checkOwn(guarantee: Guarantee, history: History, options: RunCheckOptio
             weaker: undefined,
           }
         : undefined,
+    ...(anomaly && !options.isBrief && { kinds: problems.map(checkedKind) }),
     advice: verdict === 'unknown' ? [`Undecided: ${why}.`] : [],
     notes: [
       ...history.notes,

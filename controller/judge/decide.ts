@@ -56,9 +56,8 @@ function decideByOperations(guarantee: Guarantee, { isInterrupted, recorded }: R
   if (typeof found === 'object') {
     const { notes, others = [] } = found
     const anomaly = anomalyOf(found, guarantee, recorded)
-    const problems = [anomaly, ...others.map((each) => anomalyOf(each, guarantee, recorded))].map((each) =>
-      anomalyProblem(each),
-    )
+    const further = others.map((each) => anomalyProblem(anomalyOf(each, guarantee, recorded), each.timesUs))
+    const problems = [anomalyProblem(anomaly, found.timesUs), ...further]
     return { ...spent(), verdict: 'illegal', anomaly, problems, ...(notes && { notes }) }
   }
   // Without its final reads, such a history shows only that no rule is broken so far.

@@ -1,6 +1,6 @@
 /** Checks the history of a key-value store, and converts the result for the outcome of a run. */
 
-import { adviseUnknown, type CheckOptions, type Examination, examine } from 'porcupine-ts'
+import { adviseUnknown, type CheckOptions, type Examination, examine, unexaminedNote } from 'porcupine-ts'
 import { HistoryError, type HistoryEvent, type Matched } from 'porcupine-ts/formats'
 import { proofOf } from 'porcupine-ts/visualize'
 import { matchedOperations, shownOperation } from '../../results/store/operations.ts'
@@ -33,13 +33,15 @@ export function decideKeyValue(
   try {
     const { verdict, anomalies, undecided, ...spent } = examine({ events, model }, { limits, recorded })
     const ms = performance.now() - startMs - spent.explainMs
-    const problems = anomalies.map((each) => anomalyProblem(anomalyOf(each, recorded)))
+    const problems = anomalies.map((each) => anomalyProblem(anomalyOf(each, recorded), each.times))
+    const note = unexaminedNote(spent.unexamined)
     const anomaly = problems[0]?.anomaly
     return {
       counts,
       verdict,
       checker: { configurations: spent.explored, ms, partitions: spent.partitionCount },
       ...(anomaly && { anomaly, problems }),
+      ...(note !== undefined && { notes: [note] }),
       ...(verdict === 'unknown' && { undecided: undecided.map(adviseUnknown) }),
     }
   } catch (error) {

@@ -9,6 +9,7 @@ import {
   type Model,
   nothingPolled,
   type Operation,
+  unexaminedNote,
 } from 'porcupine-ts'
 import { traitsOf } from 'porcupine-ts/models'
 import type { Json } from '../../cluster/system/operation.ts'
@@ -44,17 +45,30 @@ export function checkModel(model: NamedModel, operations: readonly Op[]): Worklo
     return reason === nothingPolled ? `vacuous: ${reason}` : `undecided: ${reason}`
   }
   const violationOf = (found: Anomaly): Violation => {
-    const { arrows, confirmed, damage, example, input, key, shown, text } = found
+    const { arrows, confirmed, damage, example, input, key, shown, text, times } = found
     const kind = kindOf(model, found)
     if (!hasRules) {
       const ids = new Set(shown.map(({ id }) => id))
-      return { kind, text, damage, operations: operations.filter(({ index }) => ids.has(index)), arrows, confirmed }
+      return {
+        kind,
+        text,
+        damage,
+        operations: operations.filter(({ index }) => ids.has(index)),
+        arrows,
+        confirmed,
+        ...(times.length > 1 && { timesUs: times }),
+      }
     }
     const described = describeCore(input, shown).map((each) => ({ index: each.id, text: each.text }))
     // The whole text ends with the counts of all kinds, which the damage of each kind has too.
     return { kind, text: example ?? text, damage, key, operations: described }
   }
-  return { ...violationOf(anomaly), ...(others.length > 0 && { others: others.map(violationOf) }) }
+  const note = unexaminedNote(examined.unexamined)
+  return {
+    ...violationOf(anomaly),
+    ...(others.length > 0 && { others: others.map(violationOf) }),
+    ...(note !== undefined && { notes: [note] }),
+  }
 }
 
 /** The name of an anomaly in a run, where each one has a name. */

@@ -48,6 +48,8 @@ export interface Violation {
   readonly operations: readonly (Pick<Op, 'index'> & { readonly text?: string | undefined })[]
   /** The key that it is about. Default: that of the first operation. */
   readonly key?: string | undefined
+  /** When violations of this kind occurred, in µs. Default: only this one, at the end of its operations. */
+  readonly timesUs?: readonly number[] | undefined
   /** One violation of each further kind. Reports list them below this one. */
   readonly others?: readonly Omit<Violation, 'others' | 'notes'>[] | undefined
   /** Sentences for the notes of the report. */

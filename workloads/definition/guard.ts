@@ -142,6 +142,7 @@ function findingProblem(found: unknown, history: readonly Op[]): string | undefi
     operations: [listOf(isOp), 'a list of operations of the history, each with an optional string as `text`'],
     damage: [optional(isString), 'a string'],
     key: [optional(isString), 'a string'],
+    timesUs: [optional(listOf(Number.isFinite)), 'a list of numbers'],
     others: [optional(listOf(isFurther)), 'a list of violations without `others`'],
     notes: [optional(listOf(isString)), 'a list of strings'],
     arrows: [optional(listOf(isArrow)), 'a list of { from, to, text }, where from and to are places in `operations`'],

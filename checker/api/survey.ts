@@ -1,0 +1,219 @@
+/**
+ * Finds the further anomalies of an illegal history, on all keys and within each key, so that a frequent anomaly does not
+ * hide a rare one.
+ *
+ * An anomaly occurs at the response that ends the shortest illegal prefix of a key. That response is then discarded, and
+ * the key is checked again. Discarding responses keeps a legal history legal: the operation may then take effect at any
+ * time after its call, or never, which includes what it did before. So each further anomaly is illegal without any of the
+ * earlier ones. It is named from the recorded operations, not from what is left of them.
+ */
+import { type CheckOptions, check } from '../check/check.ts'
+import { longestPrefix } from '../explain/longest-prefix.ts'
+import { groupBy } from '../group-by.ts'
+import type { CoreExplanation } from '../object-model.ts'
+import { byCall } from '../operation.ts'
+import type { PartitionResult } from '../result.ts'
+import { type Anomaly, type AnyInput, type AnyOperation, anomaliesOf, timeOf } from './anomaly.ts'
+
+export interface Survey {
+  /** The given anomalies with all their occurrences, then the first occurrence of each further kind. */
+  readonly anomalies: readonly Anomaly[]
+  readonly unexamined: Unexamined
+}
+
+/** Numbers of keys on which the search for further anomalies reached its limit. */
+export interface Unexamined {
+  /** These keys may be legal or illegal. */
+  readonly keys: number
+  /** These keys are illegal, and may have more anomalies than were found. */
+  readonly partlyExaminedKeys: number
+}
+
+/**
+ * The budgets are in steps, so that results are reproducible. A step is an operation in one check, or a configuration of
+ * its search. One budget is for the first anomaly of each key, and the illegal keys share the other one.
+ */
+export interface SurveyBudget {
+  readonly first: number
+  readonly further: number
+}
+
+const defaultBudget: SurveyBudget = { first: 3_000_000, further: 400_000 }
+const configurationsPerCheck = 100_000
+/** If the model cannot name the anomaly of one response, each key needs a whole diagnosis, which costs about this much. */
+const stepsPerDiagnosis = 150_000
+
+interface Occurrence {
+  readonly key: string | undefined
+  readonly kind: string | undefined
+  readonly time: number
+  /** Takes many further checks. */
+  diagnose(): Anomaly
+}
+
+/** `batches` read the whole history. `ranked` are the anomalies that are known already, at most one of each kind. */
+export function survey(
+  ranked: readonly Anomaly[],
+  batches: readonly (() => AnyInput)[],
+  limits: CheckOptions,
+  budget = defaultBudget,
+): Survey {
+  const illegal: KeySurvey[] = []
+  let steps = 0
+  let keys = 0
+  for (const batch of batches) {
+    const input = batch()
+    for (const operations of groupBy(input.operations, (each) => input.model.key?.(each.input)).values()) {
+      const key = new KeySurvey(input, operations, limits)
+      if (steps < budget.first) key.findNext()
+      steps += key.steps
+      if (key.found.length > 0) illegal.push(key)
+      else if (key.verdict !== 'valid') keys++
+    }
+  }
+  let left = budget.further
+  for (const [place, key] of illegal.entries()) left -= key.findFurther(left / (illegal.length - place))
+  const found = illegal.flatMap((key) => key.found)
+  const partlyExaminedKeys = illegal.filter((key) => !key.isComplete).length
+  return { anomalies: byKind(ranked, found), unexamined: { keys, partlyExaminedKeys } }
+}
+
+/** Says what the counts and times of the anomalies may lack. `undefined` if everything was examined. */
+export function unexaminedNote({ keys, partlyExaminedKeys }: Unexamined): string | undefined {
+  const some = (count: number, what: string) => `${count.toLocaleString('en-US')} ${what}${count === 1 ? '' : 's'}`
+  const parts = [
+    ...(keys > 0 ? [`did not decide ${some(keys, 'key')}`] : []),
+    ...(partlyExaminedKeys > 0 ? [`examined only a part of ${some(partlyExaminedKeys, 'illegal key')}`] : []),
+  ]
+  if (parts.length === 0) return undefined
+  return `the search for further anomalies ${parts.join(' and ')}, so there may be more, also earlier ones and other kinds`
+}
+
+function byKind(ranked: readonly Anomaly[], found: readonly Occurrence[]): readonly Anomaly[] {
+  // A known anomaly may have another name here, such as a stale read for replicas that differ. It counts once.
+  const further = found.filter((each) => !ranked.some(({ key, time }) => key === each.key && time === each.time))
+  const kinds = groupBy(
+    further.toSorted((a, b) => a.time - b.time),
+    ({ kind }) => kind,
+  )
+  const timesOf = (kind: string | undefined) => (kinds.get(kind) ?? []).map(({ time }) => time)
+  const examples = [...ranked]
+  for (const [kind, ofKind] of kinds) {
+    const example = examples.some((each) => each.kind === kind) ? undefined : ofKind[0]?.diagnose()
+    if (example !== undefined) examples.push(example)
+  }
+  return examples.map((each, place) => {
+    const times = [...(place < ranked.length ? [each.time] : []), ...timesOf(each.kind)]
+    return { ...each, times: times.sort((a, b) => a - b) }
+  })
+}
+
+/** The search for anomalies on one key. */
+class KeySurvey {
+  readonly found: Occurrence[] = []
+  /** The verdict of the last check. */
+  verdict: PartitionResult<AnyOperation>['verdict'] = 'unknown'
+  steps = 0
+  isComplete = false
+  readonly #input: AnyInput
+  readonly #recorded: readonly AnyOperation[]
+  readonly #limits: CheckOptions
+  /** The operations without the discarded responses. */
+  #left: readonly AnyOperation[]
+  /** The changes that are known to be lost. */
+  readonly #lost = new Set<number | undefined>()
+
+  constructor(input: AnyInput, operations: readonly AnyOperation[], limits: CheckOptions) {
+    const maxConfigurations = Math.min(configurationsPerCheck, limits.maxConfigurations ?? configurationsPerCheck)
+    this.#input = input
+    this.#recorded = operations
+    this.#left = operations
+    this.#limits = { ...limits, maxConfigurations }
+  }
+
+  /**
+   * Goes on for about this many steps, and returns how many it took. If half of them are not enough, it discards all reads
+   * but the final ones. Wrong reads are frequent, and would use up the budget before a wrong change is reached.
+   */
+  findFurther(budget: number): number {
+    const start = this.steps
+    if (this.#input.anomalyAt === undefined) return 0
+    while (this.verdict === 'illegal' && this.steps - start < budget / 2) this.findNext()
+    this.isComplete = this.verdict === 'valid'
+    if (this.isComplete || budget <= 0) return this.steps - start
+    const changes = this.#left.filter((each) => !this.#isRead(each))
+    const lastCall = changes.reduce((last, { call }) => Math.max(last, call), Number.NEGATIVE_INFINITY)
+    this.#left = this.#left.filter((each) => !this.#isRead(each) || each.call > lastCall)
+    do this.findNext()
+    while (this.verdict === 'illegal' && this.steps - start < budget)
+    return this.steps - start
+  }
+
+  findNext(): void {
+    const { partitions, explored, verdict } = check(this.#input.model, this.#left, this.#limits)
+    const [partition] = partitions
+    this.steps += this.#left.length + explored
+    this.verdict = verdict
+    if (verdict !== 'illegal' || partition === undefined) return
+    if (this.#input.anomalyAt === undefined) {
+      const [anomaly] = anomaliesOf({ input: this.#input, partition })
+      this.found.push({ key: anomaly.key, kind: anomaly.kind, time: anomaly.time, diagnose: () => anomaly })
+      this.steps += stepsPerDiagnosis
+      return
+    }
+    const stuck = partition.stuck ?? this.#bisected()
+    if (stuck === undefined) {
+      this.verdict = 'unknown'
+      return
+    }
+    this.#record({ ...partition, stuck }, stuck)
+    const discarded = this.#isRead(stuck) ? [] : { ...stuck, output: undefined, return: Number.POSITIVE_INFINITY }
+    this.#left = this.#left.flatMap((each) => (each.id === stuck.id ? discarded : each))
+  }
+
+  #bisected(): AnyOperation | undefined {
+    const { explored, stuck } = longestPrefix(this.#input.model, this.#left, this.#limits)
+    this.steps += explored + (this.#left.length * Math.log2(this.#left.length + 1)) / 2
+    return stuck
+  }
+
+  #record(partition: PartitionResult<AnyOperation>, stuck: AnyOperation): void {
+    const named = this.#input.anomalyAt?.(stuck, this.#recorded)
+    this.steps += this.#recorded.length
+    // If two responses contradict each other, the correct one may have been discarded. Then the wrong one causes
+    // further anomalies that have no name.
+    if (named === undefined && this.found.length > 0) return
+    if (named?.kind === 'lost acknowledged write') {
+      // Each later read shows the loss again.
+      const change = named.operations?.findLast(({ id }) => id !== stuck.id)?.id
+      if (this.#lost.has(change)) return
+      this.#lost.add(change)
+    }
+    const diagnose = () => diagnosed(this.#input, partition, named)
+    const { kind = 'no order', operations = [stuck] } = named ?? {}
+    this.found.push({ key: partition.key, kind, time: timeOf(operations), diagnose })
+  }
+
+  #isRead({ input, output }: AnyOperation): boolean {
+    return this.#input.model.readOnly?.(input, output) === true
+  }
+}
+
+/** The example of a kind, with a core. The weaker guarantees are a matter of the whole key, so they are left out. */
+function diagnosed(
+  input: AnyInput,
+  partition: PartitionResult<AnyOperation>,
+  named: CoreExplanation<AnyOperation> | undefined,
+): Anomaly {
+  const { anomaly: _anomaly, weaker: _weaker, ...plain } = input
+  if (named === undefined) {
+    // The whole key may show another anomaly, which has its own example.
+    const { explain: _explain, ...unnamed } = plain
+    return { ...anomaliesOf({ input: unnamed, partition })[0], kind: 'no order' }
+  }
+  // The sentence may mention a response that was discarded.
+  const mentioned = new Map(named.operations?.map((each) => [each.id, each]))
+  const operations = [...partition.operations.filter(({ id }) => !mentioned.has(id)), ...mentioned.values()]
+  const whole = { ...partition, operations: operations.sort(byCall) }
+  return anomaliesOf({ input: { ...plain, anomaly: () => named }, partition: whole })[0]
+}
