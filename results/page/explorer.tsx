@@ -1,9 +1,9 @@
-/** The whole history: the latency of all ops, and the ops of a chosen time as bars, with the faults and the nodes. */
+/** The whole history: the chart of all ops, and the ops of a chosen time as bars, with the faults and the nodes. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { Op, PageData } from '../report/data.ts'
 import { count, duration } from '../report/figures.ts'
 import { actorOf } from '../store/operations.ts'
-import { Latency } from './latency.tsx'
+import { Chart } from './chart.tsx'
 
 /** With more bars the page would be slow. */
 const drawnAtMost = 2000
@@ -64,7 +64,7 @@ export function Explorer({ data }: { data: PageData }) {
   if (ops.length === 0) return <p class="note">The history is empty. No client invoked an operation.</p>
   return (
     <>
-      <Latency data={data} {...view} onPick={show} />
+      <Chart data={data} {...view} onPick={show} />
       <div class="tools">
         <input
           type="search"

@@ -7,11 +7,13 @@ import { nodeOf } from '../store/describe-event.ts'
 import { brokeAt, type Failure } from '../store/messages.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import { outcomeOf, shownOperation } from '../store/operations.ts'
+import { type Problem, problemsOf } from '../store/problems.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { leaderships } from '../store/statistics.ts'
 import { type NodeEvent, nodeEvents, type State, statesOf, withKnownTerms } from './lane-states.ts'
 import { type Logs, readLogs } from './logs.ts'
 import { type MemberHistory, memberHistory } from './members.ts'
+import { problemTitle } from './problems.ts'
 import { type VersionPeriod, versionPeriods } from './versions.ts'
 
 /** Times are µs on the history's clock. */
@@ -23,6 +25,8 @@ export interface PageData {
   /** The ids of the anomaly's ops, in order of call. */
   readonly core: readonly number[]
   readonly bands: readonly Band[]
+  readonly throughput: Throughput
+  readonly marks: readonly Marks[]
   readonly states: readonly State[]
   readonly members: MemberHistory
   readonly versions: readonly VersionPeriod[]
@@ -40,6 +44,18 @@ export interface Op extends ShownOperation {
   readonly endUs: number
 }
 
+/** The successful ops per second in each step of time. It counts all ops, also those that the page leaves out. */
+export interface Throughput {
+  readonly stepUs: number
+  /** `null` where no op was open, such as while the clients waited for the recovery. */
+  readonly perSecond: readonly (number | null)[]
+}
+
+/** When one kind of failure occurred. */
+export interface Marks extends Pick<Problem, 'count' | 'timesUs'> {
+  readonly title: string
+}
+
 /** A fault that began. */
 export interface Band {
   readonly id: string
@@ -53,6 +69,9 @@ export interface Band {
   readonly tint: number
 }
 
+const stepsAtMost = 150
+/** With fewer ops in a step on average, the throughput would mostly show chance. */
+const leastOpsPerStep = 15
 const eventsAtMost = 20_000
 /** With more ops, a browser would need too much time and memory. Those of the anomaly come on top. */
 export const opsAtMost = 200_000
@@ -79,6 +98,10 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
     ops,
     core: shown.filter(isInCore).map(({ invocation }) => invocation.index),
     bands: bandsOf(run.evidence, endUs),
+    throughput: throughputOf(operations, endUs),
+    marks: (outcome === undefined ? [] : problemsOf(outcome))
+      .filter(({ timesUs }) => timesUs.length > 0)
+      .map((problem) => ({ title: problemTitle(problem), count: problem.count, timesUs: problem.timesUs })),
     states: statesOf(events, leaderships(events, endUs), endUs),
     members: memberHistory(events, endUs),
     versions: versionPeriods(events, endUs),
@@ -86,6 +109,19 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
     logs: readLogs(run, broke.timeUs, broke.period?.toUs),
     broke,
   }
+}
+
+function throughputOf(operations: readonly Matched[], endUs: number): Throughput {
+  const steps = Math.max(2, Math.min(stepsAtMost, Math.floor(operations.length / leastOpsPerStep)))
+  const stepUs = endUs / steps
+  const stepOf = (timeUs: number) => Math.max(0, Math.min(steps - 1, Math.floor(timeUs / stepUs)))
+  const oks = new Array<number | null>(steps).fill(null)
+  for (const { invocation, completion } of operations) {
+    const last = stepOf(completion?.timeUs ?? endUs)
+    for (let step = stepOf(invocation.timeUs); step <= last; step++) oks[step] ??= 0
+    if (completion?.type === 'ok') oks[last] = (oks[last] ?? 0) + 1
+  }
+  return { stepUs, perSecond: oks.map((each) => each && (each * 1e6) / stepUs) }
 }
 
 /** Of a long run, keeps all ops near a moment, those that are needed, and an even sample of the others. */
