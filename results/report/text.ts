@@ -1,13 +1,14 @@
 /** The report as plain text for a terminal. */
 
 import { join } from 'node:path'
+import { lostAppends } from 'porcupine-ts'
 import type { AuditResult } from '../../cluster/system/system.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'
 import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { countsOf, longestUnavailability, lostAppends, recoveries } from '../store/statistics.ts'
+import { countsOf, longestUnavailability, recoveries } from '../store/statistics.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from './headline.ts'
 import { visible } from './html.ts'

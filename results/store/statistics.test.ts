@@ -1,3 +1,4 @@
+import { lostAppends } from 'porcupine-ts'
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
 import type { SystemEvent } from '../../cluster/system/system.ts'
@@ -9,7 +10,6 @@ import {
   latencies,
   leaderships,
   longestUnavailability,
-  lostAppends,
   quantile,
   recoveries,
 } from './statistics.ts'

@@ -55,14 +55,6 @@ export function faultCounts(evidence: readonly FaultEvidence[]): FaultCounts {
   return { planned: evidence.length, begun: begun.length, tookEffect: tookEffect.length }
 }
 
-export interface LostAppends {
-  readonly lost: number
-  /** All acknowledged appends to keys that were read afterwards. */
-  readonly acknowledged: number
-  /** The key with lost appends that has kept the fewest, and the index of the event that completed its last one. */
-  readonly example?: { readonly key: string; readonly lastAppend: number }
-}
-
 export function countsOf(operations: readonly Matched[]): Counts {
   const counts = { ok: 0, fail: 0, info: 0 }
   const keys = new Set<string>()
@@ -191,43 +183,6 @@ export function leaderships(events: readonly SystemEvent[], endUs: number): Lead
   }
   for (const node of [...leading.keys()]) close(node, endUs)
   return found.sort((a, b) => a.fromUs - b.fromUs || a.term - b.term)
-}
-
-/** How many of the last reads of a key count. A run reads each key at least twice after the heal. */
-const finalReads = 2
-
-/**
- * Counts the acknowledged appends that the last reads of their key do not show. A correct system loses none. Lost
- * writes cannot be counted in this way, because later writes replace them.
- */
-export function lostAppends(operations: readonly Matched[]): LostAppends {
-  // Other workloads may also have an operation of this name.
-  const isToken = ({ f, value }: HistoryEvent): boolean => f === 'append' && /^\S+ $/.test(String(value))
-  if (!operations.some(({ invocation }) => isToken(invocation))) return { lost: 0, acknowledged: 0 }
-  const answered = operations.filter(isAnswered).sort((a, b) => a.completion.index - b.completion.index)
-  let lost = 0
-  let acknowledged = 0
-  let example: LostAppends['example']
-  let fewest = Number.POSITIVE_INFINITY
-  for (const [key = '', ofKey] of Map.groupBy(answered, ({ invocation }) => invocation.key)) {
-    const appends = ofKey.filter(({ invocation }) => invocation.f === 'append')
-    const lastAppend = appends.at(-1)?.completion.index ?? -1
-    const reads = ofKey.filter(({ invocation }) => invocation.f === 'read' && invocation.index > lastAppend)
-    if (reads.length === 0) continue
-    const shown = new Set(reads.slice(-finalReads).flatMap(({ completion }) => textOf(completion.output).split(' ')))
-    const missing = appends.filter(({ invocation }) => !shown.has(String(invocation.value).trim())).length
-    acknowledged += appends.length
-    lost += missing
-    if (missing > 0 && shown.size < fewest) {
-      example = { key, lastAppend }
-      fewest = shown.size
-    }
-  }
-  return { lost, acknowledged, ...(example === undefined ? {} : { example }) }
-}
-
-function textOf(output: HistoryEvent['output']): string {
-  return typeof output === 'object' && output !== null && 'value' in output ? String(output.value ?? '') : ''
 }
 
 /** The time at which the last op ended or was invoked; 0 without ops. */

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { join, parse } from 'node:path'
+import { type LostAppends, lostAppends } from 'porcupine-ts'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { headlineOf } from '../report/headline.ts'
@@ -19,10 +20,8 @@ import {
   type FaultCounts,
   faultCounts,
   type Latency,
-  type LostAppends,
   latencies,
   longestUnavailability,
-  lostAppends,
 } from '../store/statistics.ts'
 import { readRun, writeAtomically } from '../store/store.ts'
 import { junitXml } from './junit.ts'
