@@ -8,6 +8,8 @@ export interface Case {
   readonly isShort: boolean
   /** The rule that a broken twin must be reported for, if its clients see nothing wrong. */
   readonly rule?: string
+  /** A part of the name of a true crash that a correct case may show, because its system has a known bug. */
+  readonly knownCrash?: string
 }
 
 const correct = (options: string, isShort = false): Case => ({ isCorrect: true, options, isShort })
@@ -44,6 +46,8 @@ const faults = [
   ...twins(`${store} --time 4 --faults upgrade --nodes 1`, 'bug=misreads-old-log', short),
   correct(`${store} ${paced} --faults kill:all --nodes 1 --set bug=lossy-shutdown`),
   correct(`${store} ${paced} --faults restart --set bug=ignores-sigterm`),
+  correct(`${store} --time 4 --fault-length 0.5 --faults restart --nodes 1 --set bug=throws-at-shutdown`, short),
+  broken(`${store} --time 4 --fault-length 0.5 --faults restart --nodes 1 --set bug=asserts-at-shutdown`, short),
   correct(`${store} ${paced} --faults restart,kill --nodes 1 --set bug=misreads-old-log`),
   correct(`${store} --time 25 --faults restart,upgrade,kill,pause,power --scenarios`),
   correct(`${store} --time 25 --faults restart,upgrade,power,crash-point,disk:slow`),
@@ -190,9 +194,12 @@ const membership = [
   correct('--plan calibration/plans/purge.ok.json'),
   broken('--plan calibration/plans/purge.bad.json'),
   correct(`--system raft-kv-blind ${changing} --nodes 5 --scenarios`),
-  correct(`--system etcd ${changing}`),
-  correct(`--system etcd ${changing} --nodes 5 --set strict-reconfig-check=false`),
-  correct('--system etcd --faults membership,power,disk --time 40 --set strict-reconfig-check=false'),
+  // A removed member of etcd may panic on a request for its status.
+  ...[
+    `--system etcd ${changing}`,
+    `--system etcd ${changing} --nodes 5 --set strict-reconfig-check=false`,
+    '--system etcd --faults membership,power,disk --time 40 --set strict-reconfig-check=false',
+  ].map((options) => ({ ...correct(options), knownCrash: 'IsLocalMemberLearner' })),
   correct(`--system mongodb ${changing}`),
 ]
 

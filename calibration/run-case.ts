@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { execa } from 'execa'
 import { readSmallFiles } from '../results/store/load.ts'
 import { type OutcomeName, outcomes } from '../results/store/outcome.ts'
+import { problemsOf } from '../results/store/problems.ts'
 import { latest } from '../results/store/run.ts'
 import type { Case } from './cases.ts'
 
@@ -22,7 +23,7 @@ const checkExitCodes = { valid: 0, illegal: 1, unknown: 2, unchecked: 2 }
 
 /** Stores the run in a new folder of `directory`. */
 export async function runCase(
-  { isCorrect, options, rule }: Case,
+  { isCorrect, knownCrash, options, rule }: Case,
   seed: number,
   directory: string,
 ): Promise<CaseResult> {
@@ -39,9 +40,10 @@ export async function runCase(
   const { cause, invariant, outcome, verdict } = stored
   const checked = await faultline('check', latest, '--brief')
   const isFinding = outcomes[outcome].exitCode === 1
+  const isKnown = knownCrash !== undefined && problemsOf(stored).every(({ name }) => name.includes(knownCrash))
   const [mistake] = [
     ...(outcome === 'harness' ? ['the tester failed'] : []),
-    ...(isCorrect && isFinding ? ['a false alarm'] : []),
+    ...(isCorrect && isFinding && !isKnown ? ['a false alarm'] : []),
     ...(!isCorrect && outcome === 'valid' ? ['a false pass'] : []),
     ...(rule !== undefined && isFinding && invariant?.name !== rule ? [`the rule ${rule} was not named`] : []),
     ...(checked.exitCode === checkExitCodes[verdict] ? [] : [`check disagrees: ${checked.stdout}${checked.stderr}`]),

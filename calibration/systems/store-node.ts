@@ -3,6 +3,7 @@
  * executes its requests one at a time and logs each change before it responds. So the store is linearizable, but a key is
  * unavailable while its owner is down. Each bug is one line that tests `bug`.
  */
+import assert from 'node:assert/strict'
 import { createServer, request as httpRequest } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -50,6 +51,8 @@ const log = openLog<Entry>(bug, format)
 process.on('SIGTERM', () => {
   if (bug === 'ignores-sigterm') return
   log.close()
+  assert(bug !== 'asserts-at-shutdown', 'the log was closed twice')
+  if (bug === 'throws-at-shutdown') throw new Error('interrupted')
   process.exit(143)
 })
 for (const entry of log.entries) apply(entry)

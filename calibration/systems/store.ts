@@ -20,7 +20,7 @@ export default defineSystem({
     format: { summary: 'the format of the log: 1 or 2', default: 1, min: 1, max: 2 },
     bug: {
       summary:
-        'stale-reads, retries, no-log, no-fsync, ignores-errors, one-copy, wall-clock, torn-reads, any-releases, reused-tokens, skips-entries, drops-deletes, lossy-shutdown or misreads-old-log; ignores-sigterm is harmless',
+        'stale-reads, retries, no-log, no-fsync, ignores-errors, one-copy, wall-clock, torn-reads, any-releases, reused-tokens, skips-entries, drops-deletes, lossy-shutdown, asserts-at-shutdown or misreads-old-log; ignores-sigterm and throws-at-shutdown are harmless',
       default: 'none',
     },
   },

@@ -4,11 +4,12 @@ import type { Clock } from '../base/clock.ts'
 import { DefinitionError } from '../base/definition-error.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import { readable } from '../processes/program-output.ts'
-import type { Json, Output, Reply, Request } from '../system/operation.ts'
+import type { Json, Output, Reply, Request, Response } from '../system/operation.ts'
 import type { Connection } from '../system/system.ts'
 import { describeThrown, describeValue } from '../system/user-code.ts'
 import { asStored, conform, isJson, type StreamSpec, type WorkloadSpec } from '../system/workload-spec.ts'
 import { ClientStream, isStream } from './client-stream.ts'
+import { RawResponses } from './raw-responses.ts'
 import { callOperation, outputOf } from './signatures.ts'
 
 export interface ClientConnectionOptions {
@@ -21,6 +22,7 @@ export interface ClientConnectionOptions {
 }
 
 interface Progress {
+  readonly responses: RawResponses
   /** The operation of the definition was called, so the request may have reached the node. */
   isSent: boolean
   /** The reply was recorded. */
@@ -43,7 +45,7 @@ export class ClientConnection implements Connection {
     this.#options = options
   }
 
-  call(request: Request, timeoutMs: number, done: (reply: Reply) => void): void {
+  call(request: Request, timeoutMs: number, done: (reply: Reply, response?: Response) => void): void {
     const name = this.#options.workload.operations[request.f]?.stream && request.f
     const channel = this.#channels.get(name) ?? new Channel(this.#options)
     this.#channels.set(name, channel)
@@ -72,13 +74,14 @@ class Channel {
     this.#options = options
   }
 
-  call(request: Request, timeoutMs: number, done: (reply: Reply) => void): void {
-    const progress: Progress = { isSent: false, isOver: false }
+  call(request: Request, timeoutMs: number, done: (reply: Reply, response?: Response) => void): void {
+    const responses = new RawResponses(this.#options.node)
+    const progress: Progress = { responses, isSent: false, isOver: false }
     const end = (reply: Reply): void => {
       if (progress.isOver) return
       progress.isOver = true
       cancelTimeout()
-      done(reply)
+      done(reply, { texts: responses.texts })
     }
     const unclear = (error: string): void => {
       if (progress.isOver) return // The client may belong to the next call by now.
@@ -91,7 +94,7 @@ class Channel {
       progress.stopWaiting ? progress.stopWaiting() : unclear('time-out'),
     )
     this.#perform(request, progress).then(
-      (output) => end({ type: 'ok', output }),
+      (output) => end({ type: 'ok', output, ...(responses.responder && { node: responses.responder }) }),
       (error: unknown) => {
         if (error instanceof DefinitionError) this.#options.onMistake(error.message, error.cause)
         // No response of a node can cause this error. Most others, such as a `TypeError`, can follow from a fault.
@@ -129,7 +132,7 @@ class Channel {
     // A call that timed out while it was connecting is recorded as `fail`, so its request must never be sent.
     if (progress.isOver || this.#isClosed) throw new Error('the connection was closed')
     progress.isSent = true
-    const returned = await callOperation(definition, client, request)
+    const returned = await progress.responses.during(() => callOperation(definition, client, request))
     if (!isStream(returned)) return this.#outputOf(request, returned)
     const stream = new ClientStream(returned, request)
     if (spec === undefined || progress.isOver || this.#isClosed) {

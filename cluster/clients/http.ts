@@ -7,6 +7,7 @@ import { undici } from '../base/lazy-packages.ts'
 import { parsed } from '../base/placeholders.ts'
 import { masked } from '../base/secrets.ts'
 import { lineSplitter } from '../processes/program-output.ts'
+import { noteResponse } from './raw-responses.ts'
 
 export interface HttpOptions {
   /** Statuses that prove that a request did not and will not take effect, such as 409. Default: none. */
@@ -75,6 +76,7 @@ export function http(address: string, options: HttpOptions = {}): HttpClient {
       const answer = await send(method, path, body)
       const text = await answer.body.text()
       const { statusCode } = answer
+      noteResponse(`status ${statusCode} ${text}`, address)
       if (statusCode === 204 || (statusCode === 404 && method === 'GET')) return undefined
       if (statusCode < 200 || statusCode > 299) throw errorOf(statusCode, text)
       return parsed(text)

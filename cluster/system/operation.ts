@@ -62,3 +62,11 @@ export type Reply =
   | { readonly type: 'ok'; readonly output: Output; readonly node?: NodeId }
   | { readonly type: 'fail'; readonly error: string; readonly leader?: NodeId }
   | { readonly type: 'info'; readonly error: string }
+
+/** What a client has seen besides the reply. It is for reports, and never enters the history. */
+export interface Response {
+  /** The node that responded to a retry, if the reply must not name it. */
+  readonly node?: NodeId
+  /** What the nodes sent, or what the operation of the definition returned. */
+  readonly texts?: readonly string[]
+}

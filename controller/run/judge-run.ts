@@ -7,6 +7,7 @@ import type { Outcome } from '../../results/store/outcome.ts'
 import { maskedOutcome } from '../../results/store/store.ts'
 import { misspellingNotes } from '../../workloads/index.ts'
 import { judge } from '../judge/judge.ts'
+import { withRawResponses } from '../judge/responses.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import { isolationNotes } from '../plan/expected-isolation.ts'
 import type { PreparedRun } from './prepare.ts'
@@ -44,7 +45,8 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     ...(judgement.outcome === 'illegal' ? settingNotes(plan, kind) : []),
     ...fileNotes,
   ]
-  return maskedOutcome({ ...judgement, notes, ...(clientsBeganAt === undefined ? {} : { clientsBeganAt }) })
+  const shown = withRawResponses(judgement, result.responses)
+  return maskedOutcome({ ...shown, notes, ...(clientsBeganAt === undefined ? {} : { clientsBeganAt }) })
 }
 
 /** Some settings allow what a run calls an anomaly, such as reads that one node answers alone. */

@@ -12,6 +12,7 @@ import {
 import type { Baseline } from '../../nemesis/baseline.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
 import type { Traffic } from '../../results/store/outcome.ts'
+import type { Responses } from '../../workloads/clients/responses.ts'
 import type { Alarm } from './watcher.ts'
 
 /** What a session has recorded, from which the outcome is decided. The first three fields are those of a `LoadedRun`. */
@@ -19,6 +20,8 @@ export interface SessionResult {
   readonly history: readonly HistoryEvent[]
   readonly events: readonly SystemEvent[]
   readonly evidence: readonly FaultEvidence[]
+  /** Absent if the clients never began, or if the run was read from its files. */
+  readonly responses?: Responses
   /** How a third-party system behaved before the first fault. */
   readonly baseline?: Baseline
   readonly recovery: Recovery | undefined

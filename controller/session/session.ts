@@ -321,6 +321,7 @@ export class Session {
     const crashes = this.#startError ? [] : crashesIn(this.#log.events, { mayExitIfRemoved })
     this.#options.done({
       history: this.history?.events ?? [],
+      ...(this.history && { responses: this.history.responses }),
       events: this.#log.events,
       evidence: this.#schedule?.evidence() ?? [],
       ...(this.#baseline && { baseline: this.#baseline }),

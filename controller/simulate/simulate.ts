@@ -8,6 +8,7 @@ import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
 import { type Plan, setupOf } from '../../nemesis/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { judge } from '../judge/judge.ts'
+import { withResponders } from '../judge/responses.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import { partsOf, runtimeOf } from '../plan/parts.ts'
 import type { SessionResult } from '../session/result.ts'
@@ -79,11 +80,11 @@ export async function runSimulated(plan: Plan, options: SimulateOptions = {}): P
     assert(result !== undefined, 'the simulation returned before the run had ended')
     const { startUs } = session
     const conditions = { audited: system.audited?.(startUs) ?? {}, rules: checkRules(result.events, kind.protocol) }
-    let outcome = judge(plan, workload, result, conditions)
+    let outcome = judge(plan, workload, withResponders(result), conditions)
     await setImmediate() // Node.js reports the promises that were rejected meanwhile only now.
     if (uncaught !== undefined) {
       result = { ...result, harness: [...result.harness, uncaught] }
-      outcome = judge(plan, workload, result, conditions)
+      outcome = judge(plan, workload, withResponders(result), conditions)
     }
     return {
       ...result,

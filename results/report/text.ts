@@ -14,6 +14,7 @@ import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from
 import { visible } from './html.ts'
 import { notesOf } from './notes.ts'
 import { listedProblems, problemLines } from './problems.ts'
+import { responseLines } from './responses.ts'
 import { upgradeOf, upgradeText } from './versions.ts'
 
 const barWidth = 40
@@ -53,7 +54,12 @@ function anomalyParagraphs(anomaly: Anomaly, outcome: Outcome): string[][] {
   const remarks = [confirmed ? 'An exhaustive search of all orders confirms the anomaly.' : '', weaker?.text ?? '']
   // After an error of the setup, the headline is not about the anomaly.
   const own = outcome.outcome === 'illegal' ? [] : [anomalyTitle(anomaly, outcome), asSentence(exampleOf(anomaly))]
-  return [own, coreLanes(core), [...proofLines(anomaly), ...remarks.filter((remark) => remark !== '')]]
+  return [
+    own,
+    coreLanes(core),
+    responseLines(core),
+    [...proofLines(anomaly), ...remarks.filter((remark) => remark !== '')],
+  ]
 }
 
 /** The steps of the proof, as on the page. */

@@ -9,11 +9,14 @@ import { HistoryError, type HistoryEvent, type Json, type Matched, matched } fro
 export interface ShownOperation {
   readonly process: number
   readonly client?: number
+  /** The node that responded or, without a response, the one that was asked. */
   readonly node?: string
   readonly f: string
   readonly key?: string
   /** Request and answer as text, such as `cas 3 → 4: found 7 (version 12)`. */
   readonly text: string
+  /** The last raw responses, with secrets masked. Only the example of an anomaly has them. */
+  readonly responses?: readonly string[]
   /** Present for a transaction. Sentences refer to it by its name, such as `T12`. */
   readonly transaction?: { readonly name: string; readonly isReadOnly: boolean }
   readonly callUs: number
@@ -39,7 +42,8 @@ export function outcomeOf({ completion }: Matched): 'ok' | 'fail' | 'info' {
 /** One op as an anomaly shows it. A failed op has returned; an indeterminate op has no return time. */
 export function shownOperation(operation: Matched): ShownOperation {
   const { invocation, completion } = operation
-  const { process, client, node, f, key, timeUs: callUs } = invocation
+  const { process, client, f, key, timeUs: callUs } = invocation
+  const node = completion?.node ?? invocation.node
   return {
     process,
     ...(client === undefined ? {} : { client }),

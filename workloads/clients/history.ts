@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import type { HistoryEvent, Json } from 'porcupine-ts/formats'
 import type { Clock } from '../../cluster/base/clock.ts'
-import type { Reply } from '../../cluster/system/operation.ts'
+import type { Reply, Response } from '../../cluster/system/operation.ts'
 import type { NodeId } from '../../cluster/system/system.ts'
+import { Responses } from './responses.ts'
 
 export interface HistoryOptions {
   readonly clock: Clock
@@ -36,10 +37,13 @@ export interface Counts {
  * take effect at any later time, so its process is never used again: the client continues as `process + clients`.
  */
 export class History {
+  readonly responses = new Responses()
   readonly #options: HistoryOptions
   readonly #events: HistoryEvent[] = []
   readonly #processes: number[]
   readonly #open: (Invocation | undefined)[]
+  /** The event of each client's last invocation. */
+  readonly #invoked: HistoryEvent[] = []
   readonly #counts = { invoke: 0, ok: 0, fail: 0, info: 0 }
   readonly #opsByKey = new Map<string, number>()
   #lastUs = 0
@@ -85,16 +89,20 @@ export class History {
       this.#options.isSimulated && value !== undefined ? { f, key, value: compacted(value), node } : invocation
     this.#open[client] = open
     this.#opsByKey.set(key, (this.#opsByKey.get(key) ?? 0) + 1)
-    return this.#record(client, open)
+    const event = this.#record(client, open)
+    this.#invoked[client] = event
+    return event
   }
 
   /** Ends the client's open op. Must be called after the reply was read. */
-  complete(client: number, reply: Reply): HistoryEvent {
+  complete(client: number, reply: Reply, response?: Response): HistoryEvent {
     const invocation = this.#open[client]
     assert(invocation !== undefined, `client ${client} has no op open`)
     const node = reply.type === 'ok' ? reply.node : undefined
     this.#open[client] = undefined
     const event = this.#record(client, node === undefined ? invocation : { ...invocation, node }, reply)
+    const invoked = this.#invoked[client]
+    if (response && invoked) this.responses.add(invoked, event, response)
     if (reply.type === 'info') this.#processes[client] = this.process(client) + this.#options.clients
     return event
   }

@@ -7,7 +7,7 @@ import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import type { Random } from '../../cluster/base/random.ts'
 import type { LeaderTracker } from '../../cluster/system/events.ts'
 import { isEmpty } from '../../cluster/system/members.ts'
-import type { Reply } from '../../cluster/system/operation.ts'
+import type { Reply, Response } from '../../cluster/system/operation.ts'
 import { type Connection, type NodeId, type System, servingNodesOf } from '../../cluster/system/system.ts'
 import type { DrawnOp, Generator } from '../generators/generator.ts'
 import { ClientView } from './client-view.ts'
@@ -133,15 +133,15 @@ class Interpreter implements Interpretation {
     client.state = 'open'
     this.#update(history.invoke(client.number, { ...request, node }))
     let isOpen = true
-    connection.call(request, opTimeoutMs, (reply) => {
+    connection.call(request, opTimeoutMs, (reply, response) => {
       assert(isOpen, `${node} ended a call of client ${client.number} twice`)
       isOpen = false
-      this.#ended(client, node, reply)
+      this.#ended(client, node, reply, response)
     })
   }
 
-  #ended(client: Client, node: NodeId, reply: Reply): void {
-    const event = this.#options.history.complete(client.number, reply)
+  #ended(client: Client, node: NodeId, reply: Reply, response?: Response): void {
+    const event = this.#options.history.complete(client.number, reply, response)
     if (reply.type === 'info') {
       // A late answer on this connection must not be taken for the answer to a later op.
       client.connections.get(node)?.close()

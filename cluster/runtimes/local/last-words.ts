@@ -25,7 +25,9 @@ export function watchLog(path: string): (exit: Exit) => LastWords {
     return {
       ...(last && { error: readable(last.error), errorKind: last.kind }),
       ...(last?.frame !== undefined && { frame: readable(last.frame) }),
-      ...(lines.length > 0 && { logEnd: readable(endOf(lines, last).join('\n'), Number.POSITIVE_INFINITY) }),
+      ...(lines.length > 0 && {
+        logEnd: readable(endOf(lines, last).join('\n').replaceAll('\t', '    '), Number.POSITIVE_INFINITY),
+      }),
     }
   }
 }

@@ -2,13 +2,15 @@
 import { appendFileSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { seededRandom } from '../../base/random.ts'
+import { noteResponse } from '../../clients/raw-responses.ts'
 import type { DefinedNode, MaelstromDefinition } from '../../definitions/definition.ts'
 import type { NodeId } from '../../system/system.ts'
 import type { WorkloadSpec } from '../../system/workload-spec.ts'
 import type { NodeRunner, RunnerSite } from '../local/node-runner.ts'
 import { ThirdPartyRunner } from '../third-party/runner.ts'
+import { stringifyExact } from './exact-json.ts'
 import { operationsByWorkload } from './operations.ts'
-import { Router } from './router.ts'
+import { type MaelstromClient, Router } from './router.ts'
 import type { ServedRequests } from './served-requests.ts'
 
 export interface MaelstromOptions {
@@ -42,7 +44,17 @@ export function maelstromRunner(
     emit(event)
   }
   const router = new Router({ nodes, clock, emit: observe, log, latencyMs, random: seededRandom(seed).fork('weather') })
-  const connect = ({ id }: DefinedNode) => requests.watch(router.client(id), id, harness)
+  const connect = ({ id }: DefinedNode): MaelstromClient => {
+    const client = requests.watch(router.client(id), id, harness)
+    return {
+      ...client,
+      async request(body) {
+        const reply = await client.request(body)
+        noteResponse(stringifyExact(reply))
+        return reply
+      },
+    }
+  }
 
   /** Returns when the node has confirmed the requests that come before all others. */
   async function greet(node: DefinedNode): Promise<boolean> {

@@ -1,0 +1,64 @@
+/** Collects what the nodes respond during one operation, before the definition interprets it. */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { masked } from '../base/secrets.ts'
+import type { DefinedNode } from '../system/defined-node.ts'
+import type { NodeId } from '../system/operation.ts'
+import { describeValue } from '../system/user-code.ts'
+
+const current = new AsyncLocalStorage<RawResponses>()
+
+/** An operation keeps its last responses. */
+const maxResponses = 3
+const maxLength = 400
+/** A secret that begins in the kept part of a response ends within this many characters. */
+const maskedLength = 8192
+
+/** Called by a client for each response. `address` is that of its sender. Has no effect outside of an operation. */
+export function noteResponse(text: string, address?: string): void {
+  current.getStore()?.add(text, address)
+}
+
+export class RawResponses {
+  readonly #asked: DefinedNode
+  readonly #texts: string[] = []
+  #responder: NodeId | undefined
+
+  constructor(asked: DefinedNode) {
+    this.#asked = asked
+  }
+
+  /** Runs an operation of a definition. If its client notes no response, its return value stands in for one. */
+  async during(operation: () => unknown): Promise<unknown> {
+    const returned = await current.run(this, operation)
+    const isStream = Symbol.asyncIterator in Object(returned)
+    if (this.#texts.length === 0 && returned !== undefined && !isStream) this.add(`returned ${describeValue(returned)}`)
+    return returned
+  }
+
+  add(text: string, address?: string): void {
+    this.#responder = address === undefined ? undefined : otherNodeAt(address, this.#asked)
+    const kept = text.length <= maxLength ? text : `${masked(text.slice(0, maskedLength)).slice(0, maxLength)}…`
+    this.#texts.push(this.#responder === undefined ? kept : `from ${this.#responder}: ${kept}`)
+    if (this.#texts.length > maxResponses) this.#texts.shift()
+  }
+
+  /** The sender of the last response, if it is not the node that was asked. */
+  get responder(): NodeId | undefined {
+    return this.#responder
+  }
+
+  /** May contain secrets. They are masked only in the few responses that a report shows. */
+  get texts(): readonly string[] {
+    return this.#texts
+  }
+}
+
+function otherNodeAt(address: string, asked: DefinedNode): NodeId | undefined {
+  const hostOf = (each: string): string => each.replace(/^\w+:\/\/|\/.*/g, '')
+  const host = hostOf(address)
+  const isAt = (node: DefinedNode): boolean =>
+    [node.address, ...Object.values(node.listen), ...Object.values(node.shown)].some((each) => hostOf(each) === host)
+  if (address === asked.address || isAt(asked)) return undefined
+  const [node, ...others] = asked.all.filter(isAt)
+  return others.length === 0 ? node?.id : undefined
+}

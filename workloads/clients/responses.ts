@@ -1,0 +1,46 @@
+/** Keeps the raw responses of a run in bounded memory. Only those of an anomaly's example are ever stored. */
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import type { NodeId, Response } from '../../cluster/system/operation.ts'
+
+/** The oldest responses get half of this, for the first anomaly. The newest get the other half, for the final reads. */
+const defaultBytes = 32_000_000
+/** An estimate of the memory of an entry besides its text. */
+const entryBytes = 100
+
+type Call = { readonly process: number; readonly callUs: number }
+
+export class Responses {
+  /** By the index of the completion: the node that responded, if the history names another one. */
+  readonly nodes = new Map<number, NodeId>()
+  /** The oldest responses, and two generations of the newest ones. Texts are stored as JSON. */
+  readonly #parts = [new Map<string, string>()]
+  readonly #limitBytes: number
+  #freeBytes: number
+
+  constructor(limitBytes = defaultBytes) {
+    this.#limitBytes = limitBytes
+    this.#freeBytes = limitBytes / 2
+  }
+
+  add({ process, timeUs }: HistoryEvent, completion: HistoryEvent, { node, texts = [] }: Response): void {
+    if (node !== undefined) this.nodes.set(completion.index, node)
+    if (texts.length === 0) return
+    // A copy, because a slice of a string would keep the whole response alive.
+    const json = JSON.stringify(texts)
+    if (this.#freeBytes <= 0) {
+      this.#parts.push(new Map())
+      if (this.#parts.length > 3) this.#parts.splice(1, 1)
+      this.#freeBytes = this.#limitBytes / 4
+    }
+    this.#freeBytes -= json.length + entryBytes
+    this.#parts.at(-1)?.set(keyOf({ process, callUs: timeUs }), json)
+  }
+
+  textsOf(call: Call): readonly string[] {
+    return JSON.parse(this.#parts.map((part) => part.get(keyOf(call))).find((json) => json !== undefined) ?? '[]')
+  }
+}
+
+function keyOf({ process, callUs }: Call): string {
+  return `${process} ${callUs}`
+}
