@@ -28,9 +28,8 @@ export const doubleAppend: Anomaly = ({ core, history, key, at }) =>
     return firstOf(history, (append) => {
       if (append.input.f !== 'append' || append.input.value === '') return undefined
       const text = append.input.value
-      const others = history.filter((each) => each !== append && textOf(each).includes(text))
       const times = value.split(text).length - 1
-      if (times < 2 || others.length > 0) return undefined
+      if (times < 2 || history.some((each) => each !== append && textOf(each).includes(text))) return undefined
       const what = `${nameOf(read)} read ${key}${onNode(read)} ${at(read.return)}, with ${JSON.stringify(text)} in it ${times} times`
       const request = `${nameOf(append)} requested that append only once, ${at(append.call)}`
       return { kind: 'double apply', text: `${what}. ${request}.`, operations: [append, read] }
