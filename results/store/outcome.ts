@@ -6,7 +6,7 @@ import type { AuditResult, MessageCounts, NodeStatus } from '../../cluster/syste
 import type { Recovery } from '../../nemesis/plan.ts'
 import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'
-import type { Problem } from './problems.ts'
+import type { Origin } from './origin.ts'
 import type { Counts, FaultCounts, Gap } from './statistics.ts'
 import type { Trait } from './traits.ts'
 
@@ -89,6 +89,33 @@ export interface SetupError {
   readonly kind: 'start' | 'trial' | 'definition' | 'workload' | 'fault'
   /** The error itself. Lines after the first are the output of a program. */
   readonly message: string
+}
+
+/** A reason for an outcome other than `valid`. */
+export interface Reason {
+  readonly outcome: OutcomeName
+  /** The reason in one sentence. Further lines are the output of a program. */
+  readonly cause: string
+  /** A more exact title than that of its outcome. */
+  readonly title?: string
+  readonly setupError?: SetupError
+}
+
+/** A reason that is a failure of the system. It stands for all occurrences of one kind. */
+export interface Problem extends Reason {
+  readonly type: 'anomaly' | 'crash' | 'rule' | 'recovery'
+  /** The same in all runs: the class of the anomaly, the name of the crash or the rule, or how the recovery failed. */
+  readonly name: string
+  /** How many occurrences were found. There may have been more. */
+  readonly count: number
+  /** When they occurred, ascending: the first, and a sample of the others. Empty if that is unknown. */
+  readonly timesUs: readonly number[]
+  /** Whether a fault had begun before the first occurrence. Absent if that is unknown. */
+  readonly isAfterFault?: boolean
+  /** The example of an anomaly. It need not be the first occurrence. */
+  readonly anomaly?: Anomaly
+  /** The cause of the example, or of the first occurrence. Absent if the run has no events. */
+  readonly origin?: Origin
 }
 
 export interface Outcome extends AuditResult {
