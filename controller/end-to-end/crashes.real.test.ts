@@ -80,5 +80,6 @@ test('the example of an anomaly shows its raw responses, without secrets', async
   const { outcome, stdout, stored } = await run(storeWith(`if (writes > 20) return response.end(${refusal})`))
   expect(outcome?.outcome).toBe('illegal')
   expect(stdout).toContain('← status 200 {"success":false,"sessionToken":"PASSWORD"}')
+  expect(stored).toContain('<summary>Raw responses')
   expect(stored).not.toContain('hidden-9f')
 })

@@ -8,6 +8,7 @@ import { type Step, withContext } from './context.ts'
 import { bandsOf } from './data.ts'
 import { duration, moment, momentsOf } from './figures.ts'
 import { type Html, html } from './html.ts'
+import { responseLines } from './responses.ts'
 
 /** Holds only for linearizability. Other guarantees may allow a read to miss an acknowledged write. */
 const inRealTime =
@@ -45,10 +46,12 @@ function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
     ...withContext(run, { steps, focus, period, at }, endUs),
     caption: `The bar of an operation spans from request to response.${guarantee === undefined ? inRealTime : ''}`,
   }
+  const [heading, ...responses] = responseLines(core)
   const searched = confirmed ? ' An exhaustive search confirms it.' : ''
   return html`${corePicture(whole, arrows, proof)}
 <p class="note">${guarantee === undefined ? '' : `This workload checks that ${guarantee}.`}</p>
-${proof && html`<p class="note">No order fits the times and responses of these operations.${searched}</p>`}`
+${proof && html`<p class="note">No order fits the times and responses of these operations.${searched}</p>`}
+${heading && html`<details><summary>Raw responses</summary><pre class="output">${responses.map((line) => html`${line.trim()}\n`)}</pre></details>`}`
 }
 
 /** The operations between which a value was lost, unless the core has them. */
