@@ -7,11 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../base/clock.ts'
 import { setDeadline } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
+import { UsageError } from '../../base/usage.ts'
 import type { VulnerableFiles } from '../../disk/damage.ts'
 import type { SyncWatcher } from '../../disk/tracer/traced-disk.ts'
 import { LinkProxies, type NodePorts, type SharedPort } from '../../network/links.ts'
 import { tailOf } from '../../processes/children.ts'
-import { CrashAtStart, crashText, isCrashAtStart } from '../../system/crashes.ts'
+import { CrashAtStart, isCrashAtStart } from '../../system/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
 import type { MemberState } from '../../system/members.ts'
 import {
@@ -181,8 +182,9 @@ class ProcessSystem implements System {
       .then(
         () => done(),
         (error: unknown) => {
-          if (error instanceof CrashAtStart) done(error)
-          else done(explainStart(error instanceof Error ? error : new Error(String(error))))
+          const explained = explainStart(error instanceof Error ? error : new Error(String(error)))
+          // A program may crash on the requests of a workload that it was not written for.
+          done(error instanceof CrashAtStart && !(explained instanceof UsageError) ? error : explained)
         },
       )
   }
@@ -384,7 +386,7 @@ class ProcessSystem implements System {
     if (event.type === 'node-ready') this.#readyNodes.add(node)
     if (event.type !== 'node-dead' || event.wanted) return
     if (isCrashAtStart({ ...event, node }, this.#readyNodes)) {
-      const what = `${node} crashed (${crashText(event)}). Its log ${this.#log(node)} ends with:\n${event.logEnd ?? ''}`
+      const what = `${node} exited during startup (${event.how}). Its log ${this.#log(node)} ends with:\n${event.logEnd ?? ''}`
       return this.#failStart(new CrashAtStart(what))
     }
     const advice = event.exitCode === 0 ? ', but its command must stay in the foreground' : ''
