@@ -4,16 +4,17 @@
  */
 import { type Matched, matched } from 'porcupine-ts/formats'
 import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { Problem } from '../../results/store/problems.ts'
 import type { SimulatedRun } from '../simulate/simulate.ts'
 
 export type Records = Pick<SimulatedRun, 'events' | 'evidence' | 'history' | 'nodes' | 'outcome'>
 
 /** Returns the sentences that are false, or of a form that is not known here. */
-export function falseSentences(run: Records): string[] {
-  const { why = '', anomaly, invariant } = run.outcome
+export function falseSentences(why: string, { anomaly, timesUs }: Problem, run: Records): string[] {
+  const { invariant } = run.outcome
   const responses = (anomaly?.core ?? []).flatMap(({ node = '', returnUs: us }) => (us ? { node, us } : []))
-  const failedUs = Math.max(...(anomaly ? responses.map(({ us }) => us) : (run.outcome.problems?.[0]?.timesUs ?? [])))
-  const reader: Reader = { run, responses, failedUs, subjects: responses, fromUs: 0, toUs: 0 }
+  const failedUs = anomaly === undefined ? (timesUs[0] ?? Infinity) : Math.max(...responses.map(({ us }) => us))
+  const reader: Reader = { run, key: anomaly?.key, responses, failedUs, subjects: responses, fromUs: 0, toUs: 0 }
   // The sentence of an invariant is quoted, and may have several parts.
   const sentences = why.replace(invariant?.sentence ?? '\0', 'it').split(/(?<=\.) (?=[A-Zn])/)
   return sentences.filter((sentence) => sentence !== '' && !isTrue(sentence.replace(/\.$/, ''), reader))
@@ -26,6 +27,7 @@ interface Moment {
 
 interface Reader {
   readonly run: Records
+  readonly key: string | undefined
   readonly responses: readonly Moment[]
   readonly failedUs: number
   /** The responses that the previous sentence may be about. */
@@ -177,7 +179,7 @@ const forms: readonly (readonly [string, Check])[] = [
       elections(run).filter(({ us }) => us >= fromUs && us <= toUs).length === Number(all),
   ],
   [
-    '(\\d+) (?:other )?faults? took effect',
+    '(?:another|a total of) (\\d+) faults? took effect',
     ([more], { run, fromUs, toUs }) => Number(more) <= activeFaults(run, fromUs, toUs).length,
   ],
   [
@@ -193,7 +195,7 @@ const forms: readonly (readonly [string, Check])[] = [
     '(?:The removal of )?NODE had been (added|removed|requested) SPAN earlier',
     ([node, what = '', span], { run, responses, failedUs, toUs }) => {
       const states = { added: ['member', 'learner', 'joining'], removed: ['removed', 'wiped'], requested: ['leaving'] }
-      const moments = [...responses.map(({ us }) => us), failedUs, toUs, ...(run.outcome.problems?.[0]?.timesUs ?? [])]
+      const moments = [...responses.map(({ us }) => us), failedUs, toUs]
       return run.events.some(
         (each) =>
           each.type === 'member' &&
@@ -217,9 +219,9 @@ const forms: readonly (readonly [string, Check])[] = [
 
 /** The first operation must show a value that the second one lacks, and that no later operation shows again. */
 function isLoss([hadNode, hadTime, node, time]: readonly string[], reader: Reader): boolean {
-  const { history, outcome } = reader.run
+  const { history } = reader.run
   const all = matched(history).filter(
-    ({ invocation, completion }) => completion?.type === 'ok' && invocation.key === outcome.anomaly?.key,
+    ({ invocation, completion }) => completion?.type === 'ok' && invocation.key === reader.key,
   )
   const at = (name: string | undefined, when: string | undefined): Matched[] =>
     all.filter(

@@ -73,7 +73,7 @@ export function asSentence(text: string): string {
 }
 
 const firstWords =
-  /^(an?|after|all|at|availability|before|clients?|each|every|faults?|from|in|it|its|no|nodes?|none|not|nothing|one|only|removed|some|the|there|these|this|transactions?|two|when|while|with|without) /
+  /^(an?|after|all|another|at|availability|before|clients?|each|every|faults?|from|in|it|its|no|nodes?|none|not|nothing|one|only|removed|some|the|there|these|this|transactions?|two|when|while|with|without) /
 
 /** Kinds whose own name would be a poor title. */
 const names = new Map([

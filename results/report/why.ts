@@ -137,7 +137,7 @@ function lossSentences({ had, lacked, outages, elections, faults }: Loss): strin
     ...(elected.length > namedAtMost ? [`there were ${count(elected.length)} elections in all`] : []),
     ...(active.length === 1 ? [`the fault ${active[0]} was active`] : []),
     ...(active.length > 1 ? [`these faults were active: ${active.join(', ')}`] : []),
-    ...(unnamed > 0 ? [`${plural(unnamed, `${events.length > 0 ? 'other ' : ''}fault`)} took effect`] : []),
+    ...(unnamed > 0 ? [`${events.length > 0 ? 'another' : 'a total of'} ${plural(unnamed, 'fault')} took effect`] : []),
   ]
   const late = elections
     .filter(isLate)
