@@ -80,6 +80,35 @@ export const lostWrite: Anomaly = (evidence) =>
     return sentence(evidence, found, 'lost acknowledged write')
   })
 
+/**
+ * A read had returned a value, and the history of the key ends with at least two reads of the value before it. So no later
+ * write has replaced it. If several nodes had shown the value, each of them must have lost it, or the reads may be stale.
+ */
+export const lostAfterRead: Anomaly = (evidence) => {
+  const { core, history } = evidence
+  const final = history.slice(-2)
+  if (final.length < 2 || !final.every(({ input, output }) => input.f === 'read' && output !== undefined))
+    return undefined
+  return firstOf(core, (later) => {
+    const old = observedValue(later)
+    if (old === undefined || final.some((each) => observedValue(each) !== old)) return undefined
+    const found = outdated(later, evidence, 'any')
+    if (found === undefined) return undefined
+    const value = isAckedChange(found.before) ? writtenValue(found.before) : observedValue(found.before)
+    const showing = history.filter((each) => value !== undefined && observedValue(each) === value)
+    const since = history.filter((each) => each === later || each.return >= later.call)
+    const isOldSince = since.every((each) => !isAckedChange(each) && [old, undefined].includes(observedValue(each)))
+    if (showing.length === 0 || !isOldSince || !final.every((each) => since.includes(each))) return undefined
+    if (writersOf(old, history).some((each) => each.call >= later.call)) return undefined
+    const nodes = [...new Set(showing.map(({ node }) => node))]
+    const hasLost = (node: string | undefined) =>
+      since.some((each) => each.node === node && observedValue(each) === old)
+    if (nodes.length > 1 && !nodes.every(hasLost)) return undefined
+    const reason = `${found.reason}, and the last reads still lack the newer value`
+    return sentence(evidence, { ...found, reason }, 'lost acknowledged write')
+  })
+}
+
 /** A compare-and-set changed a value that had been replaced. */
 export const lostUpdate: Anomaly = (evidence) =>
   firstOf(evidence.core, (later) => {

@@ -18,6 +18,7 @@
  *   several nodes had shown the change, that may be a stale read. So it may be if the answers have no versions and a
  *   later change replaced the value.) An append is lost if at least two later reads lack it, without any that shows it
  *   again. If nothing else has a name, a version that counts fewer changes than were acknowledged shows that one is lost.
+ *   A write that a read had returned counts as acknowledged, if the last two reads of the key still lack it.
  * - **lost update**: an acknowledged compare-and-set changed a value that had certainly been replaced: before it began,
  *   or meanwhile, if later operations show that the compare-and-set came last.
  * - **stale read**: a read or a refused compare-and-set saw the key as it was before an acknowledged change, although
@@ -34,6 +35,7 @@ import { doubleAppend, lostAppend, readOfFailedAppend, staleAppendRead } from '.
 import { phantomRead, readFromTheFuture, readOfFailedWrite, unexpectedInitialValue } from './anomalies-sources.ts'
 import {
   divergingReads,
+  lostAfterRead,
   lostOverlappingUpdate,
   lostUpdate,
   lostWrite,
@@ -89,6 +91,7 @@ const anomalies: readonly Anomaly[] = [
   splitBrainCas,
   lostAppend,
   lostWrite,
+  lostAfterRead,
   lostUpdate,
   lostOverlappingUpdate,
   staleAppendRead,
