@@ -48,7 +48,7 @@ export const phantomRead: Anomaly = (evidence) => {
     const alike = history.find((each) => String(writtenValue(each)) === String(value))
     const text =
       alike === undefined
-        ? `${saw}. No operation ever wrote that value.`
+        ? `${saw}. No operation ever wrote that value to this key.`
         : `${saw}. ${nameOf(alike)} wrote ${value} as a ${typeof writtenValue(alike)}, but it was read as a ${typeof value}.`
     return { kind: 'phantom', text, operations: [reader] }
   })

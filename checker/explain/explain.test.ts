@@ -55,7 +55,10 @@ const sentences: Record<string, [kind: string, text: string]> = {
     'stale read',
     "stale read: c2 got the acknowledgement of a write of 2 to k7 at 0.006 s. Afterwards c2 read k7=1 at 0.008 s. Nothing can have written 1 again, because the effect of c1's indeterminate write had already been seen at 0.004 s.",
   ],
-  'illegal-phantom-read': ['phantom', 'phantom: c2 read k7=9 at 0.004 s. No operation ever wrote that value.'],
+  'illegal-phantom-read': [
+    'phantom',
+    'phantom: c2 read k7=9 at 0.004 s. No operation ever wrote that value to this key.',
+  ],
   'illegal-read-from-the-future': [
     'read from the future',
     'read from the future: c1 saw k7=5 at 0.002 s. c2 began to write it only at 0.003 s.',
@@ -467,7 +470,7 @@ test('clients are named by their client number, which does not change with their
     anEvent(4, 12, 'ok', 'read', { value: 7 }),
   ]
   expect(explained(casRegister, script(lines)).text).toBe(
-    'phantom: c2 read the register=7 at 0.004 s. No operation ever wrote that value.',
+    'phantom: c2 read the register=7 at 0.004 s. No operation ever wrote that value to this key.',
   )
 })
 

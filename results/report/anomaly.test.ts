@@ -71,6 +71,20 @@ test.each([
   expect(textsOf(lostWrite(events))).toContain('n1 was the leader')
 })
 
+test('the picture of a loss shows the faults and elections of its period, however far they are from the write', () => {
+  const run = lostWrite([leads('n1', 0, 1), leads('n3', 15, 2)], [partition(1, 2), partition(18, 19)])
+  const explained = { timeUs: 15e6, what: '', period: { fromUs: 8e6, toUs: 25.002e6 } }
+  const texts = textsOf({ ...run, outcome: { ...run.outcome!, explained } })
+  expect(texts.slice(-3)).toEqual(['15.000 s n3 became leader', '18.000 s partition n1 from all', '25.000 s 2 c2 read'])
+  expect(texts).not.toContain('1.000 s partition n1 from all')
+})
+
+test('two leaders of one term are both shown with it, and neither as replaced', () => {
+  const run = lostWrite([leads('n1', 0, 2), leads('n2', 7.5, 2)])
+  expect(textsOf(run)).toEqual(expect.arrayContaining(['n1 was the leader', '7.500 s n2 also acted as leader']))
+  expect(failurePicture(run, 30e6)?.markup.match(/term 2/g)).toHaveLength(2)
+})
+
 test('the picture of a crash shows the fault before it', () => {
   const events: SystemEvent[] = [{ timeUs: 9.5e6, type: 'node-dead', node: 'n1', wanted: false, how: 'SIGABRT' }]
   const { anomaly: _, ...others } = base.outcome!

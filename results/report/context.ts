@@ -34,11 +34,11 @@ const electionUs = 2_000_000
 
 /** All rows in the order of their beginnings, and the time of the first one. */
 export function withContext(
-  { events, evidence, environment }: Pick<LoadedRun, 'events' | 'evidence' | 'environment'>,
+  { events, evidence, outcome }: Pick<LoadedRun, 'events' | 'evidence' | 'outcome'>,
   { steps, focus, period, at }: Story,
   endUs: number,
 ): { readonly rows: Row[]; readonly from: number } {
-  const lastUs = Math.max(...steps.map(({ toUs }) => toUs))
+  const lastUs = Math.max(...steps.map(({ toUs }) => toUs), ...focus)
   const away = ({ fromUs, toUs }: Period) => Math.min(...focus.map((us) => Math.max(0, fromUs - us, us - toUs)))
   const isInPeriod = ({ fromUs, toUs }: Period) => period && fromUs <= period.toUs && toUs >= period.fromUs
   const nearest = <T extends Period>(all: readonly T[]) =>
@@ -63,7 +63,9 @@ export function withContext(
     leaders.length === 1 &&
     fromUs < Math.max(0, from - nearUs) &&
     steps.every((step) => step.node === node)
-  const scene = { steps, leaders, from, endUs, hasTerms: hasTerms(events) || environment.protocol === 'raft', at }
+  // Releases up to 0.2.0 stored no problems, and did not mark the terms that only count the leaders.
+  const marksTerms = outcome?.problems !== undefined
+  const scene = { steps, leaders, from, endUs, hasTerms: hasTerms(events) || marksTerms, at }
   const all = [
     ...faults.map((fault) => faultStep(fault, scene)),
     ...leaders.filter((leader) => !isQuiet(leader)).map((leader) => leaderStep(leader, scene)),
@@ -91,14 +93,15 @@ function faultStep({ id, fault, target, effect, fromUs, toUs }: Band, { endUs, a
 
 /** A leader from before the picture stands above the first operation that it served, or served after it was replaced. */
 function leaderStep(leader: Reign, { steps, leaders, from, endUs, hasTerms, at }: Scene): Step {
-  const { node, term, fromUs, toUs } = leader
+  const { node, fromUs, toUs } = leader
+  const { term } = leader.election
   const served = steps.filter((step) => step.node === node && step.fromUs < toUs && step.toUs > fromUs)
   const late = served.find((step) =>
     leaders.some((other) => replaces(other, leader) && other.fromUs < Math.min(step.toUs, toUs)),
   )
   const title = `${node} acted as leader from ${moment(fromUs)} ${until(toUs, endUs)}`
   const look = late === undefined ? { text: `leader ${node}` } : { text: `old leader ${node}`, ground: 'var(--stale)' }
-  const detail = `${term > 0 && (hasTerms || leaders.some((other) => shareTerm(leader, other))) ? `term ${term}, ` : ''}${until(toUs, endUs)}`
+  const detail = `${term !== undefined && (hasTerms || leaders.some((other) => shareTerm(leader, other))) ? `term ${term}, ` : ''}${until(toUs, endUs)}`
   const row = { kind: 'leader', name: node, detail, bars: [{ start: fromUs, end: toUs, title, ...look }] } as const
   if (fromUs < from) {
     const text = late === undefined ? 'was the leader' : 'still acted as leader'

@@ -44,6 +44,12 @@ test.each([
   expect(read([log('n1', line, '  more of it')]).lines).toMatchObject([{ timeUs: 4_500_000, more: ['  more of it'] }])
 })
 
+test('the lines go on to the end of a loss', () => {
+  const files = [log('n1', ...Array.from({ length: 1500 }, (_, ms) => `${unixS * 1000 + ms} line`))]
+  const lastUs = (untilUs: number) => readLogs({ dir, environment, files, outcome }, 4e6, untilUs).lines.at(-1)?.timeUs
+  expect([lastUs(4e6), lastUs(5.2e6)]).toEqual([4.5e6, 5.2e6])
+})
+
 test('the lines of all nodes are merged by time, and logs without times come last', () => {
   const { lines } = read([
     log('n1', 'no times', 'at all'),

@@ -22,6 +22,13 @@ test('a run first went wrong where an invariant broke, or at the answer that its
   expect(brokeAt({ ...outcome!, explained, invariant }, events, 2e7).timeUs).toBe(8e6)
 })
 
+test('the messages of the whole period of a loss are kept', () => {
+  const { outcome, events } = illegalRun()
+  const explained = { timeUs: 5e6, what: 'n2 became leader', period: { fromUs: 1e6, toUs: 9e6 } }
+  const broke = brokeAt({ ...outcome!, explained }, events, 2e7)
+  expect([0.5e6, 1.5e6, 8.5e6, 9.5e6].map((us) => isNear(broke, at(us)))).toEqual([false, true, true, false])
+})
+
 test('the failure of a crashed run is the death of the node; otherwise it is the end of the run', () => {
   const { outcome } = validRun()
   const deaths = [
