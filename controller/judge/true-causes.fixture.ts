@@ -174,9 +174,12 @@ const forms: readonly (readonly [string, Check])[] = [
       activeFaults(run, fromUs, toUs).length === 0 && elections(run).every(({ us }) => us < fromUs || us > toUs),
   ],
   [
-    'there were (\\d+) elections in all',
-    ([all], { run, fromUs, toUs }) =>
-      elections(run).filter(({ us }) => us >= fromUs && us <= toUs).length === Number(all),
+    'there were (\\d+) elections(?:, first)?: (.+)',
+    ([all, list], { run, fromUs, toUs }) => {
+      const held = elections(run).filter(({ us }) => us >= fromUs && us <= toUs)
+      const texts = held.map(({ node, term, us }) => `${node} at ${(us / 1e6).toFixed(3)} s (term ${term})`)
+      return held.length === Number(all) && list === texts.slice(0, 10).join(', ')
+    },
   ],
   [
     '(?:another|a total of) (\\d+) faults? took effect',

@@ -3,7 +3,7 @@ import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { hasTerms } from '../report/lane-states.ts'
 import type { Election, Fact, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
-import { electionsOf, leadersAt, type Reign, shareTerm } from './leaders.ts'
+import { electionsOf, leadersAt, type Reign, shareTerm } from '../store/reigns.ts'
 import { cutOff, deathsIn, healedCut, nearUs, stoppedAt } from './nodes.ts'
 
 export interface Scene {

@@ -1,6 +1,6 @@
 /** Chooses the faults and leaders that the picture of a failure shows, and puts them in order with its operations. */
 import type { Row } from 'porcupine-ts/visualize'
-import { type Reign, reignsOf, shareTerm } from '../origin/leaders.ts'
+import { type Reign, reignsOf, shareTerm } from '../store/reigns.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { type Band, bandsOf } from './data.ts'
 import { moment } from './figures.ts'

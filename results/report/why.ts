@@ -118,6 +118,7 @@ function outdatedSentences({ response, cut, isLeader, successor }: Extract<Fact,
 
 /** Of each list in the period of a loss, this many entries are named. */
 const namedAtMost = 3
+const electionsAtMost = 10
 
 function lossSentences({ had, lacked, outages, elections, faults }: Loss): string[] {
   const at = ({ node, timeUs }: Response): string => `on ${node} at ${moment(timeUs)}`
@@ -126,7 +127,7 @@ function lossSentences({ had, lacked, outages, elections, faults }: Loss): strin
   const deaths = (each: Deaths): string => `${deathsText(each)} at ${moment(each.timeUs)}${lostText(each)}`
   const isLate = ({ timeUs }: Election): boolean => timeUs > lacked.timeUs
   const elected = elections.filter((each) => !isLate(each))
-  const events = [...outages.slice(0, namedAtMost).map(deaths), ...elected.slice(-namedAtMost).map(electionText)]
+  const events = [...outages.slice(0, namedAtMost).map(deaths), ...electionSentences(elected)]
   // A few of many faults would be an arbitrary choice.
   const active = (faults.length > namedAtMost ? [] : faults).map(({ fault, target, effect }) =>
     effect === undefined ? `${fault} (${target})` : `${fault} on ${target} (${effect})`,
@@ -134,7 +135,6 @@ function lossSentences({ had, lacked, outages, elections, faults }: Loss): strin
   const unnamed = Math.max(0, outages.length - namedAtMost) + faults.length - active.length
   const [first, ...others] = [
     ...events,
-    ...(elected.length > namedAtMost ? [`there were ${count(elected.length)} elections in all`] : []),
     ...(active.length === 1 ? [`the fault ${active[0]} was active`] : []),
     ...(active.length > 1 ? [`these faults were active: ${active.join(', ')}`] : []),
     ...(unnamed > 0 ? [`${events.length > 0 ? 'another' : 'a total of'} ${plural(unnamed, 'fault')} took effect`] : []),
@@ -153,8 +153,16 @@ function ofTerm(term: number | undefined): string {
   return term === undefined ? '' : ` of term ${term}`
 }
 
-function electionText({ node, term, timeUs }: Election): string {
-  return `${node} became leader${ofTerm(term)} at ${moment(timeUs)}`
+/** Any election of the period may have lost the value, so many of them are listed in a shorter form. */
+function electionSentences(all: readonly Election[]): string[] {
+  if (all.length <= namedAtMost)
+    return all.map(({ node, term, timeUs }) => `${node} became leader${ofTerm(term)} at ${moment(timeUs)}`)
+  const listed = all
+    .slice(0, electionsAtMost)
+    .map(({ node, term, timeUs }) => `${node} at ${moment(timeUs)}${term === undefined ? '' : ` (term ${term})`}`)
+  return [
+    `there were ${count(all.length)} elections${all.length > electionsAtMost ? ', first' : ''}: ${listed.join(', ')}`,
+  ]
 }
 
 function deathsText({ nodes, areAll, how, isPowerCut, isShutdown }: Deaths): string {

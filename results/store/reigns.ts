@@ -1,7 +1,7 @@
 /** The elections of a run, and who led at a given time. */
 import type { SystemEvent } from '../../cluster/system/system.ts'
-import type { Election } from '../store/origin.ts'
-import { type Leadership, leaderships } from '../store/statistics.ts'
+import type { Election } from './origin.ts'
+import { type Leadership, leaderships } from './statistics.ts'
 
 /** A period of leadership. After a restart in the same term, a new period has the election of the earlier one. */
 export interface Reign extends Leadership {
