@@ -110,7 +110,7 @@ function anomalyFacts(anomaly: NonNullable<Symptom['anomaly']>, observed: Observ
     leaders && { type: 'two-leaders', ...leaders },
     ...known,
     response && memberChange(response, events),
-    response && first?.type !== 'loss' ? ownFault(response, scene) : undefined,
+    response && (first?.type !== 'loss' || kindOf(first) === undefined) ? ownFault(response, scene) : undefined,
     upgrade && { type: 'versions', upgrade, atUs: lastUs },
     isBroken && !isRepeated ? { type: 'invariant', invariant } : undefined,
     withoutFaults(faults, lastUs),

@@ -128,8 +128,9 @@ function lossSentences({ had, lacked, outages, elections, faults }: Loss): strin
   const isLate = ({ timeUs }: Election): boolean => timeUs > lacked.timeUs
   const elected = elections.filter((each) => !isLate(each))
   const events = [...outages.slice(0, namedAtMost).map(deaths), ...electionSentences(elected)]
-  // A few of many faults would be an arbitrary choice.
-  const active = (faults.length > namedAtMost ? [] : faults).map(({ fault, target, effect }) =>
+  // A few of many faults would be an arbitrary choice. Those of the user stay, as no event shows what they did.
+  const own = faults.filter(({ effect }) => effect !== undefined).slice(0, namedAtMost)
+  const active = (faults.length > namedAtMost ? own : faults).map(({ fault, target, effect }) =>
     effect === undefined ? `${fault} (${target})` : `${fault} on ${target} (${effect})`,
   )
   const unnamed = Math.max(0, outages.length - namedAtMost) + faults.length - active.length
@@ -137,7 +138,9 @@ function lossSentences({ had, lacked, outages, elections, faults }: Loss): strin
     ...events,
     ...(active.length === 1 ? [`the fault ${active[0]} was active`] : []),
     ...(active.length > 1 ? [`these faults were active: ${active.join(', ')}`] : []),
-    ...(unnamed > 0 ? [`${events.length > 0 ? 'another' : 'a total of'} ${plural(unnamed, 'fault')} took effect`] : []),
+    ...(unnamed > 0
+      ? [`${events.length + active.length > 0 ? 'another' : 'a total of'} ${plural(unnamed, 'fault')} took effect`]
+      : []),
   ]
   const late = elections
     .filter(isLate)
