@@ -64,12 +64,12 @@ export function Chart({ data, fromUs, toUs, onPick }: Props) {
 
 function MarkRow({ marks, endUs, onPick }: { marks: Marks; endUs: number; onPick: Props['onPick'] }) {
   const { title, count: all, timesUs } = marks
-  const sample = timesUs.length < all ? `, ${count(timesUs.length)} of them marked` : ''
+  const sample = timesUs.length < all ? `${count(timesUs.length)} of ` : ''
   return (
     <>
       <p>
         {title}
-        {all > 1 && ` (${count(all)} times${sample})`}
+        {all > 1 && ` (${sample}${count(all)} marked)`}
       </p>
       <div>
         {timesUs.map((timeUs, at) => (

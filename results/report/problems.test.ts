@@ -54,3 +54,9 @@ test('the chart marks each occurrence, and has a throughput only while operation
   expect(oks).toBeCloseTo(run.history.filter(({ type }) => type === 'ok').length)
   expect(throughput.perSecond.at(-1)).toBeNull()
 })
+
+test('an anomaly with a damage has no second count', () => {
+  const lost = anomalyProblem({ ...anomaly, damage: '4 of 966 acknowledged appends' }, [1e6, 2e6])
+  const text = reportText({ ...run, outcome: { ...run.outcome, problems: [lost] } })
+  expect(text).toContain('4 of 966 acknowledged appends (first at 1.000 s)')
+})

@@ -7,6 +7,8 @@ import { headlineOf, nameOf, outcomeTitles } from './headline.ts'
 export interface ListedProblem extends Pick<Problem, 'outcome' | 'type' | 'name' | 'count' | 'isAfterFault'> {
   /** The name, with the damage if that was counted. */
   readonly title: string
+  /** It may differ from `count`, as one response can show several lost writes. */
+  readonly damage?: string
   /** When the first occurrence was found. Absent if it has no time. */
   readonly firstUs?: number
   /** One occurrence, in whole sentences. Further lines are the output of a program. */
@@ -21,6 +23,7 @@ export function listedProblems(judged: Outcome | undefined): ListedProblem[] {
     const [firstUs] = timesUs
     return {
       ...{ outcome, type, name, title: problemTitle(problem), count: all },
+      ...(problem.anomaly?.damage !== undefined && { damage: problem.anomaly.damage }),
       ...(firstUs !== undefined && { firstUs }),
       ...(isAfterFault !== undefined && { isAfterFault }),
       example: [example, ...output].join('\n'),
@@ -66,9 +69,9 @@ export function problemLines(problems: readonly ListedProblem[], outcome: string
   return entries.length === 0 ? [] : [`${problemsHeading}:`, ...entries]
 }
 
-function whenOf({ count: all, firstUs, isAfterFault }: ListedProblem): string {
+function whenOf({ count: all, damage, firstUs, isAfterFault }: ListedProblem): string {
   return [
-    all > 1 ? `${count(all)} times` : [],
+    all > 1 && damage === undefined ? `${count(all)} times` : [],
     firstUs === undefined
       ? []
       : `${all > 1 ? 'first ' : ''}${firstUs < 0 ? 'before the clients began' : `at ${moment(firstUs)}`}`,
