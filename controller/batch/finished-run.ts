@@ -1,11 +1,12 @@
 /** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
 
 import type { Plan } from '../../nemesis/plan.ts'
-import { type CampaignRun, signatureOf } from '../../results/findings/findings.ts'
+import { failuresOf } from '../../results/findings/failures.ts'
+import type { CampaignRun } from '../../results/findings/finding.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
 import { type RunSituations, situationsOf } from '../../results/situations/of-run.ts'
 import { DamagedRunError, readRun } from '../../results/store/load.ts'
-import { isFailure, type Outcome } from '../../results/store/outcome.ts'
+import type { Outcome } from '../../results/store/outcome.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import type { PlannedRun } from './planned-runs.ts'
@@ -40,6 +41,7 @@ export function finishedRun(
   more: Pick<CampaignRun, 'seconds' | 'dir' | 'systemVersion' | 'situations'>,
 ): FinishedRun {
   const { name, bug } = plan.system
+  const failures = failuresOf(name, outcome)
   const run: CampaignRun = {
     id,
     mode,
@@ -47,7 +49,7 @@ export function finishedRun(
     outcome: outcome.outcome,
     ...(outcome.outcome !== 'valid' && { title: headlineOf(outcome).title, traits: outcome.traits ?? [] }),
     cause: explanationOf(outcome),
-    ...(isFailure(outcome.outcome) ? { signature: signatureOf(name, outcome) } : {}),
+    ...(failures[0] && { signature: failures[0].signature, failures }),
     ...(bug === undefined ? {} : { bug }),
     ...more,
     ...(repeat === undefined ? {} : { repeat }),

@@ -23,10 +23,10 @@ test('of real runs, only the first hit and the first run that fails in an unknow
       },
     })
   const others: object[] = []
-  const isKept = keepingOthers(['raft-kv/stuck'], ({ run }) => others.push(run))
+  const isKept = keepingOthers([{ signature: 'raft-kv/stuck', sightings: [] }], ({ run }) => others.push(run))
   const isHit = ({ run }: { readonly run: { readonly outcome: OutcomeName } }) => run.outcome === 'stuck'
   try {
-    const { hits, tries } = await tryPlans(plans, { ...trials, isKept, doRuns }, { isHit, keepsHit: true })
+    const { hits, tries } = await tryPlans(plans, { ...trials, isKept, doRuns }, { isHit, keepsHit: isHit })
     expect([hits.map(({ plan }) => plan.seed), tries]).toEqual([['1', '6'], names.length])
     expect(others).toMatchObject([{ signature: 'raft-kv/node-crash', id: 'while shrinking 3' }])
     expect(plans.map(({ seed }) => seed).filter((seed) => existsSync(join(root, seed)))).toEqual(['1', '3'])

@@ -2,7 +2,9 @@
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
-import { causeOf } from '../../results/findings/causes.ts'
+import type { RunFailure } from '../../results/findings/failures.ts'
+import { failuresIn } from '../../results/findings/grouping.ts'
+import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { doRunsHere, type RunsOptions } from './do-runs.ts'
 import type { FinishedRun } from './finished-run.ts'
@@ -28,14 +30,14 @@ export interface TryOptions {
   readonly isOver?: (tried: Tried) => boolean
   /** No run begins after this time. Default: no limit. */
   readonly forMs?: number
-  /** The files of the first real run that is a hit stay. */
-  readonly keepsHit?: boolean
+  /** The files of the first hit on real processes for which this is true stay. Default: none stay. */
+  readonly keepsHit?: (finished: FinishedRun) => boolean
 }
 
 export async function tryPlans(
   plans: Iterable<Plan>,
   trials: Trials,
-  { isHit, isOver = () => false, forMs = Number.POSITIVE_INFINITY, keepsHit = false }: TryOptions,
+  { isHit, isOver = () => false, forMs = Number.POSITIVE_INFINITY, keepsHit = () => false }: TryOptions,
 ): Promise<Tried> {
   const { mode, root, signal, isKept = () => false } = trials
   const left = plans[Symbol.iterator]()
@@ -54,12 +56,21 @@ export async function tryPlans(
       tries++
       if (isHit(finished)) hits.push(finished)
       const { dir } = finished.run
-      const isFirstHit = hits.length === 1 && hits[0] === finished
-      if (dir !== undefined && !(keepsHit && isFirstHit) && !isKept(finished))
-        rmSync(dir, { recursive: true, force: true })
+      const isKeptHit = hits.find(keepsHit) === finished
+      if (dir !== undefined && !isKeptHit && !isKept(finished)) rmSync(dir, { recursive: true, force: true })
     },
   })
   return { hits: hits.sort((a, b) => Number(a.run.id) - Number(b.run.id)), tries }
+}
+
+/** A try is a hit if it shows this finding, under any symptom. */
+export function showing(wanted: Wanted): TryOptions['isHit'] {
+  return ({ run }) => failuresIn(run).some((failure) => shows(failure, wanted))
+}
+
+/** A try is a hit if it can be the reproducer of this failure. */
+export function reproducing(sought: Sought): TryOptions['isHit'] {
+  return ({ run }) => failuresIn(run).some((failure) => reproduces(failure, sought))
 }
 
 const whileShrinking = 'while shrinking'
@@ -69,15 +80,19 @@ const whileShrinking = 'while shrinking'
  * to `onOther`.
  */
 export function keepingOthers(
-  known: readonly string[],
-  onOther: (finished: FinishedRun) => void,
+  known: readonly Wanted[],
+  onOther: (finished: FinishedRun, others: readonly RunFailure[]) => void,
 ): (finished: FinishedRun) => boolean {
-  const seen = new Set(known.map(causeOf))
+  const seen = [...known]
   return (finished) => {
-    const { signature, outcome, dir = '' } = finished.run
-    if (signature === undefined || outcomes[outcome].exitCode !== 1 || seen.has(causeOf(signature))) return false
-    seen.add(causeOf(signature))
-    onOther({ ...finished, run: { ...finished.run, id: `${whileShrinking} ${basename(dir)}` } })
+    const { run } = finished
+    const others = failuresIn(run).filter(
+      (failure) => outcomes[failure.outcome].exitCode === 1 && !seen.some((wanted) => shows(failure, wanted)),
+    )
+    if (others.length === 0) return false
+    seen.push(...others.map((failure) => soughtOf(failure).finding))
+    const id = `${whileShrinking} ${basename(run.dir ?? others[0]?.signature ?? '')}`
+    onOther({ ...finished, run: { ...run, id, isFromShrinking: true } }, others)
     return true
   }
 }

@@ -5,16 +5,19 @@ import { basename } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
-import { causeOf, findingNamed } from '../../results/findings/causes.ts'
-import type { Example, Finding, Sighting } from '../../results/findings/finding.ts'
+import { findingNamed } from '../../results/findings/causes.ts'
+import type { RunFailure } from '../../results/findings/failures.ts'
+import type { CampaignRun, Example, Finding, Sighting } from '../../results/findings/finding.ts'
 import { passesToExclude, withSighting } from '../../results/findings/findings.ts'
-import { storeFindings } from '../../results/findings/store.ts'
+import { failuresIn, isNamedAfter } from '../../results/findings/grouping.ts'
+import { removeJoined, storeFindings } from '../../results/findings/store.ts'
+import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { reasonOf } from '../../results/store/disk.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { StoreError } from '../../results/store/store.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
-import { keepingOthers, type Trials } from '../batch/try-plans.ts'
+import { keepingOthers, showing, type Trials } from '../batch/try-plans.ts'
 import { realExample, repeated, simulatedExample } from '../findings/example.ts'
 import { checkedPlan } from '../plan/read-plan.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -49,7 +52,7 @@ export class Examples {
   readonly #seen = new Set<string>()
   readonly #first = new Map<string, string>()
   readonly #unstored: { readonly found: Finding; readonly finished: FinishedRun }[] = []
-  /** For each finding, the shortest simulated failure, as it is the easiest to understand. */
+  /** For each signature, the shortest simulated run with such a failure, as it is the easiest to understand. */
   readonly #shortest = new Map<string, FinishedRun>()
 
   constructor(results: CampaignResults, options: ExamplesOptions) {
@@ -62,18 +65,21 @@ export class Examples {
    * this run was the first. A simulated run has to be repeated for that, which `storeFirsts` does.
    */
   addFirst(finished: FinishedRun): boolean {
-    const { signature, mode, seconds, dir } = finished.run
-    if (signature === undefined) return false
-    const shortest = this.#shortest.get(signature)?.run ?? { seconds: Number.POSITIVE_INFINITY }
-    if (mode === 'sim' && seconds < shortest.seconds) this.#shortest.set(signature, finished)
-    if (this.#seen.has(signature)) return false
-    this.#seen.add(signature)
-    const found = this.#results.findings().find((finding) => finding.signature === signature)
-    if (found === undefined) return true // Runs with a worse outcome have the same cause.
-    if (found.example.run !== undefined) return true // A known finding has an example already.
-    if (dir === undefined) this.#unstored.push({ found, finished })
-    else this.#storeFinding(found, finished.plan, dir)
-    return true
+    const { mode, seconds, dir } = finished.run
+    const keyOf = ({ signature, formerSignature = '' }: RunFailure): string => `${signature} ${formerSignature}`
+    const failures = failuresIn(finished.run)
+    for (const key of mode === 'sim' ? failures.map(keyOf) : [])
+      if (seconds < (this.#shortest.get(key)?.run.seconds ?? Number.POSITIVE_INFINITY))
+        this.#shortest.set(key, finished)
+    const firsts = failures.filter(({ signature }) => !this.#seen.has(signature))
+    for (const { signature } of firsts) this.#seen.add(signature)
+    for (const found of firsts.length === 0 ? [] : this.#results.findings()) {
+      // A known finding has an example already.
+      if (found.example.run !== undefined || !firsts.some((failure) => isNamedAfter(failure, found))) continue
+      if (dir === undefined) this.#unstored.push({ found, finished })
+      else this.#storeFinding(found, finished.plan, dir)
+    }
+    return firsts.length > 0
   }
 
   async storeFirsts(): Promise<void> {
@@ -102,30 +108,34 @@ export class Examples {
     const { dir, root, signal, bug } = this.#options
     const all = this.#results.findings()
     const findings = all.filter(({ sightings, example }) => sightings.at(-1)?.hits !== 0 || example.mode === mode)
-    const signatures = all.map(({ signature }) => signature)
     let work = ''
     const startMs = performance.now()
     const progress = showProgress(() => `${work}, after ${Math.round((performance.now() - startMs) / 1000)} s`)
-    const isKept = keepingOthers(signatures, (finished) => {
+    const isKept = keepingOthers(all, (finished) => {
       progress.print(onOther(finished))
-      // The review goes on with this finding.
-      findings.push(...this.#results.findings().filter(({ signature }) => signature === finished.run.signature))
+      // The review goes on with the new findings.
+      const isNew = ({ signature }: Finding): boolean => findingNamed([...all, ...findings], signature) === undefined
+      findings.push(...this.#results.findings().filter(isNew))
     })
     const trials = { mode, root, signal, isKept }
     const search = { trials, forMs: shrinkMs }
-    const exampleOf = async ({ signature, example }: Finding): Promise<Example> => {
+    const exampleOf = async (finding: Finding): Promise<Example> => {
+      const { signature, example } = finding
       work = `shrinking the reproducer of ${signature}`
-      const before = this.#results.known.find((finding) => finding.signature === signature)?.sightings.at(-1)
+      const before = this.#results.known.find((each) => each.signature === signature)?.sightings.at(-1)
       // An earlier part of this campaign has already shrunk it.
       if (before?.campaign === basename(dir) && example.rate !== undefined) return example
-      const { plan, run } = this.#shortest.get(signature) ?? {}
-      if (plan === undefined) {
-        const simplest = this.#simplestRun(signature)
-        return simplest === undefined ? example : realExample(simplest, signature, search)
+      const [shortest] = [...this.#shortest.values()]
+        .flatMap((finished) => soughtFor(finished.run, finding).map((sought) => ({ ...finished, sought })))
+        .sort((a, b) => a.run.seconds - b.run.seconds)
+      if (shortest === undefined) {
+        const simplest = this.#simplestRun(finding)
+        return simplest === undefined ? example : realExample(simplest.stored, simplest.sought, search)
       }
-      const repeat = run?.repeat ?? ''
+      const { plan, run, sought } = shortest
+      const repeat = run.repeat ?? ''
       try {
-        const found = await simulatedExample({ plan, repeat }, signature, search)
+        const found = await simulatedExample({ plan, repeat }, sought, search)
         if (found !== undefined) return found
         this.problems.push(`a second run did not reproduce ${signature}; to repeat it, run ${repeat}`)
       } catch (error) {
@@ -140,22 +150,28 @@ export class Examples {
     const reviewed = await reviewFindings(findings, options).finally(progress.stop)
     const isOld = ({ signature }: Finding): boolean => findingNamed(reviewed, signature) === undefined
     this.#results.known = [...this.#results.known.filter(isOld), ...reviewed]
+    let joined: readonly Finding[] = []
     try {
       if (reviewed.length > 0) storeFindings(root, reviewed)
+      joined = removeJoined(root, basename(dir), this.#results.findings())
     } catch (error) {
       this.report(error)
     }
     for (const [signature, first] of this.#first) {
       const { run } = findingNamed(reviewed, signature)?.example ?? {}
-      if (run !== undefined && run !== basename(first)) rmSync(first, { recursive: true, force: true })
+      const isReplaced = run !== undefined && run !== basename(first)
+      if (isReplaced || findingNamed(joined, signature)) rmSync(first, { recursive: true, force: true })
     }
   }
 
   /** The failed real run with the fewest faults. */
-  #simplestRun(signature: string): RunWithoutHistory | undefined {
-    const failed = this.#results.runs().filter((run) => run.signature === signature)
-    const stored = failed.flatMap(({ dir }) => (dir !== undefined && existsSync(dir) ? [readWithoutHistory(dir)] : []))
-    return stored.sort((a, b) => faultsOf(a.plan).length - faultsOf(b.plan).length)[0]
+  #simplestRun(finding: Finding): { sought: Sought; stored: RunWithoutHistory } | undefined {
+    const kept = this.#results.runs().flatMap((run) => {
+      const { dir } = run
+      const [sought] = soughtFor(run, finding)
+      return sought && dir !== undefined && existsSync(dir) ? [{ sought, stored: readWithoutHistory(dir) }] : []
+    })
+    return kept.sort((a, b) => faultsOf(a.stored.plan).length - faultsOf(b.stored.plan).length)[0]
   }
 
   /** Remembers that a result could not be stored. Throws errors that do not come from the disk. */
@@ -164,6 +180,11 @@ export class Examples {
     const problem = `a result could not be stored: ${reasonOf(error)}`
     if (!this.problems.includes(problem)) this.problems.push(problem)
   }
+}
+
+/** The failures of a run that can become the reproducer of this finding. */
+function soughtFor(run: CampaignRun, finding: Finding): Sought[] {
+  return failuresIn(run).flatMap((failure) => (isNamedAfter(failure, finding) ? soughtOf(failure, [finding]) : []))
 }
 
 /** The end of this part of the campaign tries again, and reports the error. */
@@ -204,12 +225,12 @@ async function lookAgain(finding: Finding, last: Sighting, options: LookOptions)
   const planNow = bug === undefined || options.bug?.split(',').includes(bug) ? plan : { ...plan, system }
   const enoughTries = passesToExclude(rate)
   options.onLook?.(finding.signature)
-  // The same bug may show another anomaly now, so a try that failed in another way is not a pass.
+  // The same bug may leave other evidence now, so a try that failed in another way is not a pass.
   let hasFailed = false
   const { hits, tries } = await repeated(planNow, options.trials, {
-    isHit({ run }) {
-      hasFailed ||= run.signature !== undefined
-      return run.signature !== undefined && causeOf(run.signature) === causeOf(finding.signature)
+    isHit(finished) {
+      hasFailed ||= finished.run.signature !== undefined
+      return showing(finding)(finished)
     },
     isOver: ({ hits, tries }) => hits.length > 0 || tries >= enoughTries,
     forMs: options.forMs,

@@ -3,10 +3,12 @@
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import type { Mode } from '../../cluster/system/runtime.ts'
-import { findingNamed, withOutcome } from '../../results/findings/causes.ts'
-import type { Finding } from '../../results/findings/finding.ts'
-import { type CampaignRun, findingsOf, isExplained, signatureOf } from '../../results/findings/findings.ts'
+import { withOutcome } from '../../results/findings/causes.ts'
+import type { CampaignRun, Finding } from '../../results/findings/finding.ts'
+import { findingsOf, unexplainedIn } from '../../results/findings/findings.ts'
+import { failuresIn, findingOf } from '../../results/findings/grouping.ts'
 import { rowOf } from '../../results/findings/rows.ts'
+import { formerSignatureOf } from '../../results/findings/signatures.ts'
 import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
@@ -170,7 +172,7 @@ export class CampaignResults {
     const findings = this.findings()
     const codeOf = (each: Mode): number => {
       const ofMode = runs.filter((run) => run.mode === each)
-      const seen = ofMode.map((run) => (isExplained(run, findings) ? 'valid' : run.outcome))
+      const seen = ofMode.map((run) => outcomeBeside(run, findings))
       const isDrawn = each === 'sim' || this.#isEndless
       return exitCodeOfRuns(isDrawn ? 'drawn' : 'named', seen, each === 'sim' ? this.#onlyCounted : 0)
     }
@@ -190,7 +192,7 @@ export class CampaignResults {
       ...(this.canary === undefined ? {} : { canary: this.canary }),
       findings: findings.map((finding) => rowOf(finding, root)),
       situations: this.situations(),
-      runs: runs.map((run) => withNameOfFinding(run, findings)),
+      runs: runs.map((run) => withNamesOfFindings(run, findings)),
       planned: this.finished + missing,
       onlyCounted: this.#onlyCounted,
       seconds: runs.reduce((sum, { seconds }) => sum + Math.round(seconds * 1e6), this.#onlyCountedUs) / 1e6,
@@ -224,15 +226,21 @@ export function exitCodeOfRuns(settings: 'drawn' | 'named', seen: readonly Outco
   return exitCodeOf([...others, isVacuous ? 'vacuous' : 'valid'])
 }
 
-/** A summary lists each run under the name of its finding, which may have a worse outcome than the run. */
-function withNameOfFinding(run: CampaignRun, findings: readonly Finding[]): CampaignRun {
-  const finding = findingNamed(findings, run.signature)
-  return finding === undefined ? run : { ...run, signature: finding.signature }
+/** The outcome of a run without the failures that known issues explain. */
+function outcomeBeside(run: CampaignRun, findings: readonly Finding[]): OutcomeName {
+  if (failuresIn(run).length === 0) return run.outcome
+  return unexplainedIn(run, findings)[0]?.outcome ?? 'valid'
+}
+
+/** A summary lists each run under the names of its findings, which may have a worse outcome than the run. */
+function withNamesOfFindings(run: CampaignRun, findings: readonly Finding[]): CampaignRun {
+  const names = failuresIn(run).map((failure) => (findingOf(failure, findings) ?? failure).signature)
+  return names[0] === undefined ? run : { ...run, signature: names[0], findings: [...new Set(names)] }
 }
 
 /** A run as the summary of an earlier process lists it. Older versions listed neither its finding nor its situations. */
-function earlier(listed: CampaignRun, campaign: string, system: string): CampaignRun {
-  const { outcome, signature, situations } = listed
+function earlier({ findings: _names, ...listed }: CampaignRun, campaign: string, system: string): CampaignRun {
+  const { outcome, failures, signature, situations } = listed
   const dir = listed.dir === undefined ? undefined : resolve(campaign, listed.dir)
   const run: CampaignRun = {
     ...listed,
@@ -240,7 +248,8 @@ function earlier(listed: CampaignRun, campaign: string, system: string): Campaig
     ...(dir === undefined ? {} : { dir, ...(situations === undefined && storedSituations(dir)) }),
   }
   if (!isFailure(outcome)) return run
+  if (failures?.[0]) return { ...run, signature: failures[0].signature }
   if (signature !== undefined) return { ...run, signature: withOutcome(signature, outcome) }
   const stored = dir !== undefined && existsSync(dir) ? readWithoutHistory(dir).outcome : undefined
-  return { ...run, signature: signatureOf(system, stored ?? run) }
+  return { ...run, signature: formerSignatureOf(system, stored ?? run) }
 }

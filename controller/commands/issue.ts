@@ -6,12 +6,12 @@ import { Command } from 'commander'
 import { masked, storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
-import { findingNamed } from '../../results/findings/causes.ts'
+import { failuresOf, focusedOn, type RunFailure } from '../../results/findings/failures.ts'
 import type { Finding } from '../../results/findings/finding.ts'
-import { signatureOf, workloadsOf } from '../../results/findings/findings.ts'
+import { findingCalled, workloadsOf } from '../../results/findings/findings.ts'
+import { findingOf, isOwn } from '../../results/findings/grouping.ts'
 import { readFindings, storeIssue } from '../../results/findings/store.ts'
 import { isRunName } from '../../results/store/load.ts'
-import { isFailure } from '../../results/store/outcome.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { defaultRoot, files, readRun, resolveRun } from '../../results/store/store.ts'
 import { issueText } from '../../results/summaries/issue.ts'
@@ -30,14 +30,14 @@ export function issueCommand(): Command {
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, { root, known }: { root: string; known?: string }) => {
       const findings = readFindings(root)
-      const named = findingNamed(findings, given)
+      const named = findingCalled(findings, given)
       if (named?.example.run !== undefined) {
         if (known !== undefined) return remember(root, named, known)
         return print(named, readRun(resolveRun(root, named.example.run)))
       }
       if (!isRun(root, given)) throw unknownName(given, findings)
       const run = readJudged(resolveRun(root, given))
-      const finding = findingNamed(findings, signatureOfFailed(run))
+      const finding = findingOf(firstFailureOf(run), findings)
       // The figures of a finding are about its own reproducer, not about this run.
       if (known === undefined) return print(finding?.example.run === run.name ? finding : undefined, run)
       if (finding !== undefined) return remember(root, finding, known)
@@ -63,8 +63,9 @@ function unknownName(given: string, findings: readonly Finding[]): UsageError {
   })
 }
 
-function signatureOfFailed({ name, outcome, plan }: LoadedRun): string {
-  if (outcome !== undefined && isFailure(outcome.outcome)) return signatureOf(plan.system.name, outcome)
+function firstFailureOf({ name, outcome, plan }: LoadedRun): RunFailure {
+  const [failure] = outcome === undefined ? [] : failuresOf(plan.system.name, outcome)
+  if (failure !== undefined) return failure
   throw new UsageError({
     given: `the run ${name}, which ${outcome === undefined ? 'has no outcome' : `is ${outcome.outcome}`}`,
     expected: 'a run that failed',
@@ -85,7 +86,9 @@ function remember(root: string, { signature, sightings }: Finding, known: string
 
 function print(finding: Finding | undefined, run: LoadedRun): void {
   const { name, options } = run.plan.system
-  const text = issueText(finding, run, optionsOf(name))
+  // The run may have other failures too, and one of them as its headline.
+  const outcome = finding && run.outcome && focusedOn(name, run.outcome, (failure) => isOwn(failure, finding))
+  const text = issueText(finding, outcome ? { ...run, outcome } : run, optionsOf(name))
   // Runs of version 0.1.0 have stored their passwords.
   const hasPasswords = !isDeepStrictEqual(storedOptions(options), options)
   process.stdout.write(safeJson(hasPasswords ? masked(text) : text))

@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { execa } from 'execa'
 import { afterAll, describe, expect, test } from 'vitest'
-import { signatureOf } from '../../results/findings/findings.ts'
+import { failuresOf } from '../../results/findings/failures.ts'
+import { formerSignatureOf } from '../../results/findings/signatures.ts'
+import { shows, soughtOf } from '../../results/findings/wanted.ts'
 import { exampleEnvironment, validRun } from '../../results/store/examples.fixture.ts'
 import type { Anomaly, Outcome } from '../../results/store/outcome.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
@@ -38,7 +40,8 @@ test('a real run is repeated several times, and the rate of failures is printed'
   await typed(...'run --bug leader-local-read --time 4 --seed 1 --root runs --quiet'.split(' '))
   const real = latest('runs')
   const times = caseCount(2)
-  const wanted = signatureOf('raft-kv', real.outcome!)
+  const [failure] = failuresOf('raft-kv', real.outcome!)
+  const wanted = failure?.signature ?? formerSignatureOf('raft-kv', real.outcome!)
   const { exitCode, stdout } = await typed('replay', real.dir, '--times', `${times}`, '--root', 'again')
   expect(processesOf(cwd)).toEqual([])
   const tries = stdout.match(/^(hit |miss) /gm) ?? []
@@ -46,7 +49,11 @@ test('a real run is repeated several times, and the rate of failures is printed'
     .filter((name) => name !== 'latest')
     .map((name) => readRun(join(cwd, 'again', name)))
   expect([tries.length, runs.length]).toEqual([times, times])
-  const hits = runs.filter(({ outcome }) => signatureOf('raft-kv', outcome!) === wanted).length
+  const hits = runs.filter(({ outcome }) =>
+    failure === undefined
+      ? outcome?.outcome === real.outcome?.outcome
+      : failuresOf('raft-kv', outcome!).some((each) => shows(each, soughtOf(failure).finding)),
+  ).length
   expect(tries.filter((text) => text.startsWith('hit'))).toHaveLength(hits)
   expect(stdout).toContain(
     `\n${wanted}: ${hits} of ${times} ${times === 1 ? 'try' : 'tries'} (95 % confidence interval `,
@@ -71,7 +78,7 @@ describe('with --simulate, the failure of a real run', () => {
     const [, command = ''] = /^repeat +(.+)$/m.exec(stdout) ?? []
     const found = latest('found')
     expect(found.environment).toMatchObject({ mode: 'sim', repeat: command })
-    expect(signatureOf('raft-kv', found.outcome!)).toBe(wanted)
+    expect(formerSignatureOf('raft-kv', found.outcome!)).toBe(wanted)
 
     const options = { cwd: project, reject: false, shell: true } as const
     const absolute = command.replace('--plan ', `--plan ${cwd}/`)

@@ -9,15 +9,17 @@ import pc from 'picocolors'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { Plan } from '../../nemesis/plan.ts'
-import { rateText, signatureOf } from '../../results/findings/findings.ts'
+import { rateText } from '../../results/findings/findings.ts'
+import { formerSignatureOf } from '../../results/findings/signatures.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
 import { exitCodeOf, type Outcome, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import type { LoadedRun, RunWithoutHistory } from '../../results/store/run.ts'
 import { defaultRoot, files, readRun, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
 import { doRuns } from '../batch/do-runs.ts'
-import { type Trials, tryPlans } from '../batch/try-plans.ts'
+import { showing, type Trials, type TryOptions, tryPlans } from '../batch/try-plans.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
+import { soughtIn } from '../findings/example.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -107,16 +109,18 @@ async function replaySimulated(run: LoadedRun): Promise<number> {
 
 async function replayReal(run: RunWithoutHistory, { times, root }: ReplayOptions): Promise<number> {
   const system = run.plan.system.name
-  const wanted = signatureOf(system, outcomeOf(run))
+  const { signature: wanted, isSame } = wantedIn(run, outcomeOf(run), root)
   const change = versionChange(run)
   if (change !== undefined) console.log(`${pc.yellow('another version')}: ${change}`)
   const { signal } = interruptSignal()
   const seen: OutcomeName[] = []
   const trials: Trials = { mode: 'real', root, signal, isKept: () => true }
   const { hits, tries } = await tryPlans(Array<Plan>(times).fill(run.plan), trials, {
-    isHit({ run, outcome }) {
-      const signature = signatureOf(system, outcome)
-      const isHit = signature === wanted
+    isHit(finished) {
+      const { run, outcome } = finished
+      const signature =
+        run.failures?.map((failure) => failure.signature).join(', ') ?? formerSignatureOf(system, outcome)
+      const isHit = isSame(finished)
       seen.push(outcome.outcome)
       console.log(`${isHit ? pc.red('hit ') : 'miss'} ${signature}: ${headlineOf(outcome).title}\n     ${run.dir}`)
       return isHit
@@ -143,7 +147,7 @@ export function versionChange({ plan, environment }: Pick<LoadedRun, 'plan' | 'e
 async function searchSimulation(run: RunWithoutHistory, { runs, jobs, root }: ReplayOptions): Promise<number> {
   const { name } = run.plan.system
   runtimeOf(name, systemNamed(name), 'sim') // Throws if there is none.
-  const wanted = signatureOf(name, failureOf(run))
+  const { signature: wanted, isSame } = wantedIn(run, failureOf(run), root)
   const seen: OutcomeName[] = []
   const { signal } = interruptSignal()
   const progress = showProgress(() => `looking for ${wanted}: ${plural(seen.length, 'run')}`)
@@ -153,9 +157,9 @@ async function searchSimulation(run: RunWithoutHistory, { runs, jobs, root }: Re
   const onAllCores: Trials['doRuns'] = (options) => doRuns({ ...options, jobs })
   const trials: Trials = { mode: 'sim', root, signal, doRuns: onAllCores }
   const { hits } = await tryPlans(otherWorlds(), trials, {
-    isHit({ run }) {
-      seen.push(run.outcome)
-      return run.signature === wanted
+    isHit(finished) {
+      seen.push(finished.run.outcome)
+      return isSame(finished)
     },
     isOver: ({ hits }) => hits.length > 0,
   }).finally(progress.stop)
@@ -172,6 +176,20 @@ async function searchSimulation(run: RunWithoutHistory, { runs, jobs, root }: Re
   const { text } = await storeSimulated(plan, simulated, { root })
   console.log(`${text}\nreproduced in simulation: ${wanted}, after ${plural(Number(first.run.id), 'run')}`)
   return outcomes[simulated.outcome.outcome].exitCode
+}
+
+/** A try is a hit if it shows the finding of the run's headline. Of a run that did not fail, the outcome must recur. */
+function wantedIn(
+  { plan }: RunWithoutHistory,
+  outcome: Outcome,
+  root: string,
+): { signature: string; isSame: TryOptions['isHit'] } {
+  const { finding } = soughtIn(plan, outcome, root) ?? {}
+  if (finding !== undefined) return { signature: finding.signature, isSame: showing(finding) }
+  return {
+    signature: formerSignatureOf(plan.system.name, outcome),
+    isSame: ({ run }) => run.outcome === outcome.outcome,
+  }
 }
 
 function failureOf(run: RunWithoutHistory): Outcome {

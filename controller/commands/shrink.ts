@@ -4,13 +4,13 @@ import { Command } from 'commander'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import type { Example } from '../../results/findings/finding.ts'
-import { rateText, signatureOf } from '../../results/findings/findings.ts'
+import { rateText } from '../../results/findings/findings.ts'
+import { isNamedAfter } from '../../results/findings/grouping.ts'
 import { readFindings, storeFindings } from '../../results/findings/store.ts'
 import { plural } from '../../results/report/figures.ts'
-import { isFailure } from '../../results/store/outcome.ts'
 import { defaultRoot, files, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
 import { keepingOthers, type Trials } from '../batch/try-plans.ts'
-import { realExample, simulatedExample } from '../findings/example.ts'
+import { realExample, simulatedExample, soughtIn } from '../findings/example.ts'
 import { requireObjects } from '../plan/parts.ts'
 import { showProgress } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
@@ -43,14 +43,15 @@ async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): 
   const run = readWithoutHistory(resolveRun(root, given))
   const { plan, outcome, environment } = run
   requireObjects(plan, {}, join(run.dir, files.plan))
-  if (outcome === undefined || !isFailure(outcome.outcome)) {
+  const sought = outcome && soughtIn(plan, outcome, root)
+  if (sought === undefined) {
     throw new UsageError({
       given: `${run.name}, which has the outcome ${outcome?.outcome ?? 'none'}`,
       expected: 'a run that failed',
       type: 'npx faultline runs --outcome illegal,stuck',
     })
   }
-  const signature = signatureOf(plan.system.name, outcome)
+  const { finding } = sought
   const size = (each: Plan): string =>
     `${plural(faultsOf(each).length, 'fault')}, ${plural(each.clients, 'client')}, ${each.durationMs / 1000} s`
   let smallest = plan
@@ -59,9 +60,10 @@ async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): 
   }
   const startMs = performance.now()
   const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${size(smallest)}`)
-  const isKept = keepingOthers([signature], ({ run }) =>
-    progress.print(`also found ${run.signature}: ${run.cause} (${run.dir})`),
-  )
+  const isKept = keepingOthers([finding], ({ run }, others) => {
+    for (const { signature: other, headline = run } of others)
+      progress.print(`also found ${other}: ${headline.cause}${run.dir === undefined ? '' : ` (${run.dir})`}`)
+  })
   const { mode } = environment
   const trials: Trials = { mode, root, signal: interruptSignal().signal, isKept }
   const search = { trials, forMs: givenMs ?? (mode === 'sim' ? simulatedMs : realMs), onSmaller }
@@ -71,10 +73,10 @@ async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): 
       mode === 'sim'
         ? await simulatedExample(
             { plan, repeat: environment.repeatsPlanFile ? undefined : environment.repeat },
-            signature,
+            sought,
             search,
           )
-        : await realExample(run, signature, search)
+        : await realExample(run, sought, search)
   } finally {
     progress.stop()
   }
@@ -85,12 +87,15 @@ async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): 
       type: `npx faultline replay ${run.name}`,
     })
   }
-  const known = readFindings(root).find((finding) => finding.signature === signature)
+  // A run with a weaker outcome or a joined cause would show the finding less well.
+  const known = readFindings(root).find(
+    (each) => each.signature === finding.signature && isNamedAfter(sought.failure, each),
+  )
   const isSmaller =
     known?.example.plan !== undefined && faultsOf(example.plan).length < faultsOf(known.example.plan).length
   // Without sightings, as this is no campaign: only the example changes.
   if (known !== undefined && isSmaller) storeFindings(root, [{ ...known, sightings: [], example }])
-  console.log(`${signature}: ${example.cause}
+  console.log(`${finding.signature}: ${example.cause}
   before      ${size(plan)}
   after       ${size(example.plan)}${!example.rate?.tries ? '' : `; it fails in ${rateText(example.rate)}`}
   reproducer  ${join(root, example.run ?? '')}

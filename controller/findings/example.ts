@@ -2,12 +2,15 @@
 
 import { basename } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
+import { failuresOf, focusedOn } from '../../results/findings/failures.ts'
 import type { Example, Rate } from '../../results/findings/finding.ts'
-import { signatureOf } from '../../results/findings/findings.ts'
+import { isOwn } from '../../results/findings/grouping.ts'
+import { readFindings } from '../../results/findings/store.ts'
+import { reproduces, type Sought, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../results/store/run.ts'
-import { type Trials, type Tried, type TryOptions, tryPlans } from '../batch/try-plans.ts'
+import { reproducing, showing, type Trials, type Tried, type TryOptions, tryPlans } from '../batch/try-plans.ts'
 import { repeatPlan } from '../run/environment.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
@@ -18,6 +21,12 @@ export interface FailedPlan {
   readonly plan: Plan
   /** Absent if the command needs the file of a plan, which may be removed. The example has its own plan. */
   readonly repeat: string | undefined
+}
+
+/** The failure in the headline of a stored run, with its finding in this directory of runs; `undefined` if it has none. */
+export function soughtIn(plan: Plan, outcome: Outcome, root: string): Sought | undefined {
+  const [failure] = failuresOf(plan.system.name, outcome)
+  return failure && soughtOf(failure, readFindings(root))
 }
 
 /** The least number of runs from which the rate of a simulated plan is computed, and of failures among them. */
@@ -31,49 +40,53 @@ const realTries = 5
  */
 export async function simulatedExample(
   { plan, repeat }: FailedPlan,
-  signature: string,
+  sought: Sought,
   search: Search,
 ): Promise<Example | undefined> {
   const { trials, forMs } = search
-  const smallest = await shrink(plan, signature, search)
+  const { finding } = sought
+  const smallest = await shrink(plan, sought, search)
   const run = await runSimulated(smallest)
-  if (signatureOf(smallest.system.name, run.outcome) !== signature) return undefined
+  if (!failuresOf(plan.system.name, run.outcome).some((failure) => reproduces(failure, sought))) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const { dir } = await storeSimulated(smallest, run, { root: trials.root, ...own })
-  const example = exampleOf({ mode: 'sim', plan: smallest, outcome: run.outcome, dir, ...own })
-  return forMs === 0 ? example : { ...example, rate: await simulatedRate(smallest, signature, trials, forMs / 4) }
+  const example = exampleOf({ mode: 'sim', plan: smallest, outcome: run.outcome, dir, ...own }, finding)
+  return forMs === 0 ? example : { ...example, rate: await simulatedRate(smallest, finding, trials, forMs / 4) }
 }
 
 /**
  * Repeats the plan with new seeds until it has failed several times, even if that takes longer than usual: an example
  * that never fails again could not show that its finding is gone.
  */
-export async function simulatedRate(plan: Plan, signature: string, trials: Trials, forMs: number): Promise<Rate> {
+export async function simulatedRate(plan: Plan, finding: Wanted, trials: Trials, forMs: number): Promise<Rate> {
   const endMs = performance.now() + forMs
   const tried = await repeated(plan, trials, {
-    isHit: ({ run }) => run.signature === signature,
+    isHit: showing(finding),
     isOver: ({ hits, tries }) => tries >= simulatedTries && (hits.length >= enoughHits || performance.now() >= endMs),
   })
   return rateOf(tried)
 }
 
 /** Shrinks the plan of a failed run on real processes. Returns the run itself if no smaller plan fails again. */
-export async function realExample(run: RunWithoutHistory, signature: string, search: Search): Promise<Example> {
+export async function realExample(run: RunWithoutHistory, sought: Sought, search: Search): Promise<Example> {
   const { plan, environment, outcome, dir } = run
-  const own = exampleOf({ mode: 'real', plan, outcome, dir, repeat: environment.repeat })
+  const { finding } = sought
+  const own = exampleOf({ mode: 'real', plan, outcome, dir, repeat: environment.repeat }, finding)
   if (search.forMs === 0) return own
   const part = { ...search, forMs: search.forMs / 2 }
-  const smallest = await shrink(plan, signature, part)
+  const smallest = await shrink(plan, sought, part)
+  const isReproducer = reproducing(sought)
   const measure = (each: Plan): Promise<Tried> =>
     repeated(each, search.trials, {
-      isHit: ({ run }) => run.signature === signature,
+      isHit: showing(finding),
       isOver: ({ tries }) => tries >= realTries,
       forMs: part.forMs,
-      keepsHit: each !== plan,
+      ...(each !== plan && { keepsHit: isReproducer }),
     })
   const tried = await measure(smallest)
-  const [hit] = smallest === plan ? [] : tried.hits
-  if (hit !== undefined) return { ...exampleOf({ mode: 'real', ...hit, dir: hit.run.dir ?? '' }), rate: rateOf(tried) }
+  const hit = smallest === plan ? undefined : tried.hits.find(isReproducer)
+  if (hit !== undefined)
+    return { ...exampleOf({ mode: 'real', ...hit, dir: hit.run.dir ?? '' }, finding), rate: rateOf(tried) }
   return { ...own, rate: rateOf(smallest === plan ? tried : await measure(plan)) }
 }
 
@@ -102,7 +115,9 @@ interface Failed {
   readonly repeat?: string
 }
 
-function exampleOf({ mode, plan, outcome, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) }: Failed): Example {
+function exampleOf(failed: Failed, finding: Wanted): Example {
+  const { mode, plan, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
+  const outcome = failed.outcome && focusedOn(plan.system.name, failed.outcome, (failure) => isOwn(failure, finding))
   const texts =
     outcome === undefined ? { cause: '' } : { title: headlineOf(outcome).title, cause: explanationOf(outcome) }
   const operations = outcome?.anomaly === undefined ? {} : { operations: outcome.anomaly.core.length }

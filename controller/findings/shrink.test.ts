@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Plan } from '../../nemesis/plan.ts'
+import { soughtOf } from '../../results/findings/wanted.ts'
 import { trialsWith } from '../batch/trials.fixture.ts'
 import type { Trials } from '../batch/try-plans.ts'
 import { planOf } from '../planner/planner.ts'
@@ -7,6 +8,7 @@ import { simulatedRate } from './example.ts'
 import { shrink } from './shrink.ts'
 
 const signature = 'raft-kv/stuck'
+const stuck = soughtOf({ signature, outcome: 'stuck', symptoms: [], explains: [] })
 const plan = planOf({ isVaried: false, durationMs: 60_000, seed: '1', isSimulated: true })
 
 /** Trials of a system that gets stuck exactly if the plan meets the condition. */
@@ -39,25 +41,25 @@ test.each<[string, (plan: Plan) => boolean, object]>([
   ],
 ])('leaves out %s', async (_what, isStuck, smallest) => {
   expect(plan.faults.length).toBeGreaterThan(5)
-  expect(await shrink(plan, signature, { forMs, trials: stuckIf(isStuck) })).toMatchObject(smallest)
+  expect(await shrink(plan, stuck, { forMs, trials: stuckIf(isStuck) })).toMatchObject(smallest)
 })
 
 test('a plan that fails with one of fifty seeds does not replace one that always fails', async () => {
   const isStuck = ({ faults, seed }: Plan): boolean => faults.length > 2 || Number(seed) % 50 === 0
-  const { faults } = await shrink(plan, signature, { forMs, trials: stuckIf(isStuck) })
+  const { faults } = await shrink(plan, stuck, { forMs, trials: stuckIf(isStuck) })
   expect(faults).toHaveLength(3)
 })
 
 test('without time left, the plan stays as it is', async () => {
   const trials = stuckIf(() => true)
-  expect(await shrink(plan, signature, { forMs: 0, trials })).toBe(plan)
-  expect(await shrink(plan, signature, { forMs, trials: { ...trials, signal: AbortSignal.abort() } })).toBe(plan)
+  expect(await shrink(plan, stuck, { forMs: 0, trials })).toBe(plan)
+  expect(await shrink(plan, stuck, { forMs, trials: { ...trials, signal: AbortSignal.abort() } })).toBe(plan)
 })
 
 test('a rate is measured until the plan has failed three times, or the time is over', async () => {
   let runs = 0
   const trials = stuckIf(() => ++runs % 50 === 0)
-  expect(await simulatedRate(plan, signature, trials, forMs)).toEqual({ hits: 3, tries: 150 })
+  expect(await simulatedRate(plan, stuck.finding, trials, forMs)).toEqual({ hits: 3, tries: 150 })
   const never = stuckIf(() => false)
-  expect(await simulatedRate(plan, signature, never, 0)).toEqual({ hits: 0, tries: 20 })
+  expect(await simulatedRate(plan, stuck.finding, never, 0)).toEqual({ hits: 0, tries: 20 })
 })

@@ -1,7 +1,8 @@
 /** Makes the plan of a failed run small, as long as it still fails in the same way. */
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
-import { type Trials, tryPlans } from '../batch/try-plans.ts'
+import type { Sought } from '../../results/findings/wanted.ts'
+import { reproducing, type Trials, tryPlans } from '../batch/try-plans.ts'
 import { defaults } from '../plan/options.ts'
 import { partsOf } from '../plan/parts.ts'
 
@@ -20,11 +21,11 @@ const steadyHits = 2
 const simplestMs = [1_000, 5_000]
 
 /**
- * Returns the smallest plan that was found to fail with this signature. `plan` itself must fail. Each smaller plan gets
- * several seeds, because shrinking with a single one soon gets stuck. If a plan is steady, smaller ones must be steady
- * too: a plan that hardly ever fails can neither be tried on real processes, nor show that a finding is gone.
+ * Returns the smallest plan that was found to have this failure, under any symptom. `plan` itself must fail. Each smaller
+ * plan gets several seeds, because shrinking with a single one soon gets stuck. If a plan is steady, smaller ones must be
+ * steady too: a plan that hardly ever fails can neither be tried on real processes, nor show that a finding is gone.
  */
-export async function shrink(plan: Plan, signature: string, { trials, forMs, onSmaller }: Search): Promise<Plan> {
+export async function shrink(plan: Plan, sought: Sought, { trials, forMs, onSmaller }: Search): Promise<Plan> {
   const endMs = performance.now() + forMs
   const isOver = (): boolean => trials.signal.aborted || performance.now() >= endMs
   const seeds = seedsOf[trials.mode]
@@ -32,7 +33,7 @@ export async function shrink(plan: Plan, signature: string, { trials, forMs, onS
   /** Returns those plans that fail, at most `wanted`. */
   const failing = async (plans: Iterable<Plan>, wanted: number): Promise<Plan[]> => {
     const { hits } = await tryPlans(plans, trials, {
-      isHit: ({ run }) => run.signature === signature,
+      isHit: reproducing(sought),
       isOver: ({ hits }) => hits.length >= wanted || isOver(),
     })
     return hits.map((hit) => hit.plan)

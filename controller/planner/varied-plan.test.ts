@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
-import { signatureOf } from '../../results/findings/findings.ts'
+import { failuresOf } from '../../results/findings/failures.ts'
+import { soughtOf } from '../../results/findings/wanted.ts'
 import { realRuns } from '../batch/planned-runs.ts'
 import { campaignFrom } from '../commands/campaign.ts'
 import { shrink } from '../findings/shrink.ts'
@@ -182,14 +183,14 @@ test('a finding of scenarios repeats exactly from its stored plan, and shrinks t
     run.digest,
   )
   const stop = new AbortController()
-  const signature = signatureOf(plan.system.name, run.outcome)
-  const smallest = await shrink(plan, signature, {
+  const failure = failuresOf(plan.system.name, run.outcome)[0]!
+  const smallest = await shrink(plan, soughtOf(failure), {
     trials: { mode: 'sim', root, signal: stop.signal },
     forMs: Infinity,
     onSmaller: ({ scenarios }) => scenarios?.list.length === 1 && stop.abort(),
   })
   expect(smallest.scenarios?.list).toHaveLength(1)
-  expect(signatureOf(plan.system.name, (await runSimulated(smallest)).outcome)).toBe(signature)
+  expect(failuresOf(plan.system.name, (await runSimulated(smallest)).outcome)[0]?.signature).toBe(failure.signature)
 })
 
 test.each([

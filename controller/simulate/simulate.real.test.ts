@@ -70,7 +70,7 @@ describe('a campaign with a known bug', () => {
   const bugged = '--plain --bug leader-local-read --time 10 --first-seed 7 --runs 5 --jobs 1 --name bugged'.split(' ')
   const campaign = typed('simulate', ...bugged, '--root', root)
 
-  const first = /^new {7}raft-kv\/illegal\/stale-read {2}1 of (\d+) runs?, first in seed (\d+): /m
+  const first = /^new {7}raft-kv\/illegal\/stale-read-from-deposed-leader {2}1 of (\d+) runs?, first in seed (\d+): /m
 
   test('stops at the first failure, prints its seed and cause, and stores it', async () => {
     const { code, out } = await campaign
@@ -120,7 +120,7 @@ describe('a campaign with a known bug', () => {
       return [code, out.match(/^(?:\w+|not seen) +raft-kv\/.*$/gm)?.map((line) => line.replace(/,.*/, ''))]
     }
     const bug = ['--bug', 'leader-local-read']
-    const finding = 'raft-kv/illegal/stale-read'
+    const finding = 'raft-kv/illegal/stale-read-from-deposed-leader'
     expect(await night('one', '--keep-going', ...bug)).toEqual([1, [`new       ${finding}  2 of 2 runs`]])
     expect(await night('two', '--keep-going')).toEqual([0, [`gone      ${finding}  0 of 2 runs`]])
     expect(await night('three', ...bug)).toEqual([1, [`back      ${finding}  1 of 1 run`]])
@@ -297,7 +297,7 @@ test('a failed run is shrunk, and its finding printed as the text of an issue th
   const { code, out, err } = await typed('shrink', '--for', '30s', '--root', 'shrunk')
   expect([code, err]).toEqual([0, ''])
   expect(out).toMatch(
-    /^raft-kv\/illegal\/stale-read: .+\n {2}before .+\n {2}after .+\n {2}reproducer .+\n {2}repeat .+$/m,
+    /^raft-kv\/illegal\/stale-read-from-deposed-leader: .+\n {2}before .+\n {2}after .+\n {2}reproducer .+\n {2}repeat .+$/m,
   )
   const again = await typed('shrink', '--for', '30s', '--root', 'shrunk')
   const [, example] = /^ {2}reproducer {2}(.+)$/m.exec(again.out) ?? []

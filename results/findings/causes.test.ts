@@ -41,7 +41,7 @@ test('runs that break one invariant are one finding, with the name and the examp
   expect(seenText(rowOf(findings[0]!, ''))).toBe(
     '3 of 9 runs, first in seed 0: register (3); outcome illegal (1), invariant (2)',
   )
-  expect(seenText({ ...rowOf(findings[0]!, ''), first: 'while shrinking 3' })).toContain(
+  expect(seenText({ ...rowOf(findings[0]!, ''), first: 'while shrinking 3', isFirstFromShrinking: true })).toContain(
     'runs, first while shrinking 3: ',
   )
 })

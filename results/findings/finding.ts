@@ -1,6 +1,9 @@
-/** A finding, as it is stored. */
+/** A finding and the runs of a campaign, as they are stored. */
 import type { Plan } from '../../nemesis/plan.ts'
+import type { RunSituations } from '../situations/of-run.ts'
 import type { OutcomeName } from '../store/outcome.ts'
+import type { Trait } from '../store/traits.ts'
+import type { RunFailure } from './failures.ts'
 
 /** How often a plan fails, if its timings are drawn anew each time. */
 export interface Rate {
@@ -12,6 +15,8 @@ export interface Finding {
   /** The signature and the outcome of its worst runs. */
   readonly signature: string
   readonly outcome: OutcomeName
+  /** Absent if a release up to 0.2.0 has stored the finding. It then keeps the failures with the anomaly in its name. */
+  readonly isByCause?: boolean
   /** The campaigns that looked for it, oldest first. */
   readonly sightings: readonly Sighting[]
   readonly example: Example
@@ -29,6 +34,8 @@ export interface KnownIssue {
   readonly workloads: readonly string[]
   /** Absent if an older version has stored the issue or all sightings: then it counts for all bugs and causes. */
   readonly traits?: readonly string[]
+  /** The joined causes that it explains too. */
+  readonly joined?: readonly string[]
 }
 
 /**
@@ -46,11 +53,17 @@ export interface Sighting {
   readonly runs: number
   /** The first of these runs, such as `seed 7`. */
   readonly first?: string
+  /** A search for a smaller plan has found that run. */
+  readonly isFirstFromShrinking?: boolean
   /** Number of these runs for each workload and fault set, and for each known bug of the nodes. */
   readonly groups: Readonly<Record<string, number>>
   readonly bugs: Readonly<Record<string, number>>
   /** Number of these runs for each outcome. Absent if an older version has stored the sighting. */
   readonly outcomes?: Readonly<Record<string, number>>
+  /** Number of these runs for each anomaly. Absent if they have none, or an older version has stored the sighting. */
+  readonly symptoms?: Readonly<Record<string, number>>
+  /** The other causes that were joined to the finding, each with the number of runs in which it was more than a symptom. */
+  readonly joined?: Readonly<Record<string, number>>
   /** What most of these runs have in common. */
   readonly common?: string
   /** The bugs and causes of these runs, in words. Absent if an older version has stored the sighting. */
@@ -73,4 +86,42 @@ export interface Example {
   readonly operations?: number
   /** How often the plan fails in this way, if its timings are drawn anew. */
   readonly rate?: Rate
+}
+
+/**
+ * One run of a campaign, as its summary lists it. Most of these runs are simulated and leave no directory, so this is not
+ * the row of a stored run.
+ */
+export interface CampaignRun {
+  /** Unique in the campaign. */
+  readonly id: string
+  /** Absent in summaries of older versions. */
+  readonly mode?: 'real' | 'sim'
+  /** Workload and faults. Runs of one group differ only in their seeds. */
+  readonly group: string
+  readonly outcome: OutcomeName
+  /** Absent if the run is valid. */
+  readonly title?: string
+  readonly cause: string
+  /** Those of its outcome. Absent if the run is valid. */
+  readonly traits?: readonly Trait[]
+  /** Names the finding that its headline belongs to; absent if the run is valid or vacuous. */
+  readonly signature?: string
+  /** Read them with `failuresIn`. Absent if the run is valid or vacuous. */
+  readonly failures?: readonly RunFailure[]
+  /** Only in summaries: the names of all findings that the run belongs to. */
+  readonly findings?: readonly string[]
+  /** The run was not planned. A search for a smaller plan has found it. */
+  readonly isFromShrinking?: boolean
+  /** The known bug of the nodes. */
+  readonly bug?: string
+  /** The version of a third-party system, as its program prints it. */
+  readonly systemVersion?: string
+  readonly seconds: number
+  /** Directory of the run; absent if it was not stored. */
+  readonly dir?: string
+  /** The command that repeats the run. */
+  readonly repeat?: string
+  /** Summaries list them only for real runs, so that a campaign can be resumed. Absent in those of older versions. */
+  readonly situations?: RunSituations
 }

@@ -6,8 +6,9 @@ import { illegalRun, stuckRun } from '../store/examples.fixture.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Trait } from '../store/traits.ts'
 import type { Finding, FindingStatus } from './finding.ts'
-import { commonIn, findingsOf, isExplained, knownIssue, signatureOf, withSighting } from './findings.ts'
+import { commonIn, findingsOf, isExplained, knownIssue, withSighting } from './findings.ts'
 import { isOpen, rowOf } from './rows.ts'
+import { formerSignatureOf } from './signatures.ts'
 import { readFindings, storeFindings } from './store.ts'
 
 const anomaly = illegalRun().outcome!.anomaly!
@@ -22,13 +23,13 @@ test.each([
 ] as const)(
   'for %s a signature consists of system, outcome, and invariant or kind of anomaly',
   (system, facts, text) => {
-    expect(signatureOf(system, facts)).toBe(text)
+    expect(formerSignatureOf(system, facts)).toBe(text)
   },
 )
 
 test('a signature does not depend on the cause, which names keys and times', () => {
   const { outcome } = stuckRun()
-  expect(signatureOf('a', outcome!)).toBe(signatureOf('a', { outcome: 'stuck' }))
+  expect(formerSignatureOf('a', outcome!)).toBe(formerSignatureOf('a', { outcome: 'stuck' }))
 })
 
 /** A campaign of 100 runs that saw these failures. */

@@ -1,25 +1,34 @@
 /** Findings: failures with the same cause, over all campaigns of a directory of runs, and how often they occur. */
 
-import { parse } from 'node:path'
 import { count } from '../report/figures.ts'
-import type { RunSituations } from '../situations/of-run.ts'
-import type { Outcome, OutcomeName } from '../store/outcome.ts'
-import { type Trait, traits } from '../store/traits.ts'
+import { traits } from '../store/traits.ts'
 import { causeOf, findingNamed, isWorse, worstFirst } from './causes.ts'
-import type { Example, Finding, FindingStatus, KnownIssue, Rate, Sighting } from './finding.ts'
+import type { RunFailure } from './failures.ts'
+import type { CampaignRun, Example, Finding, FindingStatus, KnownIssue, Rate, Sighting } from './finding.ts'
+import { failuresIn, findingOf, type Group, groupsOf, isOwn, joinedCauses, joinedIn, type Member } from './grouping.ts'
+import { anomalyWord, systemWord } from './signatures.ts'
 
 /** The issue for all that has been seen of a finding. */
 export function knownIssue(name: string, sightings: readonly Sighting[]): KnownIssue {
   const traits = [...new Set(sightings.flatMap((sighting) => sighting.traits ?? []))].sort()
-  return { name, workloads: workloadsOf(sightings), ...(traits.length === 0 ? {} : { traits }) }
+  const joined = joinedCauses({ sightings })
+  return {
+    name,
+    workloads: workloadsOf(sightings),
+    ...(traits.length > 0 && { traits }),
+    ...(joined.length > 0 && { joined }),
+  }
 }
 
 /** The workloads, bugs and causes of a sighting that the issue does not explain. */
 export function unexplainedBy(issue: KnownIssue, sighting: Sighting): string[] {
-  const { workloads, traits = sighting.traits } = issue
+  const { workloads, traits = sighting.traits, joined = [] } = issue
   return [
     ...workloadsOf([sighting]).filter((workload) => !workloads.includes(workload)),
     ...(sighting.traits ?? []).filter((trait) => traits?.includes(trait) === false),
+    ...Object.entries(sighting.joined ?? {}).flatMap(([cause, times]) =>
+      times === 0 || joined.includes(cause) ? [] : `runs with ${cause}`,
+    ),
   ]
 }
 
@@ -60,43 +69,21 @@ function workloadIn(group: string): string {
   return group.split(' ', 1)[0] ?? ''
 }
 
-/** Whether a known issue explains this run. Such a run does not fail the campaign. */
+/** Whether known issues explain all failures of this run. Such a run does not fail the campaign. */
 export function isExplained(run: CampaignRun, findings: readonly Finding[]): boolean {
-  const issue = findingNamed(findings, run.signature)?.issue
-  if (issue?.workloads.includes(workloadIn(run.group)) !== true) return false
-  return issue.traits === undefined || traitsOf(run).every((trait) => issue.traits?.includes(trait))
+  return failuresIn(run).length > 0 && unexplainedIn(run, findings).length === 0
 }
 
-/**
- * One run of a campaign, as its summary lists it. Most of these runs are simulated and leave no directory, so this is not
- * the row of a stored run.
- */
-export interface CampaignRun {
-  /** Unique in the campaign. */
-  readonly id: string
-  /** Absent in summaries of older versions. */
-  readonly mode?: 'real' | 'sim'
-  /** Workload and faults. Runs of one group differ only in their seeds. */
-  readonly group: string
-  readonly outcome: OutcomeName
-  /** Absent if the run is valid. */
-  readonly title?: string
-  readonly cause: string
-  /** Those of its outcome. Absent if the run is valid. */
-  readonly traits?: readonly Trait[]
-  /** Names the finding that the run belongs to; absent if the run is valid or vacuous. */
-  readonly signature?: string
-  /** The known bug of the nodes. */
-  readonly bug?: string
-  /** The version of a third-party system, as its program prints it. */
-  readonly systemVersion?: string
-  readonly seconds: number
-  /** Directory of the run; absent if it was not stored. */
-  readonly dir?: string
-  /** The command that repeats the run. */
-  readonly repeat?: string
-  /** Summaries list them only for real runs, so that a campaign can be resumed. Absent in those of older versions. */
-  readonly situations?: RunSituations
+/** The failures of a run that no known issue explains. */
+export function unexplainedIn(run: CampaignRun, findings: readonly Finding[]): RunFailure[] {
+  return [...Map.groupBy(failuresIn(run), (failure) => findingOf(failure, findings))].flatMap(([finding, failures]) => {
+    const { issue } = finding ?? {}
+    if (finding === undefined || issue?.workloads.includes(workloadIn(run.group)) !== true) return failures
+    const own = failures.find((failure) => isOwn(failure, finding))
+    const isCovered = joinedIn(failures, finding).every(({ signature }) => issue.joined?.includes(causeOf(signature)))
+    const seen = traitsOf({ ...run, ...(own ?? failures[0])?.headline })
+    return isCovered && seen.every((trait) => issue.traits?.includes(trait) ?? true) ? [] : failures
+  })
 }
 
 export interface EndedCampaign {
@@ -114,15 +101,18 @@ export interface EndedCampaign {
  */
 export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): Finding[] {
   const { name, modes, system, finished } = campaign
-  const seen = Map.groupBy(
-    campaign.runs.filter(({ signature }) => signature !== undefined),
-    ({ signature = '' }) => causeOf(signature),
+  // Later runs may join a finding that only this campaign has seen to another one.
+  const settled = known.filter((finding) => !isProvisional(finding, name))
+  const groups = groupsOf(
+    campaign.runs,
+    settled.map((finding) => ({ ...finding, sightings: finding.sightings.filter((each) => each.campaign !== name) })),
   )
+  const seen = new Set(groups.map(({ cause }) => cause))
   const isExpected = (finding: Finding): boolean =>
     finding.signature.startsWith(`${systemWord(system)}/`) &&
     modes.includes(finding.example.mode) &&
     statusBefore(finding, name) !== 'gone'
-  const missed = known.filter((finding) => !seen.has(causeOf(finding.signature)) && isExpected(finding))
+  const missed = settled.filter((finding) => !seen.has(causeOf(finding.signature)) && isExpected(finding))
   const missing = { campaign: name, hits: 0, runs: finished, groups: {}, bugs: {} } as const
   return [
     ...missed.map((finding) => {
@@ -130,36 +120,95 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
       const repeated = finding.sightings.find(({ campaign, hits }) => campaign === name && hits === 0)
       return withSighting(finding, { ...missing, status: repeated?.status ?? 'not seen' })
     }),
-    ...[...seen.values()].flatMap((runs) => {
-      const [first] = runs
-      if (first === undefined) return []
-      const worst = runs.reduce((worst, run) => (isWorse(run, worst) ? run : worst))
-      const { signature = '', outcome, title, cause, repeat, mode = 'real' } = worst
-      const before = findingNamed(known, signature)
-      const last = before && statusBefore(before, name)
-      const common = commonIn(runs)
-      const example: Example = { mode, ...(title && { title }), cause, ...(repeat === undefined ? {} : { repeat }) }
-      const own = { signature, outcome, example }
-      const isRenamed = before && (last === 'gone' ? outcome !== before.outcome : isWorse(worst, before))
-      const { issue, ...finding }: Finding = isRenamed ? { ...before, ...own } : (before ?? { ...own, sightings: [] })
-      // A bug that comes back was closed, so its old issue no longer explains it.
-      return withSighting(
-        { ...finding, ...(issue === undefined || last === 'gone' ? {} : { issue }) },
-        {
-          campaign: name,
-          status: last === undefined ? 'new' : last === 'gone' ? 'back' : 'known',
-          hits: runs.length,
-          runs: finished,
-          first: first.id,
-          groups: countBy(runs.map(({ group }) => group)),
-          bugs: countBy(runs.flatMap(({ bug }) => bug ?? [])),
-          outcomes: countBy(runs.map((run) => run.outcome)),
-          ...(common === '' ? {} : { common }),
-          traits: [...new Set(runs.flatMap(traitsOf))].sort(),
-        },
-      )
-    }),
+    ...groups.flatMap((group) => seenFinding(group, findingNamed(known, group.cause), campaign) ?? []),
   ].sort(byImportance)
+}
+
+/** Whether only this campaign has seen the finding, and no issue refers to it. */
+export function isProvisional({ isByCause, issue, sightings }: Finding, campaign: string): boolean {
+  return isByCause === true && issue === undefined && sightings.every((each) => each.campaign === campaign)
+}
+
+function seenFinding(
+  group: Group,
+  before: Finding | undefined,
+  { name, finished }: EndedCampaign,
+): Finding | undefined {
+  const named = before ?? { signature: group.cause, isByCause: true }
+  const withOwnCause = group.members.filter(({ failures }) => isOwn(failures[0], named))
+  const worst = withOwnCause.reduce<Member | undefined>(
+    (worst, each) => (worst === undefined || isWorse(each.failures[0], worst.failures[0]) ? each : worst),
+    undefined,
+  )
+  const own = worst && namedAfter(worst, group.cause)
+  const last = before && statusBefore(before, name)
+  const isRenamed = before && own && (last === 'gone' ? own.outcome !== before.outcome : isWorse(own, before))
+  const found = isRenamed ? { ...before, ...own } : (before ?? (own && { ...own, isByCause: true, sightings: [] }))
+  if (found === undefined) return undefined
+  // A bug that comes back was closed, so its old issue no longer explains it.
+  const { issue, ...finding }: Finding = found
+  return withSighting(
+    { ...finding, ...(issue === undefined || last === 'gone' ? {} : { issue }) },
+    {
+      campaign: name,
+      status: last === undefined ? 'new' : last === 'gone' ? 'back' : 'known',
+      hits: group.members.length,
+      runs: finished,
+      ...figuresOf(group.members, found),
+    },
+  )
+}
+
+function namedAfter(
+  { run, failures: [failure] }: Member,
+  cause: string,
+): Pick<Finding, 'signature' | 'outcome' | 'example'> {
+  const { title, cause: text, repeat, mode = 'real' } = { ...run, ...failure.headline }
+  const example: Example = { mode, ...(title && { title }), cause: text, ...(repeat === undefined ? {} : { repeat }) }
+  const { signature, formerSignature = signature, outcome } = failure
+  return { signature: causeOf(signature) === cause ? signature : formerSignature, outcome, example }
+}
+
+function figuresOf(
+  members: readonly Member[],
+  finding: Finding,
+): Omit<Sighting, 'campaign' | 'status' | 'hits' | 'runs'> {
+  const runs = members.map(({ run, failures: [{ outcome, headline }] }) => ({ ...run, outcome, ...headline }))
+  const [first] = runs
+  const common = commonIn(runs)
+  const symptoms = members.flatMap(({ failures }) => [...new Set(failures.flatMap((failure) => failure.symptoms))])
+  const joined: Record<string, number> = {}
+  for (const { failures } of members)
+    for (const failure of failures.filter((each) => !isOwn(each, finding))) {
+      const cause = causeOf(failure.signature)
+      joined[cause] = (joined[cause] ?? 0) + Number(joinedIn(failures, finding).includes(failure))
+    }
+  return {
+    ...(first && { first: first.id }),
+    ...(first?.isFromShrinking && { isFirstFromShrinking: true }),
+    groups: countBy(runs.map(({ group }) => group)),
+    bugs: countBy(runs.flatMap(({ bug }) => bug ?? [])),
+    outcomes: countBy(runs.map(({ outcome }) => outcome)),
+    ...(symptoms.length > 0 && { symptoms: countBy(symptoms) }),
+    ...(Object.keys(joined).length > 0 && { joined }),
+    ...(common === '' ? {} : { common }),
+    traits: [...new Set(runs.flatMap(traitsOf))].sort(),
+  }
+}
+
+/** The finding that a user means: by its name, a joined cause, or an anomaly that is a symptom of no other finding. */
+export function findingCalled(findings: readonly Finding[], name: string): Finding | undefined {
+  const cause = causeOf(name)
+  const withSymptom = findings.filter(({ signature, sightings }) =>
+    sightings
+      .flatMap(({ symptoms = {} }) => Object.keys(symptoms))
+      .some((symptom) => `${signature.split('/', 1)[0]}/illegal/${anomalyWord(symptom)}` === cause),
+  )
+  return (
+    findingNamed(findings, name) ??
+    findings.find((finding) => joinedCauses(finding).includes(cause)) ??
+    (withSymptom.length === 1 ? withSymptom[0] : undefined)
+  )
 }
 
 /** Replaces an earlier sighting of the same campaign, which has been continued. */
@@ -187,36 +236,6 @@ export function byImportance(a: Finding, b: Finding): number {
 function countBy(names: readonly string[]): Record<string, number> {
   const groups = [...Map.groupBy(names, (name) => name)].map(([name, same]): [string, number] => [name, same.length])
   return Object.fromEntries(groups.sort(([a], [b]) => (a < b ? -1 : 1)))
-}
-
-/** The audit of the nodes' traces adds `invariant`. */
-type Facts = Pick<Outcome, 'outcome' | 'anomaly'> & { readonly invariant?: { readonly name: string } }
-
-/** Kinds of anomalies that have the signature of another kind, because chance decides which of the two a bug shows. */
-const sameCause: Readonly<Record<string, string>> = {
-  // It is a stale read whose newer value was seen by another operation.
-  'non-monotonic read': 'stale read',
-  // A missing entry counts as lost if the final polls happen to miss it too.
-  'skipped entry': 'lost write',
-}
-
-/**
- * Names the cause of a failure as far as it shows, so that failures with the same cause can be counted together: system,
- * outcome, and the first broken invariant, or else the kind of anomaly: `raft-kv/illegal/stale-read`. It does
- * not depend on seed, version, workload or faults.
- */
-export function signatureOf(system: string, { outcome, invariant, anomaly }: Facts): string {
-  const kind = invariant?.name ?? sameCause[anomaly?.class ?? ''] ?? anomaly?.class
-  return [systemWord(system), word(outcome), ...(kind === undefined ? [] : [word(kind)])].join('/')
-}
-
-/** The first part of the signatures of a system. A system may be given as the path of its definition. */
-export function systemWord(system: string): string {
-  return word(parse(system).name)
-}
-
-function word(text: string): string {
-  return text.toLowerCase().replace(/[^a-z0-9]+/g, '-')
 }
 
 /** The 95 % confidence interval of a rate (Wilson 1927). */

@@ -3,13 +3,17 @@ import { headlineOf, nameOf } from '../report/headline.ts'
 import { damageIn, rewordedCause, rewordedWhy, setupErrorIn, traitsIn } from '../store/older-releases.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import { traits } from '../store/traits.ts'
-import type { Finding, Sighting } from './finding.ts'
-import type { CampaignRun } from './findings.ts'
+import type { CampaignRun, Finding, Sighting } from './finding.ts'
+
+/** Only the id of a run said that a search for a smaller plan had found it. */
+const whileShrinking = 'while shrinking '
 
 /** A run in the summary of a campaign. */
 export function translatedCampaignRun(run: CampaignRun): CampaignRun {
-  if (run.outcome === 'valid' || run.traits !== undefined) return run
-  return { ...run, ...headlineIn(run), traits: run.outcome === 'illegal' ? traitsIn(run.cause) : [] }
+  if (run.outcome === 'valid') return run
+  const found = { ...run, ...(run.id.startsWith(whileShrinking) && { isFromShrinking: true }) }
+  if (run.traits !== undefined) return found
+  return { ...found, ...headlineIn(run), traits: run.outcome === 'illegal' ? traitsIn(run.cause) : [] }
 }
 
 export function translatedFinding(finding: Finding): Finding {
@@ -26,7 +30,8 @@ export function translatedFindingRow<Row extends Sighting & Headed>(row: Row): R
   return { ...translatedSighting(row), ...headlineIn(row) }
 }
 
-function translatedSighting<Seen extends Sighting>(sighting: Seen): Seen {
+function translatedSighting<Seen extends Sighting>(stored: Seen): Seen {
+  const sighting = stored.first?.startsWith(whileShrinking) ? { ...stored, isFirstFromShrinking: true } : stored
   const { common } = sighting
   const trait = Object.values(traits).find(({ stored }) => common?.endsWith(stored))
   return trait && common ? { ...sighting, common: common.replace(trait.stored, trait.shown) } : sighting

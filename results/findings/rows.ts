@@ -82,16 +82,24 @@ function issueText({ issue, unexplained = [] }: FindingRow): string {
 }
 
 /** `31 of 600 runs, first in seed 7: register (20), append (11); bug commit-old-term (31)`. */
-export function seenText({ hits, runs, first, groups, bugs, common, outcome, outcomes = {} }: FindingRow): string {
+export function seenText(row: FindingRow): string {
+  const { hits, runs, first, groups, bugs, common, outcome, outcomes = {} } = row
   const list = (counts: Readonly<Record<string, number>>): string =>
     Object.entries(counts)
       .map(([name, times]) => `${name} (${count(times)})`)
       .join(', ')
   const planted = Object.keys(bugs).length === 0 ? '' : `; bug ${list(bugs)}`
   const mixed = Object.keys(outcomes).some((name) => name !== outcome) ? `; outcome ${list(outcomes)}` : ''
-  // A run that a shrink tried has the id `while shrinking NAME`.
-  const where = first?.startsWith('while shrinking ') ? first : `in ${first}`
+  const where = row.isFirstFromShrinking ? first : `in ${first}`
   return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first ${where}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${common}`}`
+}
+
+/** `stale read (12), lost update (3)`, with the number of runs, the most frequent first; empty if there are none. */
+export function symptomsText({ symptoms = {} }: Pick<Sighting, 'symptoms'>): string {
+  return Object.entries(symptoms)
+    .sort(([, a], [, b]) => b - a)
+    .map(([name, times]) => `${name} (${count(times)})`)
+    .join(', ')
 }
 
 /** `2 faults, 3 operations, fails in 9 of 10 tries`; empty if there is no reproducer. */
@@ -117,6 +125,7 @@ export function findingsText(rows: readonly FindingRow[]): string {
         ...detailsOf(row)
           .split('\n')
           .map((line) => `  ${line}`),
+        ...(row.symptoms === undefined ? [] : [`  symptoms    ${symptomsText(row)}`]),
         ...(row.dir === undefined ? [] : [`  reproducer  ${row.dir}: ${exampleText(row)}`]),
         ...(row.repeat === undefined ? [] : [`  repeat      ${row.repeat}`]),
       ]

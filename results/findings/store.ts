@@ -5,9 +5,10 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import { lockDirectory } from '../store/disk.ts'
 import { isFields } from '../store/fields.ts'
 import { writeAtomically } from '../store/store.ts'
-import { causeOf, isWorse, oneForEachCause } from './causes.ts'
+import { causeOf, findingNamed, isWorse, oneForEachCause } from './causes.ts'
 import type { Finding, Sighting } from './finding.ts'
-import { knownIssue } from './findings.ts'
+import { isProvisional, knownIssue } from './findings.ts'
+import { joinedCauses } from './grouping.ts'
 import { translatedFinding } from './older-releases.ts'
 
 const findingsFile = 'findings.json'
@@ -43,6 +44,21 @@ export function storeFindings(root: string, changed: readonly Finding[]): void {
       findings.set(cause, merged(root, findings.get(cause), finding))
     }
   })
+}
+
+/** Removes the findings that only this campaign had seen, and that it has since joined to one of `kept`. Returns them. */
+export function removeJoined(root: string, campaign: string, kept: readonly Finding[]): Finding[] {
+  const isJoined = (finding: Finding): boolean =>
+    isProvisional(finding, campaign) &&
+    findingNamed(kept, finding.signature) === undefined &&
+    kept.some((each) => joinedCauses(each).includes(causeOf(finding.signature)))
+  if (!readFindings(root).some(isJoined)) return []
+  const removed: Finding[] = []
+  changeFindings(root, (findings) => {
+    removed.push(...[...findings.values()].filter(isJoined))
+    for (const { signature } of removed) findings.delete(causeOf(signature))
+  })
+  return removed
 }
 
 /** Remembers the issue that explains a finding. Without a name, the next campaign that sees it fails again. */

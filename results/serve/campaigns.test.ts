@@ -1,8 +1,11 @@
 import { rmSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
+import { findingsOf } from '../findings/findings.ts'
+import { storeFindings } from '../findings/store.ts'
 import { freshRoot, makeDirectory } from '../store/list/runs.fixture.ts'
 import { campaignSummary } from '../summaries/of-campaign.ts'
 import { campaignPage, campaignsPage } from './campaigns.ts'
+import { findingsPanel } from './findings.ts'
 
 const whole = campaignSummary({ name: 'whole', exitCode: 0, planned: 1, onlyCounted: 1, runs: [] })
 
@@ -13,11 +16,14 @@ test.each([
   ['a finding without fields', { ...whole, findings: [{}] }],
   ['null as a finding', { ...whole, findings: [null] }],
   ['null as a run', { ...whole, runs: [null] }],
-])('a summary with %s breaks neither its page nor the list of campaigns', (_, summary) => {
+])('a summary with %s breaks neither its page nor the lists of campaigns and findings', (_, summary) => {
   const campaigns = freshRoot()
   onTestFinished(() => rmSync(campaigns, { recursive: true }))
   makeDirectory(campaigns, 'whole', { 'summary.json': JSON.stringify(whole) })
   makeDirectory(campaigns, 'damaged', { 'summary.json': JSON.stringify(summary) })
+  const runs = [{ id: '1', group: 'a', outcome: 'stuck', cause: '', seconds: 1, signature: 'x/stuck' } as const]
+  storeFindings(campaigns, findingsOf({ name: 'damaged', modes: ['real'], system: 'x', runs, finished: 1 }, []))
+  expect(findingsPanel(campaigns, campaigns)).toBeDefined()
   expect(campaignsPage(campaigns)).toContain('2 campaigns')
   expect(campaignPage(campaigns, 'whole', campaigns)).toContain('✓ passed')
   expect(campaignPage(campaigns, 'damaged', campaigns)).toContain('no readable summary')

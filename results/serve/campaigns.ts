@@ -1,7 +1,7 @@
 /** The pages of the campaigns: their list, and one page for each. */
 import { existsSync, lstatSync, readdirSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { exampleText, seenText, statusText, titleOf } from '../findings/rows.ts'
+import { exampleText, seenText, statusText, symptomsText, titleOf } from '../findings/rows.ts'
 import { count, plural } from '../report/figures.ts'
 import { type Html, html, type Part } from '../report/html.ts'
 import { type SituationRow, situationCells, situationHeads } from '../situations/rows.ts'
@@ -118,7 +118,7 @@ ${
           row.hits > 0 ? badge(row.outcome) : undefined,
           row.signature,
           seenText(row),
-          html`<b>${titleOf(row)}</b><br>${linkTo(row.dir, exampleText(row) || 'report')} <code>${row.repeat}</code>`,
+          html`<b>${titleOf(row)}</b><br>${row.symptoms && html`symptoms: ${symptomsText(row)}<br>`}${linkTo(row.dir, exampleText(row) || 'report')} <code>${row.repeat}</code>`,
         ]),
       )
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Death } from '../../cluster/system/crashes.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
-import type { CampaignRun } from '../findings/findings.ts'
+import type { CampaignRun } from '../findings/finding.ts'
 import { translatedCampaignRun } from '../findings/older-releases.ts'
 import { headlineOf } from '../report/headline.ts'
 import { validRun } from './examples.fixture.ts'

@@ -10,6 +10,7 @@ import { maskedDefinition } from '../../cluster/base/secrets.ts'
 import { changedOptions, type OptionSpec } from '../../cluster/base/settings.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { Finding } from '../findings/finding.ts'
+import { symptomsText } from '../findings/rows.ts'
 import { count, moment, plural, share } from '../report/figures.ts'
 import { headlineOf } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
@@ -220,8 +221,10 @@ function logsAround(run: LoadedRun, timeUs: number): string[] {
 function seenLines({ sightings, example: { rate } }: Finding): string[] {
   const hits = sightings.reduce((sum, sighting) => sum + sighting.hits, 0)
   const runs = sightings.reduce((sum, sighting) => sum + sighting.runs, 0)
+  const { symptoms } = sightings.findLast((sighting) => sighting.hits > 0) ?? {}
   return [
     `- Seen in ${count(hits)} of ${plural(runs, 'run')} (${share(hits, Math.max(1, runs))}) of ${plural(sightings.length, 'campaign')}.`,
+    ...(symptoms ? [`- Symptoms in the runs of the last one: ${escapeMarkdown(symptomsText({ symptoms }))}.`] : []),
     ...(!rate?.tries
       ? []
       : [`- When its timing varies, this plan fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}.`]),

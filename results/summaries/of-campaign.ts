@@ -2,9 +2,18 @@
 
 import { lstatSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, sep } from 'node:path'
-import type { CampaignRun } from '../findings/findings.ts'
+import type { CampaignRun } from '../findings/finding.ts'
 import { translatedCampaignRun, translatedFindingRow } from '../findings/older-releases.ts'
-import { detailsOf, exampleText, type FindingRow, isOpen, seenText, statusText, titleOf } from '../findings/rows.ts'
+import {
+  detailsOf,
+  exampleText,
+  type FindingRow,
+  isOpen,
+  seenText,
+  statusText,
+  symptomsText,
+  titleOf,
+} from '../findings/rows.ts'
 import { count, plural } from '../report/figures.ts'
 import { asSentence } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
@@ -70,7 +79,8 @@ export function readCampaign(dir: string): CampaignSummary | undefined {
   try {
     const summary: CampaignSummary = JSON.parse(readFileSync(file, 'utf8'))
     if (summary['faultline-campaign-summary'] !== 1) return undefined
-    const { findings, runs } = summary
+    const { findings, runs, startedAt = '', endedAt = '' } = summary
+    if (typeof startedAt !== 'string' || typeof endedAt !== 'string') return undefined
     return {
       ...summary,
       runs: runs.map(translatedCampaignRun),
@@ -140,6 +150,7 @@ export function campaignJunit(summary: CampaignSummary): string {
     details: [
       ...detailsOf(row).split('\n'),
       `${statusText(row)}: ${seenText(row)}`,
+      ...(row.symptoms === undefined ? [] : [`symptoms: ${symptomsText(row)}`]),
       ...(row.repeat === undefined ? [] : [`repeat: ${row.repeat}`]),
       ...(row.dir === undefined ? [] : [`run: ${row.dir}`]),
     ],
@@ -211,6 +222,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       .flatMap((row) => [
         '',
         `**${escapeMarkdown(titleOf(row))}.** ${escapeMarkdown(detailsOf(row).replaceAll('\n', ' '))}`,
+        ...(row.symptoms === undefined ? [] : ['', `Symptoms: ${escapeMarkdown(symptomsText(row))}.`]),
       ]),
     ...nextCommands(findings, root, artifacts),
     ...(situations.length === 0

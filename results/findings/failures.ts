@@ -1,0 +1,134 @@
+/**
+ * Groups the problems of one run by their cause. A problem that began after a deeper one is a symptom of it, and each
+ * other problem is a failure that can become a finding. `grouping.ts` joins the failures of many runs.
+ */
+import { explanationOf, headlineOf } from '../report/headline.ts'
+import { explain } from '../report/why.ts'
+import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
+import { type Problem, problemsOf } from '../store/problems.ts'
+import type { Trait } from '../store/traits.ts'
+import { type Cause, causeOfProblem, effects, type Layer } from './origins.ts'
+import { formerSignatureOf, systemWord } from './signatures.ts'
+
+/** The problems of one run that have one cause. */
+export interface RunFailure {
+  /** Names the cause: `raft-kv/illegal/election-safety`. It does not depend on seed, version or workload. */
+  readonly signature: string
+  /** Its signature in releases up to 0.2.0, which named the anomaly. Absent if that is the same. */
+  readonly formerSignature?: string
+  /** That of its worst problem. */
+  readonly outcome: OutcomeName
+  /** Absent if the setup or the checker failed. */
+  readonly layer?: Layer
+  /** It showed before any fault had begun. */
+  readonly isBeforeFaults?: boolean
+  /** The names of its anomalies, and `no recovery`. */
+  readonly symptoms: readonly string[]
+  /** The signatures that the problems which it explains would have by themselves. */
+  readonly explains: readonly string[]
+  /** Absent for the first failure of a run, which has those of the run. */
+  readonly headline?: { readonly title: string; readonly cause: string; readonly traits: readonly Trait[] }
+}
+
+/** The first failure contains the headline of the run. There is none if the run is valid or vacuous. */
+export function failuresOf(system: string, judged: Outcome): RunFailure[] {
+  return groupsOf(system, judged).map(({ failure }) => failure)
+}
+
+/** The outcome with the worst problem of the first wanted failure as its headline. Unchanged if there is none. */
+export function focusedOn(system: string, judged: Outcome, isWanted: (failure: RunFailure) => boolean): Outcome {
+  return groupsOf(system, judged).find(({ failure }) => isWanted(failure))?.focused ?? judged
+}
+
+interface Caused {
+  readonly problem: Problem
+  readonly cause: Cause
+}
+
+function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focused: Outcome }[] {
+  if (!isFailure(judged.outcome)) return []
+  const all = problemsOf(judged).map((problem) => ({ problem, cause: causeOfProblem(problem) }))
+  const { outcome } = judged
+  // The setup or the checker failed, perhaps beside problems of the system.
+  const hasOwnFailure = outcomes[outcome].exitCode !== 1 || all.length === 0
+  const own = { signature: formerSignatureOf(system, judged), outcome, symptoms: [], explains: [] }
+  const signatureOf = (name: OutcomeName, cause: Cause): string =>
+    [systemWord(system), name, ...(cause.name === '' ? [] : [cause.name])].join('/')
+  const groups = [...Map.groupBy(all, (each) => keyOf(rootOf(each, all)))].flatMap(([, members], at) => {
+    const [worst] = members
+    if (worst === undefined) return []
+    const root = rootOf(worst, all)
+    const isHeadline = at === 0 && !hasOwnFailure
+    const focused = isHeadline ? judged : withHeadline(judged, worst.problem, root.problem)
+    const signature = signatureOf(worst.problem.outcome, root.cause)
+    const formerSignature = formerSignatureOf(system, focused)
+    const explained = members.filter((each) => keyOf(each) !== keyOf(root))
+    const failure: RunFailure = {
+      signature,
+      ...(formerSignature !== signature && { formerSignature }),
+      outcome: worst.problem.outcome,
+      layer: root.cause.layer,
+      ...(root.problem.isAfterFault === false && { isBeforeFaults: true }),
+      symptoms: [...new Set(members.flatMap(({ problem }) => symptomOf(problem)))],
+      explains: [...new Set(explained.map(({ problem, cause }) => signatureOf(problem.outcome, cause)))],
+      ...(!isHeadline && {
+        headline: { title: headlineOf(focused).title, cause: explanationOf(focused), traits: focused.traits ?? [] },
+      }),
+    }
+    return [{ failure, focused }]
+  })
+  return hasOwnFailure ? [{ failure: own, focused: judged }, ...groups] : groups
+}
+
+function keyOf({ cause, problem }: Caused): string {
+  return `${problem.type} ${cause.name}`
+}
+
+/** The deepest problem that may have led to this one, or else this one. A broken rule also explains later ones. */
+function rootOf(own: Caused, all: readonly Caused[]): Caused {
+  // Problems with one cause stay together, so the first of them decides.
+  const firstUs = Math.min(...all.flatMap((each) => (keyOf(each) === keyOf(own) ? shownUs(each.problem) : [])))
+  const layers = Object.keys(effects)
+  const [root] = all
+    .filter(({ cause, problem }) =>
+      own.cause.layer === 'rule'
+        ? cause.layer === 'rule' && shownUs(problem) < firstUs
+        : effects[cause.layer].includes(own.cause.layer) && beganUs(problem) <= firstUs,
+    )
+    .toSorted(
+      (a, b) =>
+        layers.indexOf(a.cause.layer) - layers.indexOf(b.cause.layer) || beganUs(a.problem) - beganUs(b.problem),
+    )
+  return root === undefined ? own : rootOf(root, all)
+}
+
+/** A failed recovery has no time, and comes last. */
+function shownUs({ timesUs: [firstUs = Number.MAX_SAFE_INTEGER] }: Problem): number {
+  return firstUs
+}
+
+/** A lost write often shows only in the final reads. It may have been gone since it was last seen. */
+function beganUs(problem: Problem): number {
+  const losses = problem.origin?.facts.flatMap((fact) => (fact.type === 'loss' ? fact.had.timeUs : [])) ?? []
+  return Math.min(shownUs(problem), ...losses)
+}
+
+function symptomOf({ name, type }: Problem): string[] {
+  return type === 'anomaly' ? [name] : type === 'recovery' ? ['no recovery'] : []
+}
+
+function withHeadline(judged: Outcome, problem: Problem, root: Problem): Outcome {
+  const { anomaly: _anomaly, explained: _explained, invariant: _invariant, invariants, ...facts } = judged
+  const { setupError: _setupError, title: _title, why: _why, ...others } = facts
+  const { anomaly, cause, outcome, title } = problem
+  const broken = [judged.invariant ?? [], invariants ?? []].flat()
+  const invariant = root.type === 'rule' ? broken.find(({ name }) => name === root.name) : undefined
+  return {
+    ...others,
+    ...{ outcome, cause, traits: [] },
+    ...(title !== undefined && { title }),
+    ...(anomaly && { anomaly }),
+    ...(invariant && { invariant }),
+    ...explain(problem),
+  }
+}

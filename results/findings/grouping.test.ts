@@ -1,0 +1,227 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { illegalRun } from '../store/examples.fixture.ts'
+import type { Fact, Origin, OriginKind } from '../store/origin.ts'
+import type { Outcome } from '../store/outcome.ts'
+import { anomalyProblem, type Problem, ruleProblem } from '../store/problems.ts'
+import { failuresOf, focusedOn } from './failures.ts'
+import type { CampaignRun, Finding } from './finding.ts'
+import { findingCalled, findingsOf, isExplained, knownIssue, withSighting } from './findings.ts'
+import { findingsText, isOpen, rowOf } from './rows.ts'
+import { readFindings, removeJoined, storeFindings } from './store.ts'
+import { reproduces, shows, soughtOf } from './wanted.ts'
+
+const example = illegalRun().outcome!
+
+function anomaly(name: string, second: number, kind: OriginKind, facts: Origin['facts'] = []): Problem {
+  const problem = anomalyProblem({ ...example.anomaly!, class: name, sentence: `a ${name}` }, [second * 1e6])
+  return { ...problem, origin: { kind, facts } }
+}
+
+function rule(name: string, second: number): Problem {
+  return ruleProblem({ name, node: 'n1', term: 1, sentence: `${name} broke`, timeUs: second * 1e6 })
+}
+
+function crash(name: string): Problem {
+  return { type: 'crash', outcome: 'node-crash', name, title: 'Node crash: n1', cause: name, count: 1, timesUs: [9e6] }
+}
+
+function outdated(isRead: boolean): Fact {
+  return { type: 'outdated', isLeader: true, response: { node: 'n1', f: 'f', callUs: 0, timeUs: 1, isRead } }
+}
+
+const stuck: Problem = { type: 'recovery', outcome: 'stuck', name: 'no service', cause: 'stuck', count: 1, timesUs: [] }
+const twoLeaders = rule('election-safety', 2)
+const lost = anomaly('lost acknowledged write', 5, 'election')
+const twice = anomaly('double apply', 5, 'unknown')
+const stale = anomaly('stale read', 7, 'outdated-node', [outdated(true)])
+const early: Problem = { ...anomaly('stale read', 1, 'follower'), isAfterFault: false }
+const panic = crash('panic: boom in apply')
+
+function judged(...problems: readonly Problem[]): Outcome {
+  const { anomaly: _anomaly, ...facts } = example
+  const { outcome, cause, anomaly } = problems[0]!
+  return { ...facts, outcome, cause, ...(anomaly && { anomaly }), problems }
+}
+
+const failureOf = (...problems: readonly Problem[]) => failuresOf('x', judged(...problems))[0]!
+
+function runOf(problems: readonly Problem[], at = 0): CampaignRun {
+  const { outcome, cause } = judged(...problems)
+  const failures = failuresOf('x', judged(...problems))
+  const { signature } = failures[0]!
+  return { id: `seed ${at}`, mode: 'sim', group: 'register', seconds: 1, outcome, cause, signature, failures }
+}
+
+type Runs = readonly (readonly Problem[])[]
+
+function campaign(name: string, runs: Runs, known: readonly Finding[] = []): Finding[] {
+  return findingsOf({ name, modes: ['sim'], system: 'x', runs: runs.map(runOf), finished: 50 }, known)
+}
+
+const times = (count: number, ...problems: readonly Problem[]): Runs => Array(count).fill(problems)
+const hitsOf = (findings: readonly Finding[]) =>
+  Object.fromEntries(findings.map(({ signature, sightings }) => [signature.slice(2), sightings.at(-1)?.hits]))
+const filed = (finding: Finding): Finding => ({ ...finding, issue: knownIssue('123', finding.sightings) })
+
+test.each<[string, Problem[], string[]]>([
+  ['problems after a broken rule are its symptoms', [lost, stale, twoLeaders, stuck], ['illegal/election-safety']],
+  ['a later rule is a symptom of the first', [twoLeaders, rule('member-vanished', 3)], ['invariant/election-safety']],
+  [
+    'an anomaly before a broken rule is not',
+    [early, twoLeaders],
+    ['illegal/stale-read-from-follower', 'invariant/election-safety'],
+  ],
+  [
+    'a crash is never a symptom',
+    [lost, panic, twoLeaders],
+    ['illegal/election-safety', 'node-crash/panic-boom-in-apply'],
+  ],
+  [
+    'each crash is a failure',
+    [panic, crash('SIGSEGV'), stuck],
+    ['node-crash/panic-boom-in-apply', 'node-crash/sigsegv'],
+  ],
+  ['a stale read explains no lost write', [early, lost], ['illegal/stale-read-from-follower', 'illegal/missing-write']],
+  ['a stale read explains no failed recovery', [stale, stuck], ['illegal/stale-read-from-deposed-leader', 'stuck']],
+  [
+    'a write of a deposed leader went missing',
+    [anomaly('no order', 1, 'outdated-node', [outdated(false)])],
+    ['illegal/missing-write'],
+  ],
+  ['a power cut is a cause', [anomaly('stale read', 1, 'power-cut')], ['illegal/missing-write-after-power-cut']],
+  ['an unknown cause leaves the anomaly', [anomaly('non-monotonic read', 1, 'unknown')], ['illegal/stale-read']],
+])('in one run, %s', (_title, problems, names) => {
+  expect(failuresOf('x', judged(...problems)).map(({ signature }) => signature.slice(2))).toEqual(names)
+})
+
+test.each<[string, Runs, Record<string, number>]>([
+  [
+    'anomalies with one cause are one finding',
+    [[lost], [anomaly('split-brain CAS', 3, 'restart')]],
+    { 'illegal/missing-write': 2 },
+  ],
+  [
+    'runs without the evidence of a rule join it',
+    [[lost, twoLeaders], [twoLeaders], [lost], [stale]],
+    { 'illegal/election-safety': 4 },
+  ],
+  [
+    'a frequent shallow cause stays apart from a rare deep one',
+    [[stale, twoLeaders], ...times(9, stale)],
+    { 'illegal/election-safety': 1, 'illegal/stale-read-from-deposed-leader': 9 },
+  ],
+  [
+    'a rare deep cause stays apart from a frequent shallow one',
+    [[early, lost], ...times(9, early)],
+    { 'illegal/missing-write': 1, 'illegal/stale-read-from-follower': 10 },
+  ],
+  [
+    'a cause that needs no fault is not joined',
+    [[early], ...times(9, lost)],
+    { 'illegal/missing-write': 9, 'illegal/stale-read-from-follower': 1 },
+  ],
+  [
+    'other anomalies stay apart if they occur apart',
+    [[twice], ...times(9, twoLeaders)],
+    { 'illegal/double-apply': 1, 'invariant/election-safety': 9 },
+  ],
+  [
+    'other anomalies join a rule with which they occur',
+    [[twice], [twice, twoLeaders]],
+    { 'illegal/election-safety': 2 },
+  ],
+  ['a crash stays apart', times(3, lost, panic), { 'illegal/missing-write': 3, 'node-crash/panic-boom-in-apply': 3 }],
+])('in a campaign, %s', (_title, runs, hits) => {
+  expect(hitsOf(campaign('a', runs))).toEqual(hits)
+  expect(hitsOf(campaign('a', runs.toReversed()))).toEqual(hits)
+})
+
+test('a finding lists its symptoms, and each name that it replaces resolves', () => {
+  const findings = campaign('a', [[lost, stale, twoLeaders], [lost, twoLeaders], [lost]])
+  expect(findingsText([rowOf(findings[0]!, '')])).toContain(
+    '\n  symptoms    lost acknowledged write (3), stale read (1)',
+  )
+  for (const name of ['x/invariant/election-safety', 'x/illegal/missing-write', 'x/illegal/stale-read'])
+    expect(findingCalled(findings, name)).toBe(findings[0])
+  expect(findingCalled(findings, 'x/illegal/double-apply')).toBeUndefined()
+})
+
+test('a failure beside the headline is described by its own problem', () => {
+  const finding = campaign('a', [[lost, panic]]).find(({ outcome }) => outcome === 'node-crash')
+  expect(finding?.example).toMatchObject({ title: 'Node crash: n1', cause: expect.stringContaining('boom') })
+  const focused = focusedOn('x', judged(lost, panic), ({ outcome }) => outcome === 'node-crash')
+  expect([focused.outcome, focused.anomaly, focused.why]).toEqual(['node-crash', undefined, undefined])
+})
+
+describe('a known issue', () => {
+  test('explains only its own failure of a run', () => {
+    const [write, crashed] = campaign('a', [[lost, panic]])
+    expect(isExplained(runOf([lost]), [filed(write!), crashed!])).toBe(true)
+    expect(isExplained(runOf([lost, panic]), [filed(write!), crashed!])).toBe(false)
+    expect(isExplained(runOf([lost, panic]), [write!, filed(crashed!)])).toBe(false)
+    expect(isExplained(runOf([lost, panic]), [filed(write!), filed(crashed!)])).toBe(true)
+  })
+
+  test('does not explain a cause that is joined later, until it is recorded again', () => {
+    const [finding] = campaign('b', [[lost], [lost], [stale]], campaign('a', [[lost]]).map(filed))
+    expect(rowOf(finding!, '').unexplained).toEqual(['runs with x/illegal/stale-read-from-deposed-leader'])
+    expect([isExplained(runOf([stale]), [finding!]), isExplained(runOf([lost]), [finding!])]).toEqual([false, true])
+    expect([isExplained(runOf([stale]), [filed(finding!)]), isOpen(rowOf(filed(finding!), ''))]).toEqual([true, false])
+  })
+
+  test('does not explain another anomaly that always occurs beside it', () => {
+    const findings = campaign('b', [[lost], [lost, twice]], campaign('a', [[lost]]).map(filed))
+    expect(hitsOf(findings)).toEqual({ 'illegal/missing-write': 2 })
+    expect([isExplained(runOf([lost, twice]), findings), isOpen(rowOf(findings[0]!, ''))]).toEqual([false, true])
+  })
+
+  test('of an older release keeps its name and its anomaly, but explains no other failure', () => {
+    const { isByCause: _isByCause, ...stored } = campaign('a', [[stale]])[0]!
+    const old = { ...stored, signature: 'x/illegal/stale-read', issue: { name: '1', workloads: ['register'] } }
+    const runs = [[stale], [anomaly('stale read', 1, 'power-cut')], [stale, panic]]
+    const findings = campaign('b', runs, [old])
+    expect(hitsOf(findings)).toEqual({ 'illegal/stale-read': 3, 'node-crash/panic-boom-in-apply': 1 })
+    expect(runs.map((run) => isExplained(runOf(run), findings))).toEqual([true, true, false])
+  })
+})
+
+test('a join lasts until many runs contradict it, or the finding is gone', () => {
+  const known = campaign('a', [[lost], [lost], [stale]])
+  const apart = 'illegal/stale-read-from-deposed-leader'
+  expect(hitsOf(campaign('b', [[stale]], known))).toEqual({ 'illegal/missing-write': 1 })
+  expect(hitsOf(campaign('b', times(10, stale), known))).toEqual({ 'illegal/missing-write': 0, [apart]: 10 })
+  const gone = known.map((each) =>
+    withSighting(each, { campaign: 'b', status: 'gone', hits: 0, runs: 1, groups: {}, bugs: {} }),
+  )
+  expect(hitsOf(campaign('c', [[stale]], gone))).toEqual({ [apart]: 1 })
+})
+
+test('a stored finding is joined to another only by the campaign that has found it', () => {
+  const root = mkdtempSync(join(tmpdir(), 'faultline-grouping-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  storeFindings(root, campaign('a', [[stale]]))
+  const runs = [[stale], [lost], [lost]]
+  expect(campaign('b', runs, readFindings(root))).toHaveLength(2)
+  const findings = campaign('a', runs, readFindings(root))
+  storeFindings(root, findings)
+  expect(removeJoined(root, 'b', findings)).toEqual([])
+  expect(removeJoined(root, 'a', findings)).toHaveLength(1)
+  expect(hitsOf(readFindings(root))).toEqual({ 'illegal/missing-write': 3 })
+})
+
+test.each<[string, Problem[], Problem[], boolean, boolean]>([
+  ['another symptom', [lost, twoLeaders], [stale, twoLeaders], true, true],
+  ['another anomaly with the same cause', [lost], [anomaly('lost update', 1, 'restart')], true, true],
+  ['the rule without a symptom', [lost, twoLeaders], [twoLeaders], true, false],
+  ['the symptom without the rule', [lost, twoLeaders], [lost], true, false],
+  ['the anomaly without a known cause', [stale], [anomaly('stale read', 1, 'unknown')], true, false],
+  ['a cause for an anomaly that had none', [anomaly('stale read', 1, 'unknown')], [stale], true, true],
+  ['the anomaly with another cause', [stale], [early], false, false],
+  ['another crash', [panic], [crash('SIGSEGV')], false, false],
+])('whether a try with %s is a hit, and can be the reproducer', (_title, run, tried, isHit, isReproducer) => {
+  const [sought, failure] = [soughtOf(failureOf(...run)), failureOf(...tried)]
+  expect([shows(failure, sought.finding), reproduces(failure, sought)]).toEqual([isHit, isReproducer])
+})

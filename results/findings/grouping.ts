@@ -1,0 +1,170 @@
+/**
+ * Assigns the failures of a campaign to findings. Failures with one cause are one finding. The evidence of a bug differs
+ * from run to run, so a cause is joined to a finding that can explain it. docs/nightly.md states the rules and their limits.
+ */
+import { causeOf, findingNamed } from './causes.ts'
+import type { RunFailure } from './failures.ts'
+import type { CampaignRun, Finding } from './finding.ts'
+import { effects, type Layer } from './origins.ts'
+
+/** A run with those of its failures that belong to one finding. The finding's own cause comes first, if the run has it. */
+export interface Member {
+  readonly run: CampaignRun
+  readonly failures: readonly [RunFailure, ...RunFailure[]]
+}
+
+/** The runs of one finding. */
+export interface Group {
+  /** The result of `causeOf` for its name. */
+  readonly cause: string
+  readonly members: readonly Member[]
+}
+
+/** The runs in which a cause has occurred. */
+interface Occurred {
+  readonly cause: string
+  readonly layer: Layer | undefined
+  isBeforeFaults: boolean
+  /** Those in which it was a failure. The runs of joined causes are added. */
+  readonly runs: Set<CampaignRun>
+  /** Those in which it was a symptom of another failure. */
+  readonly explained: Set<CampaignRun>
+}
+
+/** A cause is joined to a deeper finding that shows in at least this share of its runs. */
+const leastShared = 1 / 3
+/** A missing write or a stale read is also joined to a finding with this many times as many runs. */
+const leastRatio = { deeper: 1, sameLayer: 2 }
+/** With fewer runs of a cause, a campaign keeps the join that an earlier one has made. */
+const enoughRuns = 10
+
+/** `known` are the findings of earlier campaigns. They keep their causes, and are never joined to another finding. */
+export function groupsOf(runs: readonly CampaignRun[], known: readonly Finding[]): Group[] {
+  const former = known.filter((finding) => !finding.isByCause)
+  const all = runs.flatMap((run) =>
+    failuresIn(run).map((failure) => {
+      const { signature } = former.find((finding) => isOwn(failure, finding)) ?? failure
+      return { run, failure, cause: causeOf(signature) }
+    }),
+  )
+  const joinedTo = joinsOf(occurrencesOf(all), known)
+  return [...Map.groupBy(all, ({ cause }) => joinedTo.get(cause) ?? cause)].map(([cause, same]) => ({
+    cause,
+    members: [...Map.groupBy(same, ({ run }) => run)].flatMap(([run, ofRun]): Member[] => {
+      const [first, ...others] = ofRun
+        .toSorted((a, b) => Number(b.cause === cause) - Number(a.cause === cause))
+        .map(({ failure }) => failure)
+      return first === undefined ? [] : [{ run, failures: [first, ...others] }]
+    }),
+  }))
+}
+
+/** The deepest layer comes first, and within it the most frequent cause. */
+function occurrencesOf(all: readonly { run: CampaignRun; failure: RunFailure; cause: string }[]): Occurred[] {
+  const causes = new Map<string, Occurred>()
+  for (const { run, failure, cause } of all) {
+    const occurred: Occurred = causes.get(cause) ?? {
+      cause,
+      layer: failure.layer,
+      isBeforeFaults: false,
+      runs: new Set(),
+      explained: new Set(),
+    }
+    occurred.isBeforeFaults ||= failure.isBeforeFaults === true
+    occurred.runs.add(run)
+    causes.set(cause, occurred)
+  }
+  for (const { run, failure } of all) for (const each of failure.explains) causes.get(causeOf(each))?.explained.add(run)
+  const placeOf = ({ layer = 'recovery' }: Occurred): number => Object.keys(effects).indexOf(layer)
+  return [...causes.values()].sort(
+    (a, b) => placeOf(a) - placeOf(b) || b.runs.size - a.runs.size || (a.cause < b.cause ? -1 : 1),
+  )
+}
+
+/** Maps each joined cause to that of its finding. */
+function joinsOf(causes: readonly Occurred[], known: readonly Finding[]): Map<string, string> {
+  const joinedTo = new Map<string, string>()
+  const findings: Occurred[] = []
+  for (const own of causes) {
+    const isFixed = findingNamed(known, own.cause) !== undefined
+    const target = isFixed ? undefined : explanationOf(own, findings)
+    const earlier =
+      isFixed || own.isBeforeFaults || own.runs.size >= enoughRuns
+        ? undefined
+        : known.find((finding) => joinedCauses(finding).includes(own.cause))
+    const cause = earlier ? causeOf(earlier.signature) : target?.cause
+    if (cause === undefined) findings.push(own)
+    else joinedTo.set(own.cause, cause)
+    for (const run of own.runs) findings.find((finding) => finding.cause === cause)?.runs.add(run)
+  }
+  return joinedTo
+}
+
+/** The finding that explains a cause: the one with which it shares most runs, or else the most frequent one. */
+function explanationOf(own: Occurred, findings: readonly Occurred[]): Occurred | undefined {
+  const { layer, isBeforeFaults, runs, explained } = own
+  if (layer === undefined) return undefined
+  const all = [...runs, ...explained]
+  const isVague = layer === 'write' || layer === 'read'
+  const fitting = findings.flatMap((finding) => {
+    const shared = all.filter((run) => finding.runs.has(run)).length
+    const ratio = finding.runs.size / runs.size
+    const isDeeper = !isBeforeFaults && finding.layer !== undefined && effects[finding.layer].includes(layer)
+    const fits =
+      (isDeeper && shared >= all.length * leastShared) ||
+      (isVague && isDeeper && ratio >= leastRatio.deeper) ||
+      (isVague && finding.layer === layer && ratio >= leastRatio.sameLayer) ||
+      // A history that lacks a write can also show any other anomaly.
+      (layer === 'anomaly' && finding.layer === 'write' && !isBeforeFaults && shared === all.length)
+    return fits ? [{ finding, shared }] : []
+  })
+  return fitting.sort((a, b) => b.shared - a.shared || b.finding.runs.size - a.finding.runs.size)[0]?.finding
+}
+
+/** The failures of a run. Summaries of releases up to 0.2.0 have only the signature of its headline. */
+export function failuresIn({ failures, outcome, signature }: CampaignRun): readonly RunFailure[] {
+  return failures ?? (signature === undefined ? [] : [{ signature, outcome, symptoms: [], explains: [] }])
+}
+
+/** The finding to which a failure belongs. */
+export function findingOf(failure: RunFailure, findings: readonly Finding[]): Finding | undefined {
+  const own = findings.filter((finding) => isOwn(failure, finding))
+  const cause = causeOf(failure.signature)
+  return (
+    own.find((finding) => !finding.isByCause) ??
+    own[0] ??
+    findings.find(({ sightings }) => sightings.at(-1)?.joined?.[cause] !== undefined) ??
+    findings.find((finding) => joinedCauses(finding).includes(cause))
+  )
+}
+
+/** Whether a failure has the cause after which a finding is named. A finding of an older release keeps its anomaly. */
+export function isOwn(
+  { formerSignature, signature }: RunFailure,
+  finding: Pick<Finding, 'signature' | 'isByCause'>,
+): boolean {
+  const names = finding.isByCause || formerSignature === undefined ? [signature] : [signature, formerSignature]
+  return names.some((name) => causeOf(name) === causeOf(finding.signature))
+}
+
+/** The reproducer of a finding has the cause and the outcome in its name. */
+export function isNamedAfter(failure: RunFailure, finding: Finding): boolean {
+  return isOwn(failure, finding) && failure.outcome === finding.outcome
+}
+
+/**
+ * Of the failures that a run adds to a finding, those that its known issue must list. A missing write, a stale read or a
+ * failed recovery beside the finding's own cause is only a symptom. So was each anomaly in older releases.
+ */
+export function joinedIn(failures: readonly RunFailure[], finding: Finding): RunFailure[] {
+  const joined = failures.filter((failure) => !isOwn(failure, finding))
+  return joined.length === failures.length
+    ? joined
+    : joined.filter(({ layer }) => finding.isByCause && layer === 'anomaly')
+}
+
+/** The causes that campaigns have joined to a finding since it was last gone. */
+export function joinedCauses({ sightings }: Pick<Finding, 'sightings'>): string[] {
+  const since = sightings.slice(sightings.findLastIndex(({ status }) => status === 'gone') + 1)
+  return [...new Set(since.flatMap(({ joined = {} }) => Object.keys(joined)))].sort()
+}

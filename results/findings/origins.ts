@@ -1,0 +1,62 @@
+/**
+ * Names the cause of a problem. Which faults an origin lists is mostly chance, so the names are coarser than the origins:
+ * they tell a write that went missing from a read that the wrong node served.
+ */
+import type { Origin, OriginKind } from '../store/origin.ts'
+import type { Problem } from '../store/problems.ts'
+import { anomalyWord, word } from './signatures.ts'
+
+/** `write`: a write went missing. `read`: a read was stale. `anomaly`: any other anomaly. */
+export type Layer = 'rule' | 'write' | 'anomaly' | 'read' | 'crash' | 'recovery'
+
+/** The layers whose problems can result from a problem of each layer, the deepest first. A crash is never a symptom. */
+export const effects: Readonly<Record<Layer, readonly Layer[]>> = {
+  rule: ['write', 'anomaly', 'read', 'recovery'],
+  write: ['read', 'recovery'],
+  anomaly: ['read', 'recovery'],
+  read: [],
+  crash: ['recovery'],
+  recovery: [],
+}
+
+export interface Cause {
+  /** The last part of a signature; empty if the outcome says all. */
+  readonly name: string
+  readonly layer: Layer
+}
+
+const staleReads = ['stale read', 'non-monotonic read']
+/** Chance decides which of these a missing write gives: it depends on the operations that follow. */
+const missingWrites = ['lost acknowledged write', 'lost update', 'split-brain CAS', 'replicas that differ']
+const lossKinds: readonly OriginKind[] = ['two-leaders', 'outdated-node', 'power-cut', 'election', 'restart']
+
+export function causeOfProblem(problem: Problem): Cause {
+  const { anomaly, name, origin, outcome, type } = problem
+  if (type === 'recovery') return { name: '', layer: type }
+  // Releases up to 0.2.0 did not name crashes.
+  if (type === 'crash') return { name: name === outcome ? '' : word(name).replace(/^-|-$/g, ''), layer: type }
+  if (type === 'rule') return { name: word(name), layer: type }
+  const own = anomaly?.class === undefined ? '' : anomalyWord(anomaly.class)
+  // The anomalies of transactions stay apart, because isolation levels allow some and forbid others.
+  const isOfKeys = origin !== undefined && !anomaly?.core.some(({ transaction }) => transaction)
+  if (isOfKeys && staleReads.includes(name)) return causeOfStaleRead(problem, origin) ?? { name: own, layer: 'read' }
+  if (isOfKeys && missingWrites.includes(name)) return missingWrite(origin)
+  if (!isOfKeys || name !== 'no order') return { name: own, layer: 'anomaly' }
+  return lossKinds.includes(origin.kind) ? missingWrite(origin) : { name: own, layer: 'read' }
+}
+
+function missingWrite({ kind }: Origin): Cause {
+  return { name: kind === 'power-cut' ? 'missing-write-after-power-cut' : 'missing-write', layer: 'write' }
+}
+
+function causeOfStaleRead({ isAfterFault }: Problem, origin: Origin): Cause | undefined {
+  const { facts, kind } = origin
+  const from = (reader: string): Cause => ({ name: `stale-read-from-${reader}`, layer: 'read' })
+  const [first] = facts
+  if (first?.type === 'outdated' && first.response.isRead)
+    return from(first.isLeader || first.successor !== undefined ? 'deposed-leader' : 'follower')
+  if (kind === 'new-leader') return from(kind)
+  if (facts.some(({ type }) => type === 'follower')) return from('follower')
+  // The origin is that of one example. A power cut does not explain stale reads that began before it.
+  return kind === 'power-cut' && isAfterFault !== false ? missingWrite(origin) : undefined
+}

@@ -1,0 +1,41 @@
+/** Measures how many findings each known bug gives in a blind simulated campaign: `npm run bench:findings -- --help`. */
+import { Command } from 'commander'
+import { bugs } from '../../cluster/systems/raft-kv.ts'
+import { doRuns } from '../../controller/batch/do-runs.ts'
+import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
+import { firstSeed } from '../../controller/plan/seed.ts'
+import type { CampaignRun } from '../../results/findings/finding.ts'
+import { wholeNumber } from './contenders.ts'
+import { findingsTable } from './findings-table.ts'
+
+const program = new Command('npm run bench:findings --')
+  .description(
+    'Counts the findings of `simulate --system raft-kv-blind --keep-going` for each bug and each pair of bugs.',
+  )
+  .argument('[bugs...]', 'names of known bugs', Object.keys(bugs))
+  .option('--runs <n>', 'runs for each bug', wholeNumber, 50)
+  .option('--first-seed <seed>', 'first of the consecutive seeds', firstSeed)
+  .option('--jobs <n>', 'worker threads (default: one per core)', wholeNumber)
+  .parse()
+const options = program.opts<{ runs: number; firstSeed: string; jobs?: number }>()
+const names: readonly string[] = program.processedArgs[0]
+const unknown = names.find((name) => !Object.hasOwn(bugs, name))
+if (unknown !== undefined) program.error(`${unknown} is no known bug. For their names, run: npx faultline list`)
+
+const failed = new Map<string, CampaignRun[]>()
+for (const bug of names) {
+  const seeds = simulatedRuns(
+    { system: 'raft-kv-blind', systemOptions: { bug }, seed: options.firstSeed },
+    options.runs,
+  )
+  const runs: CampaignRun[] = []
+  let given = 0
+  await doRuns({
+    ...{ mode: 'sim', root: '', signal: new AbortController().signal, jobs: options.jobs },
+    next: () => (given === seeds.count ? undefined : seeds.planned(seeds.idAt(given++))),
+    onFinished: ({ run }) => run.signature !== undefined && runs.push(run),
+  })
+  console.error(`${bug}: ${runs.length} of ${seeds.count} runs failed`)
+  failed.set(bug, runs)
+}
+console.log(findingsTable(failed))
