@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { illegalRun } from '../store/examples.fixture.ts'
-import type { Fact, Origin, OriginKind } from '../store/origin.ts'
+import type { Fact, Origin, OriginKind, Response } from '../store/origin.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { anomalyProblem, type Problem, ruleProblem } from '../store/problems.ts'
 import { failuresOf, focusedOn } from './failures.ts'
@@ -28,8 +28,12 @@ function crash(name: string): Problem {
   return { type: 'crash', outcome: 'node-crash', name, title: 'Node crash: n1', cause: name, count: 1, timesUs: [9e6] }
 }
 
+function responseOf(isRead: boolean): Response {
+  return { node: 'n1', f: isRead ? 'read' : 'write', callUs: 0, timeUs: 1, isRead }
+}
+
 function outdated(isRead: boolean): Fact {
-  return { type: 'outdated', isLeader: true, response: { node: 'n1', f: 'f', callUs: 0, timeUs: 1, isRead } }
+  return { type: 'outdated', isLeader: true, response: responseOf(isRead) }
 }
 
 const stuck: Problem = { type: 'recovery', outcome: 'stuck', name: 'no service', cause: 'stuck', count: 1, timesUs: [] }
@@ -37,7 +41,8 @@ const twoLeaders = rule('election-safety', 2)
 const lost = anomaly('lost acknowledged write', 5, 'election')
 const twice = anomaly('double apply', 5, 'unknown')
 const stale = anomaly('stale read', 7, 'outdated-node', [outdated(true)])
-const early: Problem = { ...anomaly('stale read', 1, 'follower'), isAfterFault: false }
+const onFollower: Fact = { type: 'follower', response: responseOf(true), leader: { node: 'n2', timeUs: 0 } }
+const early: Problem = { ...anomaly('stale read', 1, 'follower', [onFollower]), isAfterFault: false }
 const panic = crash('panic: boom in apply')
 
 function judged(...problems: readonly Problem[]): Outcome {
