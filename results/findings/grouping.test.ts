@@ -89,12 +89,29 @@ test.each<[string, Problem[], string[]]>([
     [panic, crash('SIGSEGV'), stuck],
     ['node-crash/panic-boom-in-apply', 'node-crash/sigsegv'],
   ],
+  [
+    'diverging reads are stale reads',
+    [early, { ...early, name: 'diverging reads' }],
+    ['illegal/stale-read-from-follower'],
+  ],
   ['a stale read explains no lost write', [early, lost], ['illegal/stale-read-from-follower', 'illegal/missing-write']],
   ['a stale read explains no failed recovery', [stale, stuck], ['illegal/stale-read-from-deposed-leader', 'stuck']],
   [
     'a write of a deposed leader went missing',
     [anomaly('no order', 1, 'outdated-node', [outdated(false)])],
     ['illegal/missing-write'],
+  ],
+  [
+    'a read of a deposed leader proves no missing write',
+    [anomaly('no order', 1, 'outdated-node', [outdated(true)])],
+    ['illegal/no-order'],
+  ],
+  ['nor does a lost update that rests on a read', [anomaly('lost update', 1, 'election')], ['illegal/lost-update']],
+  ['a phantom is a symptom of a missing write', [lost, anomaly('phantom', 6, 'unknown')], ['illegal/missing-write']],
+  [
+    'a value of another key is not',
+    [lost, anomaly('phantom', 6, 'other-key')],
+    ['illegal/missing-write', 'illegal/phantom'],
   ],
   ['a power cut is a cause', [anomaly('stale read', 1, 'power-cut')], ['illegal/missing-write-after-power-cut']],
   ['an unknown cause leaves the anomaly', [anomaly('non-monotonic read', 1, 'unknown')], ['illegal/stale-read']],
@@ -152,6 +169,11 @@ test('a finding lists its symptoms, and each name that it replaces resolves', ()
   for (const name of ['x/invariant/election-safety', 'x/illegal/missing-write', 'x/illegal/stale-read'])
     expect(findingCalled(findings, name)).toBe(findings[0])
   expect(findingCalled(findings, 'x/illegal/double-apply')).toBeUndefined()
+})
+
+test('a crash explains a failed recovery better than an anomaly does', () => {
+  const symptoms = failuresOf('x', judged(lost, panic, stuck)).map((failure) => failure.symptoms)
+  expect(symptoms).toEqual([['lost acknowledged write'], ['no recovery']])
 })
 
 test('a failure beside the headline is described by its own problem', () => {
@@ -219,7 +241,7 @@ test('a stored finding is joined to another only by the campaign that has found 
 
 test.each<[string, Problem[], Problem[], boolean, boolean]>([
   ['another symptom', [lost, twoLeaders], [stale, twoLeaders], true, true],
-  ['another anomaly with the same cause', [lost], [anomaly('lost update', 1, 'restart')], true, true],
+  ['another anomaly with the same cause', [lost], [anomaly('split-brain CAS', 1, 'restart')], true, true],
   ['the rule without a symptom', [lost, twoLeaders], [twoLeaders], true, false],
   ['the symptom without the rule', [lost, twoLeaders], [lost], true, false],
   ['the anomaly without a known cause', [stale], [anomaly('stale read', 1, 'unknown')], true, false],

@@ -33,7 +33,7 @@ interface Occurred {
 
 /** A cause is joined to a deeper finding that shows in at least this share of its runs. */
 const leastShared = 1 / 3
-/** A missing write or a stale read is also joined to a finding with this many times as many runs. */
+/** A missing write or a wrong read is also joined to a finding with this many times as many runs. */
 const leastRatio = { deeper: 1, sameLayer: 2 }
 /** With fewer runs of a cause, a campaign keeps the join that an earlier one has made. */
 const enoughRuns = 10
@@ -153,7 +153,7 @@ export function isNamedAfter(failure: RunFailure, finding: Finding): boolean {
 }
 
 /**
- * Of the failures that a run adds to a finding, those that its known issue must list. A missing write, a stale read or a
+ * Of the failures that a run adds to a finding, those that its known issue must list. A missing write, a wrong read or a
  * failed recovery beside the finding's own cause is only a symptom. So was each anomaly in older releases.
  */
 export function joinedIn(failures: readonly RunFailure[], finding: Finding): RunFailure[] {

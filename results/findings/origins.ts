@@ -6,16 +6,16 @@ import type { Origin, OriginKind } from '../store/origin.ts'
 import type { Problem } from '../store/problems.ts'
 import { anomalyWord, word } from './signatures.ts'
 
-/** `write`: a write went missing. `read`: a read was stale. `anomaly`: any other anomaly. */
+/** `write`: a write went missing. `read`: a read was wrong, which may have any deeper cause. `anomaly`: any other anomaly. */
 export type Layer = 'rule' | 'write' | 'anomaly' | 'read' | 'crash' | 'recovery'
 
 /** The layers whose problems can result from a problem of each layer, the deepest first. A crash is never a symptom. */
 export const effects: Readonly<Record<Layer, readonly Layer[]>> = {
+  crash: ['recovery'],
   rule: ['write', 'anomaly', 'read', 'recovery'],
   write: ['read', 'recovery'],
   anomaly: ['read', 'recovery'],
   read: [],
-  crash: ['recovery'],
   recovery: [],
 }
 
@@ -25,7 +25,7 @@ export interface Cause {
   readonly layer: Layer
 }
 
-const staleReads = ['stale read', 'non-monotonic read']
+const staleReads = ['stale read', 'non-monotonic read', 'diverging reads']
 /** Chance decides which of these a missing write gives: it depends on the operations that follow. */
 const missingWrites = ['lost acknowledged write', 'lost update', 'split-brain CAS', 'replicas that differ']
 const lossKinds: readonly OriginKind[] = ['two-leaders', 'outdated-node', 'power-cut', 'election', 'restart']
@@ -39,10 +39,18 @@ export function causeOfProblem(problem: Problem): Cause {
   const own = anomaly?.class === undefined ? '' : anomalyWord(anomaly.class)
   // The anomalies of transactions stay apart, because isolation levels allow some and forbid others.
   const isOfKeys = origin !== undefined && !anomaly?.core.some(({ transaction }) => transaction)
-  if (isOfKeys && staleReads.includes(name)) return causeOfStaleRead(problem, origin) ?? { name: own, layer: 'read' }
-  if (isOfKeys && missingWrites.includes(name)) return missingWrite(origin)
-  if (!isOfKeys || name !== 'no order') return { name: own, layer: 'anomaly' }
-  return lossKinds.includes(origin.kind) ? missingWrite(origin) : { name: own, layer: 'read' }
+  if (!isOfKeys) return { name: own, layer: 'anomaly' }
+  if (staleReads.includes(name)) return causeOfStaleRead(problem, origin) ?? { name: own, layer: 'read' }
+  const [first] = origin.facts
+  const isOutdatedRead = first?.type === 'outdated' && first.response.isRead
+  if (name === 'no order' && lossKinds.includes(origin.kind) && !isOutdatedRead) return missingWrite(origin)
+  // A stale read can give these too. Diverged replicas give phantoms, as a write that failed on one succeeds on another.
+  const isWrongRead =
+    name === 'no order' ||
+    (name === 'phantom' && origin.kind !== 'other-key') ||
+    (name === 'lost update' && anomaly?.core.some(({ f }) => f === 'read'))
+  if (isWrongRead) return { name: own, layer: 'read' }
+  return missingWrites.includes(name) ? missingWrite(origin) : { name: own, layer: 'anomaly' }
 }
 
 function missingWrite({ kind }: Origin): Cause {
