@@ -1,7 +1,7 @@
 /** Turns the deaths of nodes into problems, one for each name of a crash. */
 import { crashName, crashText, type Death } from '../../cluster/system/crashes.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
-import { count, moment } from '../../results/report/figures.ts'
+import { count, moment, shortened } from '../../results/report/figures.ts'
 import { outcomeTitles } from '../../results/report/headline.ts'
 import { occurrences, type Problem } from '../../results/store/problems.ts'
 
@@ -15,7 +15,7 @@ export function crashProblems(crashes: readonly Death[]): Problem[] {
       outcome: 'node-crash',
       type: 'crash',
       name,
-      title: `${outcomeTitles['node-crash']}: ${detail}`,
+      title: `${outcomeTitles['node-crash']}: ${detail}${first.error === undefined ? '' : ` with ${shortened(name, 80)}`}`,
       cause: `${nodesOf(same)} exited unexpectedly${times} (${crashText(first)})${log}`,
       ...occurrences(same.map(({ timeUs }) => timeUs)),
     }

@@ -38,7 +38,9 @@ function explainedIn(facts: readonly Fact[]): Outcome['explained'] {
 function turningPoint({ lacked, outages: [deaths], elections }: Loss): { timeUs: number; what: string } {
   const election = deaths?.hadUnsyncedData ? undefined : elections.at(-1)
   if (election !== undefined) return { timeUs: election.timeUs, what: `${election.node} became leader` }
-  if (deaths !== undefined) return { timeUs: deaths.timeUs, what: deathsText(deaths) }
+  // Nodes that die together do so one after another, and this is the time of the first.
+  if (deaths !== undefined)
+    return { timeUs: deaths.timeUs, what: `${deaths.nodes.length > 1 ? 'the first of ' : ''}${deathsText(deaths)}` }
   return { timeUs: lacked.timeUs, what: `the value was first missing on ${lacked.node}` }
 }
 
@@ -127,17 +129,26 @@ function lossSentences({ had, lacked, outages, elections, faults }: Loss): strin
   const deaths = (each: Deaths): string => `${deathsText(each)} at ${moment(each.timeUs)}${lostText(each)}`
   const isLate = ({ timeUs }: Election): boolean => timeUs > lacked.timeUs
   const elected = elections.filter((each) => !isLate(each))
-  const events = [...outages.slice(0, namedAtMost).map(deaths), ...electionSentences(elected)]
+  // A power cut that removed data comes first. The other events follow in order of time.
+  const events = [
+    ...outages
+      .slice(0, namedAtMost)
+      .map((each) => ({ timeUs: each.hadUnsyncedData ? -Infinity : each.timeUs, text: deaths(each) })),
+    ...electionSentences(elected).map((text, at) => ({ timeUs: elected[at]?.timeUs ?? 0, text })),
+  ]
+    .sort((a, b) => (a.timeUs === b.timeUs ? 0 : a.timeUs - b.timeUs))
+    .map(({ text }) => text)
   // A few of many faults would be an arbitrary choice. Those of the user stay, as no event shows what they did.
   const own = faults.filter(({ effect }) => effect !== undefined).slice(0, namedAtMost)
   const active = (faults.length > namedAtMost ? own : faults).map(({ fault, target, effect }) =>
     effect === undefined ? `${fault} (${target})` : `${fault} on ${target} (${effect})`,
   )
   const unnamed = Math.max(0, outages.length - namedAtMost) + faults.length - active.length
+  const distinct = [...new Set(active)]
   const [first, ...others] = [
     ...events,
-    ...(active.length === 1 ? [`the fault ${active[0]} was active`] : []),
-    ...(active.length > 1 ? [`these faults were active: ${active.join(', ')}`] : []),
+    ...(distinct.length === 1 ? [`the fault ${distinct[0]} was active`] : []),
+    ...(distinct.length > 1 ? [`these faults were active: ${distinct.join(', ')}`] : []),
     ...(unnamed > 0
       ? [`${events.length + active.length > 0 ? 'another' : 'a total of'} ${plural(unnamed, 'fault')} took effect`]
       : []),
