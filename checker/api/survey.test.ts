@@ -18,6 +18,7 @@ function historyOf(rows: readonly Row[], model = 'cas-register'): History {
   const events = rows.flatMap(([f, key, value, seconds = 0], at): Omit<HistoryEvent, 'index'>[] => {
     const event = { process: at, node: 'n1', key, f, ...(f !== 'read' && { value }) }
     const output = f === 'read' ? { value } : f === 'cas' ? { swapped: true } : {}
+    if (seconds === Number.POSITIVE_INFINITY) return [{ ...event, type: 'invoke', timeUs: at * 1e6 }]
     return [
       { ...event, type: 'invoke', timeUs: at * 1e6 },
       { ...event, type: 'ok', timeUs: (at + seconds) * 1e6 + at + 1, output },
@@ -66,6 +67,15 @@ test('a lost append counts once, however many reads lack it', () => {
   const read: Row = ['read', 'a', '1 ']
   const rows: Row[] = [['append', 'a', '1 '], ['append', 'a', '2 '], read, read, read, read]
   expect(secondsOf(examine(historyOf(rows, 'append-kv')).anomalies)).toEqual({ 'lost acknowledged write': [2] })
+})
+
+test.each([
+  ['acknowledged', 0],
+  ['without a response', Number.POSITIVE_INFINITY],
+])('a lost value counts once, however many reads lack it, if its write is %s', (_, seconds) => {
+  const read: Row = ['read', 'a', 1]
+  const rows: Row[] = [['write', 'a', 1], ['write', 'a', 2, seconds], ['read', 'a', 2], read, read, read]
+  expect(secondsOf(examine(historyOf(rows)).anomalies)).toEqual({ 'lost acknowledged write': [3] })
 })
 
 test('if the budget is too small for all stale reads, a later wrong change is still found, and a note says so', () => {

@@ -96,10 +96,12 @@ export const lostAfterRead: Anomaly = (evidence) => {
     if (found === undefined) return undefined
     const value = isAckedChange(found.before) ? writtenValue(found.before) : observedValue(found.before)
     const showing = history.filter((each) => value !== undefined && observedValue(each) === value)
-    const since = history.filter((each) => each === later || each.return >= later.call)
+    // The very last read shows the same loss as the one before it.
+    const fromTime = Math.min(later.call, ...final.map(({ call }) => call))
+    const since = history.filter((each) => each === later || each.return >= fromTime)
     const isOldSince = since.every((each) => !isAckedChange(each) && [old, undefined].includes(observedValue(each)))
-    if (showing.length === 0 || !isOldSince || !final.every((each) => since.includes(each))) return undefined
-    if (writersOf(old, history).some((each) => each.call >= later.call)) return undefined
+    if (showing.length === 0 || !isOldSince) return undefined
+    if (writersOf(old, history).some((each) => each.call >= fromTime)) return undefined
     const nodes = [...new Set(showing.map(({ node }) => node))]
     const hasLost = (node: string | undefined) =>
       since.some((each) => each.node === node && observedValue(each) === old)
