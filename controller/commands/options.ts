@@ -171,7 +171,11 @@ function numberIf(isValid: (value: number, text: string) => boolean, expected: s
 
 /** Seeds are counted up from this one, so its number must be far below 2^53, where a double skips whole numbers. */
 export function countedSeed(text: string): string {
-  return parseSeed(text) === undefined ? String(whole(0, 1e15)(text)) : text
+  if (parseSeed(text) !== undefined) return text
+  const isValid = (value: number): boolean => /^\d+$/.test(text) && value <= 1e15
+  return String(
+    numberIf(isValid, `seed such as ${firstSeed} or v2-plain-1, or a whole number of at most ${1e15}`)(text),
+  )
 }
 
 /** Number of worker threads. */
