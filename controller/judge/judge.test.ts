@@ -57,6 +57,15 @@ test('a run without problems is valid, and its cause describes what was proved',
   expect(checker.partitions).toBe(6)
 })
 
+test.each(['register', 'queue', 'log'] as const)(
+  'a crash before the first operation of %s has no note about the history',
+  (name) => {
+    const result = left({ history: [], evidence: [], crashes: [crash('n1', 'exit 1')] })
+    const judged = judge({ ...plan, workload: { name, options: {} } }, workloads[name], result, { lagMs: 900 })
+    expect(judged).toMatchObject({ outcome: 'node-crash', notes: [] })
+  },
+)
+
 test.each([
   [1, 'stale read', false],
   [2, 'lost acknowledged write', true],

@@ -67,6 +67,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const mistakes = evidence.flatMap(({ mistake }) => mistake ?? [])
   const available = availabilityOf(plan, result, recorded)
   const unavailable = available.anomaly && anomalyProblem(available.anomaly, available.timesUs)
+  const hasBegun = history.length > 0 || result.harness.length + result.crashes.length === 0
   const reasons: Reason[] = [
     ...mistakes.map((message) => setupReason('fault', message)),
     ...anomalies,
@@ -76,11 +77,11 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...absenceReasons(result),
     ...(isBeforeStuck ? [...broken, ...recoveryProblems(result)] : [...recoveryProblems(result), ...broken]),
     ...(unavailable ? [unavailable] : []),
-    ...(problem === undefined && !isVacuous ? unknownReasons(verdict, guarantee, reason) : []),
+    ...(problem === undefined && !isVacuous && hasBegun ? unknownReasons(verdict, guarantee, reason) : []),
     ...(problem === undefined ? vacuousReasons(verdict, plan, result) : []),
     ...(available.untested ? [reasonFor('vacuous', available.untested, 'availability was not tested')] : []),
     ...(workload.trial === undefined ? untriedReasons(recorded) : []),
-    ...(isVacuous && reason ? [reasonFor('vacuous', reason)] : []),
+    ...(isVacuous && reason && hasBegun ? [reasonFor('vacuous', reason)] : []),
   ]
   const [worst] = reasons
   // A killed controller leaves no record of when its faults began.

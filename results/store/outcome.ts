@@ -164,9 +164,10 @@ export interface Outcome extends AuditResult {
 /** Most faults last seconds, so a shorter delay of the tester hides hardly any anomaly. */
 export const noticeableLagMs = 250
 
-/** Whether the setup failed before the first operation. Figures about the history then say nothing. */
+/** Whether the setup failed or a node crashed before the first operation. Figures about the history then say nothing. */
 export function hasNotBegun(outcome: Pick<Outcome, 'outcome' | 'counts'> | undefined): boolean {
-  return outcome?.outcome === 'harness' && outcome.counts.ok + outcome.counts.fail + outcome.counts.info === 0
+  if (outcome?.outcome !== 'harness' && outcome?.outcome !== 'node-crash') return false
+  return outcome.counts.ok + outcome.counts.fail + outcome.counts.info === 0
 }
 
 /** The exit code that counts most comes first. 255 is a crash of faultline. */
