@@ -8,7 +8,7 @@ import type { Recovery } from '../../nemesis/plan.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'
 import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { countsOf, longestUnavailability, recoveries } from '../store/statistics.ts'
+import { countsOf, longestUnavailability, probeSuccessOf, recoveries } from '../store/statistics.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from './headline.ts'
 import { visible } from './html.ts'
@@ -144,7 +144,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
     const all = `${count(lost)} of ${count(acknowledged)} acknowledged appends (${share(lost, acknowledged)})`
     facts.push(['lost', `${all} are missing in the final reads`])
   }
-  const gap = longestUnavailability(operations)
+  const gap = longestUnavailability(operations, probeSuccessOf(operations, plan, outcome?.recovery))
   if (gap !== undefined && gap.toUs > gap.fromUs) {
     const long = duration(gap.toUs - gap.fromUs)
     facts.push(['outage', `at most ${long} without a successful operation, starting at ${moment(gap.fromUs)}`])

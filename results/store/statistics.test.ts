@@ -10,6 +10,7 @@ import {
   latencies,
   leaderships,
   longestUnavailability,
+  probeSuccessOf,
   quantile,
   recoveries,
 } from './statistics.ts'
@@ -79,6 +80,16 @@ const gaps: [title: string, ops: string[], gap: Gap | undefined][] = [
 
 test.each(gaps)('the longest unavailability is found %s', (_title, ops, gap) => {
   expect(longestUnavailability(operations(...ops))).toEqual(gap)
+})
+
+test.each<[string, number | undefined, string[], Gap]>([
+  ['ends an outage, although a final read fails', 100, ['fail 9000000-9000010'], { fromUs: 20, toUs: 100_030 }],
+  ['prolongs an outage until it is served', 5000, [], { fromUs: 20, toUs: 5_000_030 }],
+  ['ends no outage if it is not served', undefined, ['fail 9000000-9000010'], { fromUs: 20, toUs: 9_000_020 }],
+])('the recovery check %s', (_title, servedMs, failed, gap) => {
+  const all = operations('ok 0-10', 'fail 20-30', ...failed, 'ok 9000001-9000020')
+  const probedUs = probeSuccessOf(all, { durationMs: 1 }, servedMs === undefined ? {} : { servedMs })
+  expect(longestUnavailability(all, probedUs)).toEqual(gap)
 })
 
 describe('recovery', () => {

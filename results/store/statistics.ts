@@ -1,7 +1,7 @@
 /** Statistics of a run: latency, throughput, unavailability and recovery, as pure functions of its ops and events. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import type { SystemEvent } from '../../cluster/system/system.ts'
-import type { FaultEvidence } from '../../nemesis/plan.ts'
+import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan.ts'
 import { isTransaction, outcomeOf } from './operations.ts'
 
 export interface Latency {
@@ -111,14 +111,14 @@ const silenceUs = 500_000
 
 /**
  * The longest time in which clients waited and no op succeeded; `undefined` without ops. A silence of the clients ends an
- * outage unless ops fail again after it.
+ * outage unless ops fail again after it. `probedUs` is a success that the history lacks; see `probeSuccessOf`.
  */
-export function longestUnavailability(operations: readonly Matched[]): Gap | undefined {
+export function longestUnavailability(operations: readonly Matched[], probedUs?: number): Gap | undefined {
   const [first] = operations
   if (first === undefined) return undefined
   let fromUs = first.invocation.timeUs
   let longest: Gap = { fromUs, toUs: fromUs }
-  const times = okTimes(operations)
+  const times = okTimes(operations, probedUs)
   let next = 0
   /** The latest end of the ops before `next`; infinite if one of them never ended. */
   let askedUs = Number.NEGATIVE_INFINITY
@@ -140,6 +140,25 @@ export function longestUnavailability(operations: readonly Matched[]): Gap | und
     fromUs = Math.max(fromUs, toUs)
   }
   return longest
+}
+
+/**
+ * When the recovery check was served. Its requests are not in the history. It begins when the last op of the main phase
+ * has ended, and the clients are silent until it is over.
+ */
+export function probeSuccessOf(
+  operations: readonly Matched[],
+  { durationMs }: Pick<Plan, 'durationMs'>,
+  recovery: Pick<Recovery, 'servedMs'> | undefined,
+): number | undefined {
+  if (recovery?.servedMs === undefined) return undefined
+  let askedUs = 0
+  for (const { invocation, completion = invocation } of operations) {
+    const servedUs = askedUs + recovery.servedMs * 1000
+    if (invocation.timeUs > Math.max(durationMs * 1000, servedUs + silenceUs)) return servedUs
+    askedUs = Math.max(askedUs, completion.timeUs)
+  }
+  return undefined
 }
 
 function longer(a: Gap, b: Gap): Gap {
@@ -195,9 +214,10 @@ function isAnswered(operation: Matched): operation is Matched & { readonly compl
 }
 
 /** The times at which ops succeeded, in order. */
-function okTimes(operations: readonly Matched[]): Float64Array {
-  const times = new Float64Array(operations.length)
+function okTimes(operations: readonly Matched[], probedUs?: number): Float64Array {
+  const times = new Float64Array(operations.length + 1)
   let count = 0
+  if (probedUs !== undefined) times[count++] = probedUs
   for (const operation of operations) if (isAnswered(operation)) times[count++] = operation.completion.timeUs
   return times.subarray(0, count).sort()
 }

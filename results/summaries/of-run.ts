@@ -22,6 +22,7 @@ import {
   type Latency,
   latencies,
   longestUnavailability,
+  probeSuccessOf,
 } from '../store/statistics.ts'
 import { readRun, writeAtomically } from '../store/store.ts'
 import { junitXml } from './junit.ts'
@@ -165,7 +166,7 @@ export function summaryOf(
   const outcome = run.outcome?.asStored ?? run.outcome
   const lost = lostAppends(operations)
   const upgrade = upgradeOf(run.events ?? [])
-  const gap = longestUnavailability(operations)
+  const gap = longestUnavailability(operations, probeSuccessOf(operations, plan, outcome?.recovery))
   const { anomaly, durations, invariant, messages, recovery } = outcome ?? {}
   const { title, example, output } = headlineOf(run.outcome)
   const problems = listedProblems(run.outcome)
