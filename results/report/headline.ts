@@ -3,6 +3,7 @@
  * the terminal, the pages and all summaries agree.
  */
 import type { Anomaly, Outcome, OutcomeName, SetupError } from '../store/outcome.ts'
+import { isMembershipRule } from '../store/problems.ts'
 import { moment, plural, shortened } from './figures.ts'
 
 export interface Headline {
@@ -59,6 +60,11 @@ export function anomalyTitle(anomaly: Anomaly, { counts }: Partial<Judged> = {})
 /** The sentences of an anomaly without its name, which the title has. */
 export function exampleOf({ class: kind, sentence }: Anomaly): string {
   return kind !== undefined && sentence.startsWith(`${kind}: `) ? sentence.slice(kind.length + 2) : sentence
+}
+
+/** `Broken Raft invariant: election safety`, `Broken membership invariant: member vanished`. */
+export function ruleTitle(name: string): string {
+  return `${isMembershipRule(name) ? 'Broken membership invariant' : outcomeTitles.invariant}: ${name.replaceAll('-', ' ')}`
 }
 
 /** The name of a kind of anomaly at the start of a title. */
@@ -128,9 +134,8 @@ const setupTitles: Readonly<Record<SetupError['kind'], string>> = {
 }
 
 function outcomeTitle({ outcome, invariant, setupError }: Judged): string {
-  const name = outcomeTitles[outcome]
-  if (outcome === 'invariant' && invariant) return `${name}: ${invariant.name.replaceAll('-', ' ')}`
-  return setupError === undefined ? name : setupTitles[setupError.kind]
+  if (outcome === 'invariant' && invariant) return ruleTitle(invariant.name)
+  return setupError === undefined ? outcomeTitles[outcome] : setupTitles[setupError.kind]
 }
 
 function reasonOf({ outcome, cause, invariant, setupError }: Judged): string {

@@ -3,8 +3,9 @@ import { illegalRun, stuckRun, validRun } from '../store/examples.fixture.ts'
 import { anomalyProblem, occurrences, problemsOf, ruleProblem, withFaults } from '../store/problems.ts'
 import { runJunit, runMarkdown, summaryOf } from '../summaries/of-run.ts'
 import { pageData } from './data.ts'
+import { headlineOf } from './headline.ts'
 import { reportHtml } from './page.ts'
-import { problemsHeading } from './problems.ts'
+import { problemsHeading, problemTitle } from './problems.ts'
 import { reportText } from './text.ts'
 
 const single = illegalRun({ ops: 400 })
@@ -30,6 +31,16 @@ test('the terminal, the page and the summaries list the same problems', () => {
     { type: 'anomaly', name: 'stale read', count: 3, firstUs: 220_000, isAfterFault: false },
     { type: 'rule', name: 'election-safety', count: 1, firstUs: 4e6, isAfterFault: true },
   ])
+})
+
+test.each([
+  ['election-safety', 'Broken Raft invariant: election safety'],
+  ['member-vanished', 'Broken membership invariant: member vanished'],
+  ['removed-member-returned', 'Broken membership invariant: removed member returned'],
+])('the title of the rule %s is "%s"', (name, title) => {
+  const invariant = { name, node: 'n1', term: 2, timeUs: 4e6, sentence: 'it broke' }
+  expect(headlineOf({ outcome: 'invariant', cause: '', invariant }).title).toBe(title)
+  expect(problemTitle(ruleProblem(invariant))).toBe(title)
 })
 
 test('a report has no list if its headline is the only failure', () => {

@@ -2,7 +2,7 @@
 import type { Outcome } from '../store/outcome.ts'
 import { type Problem, problemsOf } from '../store/problems.ts'
 import { count, moment } from './figures.ts'
-import { headlineOf, nameOf, outcomeTitles } from './headline.ts'
+import { headlineOf, nameOf, outcomeTitles, ruleTitle } from './headline.ts'
 
 export interface ListedProblem extends Pick<Problem, 'outcome' | 'type' | 'name' | 'count' | 'isAfterFault'> {
   /** The name, with the damage if that was counted. */
@@ -35,9 +35,8 @@ export function listedProblems(judged: Outcome | undefined): ListedProblem[] {
 export function problemTitle(problem: Problem): string {
   const { anomaly, name, type } = problem
   if (anomaly !== undefined && anomaly.damage === undefined) return nameOf(name)
-  const { title } = headlineOf(problem)
   if (type === 'crash' && name !== problem.outcome) return `${outcomeTitles['node-crash']}: ${name}`
-  return type === 'rule' ? `${title}: ${name.replaceAll('-', ' ')}` : title
+  return type === 'rule' ? ruleTitle(name) : headlineOf(problem).title
 }
 
 export interface ProblemEntry {

@@ -190,6 +190,11 @@ test.each<[string, Partial<Situation>, string]>([
     { events: [...role('n1', 2, 5), ...cut('n1', 7), ...role('n2', 2, 8)] },
     'Term 2 had two leaders, n1 from 5.000 s and n2 from 8.000 s. n1 had been isolated for 3 s.',
   ],
+  [
+    'a member vanished before',
+    { invariant: { ...invariant, name: 'member-vanished', sentence: 'n2 vanished' } },
+    'A membership invariant broke at 2.000 s: n2 vanished.',
+  ],
   ['an invariant broke before', { invariant }, 'The first Raft invariant broke at 2.000 s: n2 voted twice.'],
   ['an invariant broke afterwards, so it explains nothing', { invariant: { ...invariant, timeUs: 11e6 } }, unknown],
   ['no fault had begun', { faults: [fault('kill', 'n1', 11, 12)] }, 'No fault had begun yet.'],

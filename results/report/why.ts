@@ -1,7 +1,7 @@
 /** Writes the cause in the headline of a run from the facts of its origin. */
 import type { Cut, Deaths, Election, Fact, LastReport, Loss, NearEvent, Response } from '../store/origin.ts'
 import type { Outcome } from '../store/outcome.ts'
-import type { Problem } from '../store/problems.ts'
+import { isMembershipRule, type Problem } from '../store/problems.ts'
 import { traitsOf } from '../store/traits.ts'
 import { count, duration, moment, plural } from './figures.ts'
 import { asSentence } from './headline.ts'
@@ -88,8 +88,12 @@ function sentencesOf(fact: Fact): string[] {
         `When ${crashed === undefined ? 'the anomaly showed' : `${crashed} crashed`}, ${versionsText(upgrade, atUs)}`,
       ]
     }
-    case 'invariant':
-      return [`The first Raft invariant broke at ${moment(fact.invariant.timeUs)}: ${fact.invariant.sentence}`]
+    case 'invariant': {
+      const { name, sentence, timeUs } = fact.invariant
+      return [
+        `${isMembershipRule(name) ? 'A membership' : 'The first Raft'} invariant broke at ${moment(timeUs)}: ${sentence}`,
+      ]
+    }
     case 'no-fault':
       return [fact.hasLaterFaults ? 'No fault had begun yet' : 'The run had no faults']
     case 'outage': {

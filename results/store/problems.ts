@@ -36,6 +36,11 @@ export function ruleProblem({ name, sentence, timeUs }: BrokenInvariant): Proble
   return { outcome: 'invariant', cause: sentence, type: 'rule', name, ...occurrences([timeUs]) }
 }
 
+/** The rules of member lists hold for any system. All other rules are those of Raft. */
+export function isMembershipRule(name: string): boolean {
+  return name === 'member-vanished' || name === 'removed-member-returned'
+}
+
 /** The count and the sampled times of a problem, from the times of all its occurrences. */
 export function occurrences(all: readonly number[]): Pick<Problem, 'count' | 'timesUs'> {
   const sorted = all.toSorted((a, b) => a - b)
