@@ -320,6 +320,8 @@ export interface BrokenInvariant {
   readonly term: number
   readonly index?: number
   readonly sentence: string
+  /** Found in the reported leaders or member lists, and not by an audit. */
+  readonly isFromEvents?: boolean
 }
 
 /** A pattern that points to a bug or a bad setting, with the lines that show it and the place to look at in the code. */

@@ -13,8 +13,12 @@ import { readFindings, storeFindings } from './store.ts'
 
 const anomaly = illegalRun().outcome!.anomaly!
 const invariant = { name: 'log-matching' }
+const rule = { name: 'election-safety', isFromEvents: true }
 
 test.each([
+  ['etcd', { outcome: 'illegal', anomaly, invariant: rule }, 'etcd/illegal/stale-read'],
+  ['etcd', { outcome: 'invariant', invariant: rule }, 'etcd/invariant/election-safety'],
+  ['raft-kv', { outcome: 'illegal', invariant: rule, invariants: [rule, invariant] }, 'raft-kv/illegal/log-matching'],
   ['raft-kv', { outcome: 'illegal', anomaly }, 'raft-kv/illegal/stale-read'],
   ['raft-kv', { outcome: 'illegal', anomaly, invariant }, 'raft-kv/illegal/log-matching'],
   ['etcd', { outcome: 'illegal', anomaly: { ...anomaly, class: 'non-monotonic read' } }, 'etcd/illegal/stale-read'],

@@ -1,9 +1,14 @@
 /** The parts of the names of findings. */
 import { parse } from 'node:path'
+import type { BrokenInvariant } from '../../cluster/system/system.ts'
 import type { Outcome } from '../store/outcome.ts'
 
-/** The audit of the nodes' traces adds `invariant`. */
-type Facts = Pick<Outcome, 'outcome' | 'anomaly'> & { readonly invariant?: { readonly name: string } }
+type Broken = Pick<BrokenInvariant, 'name' | 'isFromEvents'>
+
+interface Facts extends Pick<Outcome, 'outcome' | 'anomaly'> {
+  readonly invariant?: Broken
+  readonly invariants?: readonly Broken[]
+}
 
 /** Kinds of anomalies that have the signature of another kind, because chance decides which of the two a bug shows. */
 const sameCause: Readonly<Record<string, string>> = {
@@ -15,10 +20,11 @@ const sameCause: Readonly<Record<string, string>> = {
 
 /**
  * The signature that releases up to 0.2.0 gave to a run: system, outcome, and the first broken invariant, or else the kind
- * of anomaly. Their findings and known issues have these names.
+ * of anomaly. Their findings and known issues have these names. They knew only the invariants of an audit.
  */
-export function formerSignatureOf(system: string, { outcome, invariant, anomaly }: Facts): string {
-  const kind = invariant?.name ?? anomaly?.class
+export function formerSignatureOf(system: string, { outcome, invariant, invariants = [], anomaly }: Facts): string {
+  const audited = [invariant, ...invariants].find((each) => outcome === 'invariant' || !each?.isFromEvents)
+  const kind = audited?.name ?? anomaly?.class
   return [systemWord(system), word(outcome), ...(kind === undefined ? [] : [anomalyWord(kind)])].join('/')
 }
 

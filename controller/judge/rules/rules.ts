@@ -40,7 +40,8 @@ export function checkRules(events: readonly SystemEvent[], protocol: Protocol | 
 
 /** Adds the broken rules to an audit of traces. Where both have found a rule, the audit knows the exact moment. */
 export function withRules(audited: AuditResult, { broken }: RuleResult): AuditResult {
-  const invariants = byTime(firstOfEachRule([...(audited.invariant ? [audited.invariant] : []), ...broken]))
+  const fromEvents = broken.map((each): BrokenInvariant => ({ ...each, isFromEvents: true }))
+  const invariants = byTime(firstOfEachRule([...(audited.invariant ? [audited.invariant] : []), ...fromEvents]))
   const [invariant] = invariants
   return { ...audited, ...(invariant && { invariant }), ...(invariants.length > 1 && { invariants }) }
 }
