@@ -34,6 +34,9 @@ test('the package runs in an empty project, also on a Node.js version that canno
   const pages = globSync('**/*.md', { cwd: installed, exclude: ['node_modules/**'] })
   expect(pages).toContain('docs/your-system.md')
   expect(brokenLinks(installed, pages), 'add the missing files to `files` in package.json').toEqual([])
+  const startsSource = (each: string) =>
+    /new URL\("[^"]+\.ts", import\.meta/.test(readFileSync(join(installed, each), 'utf8'))
+  expect(globSync('dist/**/*.js', { cwd: installed }).filter(startsSource), 'the package has no sources').toEqual([])
 
   const launcher = join(installed, 'controller', 'launch.js')
   const typed = (line: string) =>

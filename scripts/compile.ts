@@ -71,7 +71,7 @@ const startedFilesAsEntries = (source: string): Plugin => ({
   enforce: 'pre',
   transform(code, id) {
     let text = code
-    for (const [, path = ''] of code.matchAll(/new URL\('(\.\.?\/[\w/-]+\.ts)', import\.meta\.url\)/g)) {
+    for (const [, path = ''] of code.matchAll(/new URL\('([^']+\.ts)', import\.meta\.url\)/g)) {
       const file = join(dirname(id), path)
       this.emitFile({ type: 'chunk', id: file, fileName: compiled(relative(source, file)) })
       // `renderChunk` replaces this placeholder, because the chunk is not known before.
