@@ -63,7 +63,13 @@ export function typedCommand(words: readonly string[] = process.argv.slice(2)): 
 
 /** The command that draws the same plan again, on any machine. Without a seed, it draws a random plan. */
 export function repeatCommand(options: Partial<PlanOptions>): string {
-  return [options.isSimulated ? simulatedRun : realRun, ...setupWords(options)].join(' ')
+  const { before, after } = switchesOf(options)
+  const { isSimulated, isVaried, seed, worldSeed } = options
+  return [
+    ...[isSimulated ? simulatedRun : realRun, ...before, ...setupWords(options), ...after],
+    ...(seed === undefined ? [] : ['--seed', quoted(withVariation(seed, isVaried))]),
+    ...(worldSeed === undefined ? [] : ['--world', quoted(worldSeed)]),
+  ].join(' ')
 }
 
 /** The command that runs the plan in a file. Its path is relative if possible, so that it works on other machines. */
@@ -83,6 +89,14 @@ function portable(file: string): string {
 
 const realRun = 'npx faultline run'
 const simulatedRun = 'npx faultline simulate'
+
+/** The switches that stand before and after the settings. */
+function switchesOf(options: Partial<PlanOptions>): { readonly before: string[]; readonly after: string[] } {
+  const { seed, hasScenarios, hasChanges } = options
+  if (seed !== undefined && parseSeed(seed) === undefined) return flagsOfV1(options)
+  const given = Object.entries({ scenarios: hasScenarios, changes: hasChanges }).filter(([, is]) => is !== undefined)
+  return { before: [], after: given.map(([name, isOn]) => `--${isOn ? '' : 'no-'}${name}`) }
+}
 
 function setupWords(options: Partial<PlanOptions>): string[] {
   const words: string[] = []
@@ -105,13 +119,5 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   for (const [name, value] of Object.entries(storedOptions(options.systemOptions ?? {})))
     add('--set', `${name}=${value}`)
   for (const [name, value] of Object.entries(options.workloadOptions ?? {})) add('--with', `${name}=${value}`)
-  const { seed, hasScenarios, hasChanges, isVaried } = options
-  if (seed !== undefined && parseSeed(seed) === undefined) words.push(...flagsOfV1(options))
-  else {
-    if (hasScenarios !== undefined) words.push(hasScenarios ? '--scenarios' : '--no-scenarios')
-    if (hasChanges !== undefined) words.push(hasChanges ? '--changes' : '--no-changes')
-  }
-  add('--seed', seed === undefined ? undefined : withVariation(seed, isVaried))
-  add('--world', options.worldSeed)
   return words
 }

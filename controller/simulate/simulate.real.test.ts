@@ -19,6 +19,8 @@ afterAll(() => {
 
 /** A short run with a fault that always takes effect. */
 const calm = ['--faults', 'kill', '--time', '5']
+/** Long enough that no drawn rate leaves a run with too few operations. */
+const calmCampaign = ['--faults', 'kill', '--time', '10']
 
 const shared = sharedProcess(cwd)
 const { typed } = shared
@@ -37,7 +39,7 @@ function outcomeIn(root: string) {
 }
 
 test('a campaign runs its seeds on two threads, and ends with a report', { tags: ['slow'] }, async () => {
-  const { code, out } = await typed('simulate', ...calm, '--runs', '6', '--jobs', '2', '--root', 'six')
+  const { code, out } = await typed('simulate', ...calmCampaign, '--runs', '6', '--jobs', '2', '--root', 'six')
   expect(out).toMatch(/^6 of 6 runs left, from seed v2-1; the campaign is in /)
   expect(out).toMatch(/^6 runs: 6 valid; summaries in /m)
   expect(code).toBe(0)
@@ -137,15 +139,16 @@ test('with --for, a campaign begins no run after that time', async () => {
 test('after Ctrl-C a campaign finishes its current runs and prints its report, but has not passed', {
   tags: ['slow'],
 }, async () => {
-  const child = launch(['simulate', '--for', '10m', ...calm], { cwd })
+  const child = launch(['simulate', '--for', '10m', ...calmCampaign], { cwd })
   let out = ''
   child.stdout.on('data', (text) => {
     out += text
   })
-  await eventually('the begin', () => out.includes('from seed 1'))
+  await eventually('the begin', () => out.includes('from seed v2-1'))
   child.kill('SIGINT')
   const { exitCode, stdout } = await child
-  const [, next, runs] = /^interrupted; continue with --first-seed (\d+)\n(\d+) runs?: \d+ valid; /m.exec(stdout) ?? []
+  const [, next, runs] =
+    /^interrupted; continue with --first-seed v2-(\d+)\n(\d+) runs?: \d+ valid; /m.exec(stdout) ?? []
   expect([exitCode, Number(next)]).toEqual([2, Number(runs) + 1])
 })
 

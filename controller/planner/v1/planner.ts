@@ -29,14 +29,13 @@ export function switchesFor(seed: string, switches: Switches): Switches {
 }
 
 /** The flags that a repeat command needs beside a seed of version 1. */
-export function flagsOfV1({ hasChanges, hasScenarios, isSimulated, isVaried }: Partial<PlanOptions>): string[] {
-  const flags = {
-    '--plain': isSimulated && !isVaried,
-    '--vary': !isSimulated && isVaried,
-    '--scenarios': hasScenarios,
-    '--changes': hasChanges,
+export function flagsOfV1(options: Partial<PlanOptions>): { readonly before: string[]; readonly after: string[] } {
+  const { hasChanges, hasScenarios, isSimulated, isVaried } = options
+  const flags = { '--vary': !isSimulated && isVaried, '--scenarios': hasScenarios, '--changes': hasChanges }
+  return {
+    before: isSimulated && !isVaried ? ['--plain'] : [],
+    after: Object.entries(flags).flatMap(([flag, isOn]) => (isOn ? flag : [])),
   }
-  return Object.entries(flags).flatMap(([flag, isOn]) => (isOn ? flag : []))
 }
 
 /**
