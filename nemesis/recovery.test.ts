@@ -68,7 +68,9 @@ test('a system with two leaders has recovered when one of them has stepped down'
   expect(soon.results).toEqual([{ servedMs: 23, behind: [], boundMs: 5000 }])
   const late = until(9000)
   late.at(6000)
-  expect(late.results).toMatchObject([{ servedMs: 23, behind: ['the nodes do not agree on one leader'] }])
+  expect(late.results).toMatchObject([
+    { servedMs: 23, behind: ['a node does not respond, or the nodes do not agree on one leader'] },
+  ])
 })
 
 test('nodes have caught up when they applied all entries that were committed when the system first served', () => {

@@ -133,7 +133,9 @@ class Check {
   #compareLeaders(): void {
     const { baseline, system, unsettled } = this.#options
     const isAgreed = baseline?.hasOneLeader === false || (system.hasOneLeader?.() ?? true)
-    this.#behind = isAgreed ? (unsettled?.() ?? []) : ['the nodes do not agree on one leader']
+    this.#behind = isAgreed
+      ? (unsettled?.() ?? [])
+      : ['a node does not respond, or the nodes do not agree on one leader']
   }
 
   /** Requests the status of all nodes, repeatedly, until each has applied the log up to its target. */
