@@ -15,6 +15,7 @@ import {
 } from '../../cluster/raft-kv/index.ts'
 import type { AuditResult } from '../../cluster/system/system.ts'
 import { nodeNames } from '../../nemesis/plan.ts'
+import { moment } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'
 import { auditLines } from '../../results/report/text.ts'
 import { reasonOf } from '../../results/store/disk.ts'
@@ -95,8 +96,14 @@ function eventsOfRun(dir: string, logEvents: readonly LineReader[]): readonly Tr
 function textOf(events: readonly TracedEvent[], result: AuditResult): string {
   const nodes = new Set(events.map(({ node }) => node))
   const hasEntries = events.some(({ event }) => event.type === 'append')
+  const { invariant } = result
   return [
-    result.invariant ? pc.red('INVARIANT') : 'No Raft invariant was violated.',
+    ...(invariant === undefined
+      ? ['No Raft invariant was violated.']
+      : [
+          pc.red('INVARIANT'),
+          visible(`The Raft invariant ${invariant.name} broke at ${moment(invariant.timeUs)}. ${invariant.sentence}.`),
+        ]),
     ...auditLines(result).map(visible),
     '',
     visible(`Read ${events.length} ${events.length === 1 ? 'event' : 'events'} from ${[...nodes].sort().join(', ')}.`),
