@@ -24,7 +24,8 @@ function withPlan(options: string): string {
 }
 
 for (const each of cases.filter(({ isShort }) => isShort)) {
-  const expected = each.isCorrect ? 'valid' : each.rule ? 'invariant' : 'illegal'
+  const finding = each.isCrash ? 'node-crash' : each.rule ? 'invariant' : 'illegal'
+  const expected = each.isCorrect ? 'valid' : finding
   test.concurrent(`run ${each.options} is ${expected}`, { tags: ['slow'] }, async ({ skip }) => {
     const { cause, mistake, outcome } = await runCase(each, 1, directory)
     skip(outcome === 'skipped', cause)

@@ -8,6 +8,8 @@ export interface Case {
   readonly isShort: boolean
   /** The rule that a broken twin must be reported for, if its clients see nothing wrong. */
   readonly rule?: string
+  /** Whether the bug of a broken twin is a crash, and its clients see nothing wrong. */
+  readonly isCrash?: boolean
   /** A part of the name of a true crash that a correct case may show, because its system has a known bug. */
   readonly knownCrash?: string
 }
@@ -47,7 +49,10 @@ const faults = [
   correct(`${store} ${paced} --faults kill:all --nodes 1 --set bug=lossy-shutdown`),
   correct(`${store} ${paced} --faults restart --set bug=ignores-sigterm`),
   correct(`${store} --time 4 --fault-length 0.5 --faults restart --nodes 1 --set bug=throws-at-shutdown`, short),
-  broken(`${store} --time 4 --fault-length 0.5 --faults restart --nodes 1 --set bug=asserts-at-shutdown`, short),
+  {
+    ...broken(`${store} --time 4 --fault-length 0.5 --faults restart --nodes 1 --set bug=asserts-at-shutdown`, short),
+    isCrash: true,
+  },
   correct(`${store} ${paced} --faults restart,kill --nodes 1 --set bug=misreads-old-log`),
   correct(`${store} --time 25 --faults restart,upgrade,kill,pause,power --scenarios`),
   correct(`${store} --time 25 --faults restart,upgrade,power,crash-point,disk:slow`),

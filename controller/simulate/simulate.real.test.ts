@@ -131,7 +131,7 @@ describe('a campaign with a known bug', () => {
 
 test('with --for, a campaign begins no run after that time', async () => {
   const startMs = performance.now()
-  const { code, out } = await typed('simulate', '--for', '1s', '--jobs', '1', ...calm)
+  const { code, out } = await typed('simulate', '--for', '1s', '--jobs', '1', ...calmCampaign)
   expect(performance.now() - startMs).toBeLessThan(20_000)
   expect([code, out]).toEqual([0, expect.stringMatching(/^starting from seed v2-1; .*\n(.*\n)*\d+ runs?: \d+ valid/)])
 })
