@@ -104,7 +104,7 @@ export interface CoreExplanation<Op> {
   /** The kind of anomaly. */
   readonly kind?: string | undefined
   readonly text: string
-  /** The text without its closing counts, if it has any. */
+  /** `text` without the totals at its end. Absent if `text` has no totals. */
   readonly example?: string
   /** The operations that the text mentions, if they may differ from the core. */
   readonly operations?: readonly Op[]

@@ -17,7 +17,7 @@ export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'l
   readonly without: readonly string[]
   /** Which of `faults` the run uses: all, as many as fit into its main phase, or a random subset. */
   readonly subset: 'all' | 'fitting' | 'random'
-  /** Further faults, which change the cluster. They need no room of their own. */
+  /** Faults that change the cluster. With `fitting`, they are used in addition to the faults that fit. */
   readonly added: readonly string[]
   readonly hasScenarios: boolean
   /** The names of the only scenarios that are drawn. Default: all. */

@@ -140,7 +140,7 @@ export interface FaultEvidence {
 
 export interface PowerCutLoss {
   readonly bytes: number
-  /** Some files were left alone, because it is unknown what was synced in them. */
+  /** Whether the power cut left some files unchanged, because it could not tell which of their data was synced. */
   readonly hasSparedFiles: boolean
 }
 

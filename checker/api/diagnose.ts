@@ -27,7 +27,7 @@ export interface Diagnosis<Op> extends Minimized<Op> {
   /** The kind of anomaly, if the model distinguishes kinds. */
   readonly kind: string | undefined
   readonly text: string
-  /** The text without its closing counts, if it has any. */
+  /** `text` without the totals at its end. Absent if `text` has no totals. */
   readonly example?: string
   /** Why each operation of the core must come before another one, by their places in it. */
   readonly arrows?: readonly Arrow[] | undefined

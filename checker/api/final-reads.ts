@@ -18,7 +18,7 @@ const finalReads = 2
 
 /**
  * Counts the acknowledged appends that the last reads of their key do not show. Only words that end in a space can be
- * counted, on keys that nothing else changes. A write replaces what came before it, so nothing would be proven lost.
+ * counted, and only on keys without other writes: after a write, a missing word may have been overwritten, not lost.
  */
 export function lostAppends(operations: readonly Matched[]): LostAppends {
   if (!operations.some(({ invocation }) => isWord(invocation))) return { lost: 0, acknowledged: 0 }

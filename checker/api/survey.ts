@@ -5,7 +5,7 @@
  * An anomaly occurs at the response that ends the shortest illegal prefix of a key. That response is then discarded, and
  * the key is checked again. Discarding responses keeps a legal history legal: the operation may then take effect at any
  * time after its call, or never, which includes what it did before. So each further anomaly is illegal without any of the
- * earlier ones. It is named from the recorded operations, not from what is left of them.
+ * earlier ones. Its name is derived from the original operations, including the discarded responses.
  */
 import { type CheckOptions, check } from '../check/check.ts'
 import { longestPrefix } from '../explain/longest-prefix.ts'

@@ -52,7 +52,7 @@ export class ServedRequests {
     return { request, close: () => client.close() }
   }
 
-  /** A program whose messages are dropped cannot serve requests, even those of its own workload. */
+  /** Remembers a message to a node that does not exist, which may explain why the program served no request. */
   observe(error: ProtocolError): void {
     if (error.kind === 'unknown destination' && this.#misaddressed?.detail !== 'n0') this.#misaddressed = error
   }
