@@ -45,7 +45,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
     'check-system': {
       summary: 'verify that a system definition works',
       examples: ['./my-store.yaml'],
-      load: async () => (await import('./check-system.ts')).checkSystemCommand(),
+      load: async () => (await import('./check-system/command.ts')).checkSystemCommand(),
     },
     list: {
       summary: 'list systems, workloads, faults and their options',

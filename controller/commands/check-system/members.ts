@@ -1,9 +1,9 @@
 /** The part of `check-system` that removes one member, wipes it, and adds it again. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { tailOf } from '../../cluster/processes/children.ts'
-import type { ChangeReply, Member, MembersControl, Via } from '../../cluster/system/members.ts'
-import type { NodeId, System, SystemEvent } from '../../cluster/system/system.ts'
+import { tailOf } from '../../../cluster/processes/children.ts'
+import type { ChangeReply, Member, MembersControl, Via } from '../../../cluster/system/members.ts'
+import type { NodeId, System, SystemEvent } from '../../../cluster/system/system.ts'
 
 /** Prints a line, and returns `works`. */
 type Say = (works: boolean, text: string) => boolean

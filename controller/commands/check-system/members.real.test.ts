@@ -2,14 +2,14 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { type HttpClient, http } from '../../cluster/clients/http.ts'
-import { defineSystem, type Members } from '../../cluster/definitions/definition.ts'
-import { workload } from '../../cluster/fixtures/workload.ts'
-import { realClock } from '../../cluster/processes/clock.ts'
-import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
-import { tryMembers } from './check-members.ts'
+import { type HttpClient, http } from '../../../cluster/clients/http.ts'
+import { defineSystem, type Members } from '../../../cluster/definitions/definition.ts'
+import { workload } from '../../../cluster/fixtures/workload.ts'
+import { realClock } from '../../../cluster/processes/clock.ts'
+import { thirdPartySystem } from '../../../cluster/runtimes/third-party/system.ts'
+import { tryMembers } from './members.ts'
 
-const store = join(import.meta.dirname, '../../cluster/runtimes/third-party/fixtures/store.ts')
+const store = join(import.meta.dirname, '../../../cluster/runtimes/third-party/fixtures/store.ts')
 
 /** Starts three stores, and tries these members. Each directory has a file `stale` before that. */
 async function tried(members: Members<unknown>, limitMs: number) {

@@ -6,13 +6,13 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
-import { freePorts } from '../../cluster/network/free-ports.ts'
-import { launch } from '../fixtures/launch.ts'
+import { freePorts } from '../../../cluster/network/free-ports.ts'
+import { launch } from '../../fixtures/launch.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-check-system-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-const store = join(import.meta.dirname, '../../cluster/runtimes/third-party/fixtures/store.ts')
+const store = join(import.meta.dirname, '../../../cluster/runtimes/third-party/fixtures/store.ts')
 
 test('connections are found although the nodes use them only after a write, and why a node does not come back', {
   tags: ['slow'],

@@ -1,0 +1,35 @@
+import type { Reply, Request } from '../../../cluster/system/operation.ts'
+import { type System, servingNodesOf } from '../../../cluster/system/system.ts'
+import { type Baseline, baselineNotes, isSilent, unservedNote } from '../../../nemesis/baseline.ts'
+
+import { cutMs, say } from './steps.ts'
+
+/** Says what a run cannot check on this system. Returns false if requests fail even without faults. */
+export function tellBaseline(baseline: Baseline): boolean {
+  const { refusals, unserved } = baseline
+  const slow = 'If requests take longer than a second, raise --op-timeout'
+  if (unserved !== undefined) return say(false, `without any fault, ${unserved}. ${slow}`)
+  for (const note of baselineNotes(baseline)) say(false, note)
+  const advice = `A run would be stuck. ${slow}`
+  const silent = refusals.filter(isSilent).map(({ node }) => node)
+  if (silent.length === 0) return true
+  return say(
+    false,
+    `${silent.join(', ')} did not respond to reads. ${advice}. Exclude an arbiter with \`servesClients\``,
+  )
+}
+
+/** Names each node of a running cluster at which no request succeeds. */
+export async function askEach(system: System, requests: readonly Request[]): Promise<void> {
+  for (const node of servingNodesOf(system)) {
+    const connection = system.connect(node)
+    const errors: string[] = []
+    for (const request of requests) {
+      const reply = await new Promise<Reply>((resolve) => connection.call(request, cutMs, resolve))
+      if (reply.type === 'ok') break
+      errors.push(reply.error)
+    }
+    connection.close()
+    if (errors.length === requests.length) say(false, unservedNote(node, errors))
+  }
+}

@@ -1,0 +1,27 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import pc from 'picocolors'
+import { masked } from '../../../cluster/base/secrets.ts'
+import type { System } from '../../../cluster/system/system.ts'
+
+/** Long enough for heartbeats, which most systems send at least once a second. */
+export const cutMs = 2_000
+export const restartMs = 30_000
+
+/** Prints a line, and returns `works`. */
+export function say(works: boolean, text: string): boolean {
+  console.log(`${works ? pc.green('✔') : pc.yellow('✘')} ${masked(text)}`)
+  return works
+}
+
+export async function untilRecovered(system: System): Promise<void> {
+  await until(() => system.absentNodes?.().length === 0 && system.hasOneLeader?.() !== false, restartMs)
+}
+
+export async function until(isTrue: () => boolean, limitMs: number): Promise<boolean> {
+  const endMs = performance.now() + limitMs
+  while (!isTrue()) {
+    if (performance.now() > endMs) return false
+    await sleep(20)
+  }
+  return true
+}
