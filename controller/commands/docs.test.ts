@@ -28,7 +28,8 @@ test.each([
   ['workloads.md', { workloads, models, objects }],
   ['faults.md', { faults }],
   ['known-bugs.md', { bugs }],
-  ['results.md', { outcomes, fileNames }],
+  ['results.md', { outcomes }],
+  ['files.md', { fileNames }],
 ])('docs/%s has a row for each entry of its registries', (name, registries) => {
   const text = page(name)
   const missing = Object.values(registries)
