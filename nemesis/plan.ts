@@ -85,6 +85,11 @@ export interface Plan {
    * that did not lead during the final ops.
    */
   readonly sweep?: boolean
+  /**
+   * The main phase ends at the first crash, or as soon as the monitor of the workload finds the history illegal. The
+   * recovery and the final reads still follow, because only they tell a lost write from a stale read.
+   */
+  readonly endsAtViolation?: boolean
   /** The parts that a program passed to `run` as objects. Only such a call can run the plan again. */
   readonly inline?: readonly ('system' | 'workload' | 'faults')[]
   /** Settings of the simulation; ignored on real processes. */

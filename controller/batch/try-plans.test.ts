@@ -43,3 +43,18 @@ test('no further plan is run after the time, a Ctrl-C, or enough hits', async ()
   expect(await triesOf(trials, { forMs: 0 })).toBe(0)
   expect(await triesOf({ ...trials, signal: AbortSignal.abort() }, {})).toBe(0)
 })
+
+test('no real run begins that could not pass before the time is up', async () => {
+  let nowMs = 0
+  const passing = trialsWith(({ durationMs }) => {
+    nowMs += durationMs
+    return 'valid'
+  })
+  const seen: boolean[] = []
+  const { tries } = await tryPlans(
+    plans.map((plan) => ({ ...plan, durationMs: 10_000 })),
+    { ...passing, mode: 'real', nowMs: () => nowMs },
+    { isHit: () => false, forMs: 39_000, onTry: (_finished, isHit) => seen.push(isHit) },
+  )
+  expect([tries, seen]).toEqual([3, [false, false, false]])
+})

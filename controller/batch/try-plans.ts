@@ -5,7 +5,7 @@ import type { Plan } from '../../nemesis/plan.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
-import { outcomes } from '../../results/store/outcome.ts'
+import { isFailure, outcomes } from '../../results/store/outcome.ts'
 import { doRunsHere, type RunsOptions } from './do-runs.ts'
 import type { FinishedRun } from './finished-run.ts'
 
@@ -15,12 +15,14 @@ export interface Trials extends Pick<RunsOptions, 'mode' | 'root' | 'signal'> {
   readonly isKept?: (finished: FinishedRun) => boolean
   /** Default: one run after another. */
   readonly doRuns?: (options: RunsOptions) => Promise<void>
+  /** The clock of all time limits. Default: `performance.now`. */
+  readonly nowMs?: () => number
 }
 
 export interface Tried {
   /** In the order of the plans. Their ids count from 1. */
   readonly hits: readonly FinishedRun[]
-  /** Number of runs that have ended. Those that Ctrl-C interrupted do not count. */
+  /** Number of runs that have ended. Those that Ctrl-C or the time limit interrupted do not count. */
   readonly tries: number
 }
 
@@ -28,39 +30,72 @@ export interface TryOptions {
   readonly isHit: (finished: FinishedRun) => boolean
   /** Asked before each run. Default: all plans are run. */
   readonly isOver?: (tried: Tried) => boolean
-  /** No run begins after this time. Default: no limit. */
+  /**
+   * A hard limit. No real run begins that could not pass within it, as counting only the quick failures would overstate
+   * a rate. A real run that is still in progress is stopped. Default: no limit.
+   */
   readonly forMs?: number
+  /** The time that a real run takes beyond its main phase, until a run has shown it. Default: 5 s. */
+  readonly overheadMs?: number
+  /** Called after each run, while its files still exist. */
+  readonly onTry?: (finished: FinishedRun, isHit: boolean) => void
   /** The files of the first hit on real processes for which this is true stay. Default: none stay. */
   readonly keepsHit?: (finished: FinishedRun) => boolean
 }
 
-export async function tryPlans(
-  plans: Iterable<Plan>,
-  trials: Trials,
-  { isHit, isOver = () => false, forMs = Number.POSITIVE_INFINITY, keepsHit = () => false }: TryOptions,
-): Promise<Tried> {
-  const { mode, root, signal, isKept = () => false } = trials
+export const usualOverheadMs = 5_000
+/** An interrupted real run needs this time to stop its nodes and to check its history. */
+const stopMs = 2_000
+/** Longer delays overflow the timers of Node.js. */
+const longestTimerMs = 2 ** 31 - 1
+
+export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: TryOptions): Promise<Tried> {
+  const { isHit, isOver = () => false, forMs = Number.POSITIVE_INFINITY, keepsHit = () => false, onTry } = options
+  const { mode, root, isKept = () => false } = trials
   const left = plans[Symbol.iterator]()
   const hits: FinishedRun[] = []
   let tries = 0
-  const endMs = performance.now() + forMs
   let given = 0
+  let { overheadMs = usualOverheadMs } = options
+  const endMs = nowOf(trials) + forMs
+  const fits = (plan: Plan): boolean => mode === 'sim' || nowOf(trials) + plan.durationMs + overheadMs + stopMs <= endMs
+  const timeUp = new AbortController()
+  const isTimed = mode === 'real' && forMs < longestTimerMs
+  const timer = isTimed ? setTimeout(() => timeUp.abort(), Math.max(0, forMs - stopMs)) : undefined
+  const signal = AbortSignal.any([trials.signal, timeUp.signal])
   await (trials.doRuns ?? doRunsHere)({
     ...{ mode, root, signal, removesInterrupted: true },
     next() {
-      if (signal.aborted || performance.now() >= endMs || isOver({ hits, tries })) return undefined
+      if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries })) return undefined
       const { value: plan } = left.next()
-      return plan && { id: String(++given), mode, group: whileShrinking, plan }
+      return plan && fits(plan) ? { id: String(++given), mode, group: whileShrinking, plan } : undefined
     },
     onFinished(finished) {
       tries++
-      if (isHit(finished)) hits.push(finished)
+      const hasHit = isHit(finished)
+      if (hasHit) hits.push(finished)
+      overheadMs = overheadOf(finished) ?? overheadMs
+      onTry?.(finished, hasHit)
       const { dir } = finished.run
       const isKeptHit = hits.find(keepsHit) === finished
       if (dir !== undefined && !isKeptHit && !isKept(finished)) rmSync(dir, { recursive: true, force: true })
     },
-  })
+  }).finally(() => clearTimeout(timer))
   return { hits: hits.sort((a, b) => Number(a.run.id) - Number(b.run.id)), tries }
+}
+
+export function nowOf({ nowMs }: Pick<Trials, 'nowMs'>): number {
+  return nowMs?.() ?? performance.now()
+}
+
+/** The time that a run took beyond its main phase. Unknown for a failed run, whose main phase may have ended early. */
+export function overheadOf({ plan, run }: FinishedRun): number | undefined {
+  return isFailure(run.outcome) ? undefined : Math.max(0, run.seconds * 1000 - plan.durationMs)
+}
+
+/** The same plan, which ends at its first violation. A simulated run of it still replays exactly. */
+export function endingAtViolation(plan: Plan): Plan {
+  return { ...plan, endsAtViolation: true }
 }
 
 /** A try is a hit if it shows this finding, under any symptom. */

@@ -77,7 +77,6 @@ function removedExitNotes({ crashes, events }: SessionResult): string[] {
 export function shortenedNotes({ shortened }: SessionResult, { durationMs }: Plan): string[] {
   if (shortened === undefined) return []
   const when = `after ${Math.round(shortened.timeUs / 1e6)} of ${durationMs / 1000} s`
-  return [
-    `the clients stopped ${when}, because ${shortened.reason}. To test for longer, use a campaign of several runs`,
-  ]
+  const advice = shortened.isPlanned ? '' : '. To test for longer, use a campaign of several runs'
+  return [`the clients stopped ${when}, because ${shortened.reason}${advice}`]
 }

@@ -32,7 +32,7 @@ const lagResolutionMs = 10
 /** An abort of `failure` ends the run as a failure of the tester. Its reason is the cause. */
 export async function record(run: PreparedRun, options: RunOptions, failure: AbortSignal): Promise<Recording> {
   const { plan, parts, clock, display } = run
-  const { signal, limits = options.failFast ? monitoredLimits : historyLimits } = options
+  const { signal, limits = options.failFast || plan.endsAtViolation ? monitoredLimits : historyLimits } = options
   const lag = monitorEventLoopDelay({ resolution: lagResolutionMs })
   const recorder = new Recorder(run, (what) => session.fail(what))
   const ended = withResolvers<SessionResult>()

@@ -1,4 +1,4 @@
-/** `--fail-fast`: watches the history during the run, and freezes the nodes to keep their state at a violation. */
+/** Watches the history during the run. For `--fail-fast`, it also freezes the nodes to keep their state at a violation. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import type { System, SystemEvent } from '../../cluster/system/system.ts'

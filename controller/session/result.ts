@@ -41,7 +41,7 @@ export interface SessionResult {
   readonly hasSilentNodes?: boolean
   readonly isInterrupted: boolean
   /** Why and when the main phase was ended before its time. Absent if it was not. */
-  readonly shortened?: { readonly reason: string; readonly timeUs: number } | undefined
+  readonly shortened?: { readonly reason: string; readonly timeUs: number; readonly isPlanned?: boolean } | undefined
   /** The node that led whenever one did. Absent if several nodes have led, or if no leader is known. */
   readonly onlyLeader?: NodeId
   /** Why and when the system was frozen by `failFast`, on the history's clock. Absent if it was not. */

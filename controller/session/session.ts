@@ -6,7 +6,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
-import { CrashAtStart, crashesIn } from '../../cluster/system/crashes.ts'
+import { CrashAtStart, crashesIn, type Death } from '../../cluster/system/crashes.ts'
 import { LeaderTracker } from '../../cluster/system/events.ts'
 import type { MessageCounts, NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
@@ -24,7 +24,7 @@ import { FailFast } from './fail-fast.ts'
 import { FinalReads, type FinalReadsOptions } from './final-reads.ts'
 import { requestStatuses, type SessionResult, trafficSince } from './result.ts'
 import { sweep } from './sweep.ts'
-import type { Alarm, Watcher } from './watcher.ts'
+import { type Alarm, type Watcher, watcherIfAny } from './watcher.ts'
 
 export type Phase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'over'
 
@@ -65,6 +65,8 @@ export class Session {
   #harness: string[] = []
   #workloadErrors: string[] = []
   #isInterrupted = false
+  /** The plan ends at a violation, and one has been seen. */
+  #hasViolation = false
   #log: EventLog
   #cancelTimer: Cancel = () => undefined
   #failFast: FailFast | undefined
@@ -135,10 +137,10 @@ export class Session {
   }
 
   /** Ends the main phase before its time. The recovery and the final reads follow as usual. */
-  shorten(reason: string): void {
+  shorten(reason: string, { isPlanned = false } = {}): void {
     if (this.#phase !== 'main' || this.#isInterrupted || this.#shortened !== undefined) return
     const { clock } = this.#options
-    this.#shortened = { reason, timeUs: clock.monotonicUs() - this.#startUs }
+    this.#shortened = { reason, timeUs: clock.monotonicUs() - this.#startUs, ...(isPlanned && { isPlanned }) }
     this.#cancelTimer()
     // Not synchronously, because this may have been called by a client.
     this.#cancelTimer = clock.after(0, () => this.#endMain())
@@ -166,13 +168,15 @@ export class Session {
 
   #main(): void {
     this.#enter('main')
-    const { plan, system, clock, failFast: watcher } = this.#options
+    const { plan, parts, system, clock, failFast } = this.#options
     const startUs = clock.monotonicUs()
     this.#startUs = startUs
     this.#messagesBefore = system.messageCounts?.()
     this.#log.begin(startUs)
-    this.#failFast =
-      watcher && new FailFast({ watcher, system, clock, startUs, onAlarm: (alarm) => this.#freeze(alarm) })
+    const watcher = failFast ?? (plan.endsAtViolation ? watcherIfAny(parts.workload, plan) : undefined)
+    const onAlarm = (alarm: Alarm): void =>
+      failFast ? this.#freeze(alarm) : this.#endAtViolation('the history had become illegal')
+    this.#failFast = watcher && new FailFast({ watcher, system, clock, startUs, onAlarm })
     const history = new History({
       clock,
       startUs,
@@ -211,6 +215,11 @@ export class Session {
     // Without probes, only the ops of the workload can show that the system serves requests again.
     if (this.#probes().probes(1).length > 0) this.#clients?.stop()
     else this.#recover()
+  }
+
+  #endAtViolation(reason: string): void {
+    this.#hasViolation = true
+    this.shorten(reason, { isPlanned: true })
   }
 
   /** Freezes all nodes without healing, to keep the state at the violation. Then waits for open ops to time out. */
@@ -253,7 +262,7 @@ export class Session {
   }
 
   #sweep(reads: FinalReads): void {
-    if (!this.#options.plan.sweep) return this.#collectStatuses()
+    if (!this.#options.plan.sweep || this.#hasViolation) return this.#collectStatuses()
     sweep({
       ...this.#options,
       leaders: this.leaders,
@@ -345,6 +354,8 @@ export class Session {
     this.leaders.observe(event)
     this.#log.add(event)
     this.#failFast?.observeSystem(event)
+    if (event.type === 'node-dead' && this.#options.plan.endsAtViolation && isCertainCrash(event, this.#log.events))
+      this.#endAtViolation(`${event.node} had crashed`)
     if (event.type !== 'harness') return
     this.#harness.push(event.what)
     // Not synchronously, because this may have been called by a fault.
@@ -357,4 +368,9 @@ export class Session {
     this.#phase = phase
     this.#options.onPhase(phase)
   }
+}
+
+/** The exit of a node whose membership has changed may turn out to be no crash. */
+function isCertainCrash({ node, wanted }: Death, events: readonly SystemEvent[]): boolean {
+  return !wanted && !events.some((event) => event.type === 'member' && event.node === node)
 }

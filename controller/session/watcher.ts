@@ -1,4 +1,4 @@
-/** Chooses the monitor that checks the history during a run with `--fail-fast`. */
+/** Chooses the monitor that checks the history during a run, for `--fail-fast` and for plans that end at a violation. */
 import { HistoryError, type HistoryEvent } from 'porcupine-ts/formats'
 import { modelNamed, traitsOf } from 'porcupine-ts/models'
 import { type HistoryAlarm, HistoryMonitor, type LogAlarm, LogMonitor } from 'porcupine-ts/monitor'
@@ -19,16 +19,21 @@ export type Alarm = HistoryAlarm | LogAlarm
 
 /** Throws a `UsageError` if the workload has no monitor. */
 export function watcherOf(workload: Workload, plan: Plan): Watcher {
-  const name = keyValueModelOf(workload)
-  if (name !== undefined) return new HistoryMonitor(modelNamed(name))
-  const faults = faultsOf(plan).map(({ fault }) => fault)
-  const { model } = guaranteeOf(workload, plan.workload.options, { faults })
-  if (model && traitsOf(model.name).monitor === 'log') return logWatcher(model)
+  const watcher = watcherIfAny(workload, plan)
+  if (watcher !== undefined) return watcher
   throw new UsageError({
     given: [setting('fail-fast'), ` with the workload '${workload.name}'`],
     expected: 'a workload for a key-value store or a log, which shows anomalies during the run',
     type: ['the command without ', setting('fail-fast')],
   })
+}
+
+export function watcherIfAny(workload: Workload, plan: Plan): Watcher | undefined {
+  const name = keyValueModelOf(workload)
+  if (name !== undefined) return new HistoryMonitor(modelNamed(name))
+  const faults = faultsOf(plan).map(({ fault }) => fault)
+  const { model } = guaranteeOf(workload, plan.workload.options, { faults })
+  return model && traitsOf(model.name).monitor === 'log' ? logWatcher(model) : undefined
 }
 
 /** A malformed result stops the monitor. The check after the run reports it. */

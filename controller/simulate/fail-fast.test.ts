@@ -68,3 +68,11 @@ test('an alarm during a run whose history is valid after all is a failure of the
     cause: 'the monitor reported a violation on key k1 at 1.000 s, but the history is linearizable',
   })
 })
+
+test('a plan that ends at its violation heals the faults and does the final reads', async () => {
+  const { outcome, frozen, recovery, seconds } = await runSimulated({ ...buggy, endsAtViolation: true })
+  expect([outcome.outcome, outcome.isInterrupted, frozen]).toEqual(['illegal', undefined, undefined])
+  expect(recovery?.servedMs).toBeDefined()
+  expect(seconds).toBeLessThan((await runSimulated(buggy)).seconds)
+  expect(outcome.notes).toContainEqual(expect.stringMatching(/^the clients stopped .* had become illegal$/))
+})

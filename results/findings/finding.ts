@@ -1,6 +1,7 @@
 /** A finding and the runs of a campaign, as they are stored. */
 import type { Plan } from '../../nemesis/plan.ts'
 import type { RunSituations } from '../situations/of-run.ts'
+import type { Experiment } from '../store/experiments.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Trait } from '../store/traits.ts'
 import type { RunFailure } from './failures.ts'
@@ -84,8 +85,22 @@ export interface Example {
   readonly plan?: Plan
   /** Number of operations that contradict each other; absent if the failure is not an anomaly. */
   readonly operations?: number
-  /** How often the plan fails in this way, if its timings are drawn anew. */
+  /** How often the plan fails in this way, if its timings are drawn anew. The search has not chosen it by these tries. */
   readonly rate?: Rate
+  /** The time of these tries, divided by their failures. Simulated time for a simulated run. */
+  readonly secondsPerFailure?: number
+  /** Absent if an older version has stored the finding. */
+  readonly size?: RunSize
+  /** What the failure needs. `experimentSentences` words them. */
+  readonly experiments?: readonly Experiment[]
+}
+
+/** What happened in a run. Its plan may hold many more faults, which never began. */
+export interface RunSize {
+  readonly faults: number
+  readonly operations: number
+  readonly nodes: number
+  readonly clients: number
 }
 
 /**

@@ -1,0 +1,15 @@
+/** The experiments that show what a failure needs. `results/report/experiments.ts` writes the sentences. */
+
+/** How an experiment differs from the reproducer. Faults are named as in plans, such as `power`. */
+export type Variation =
+  | { readonly type: 'no-faults' }
+  | { readonly type: 'without'; readonly fault: string }
+  | { readonly type: 'instead'; readonly fault: string; readonly replacement: string }
+
+export type Experiment = Variation & {
+  /** The tries that showed the failure, of those that showed it or passed. */
+  readonly hits: number
+  readonly tries: number
+  /** The reproducer fails too often to pass this many tries by chance (p < 0.05). */
+  readonly isNeeded?: boolean
+}
