@@ -143,6 +143,11 @@ export interface FaultEvidence {
   readonly skipped?: string
 }
 
+/** The kinds of those faults that took effect, sorted. */
+export function effectiveKinds(evidence: readonly FaultEvidence[]): string[] {
+  return [...new Set(evidence.flatMap(({ effect, planned }) => (effect === undefined ? [] : planned.fault)))].sort()
+}
+
 export interface PowerCutLoss {
   readonly bytes: number
   /** Whether the power cut left some files unchanged, because it could not tell which of their data was synced. */

@@ -6,6 +6,7 @@ import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { outcomes } from '../../results/store/outcome.ts'
+import type { RunOptions } from '../run/prepare.ts'
 import { runReal } from '../run/run.ts'
 import { type FinishedRun, finishedRun, simulate, storedSituations } from './finished-run.ts'
 import type { PlannedRun } from './planned-runs.ts'
@@ -25,6 +26,8 @@ export interface RunsOptions {
   readonly signal: AbortSignal
   /** Removes the files of a real run that was interrupted. Default: they stay. */
   readonly removesInterrupted?: boolean
+  /** For a cluster that already runs. Default: the user is asked in the terminal. */
+  readonly consent?: Pick<RunOptions, 'isLibrary' | 'mayTouch'>
   /** Threads for simulated runs. Default: one for each core. */
   readonly jobs?: number | undefined
 }
@@ -108,19 +111,21 @@ export function doRunsHere(options: RunsOptions): Promise<void> {
 
 /** Returns `undefined` if the run was interrupted and has not found a failure. It is then repeated later. */
 async function doReal(planned: PlannedRun, options: RunsOptions): Promise<FinishedRun | undefined> {
-  const { root, signal, removesInterrupted } = options
+  const { root, signal, removesInterrupted, consent } = options
   const startMs = performance.now()
-  const { outcome, dir, systemVersion } = await runReal(planned.plan, {
+  const { outcome, dir, systemVersion, effects } = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
-    ...{ root, signal },
+    ...{ root, signal, ...consent },
   })
-  if (!signal.aborted || outcomes[outcome.outcome].exitCode === 1)
-    return finishedRun(planned, outcome, {
+  if (!signal.aborted || outcomes[outcome.outcome].exitCode === 1) {
+    const finished = finishedRun(planned, outcome, {
       seconds: (performance.now() - startMs) / 1000,
       dir,
       ...(systemVersion && { systemVersion }),
       ...storedSituations(dir),
     })
+    return { ...finished, effects }
+  }
   if (removesInterrupted) rmSync(dir, { recursive: true, force: true })
   return undefined
 }

@@ -1,6 +1,6 @@
 /** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
 
-import type { Plan } from '../../nemesis/plan.ts'
+import { effectiveKinds, type Plan } from '../../nemesis/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
@@ -15,13 +15,16 @@ export interface FinishedRun {
   readonly run: CampaignRun
   readonly plan: Plan
   readonly outcome: Outcome
+  /** The kinds of faults that took effect. */
+  readonly effects?: readonly string[]
 }
 
 export async function simulate(planned: PlannedRun): Promise<FinishedRun> {
   const { plan } = planned
   const run = await runSimulated(plan)
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
-  return finishedRun(planned, run.outcome, { seconds: run.seconds, situations })
+  const finished = finishedRun(planned, run.outcome, { seconds: run.seconds, situations })
+  return { ...finished, effects: effectiveKinds(run.evidence) }
 }
 
 /** Counts the situations of a stored real run. There are none if its files are removed, or damaged as on a full disk. */

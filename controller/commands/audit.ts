@@ -15,11 +15,12 @@ import {
 } from '../../cluster/raft-kv/index.ts'
 import type { AuditResult } from '../../cluster/system/system.ts'
 import { nodeNames } from '../../nemesis/plan.ts'
+import { isRunOrFinding, resolveRunOrFinding } from '../../results/findings/resolve.ts'
 import { moment } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'
 import { auditLines } from '../../results/report/text.ts'
 import { reasonOf } from '../../results/store/disk.ts'
-import { isRunName, readSmallFiles, resolveRun } from '../../results/store/load.ts'
+import { readSmallFiles } from '../../results/store/load.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 
@@ -33,10 +34,7 @@ export function auditCommand(print: (text: string) => void = console.log): Comma
     .description(
       "Check Raft's invariants in the traces or logs of any Raft implementation, and diagnose common mistakes.",
     )
-    .argument(
-      '<file...>',
-      'one trace (docs/audit.md) or log of etcd or hashicorp/raft per node; or a run, by name, by directory or as latest',
-    )
+    .argument('<file...>', 'one trace (docs/audit.md) or log of etcd or hashicorp/raft per node; or a run or a finding')
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .addOption(
       new Option(
@@ -73,8 +71,10 @@ function read(files: readonly string[], { logEvent: logEvents, root }: AuditOpti
   try {
     const [first = ''] = files
     const found = statSync(first, { throwIfNoEntry: false })
-    const isRun = files.length === 1 && (found?.isDirectory() ?? isRunName(root, first))
-    events = isRun ? eventsOfRun(found ? first : resolveRun(root, first), logEvents) : readTraceFiles(files, logEvents)
+    const isRun = files.length === 1 && (found?.isDirectory() ?? isRunOrFinding(root, first))
+    events = isRun
+      ? eventsOfRun(found ? first : resolveRunOrFinding(root, first).dir, logEvents)
+      : readTraceFiles(files, logEvents)
   } catch (error) {
     const isUsers = error instanceof TraceError || (error instanceof Error && 'code' in error)
     if (isUsers) throw new UsageError({ given: reasonOf(error), ...usage })

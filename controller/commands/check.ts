@@ -4,7 +4,7 @@ import { Command } from 'commander'
 import pc from 'picocolors'
 import { main, type Output } from 'porcupine-ts/cli'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { isRunName, resolveRun } from '../../results/store/load.ts'
+import { isRunOrFinding, resolveRunOrFinding } from '../../results/findings/resolve.ts'
 import { defaultRoot, latest } from '../../results/store/run.ts'
 import { workloads } from '../../workloads/index.ts'
 import { checkRun } from '../judge/check-run.ts'
@@ -13,8 +13,8 @@ import { asWorkloadUsage } from '../plan/parts.ts'
 
 const helpOfRuns = `
 Runs of faultline
-  FILE can also be the name of a run, or ${latest}. Without --model, a run is checked against the guarantee of its
-  workload, with the options in its plan.
+  FILE can also be the name of a run or a finding, or ${latest}. Without --model, a run is checked against the guarantee
+  of its workload, with the options in its plan.
   --root DIR          directory of stored runs (default: ${defaultRoot})
 
 Histories of Maelstrom
@@ -45,7 +45,8 @@ export async function check(given: readonly string[], output: Output): Promise<n
     {
       help: helpOfRuns,
       models: [ownModel, ...Object.values(workloads).map(({ modelName }) => modelName)],
-      pathOf: (file) => (file === '-' || existsSync(file) || !isRunName(root, file) ? file : resolveRun(root, file)),
+      pathOf: (file) =>
+        file === '-' || existsSync(file) || !isRunOrFinding(root, file) ? file : resolveRunOrFinding(root, file).dir,
       check: (path, history, options) => asWorkloadUsage(`of ${path}`, () => checkRun(path, history, options)),
     },
   )

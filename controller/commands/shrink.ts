@@ -6,9 +6,10 @@ import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import type { Example } from '../../results/findings/finding.ts'
 import { rateText } from '../../results/findings/findings.ts'
 import { isNamedAfter } from '../../results/findings/grouping.ts'
+import { resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
 import { readFindings, storeFindings } from '../../results/findings/store.ts'
 import { plural } from '../../results/report/figures.ts'
-import { defaultRoot, files, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
+import { defaultRoot, files, readWithoutHistory } from '../../results/store/store.ts'
 import { keepingOthers, type Trials } from '../batch/try-plans.ts'
 import { realExample, simulatedExample, soughtIn } from '../findings/example.ts'
 import { requireObjects } from '../plan/parts.ts'
@@ -29,7 +30,7 @@ export function shrinkCommand(): Command {
     .description(
       'Search for a smaller plan that fails in the same way as a run, with fewer faults, nodes, clients and operations.',
     )
-    .argument('[run]', 'name or directory of the run', 'latest')
+    .argument('[run]', runOrFinding, 'latest')
     .option(
       '--for <duration>',
       `time limit, such as 90s, 10m or 2h (default: ${simulatedMs / 1000}s for a simulated run, ${realMs / 60_000}m for a real run)`,
@@ -40,10 +41,11 @@ export function shrinkCommand(): Command {
 }
 
 async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): Promise<void> {
-  const run = readWithoutHistory(resolveRun(root, given))
+  const { dir, finding: named } = resolveRunOrFinding(root, given)
+  const run = readWithoutHistory(dir)
   const { plan, outcome, environment } = run
   requireObjects(plan, {}, join(run.dir, files.plan))
-  const sought = outcome && soughtIn(plan, outcome, root)
+  const sought = outcome && soughtIn(plan, outcome, root, named)
   if (sought === undefined) {
     throw new UsageError({
       given: `${run.name}, which has the outcome ${outcome?.outcome ?? 'none'}`,

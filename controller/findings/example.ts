@@ -23,9 +23,13 @@ export interface FailedPlan {
   readonly repeat: string | undefined
 }
 
-/** The failure in the headline of a stored run, with its finding in this directory of runs; `undefined` if it has none. */
-export function soughtIn(plan: Plan, outcome: Outcome, root: string): Sought | undefined {
-  const [failure] = failuresOf(plan.system.name, outcome)
+/**
+ * The failure of a stored run that belongs to `named`, or else that in its headline, with its finding in this directory of
+ * runs; `undefined` if it has none.
+ */
+export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wanted): Sought | undefined {
+  const failures = failuresOf(plan.system.name, outcome)
+  const failure = failures.find((each) => named !== undefined && isOwn(each, named)) ?? failures[0]
   return failure && soughtOf(failure, readFindings(root))
 }
 

@@ -1,5 +1,5 @@
 /** Runs a plan on real processes, stores its history, then checks it and writes the report. */
-import type { Plan } from '../../nemesis/plan.ts'
+import { effectiveKinds, type Plan } from '../../nemesis/plan.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
 import { judgeRun } from './judge-run.ts'
 import { prepareRun, type RunOptions } from './prepare.ts'
@@ -10,6 +10,8 @@ import { type Report, storeRun } from './store-run.ts'
 export interface EndedRun extends Report {
   readonly dir: string
   readonly systemVersion: string | undefined
+  /** The kinds of faults that took effect. */
+  readonly effects: readonly string[]
   /** Addresses of the nodes if they are still running. */
   readonly addresses: Readonly<Record<string, string>>
   /** Stops the nodes if they are still running. */
@@ -37,6 +39,7 @@ export async function runReal(plan: Plan, options: RunOptions): Promise<EndedRun
       ...storeRun(run, recording, outcome),
       dir: run.stored.dir,
       systemVersion: run.environment.systemVersion,
+      effects: effectiveKinds(recording.result.evidence),
       addresses: isLeftUp ? nodes.system.addresses() : {},
       stop: async () => void (await nodes.stop()),
     }

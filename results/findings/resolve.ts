@@ -1,0 +1,57 @@
+/** Resolves the argument of the commands that take a run. A finding stands for its reproducer. */
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { UsageError } from '../../cluster/base/usage.ts'
+import { isRunName, resolveRun } from '../store/load.ts'
+import { files } from '../store/run.ts'
+import type { Finding } from './finding.ts'
+import { findingCalled } from './findings.ts'
+import { readFindings } from './store.ts'
+
+/** The help for such an argument. */
+export const runOrFinding = 'name or directory of a run, or a finding such as raft-kv/illegal/stale-read'
+
+export interface Resolved {
+  readonly dir: string
+  /** Absent if a run was given. */
+  readonly finding?: Finding
+}
+
+/** Throws a `UsageError` for an unknown name, or a finding whose reproducer is not stored. */
+export function resolveRunOrFinding(root: string, given: string): Resolved {
+  const finding = findingGiven(root, given)
+  if (finding === undefined) {
+    const names = mayBeFinding(root, given) ? readFindings(root).map(({ signature }) => signature) : []
+    if (names.length === 0) return { dir: resolveRun(root, given) }
+    throw new UsageError({
+      given: `the finding or run ${JSON.stringify(given)}`,
+      expected: `one of ${names.join(', ')}, or the name or directory of a run`,
+      type: `${names[0]}`,
+    })
+  }
+  const { run } = finding.example
+  if (run !== undefined && isRun(join(root, run))) return { dir: resolve(root, run), finding }
+  throw new UsageError({
+    given: `the finding ${finding.signature}, whose reproducer is not in ${resolve(root)}`,
+    expected: 'a finding with a stored run',
+    type: finding.example.repeat ?? 'npx faultline campaign',
+  })
+}
+
+/** Whether a word names a run or a finding. Commands that also take files ask this first. */
+export function isRunOrFinding(root: string, given: string): boolean {
+  return isRunName(root, given) || findingGiven(root, given) !== undefined
+}
+
+export function findingGiven(root: string, given: string): Finding | undefined {
+  return mayBeFinding(root, given) ? findingCalled(readFindings(root), given) : undefined
+}
+
+/** The name of a finding has a slash. A run opens even if the file of the findings is damaged. */
+function mayBeFinding(root: string, given: string): boolean {
+  return given.includes('/') && !isRun(given) && !isRun(join(root, given))
+}
+
+function isRun(dir: string): boolean {
+  return existsSync(join(dir, files.plan))
+}
