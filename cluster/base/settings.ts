@@ -32,6 +32,8 @@ export interface RunSettings {
   readonly opTimeoutMs?: number
   /** Time that the system may take to recover after the last fault. */
   readonly recoveryMs?: number
+  /** Whether clients send most requests to the leader instead of a node that has refused their last one. */
+  readonly prefersLeader?: boolean
 }
 
 export type Scalar = string | number | boolean

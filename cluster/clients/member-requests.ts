@@ -74,8 +74,11 @@ export function membersIn(listed: unknown, nodes: readonly DefinedNode[]): Membe
 /** A host alone names a node only if no other node shares it. */
 function nodeAt(name: string, nodes: readonly DefinedNode[]): DefinedNode | undefined {
   const address = name.replace(/^\w+:\/\/|\/$/g, '')
-  const found = nodes.filter(({ host, id, listen, shown }) =>
-    [id, host, ...Object.values(listen), ...Object.values(shown)].includes(address),
+  const localPort = Number(/^(?:localhost|127\.0\.0\.1|\[::1\]):(\d+)$/.exec(address)?.[1])
+  const found = nodes.filter(
+    ({ host, id, listen, shown, shownPort }) =>
+      [id, host, ...Object.values(listen), ...Object.values(shown)].includes(address) ||
+      Object.values(shownPort).includes(localPort),
   )
   return found.length === 1 ? found[0] : undefined
 }

@@ -9,7 +9,7 @@ import { nearest } from '../base/usage.ts'
 import { warn } from '../base/warnings.ts'
 import { describeThrown } from '../system/user-code.ts'
 import type { CommandLine, DefinedNode, MaelstromDefinition, ReadyCheck, SystemDefinition } from './definition.ts'
-import { assignPorts, definedNodes, servingNodes } from './nodes.ts'
+import { assignPorts, definedNodes, fixedPorts, servingNodes } from './nodes.ts'
 import { clusterSchema, commandFields, maelstromSchema, systemSchema } from './schema.ts'
 
 /** Checks the form of a definition, as far as it can be seen without starting anything. Throws a `DefinitionError`. */
@@ -29,6 +29,29 @@ export function checkForm(value: unknown): void {
     if (unknown === undefined) continue
     const advice = known.length === 0 ? 'the definition has no options' : `did you mean '${nearest(unknown, known)}'?`
     throw new DefinitionError(`${field}.options.${unknown} is not in options; ${advice}`)
+  }
+  if (schemaOf(value) === systemSchema) checkFixedPorts(value as SystemDefinition)
+}
+
+function checkFixedPorts(definition: SystemDefinition): void {
+  const lists = fixedPorts(definition)
+  const count = lists[0]?.length
+  if (count === undefined) return
+  if (lists.some(({ length }) => length !== count))
+    throw new DefinitionError('the lists in ports differ in length; expected one number for each node in each list')
+  const { defaults, hosts, minNodes, nodes, ports, vary } = definition
+  const repeated = Object.values(ports)
+    .flat()
+    .find((port, at, all) => all.indexOf(port) < at)
+  if (repeated !== undefined)
+    throw new DefinitionError(
+      `ports has ${repeated} twice; expected different numbers. For a port that is the same on all nodes, write one number instead of a list`,
+    )
+  if (hosts === false) throw new DefinitionError('lists in ports need namespaces, which `hosts: false` turns off')
+  const sizes = { nodes, minNodes, 'defaults.nodes': defaults?.nodes, 'vary.nodes': vary?.nodes }
+  for (const [field, size = 0] of Object.entries(sizes)) {
+    const most = Math.max(...[size].flat())
+    if (most > count) throw new DefinitionError(`${field} asks for ${most} nodes, but ports has numbers for ${count}`)
   }
 }
 

@@ -107,7 +107,7 @@ export interface Members<Client> {
 export interface SystemDefinition<Client = unknown> {
   /** One line for `faultline list` and reports. */
   readonly summary?: string
-  /** Number of nodes. Default: 3. */
+  /** Number of nodes. Default: 3, or as many as the lists in `ports` have numbers. */
   readonly nodes?: number
   /** The fewest nodes with which the system works. Default: 1. */
   readonly minNodes?: number
@@ -117,10 +117,13 @@ export interface SystemDefinition<Client = unknown> {
    * The ports of each node by name, as numbers: `{ client: 2379, peer: 2380 }`. The first one is for clients. Faults can
    * cut the connections between such nodes only in namespaces of Linux.
    *
+   * If the nodes find each other at fixed ports on localhost, list the number of each node: `{ http: [8001, 8002, 8003] }`.
+   * That needs namespaces. Clients then get other numbers in `port`, `listen` and `address`, which lead to these.
+   *
    * Without numbers, the tester chooses them. Then a port says whether clients or other nodes (`peers`) connect to it.
    * Other nodes must use the address `shown`: where namespaces are not allowed, faults cut only connections through it.
    */
-  readonly ports: Readonly<Record<string, number | 'clients' | 'peers' | 'both'>>
+  readonly ports: Readonly<Record<string, number | readonly number[] | 'clients' | 'peers' | 'both'>>
   /** Files to write into the node's directory before its first start and after a wipe, by name. Programs may change them. */
   files?(node: DefinedNode): Readonly<Record<string, string>>
   /** The command that runs a node, or several by name, which start one after the other. It must stay in the foreground. */

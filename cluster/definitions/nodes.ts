@@ -22,17 +22,27 @@ export function prepareDirectory(definition: SystemDefinition, node: DefinedNode
 
 export const loopback = '127.0.0.1'
 
-/** Whether all nodes use the ports of the manual, each at an address of its own. Otherwise the tester chooses them. */
+/** Whether the definition gives the numbers of its ports. Otherwise the tester chooses them. */
 export function hasNumbers({ ports }: Pick<SystemDefinition, 'ports'>): boolean {
-  return Object.values(ports).some((use) => typeof use === 'number')
+  return Object.values(ports).some((use) => typeof use !== 'string')
+}
+
+/** The ports at which the nodes find each other on localhost. Each list has one number for each node. */
+export function fixedPorts({ ports }: Pick<SystemDefinition, 'ports'>): (readonly number[])[] {
+  return Object.values(ports).filter((use) => typeof use === 'object')
+}
+
+export function hasFixedPorts(definition: Pick<SystemDefinition, 'ports'>): boolean {
+  return fixedPorts(definition).length > 0
 }
 
 /** Gives each port without a number one that is free. */
 export function assignPorts(definition: Pick<SystemDefinition, 'ports'>, nodes: readonly NodeId[]): NodePorts {
   const uses = Object.entries(definition.ports)
   const free = freePorts(nodes.length * uses.length)
-  const portsOf = () => uses.map(([name, use]) => [name, typeof use === 'number' ? use : free.pop()])
-  return Object.fromEntries(nodes.map((node) => [node, Object.fromEntries(portsOf())]))
+  const portsOf = (index: number) =>
+    uses.map(([name, use]) => [name, typeof use === 'string' ? free.pop() : typeof use === 'number' ? use : use[index]])
+  return Object.fromEntries(nodes.map((node, index) => [node, Object.fromEntries(portsOf(index))]))
 }
 
 /** The name of the port at which clients connect. */
@@ -80,10 +90,33 @@ export interface Roster {
   members?: readonly NodeId[]
 }
 
-export function definedNodes(given: NodeViewOptions): DefinedNode[] {
-  const { areHosts = false, definition, directory, ports, shared, options, roster } = given
-  // All addresses that begin with 127 belong to every machine. But many programs listen only at the first one.
-  const subnet = areHosts || hasNumbers(definition) ? `127.${randomInt(1, 255)}.${randomInt(1, 255)}.` : undefined
+export interface NodeViews {
+  /** For the processes and files of the nodes. */
+  readonly inside: readonly DefinedNode[]
+  /** For clients and commands on the tester's machine. */
+  readonly outside: readonly DefinedNode[]
+}
+
+/**
+ * The two views differ only with fixed ports, which may be in use on the tester's machine. Outside, `port`, `listen` and
+ * `address` are then free ports that lead to the fixed ones, and `shown` keeps the fixed numbers.
+ */
+export function nodeViews(given: NodeViewOptions): NodeViews {
+  const subnet = subnetFor(given)
+  const inside = definedNodes(given, subnet)
+  if (!hasFixedPorts(given.definition)) return { inside, outside: inside }
+  const unnumbered = Object.fromEntries(Object.keys(given.definition.ports).map((name) => [name, 'both'] as const))
+  const ports = assignPorts({ ports: unnumbered }, Object.keys(given.ports))
+  return { inside, outside: definedNodes({ ...given, ports, shared: given.ports }, subnet) }
+}
+
+/** All addresses that begin with 127 belong to every machine. But many programs listen only at the first one. */
+function subnetFor({ areHosts, definition }: NodeViewOptions): string | undefined {
+  return areHosts || hasNumbers(definition) ? `127.${randomInt(1, 255)}.${randomInt(1, 255)}.` : undefined
+}
+
+export function definedNodes(given: NodeViewOptions, subnet = subnetFor(given)): DefinedNode[] {
+  const { definition, directory, ports, shared, options, roster } = given
   const all: DefinedNode[] = []
   for (const [id, port] of Object.entries(ports)) {
     const shownPort = { ...port, ...shared[id] }
@@ -91,6 +124,7 @@ export function definedNodes(given: NodeViewOptions): DefinedNode[] {
     all.push({
       id,
       index: all.length,
+      number: all.length + 1,
       dir: join(directory, id),
       host,
       port,

@@ -11,7 +11,11 @@ type FieldsOf<Type> = Record<keyof Type, v.GenericSchema>
 export const names = v.array(v.string(), 'a list of names')
 
 const aPort = 'a port, because the first one has a number'
-const numberedPorts = record(v.pipe(v.number(aPort), v.integer(aPort), v.minValue(1, aPort), v.maxValue(65_535, aPort)))
+const portNumber = (expected: string) =>
+  v.pipe(v.number(expected), v.integer(expected), v.minValue(1, expected), v.maxValue(65_535, expected))
+const aPortList = 'one port for each of 1 to 9 nodes'
+const portList = v.pipe(v.array(portNumber('a port')), v.minLength(1, aPortList), v.maxLength(9, aPortList))
+const numberedPorts = record(v.union([portNumber(aPort), portList], aPort))
 const chosenPorts = v.pipe(
   record(oneOf(['clients', 'peers', 'both'])),
   v.check(
@@ -24,7 +28,8 @@ export const anyPorts = v.union([numberedPorts, chosenPorts], 'an object such as
 
 export const ports = v.lazy((given) => {
   if (!isObject(given)) return anyPorts
-  return typeof Object.values(given)[0] === 'number' ? numberedPorts : chosenPorts
+  const [first] = Object.values(given)
+  return typeof first === 'number' || Array.isArray(first) ? numberedPorts : chosenPorts
 })
 
 function choices<Item extends v.GenericSchema>(item: Item) {
@@ -62,6 +67,7 @@ const defaults = object({
   calmMs: v.optional(v.number()),
   opTimeoutMs: v.optional(v.number()),
   recoveryMs: v.optional(v.number()),
+  prefersLeader: v.optional(v.boolean()),
 } satisfies FieldsOf<RunSettings>)
 
 const regularExpression = v.instance(RegExp, 'a regular expression')

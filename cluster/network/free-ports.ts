@@ -21,10 +21,10 @@ export function freePorts(count: number): number[] {
   return [...ports]
 }
 
-/** Whether a server accepts connections at this address, in the network of the process `pid`. */
+/** Whether a server accepts connections at this IPv4 address or at `::1`, in the network of the process `pid`. */
 export function isListening({ host, port }: Address, pid: number | 'self' = 'self'): boolean {
   const [a = 0, b = 0, c = 0, d = 0] = host.split('.').map(Number)
-  const address = Buffer.of(d, c, b, a).toString('hex').toUpperCase()
+  const address = host === '::1' ? `${'0'.repeat(24)}01000000` : Buffer.of(d, c, b, a).toString('hex').toUpperCase()
   return localPorts(pid, `[0-9A-F]*(?:${address}|00000000)`, '0A').has(port)
 }
 

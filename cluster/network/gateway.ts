@@ -4,12 +4,25 @@
  * of the bridge and the ports of the servers on the tester's machine; connections to these go to the tester.
  */
 import { once } from 'node:events'
-import { createServer, type Server } from 'node:net'
-import type { Address } from './messages.ts'
+import { createServer, type Server, type TcpNetConnectOpts } from 'node:net'
 import { relay } from './relay.ts'
 
-process.on('message', (node: Address, port: Server) => {
-  createServer({ allowHalfOpen: true, noDelay: true }, (client) => relay(client, node)).listen(port)
+/** A port of a node, with the node's addresses in the order in which they are tried. */
+export interface Route {
+  readonly addresses: readonly { readonly address: string; readonly family: 4 | 6 }[]
+  readonly port: number
+}
+
+process.on('message', ({ addresses, port }: Route, server: Server) => {
+  const node: TcpNetConnectOpts = {
+    host: 'node',
+    port,
+    lookup: (_name, _options, found) => process.nextTick(found, null, addresses),
+    autoSelectFamily: true,
+    // Only a refusal leads to the next address. A slow node must not lose its connection.
+    autoSelectFamilyAttemptTimeout: 3_600_000,
+  }
+  createServer({ allowHalfOpen: true, noDelay: true }, (client) => relay(client, node)).listen(server)
 })
 process.on('disconnect', () => process.exit()) // The tester has ended.
 

@@ -1,10 +1,10 @@
 /** Carries TCP connections between the network of the nodes and the tester's machine. */
 import { existsSync, readFileSync } from 'node:fs'
-import { connect, type Socket } from 'node:net'
+import { connect, type Socket, type TcpNetConnectOpts } from 'node:net'
 import type { Address } from './messages.ts'
 
 /** Connects to the address, and passes data, ends and resets on in both directions. Returns the new connection. */
-export function relay(client: Socket, to: Address): Socket {
+export function relay(client: Socket, to: TcpNetConnectOpts): Socket {
   const server = connect({ ...to, allowHalfOpen: true, noDelay: true })
   client.allowHalfOpen = true
   client.pipe(server)

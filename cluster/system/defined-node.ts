@@ -27,6 +27,8 @@ export interface DefinedNode {
 
   // The tester always sets the following fields. A node that is written by hand, as in a unit test, may leave them out.
 
+  /** Its number, from 1. */
+  readonly number?: number
   /** How often it was removed from the cluster and wiped. Default: 0, as for the nodes that bootstrap the cluster. */
   readonly generation?: number
   /** Whether it must join a running cluster. True from its first wipe on, also for restarts. Default: false. */

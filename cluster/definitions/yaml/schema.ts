@@ -93,6 +93,10 @@ const members = object({
   ),
   add: described('Asks a node to add the node {other.id}, which has the address {other.shown.NAME}.', sender),
   remove: described('Asks a node to remove the member with the id {member}, whose node is {other.id}.', sender),
+  promote: described(
+    'Asks a node to make the learner with the id {member} a voter. Needs list.isLearner.',
+    v.optional(sender),
+  ),
   start: text('The command that runs a node that joins. {members.id} lists the members. Default: start.'),
   files: described(
     'The files of a node that joins. They replace those in files that have the same names.',
@@ -139,6 +143,28 @@ const operations = v.union(
   'a request or command for each operation or, with client, a list of names',
 )
 
+function milliseconds(description: string) {
+  const aWeekMs = 604_800_000
+  return described(description, v.optional(v.pipe(wholeAbove0, v.maxValue(aWeekMs, `at most ${aWeekMs}`))))
+}
+
+const defaults = object({
+  faults: described('The faults of a run, as NAME or NAME:TARGET.', v.optional(names)),
+  workloadOptions: described('Values for options of the workload.', v.optional(record(scalar))),
+  timeLimitS: described(
+    'The duration of a run, in seconds.',
+    v.optional(v.pipe(wholeAbove0, v.maxValue(604_800, 'at most 604800'))),
+  ),
+  faultLengthMs: milliseconds('The duration of each fault.'),
+  calmMs: milliseconds('The time without faults after each one.'),
+  opTimeoutMs: milliseconds('The timeout of each operation.'),
+  recoveryMs: milliseconds('The time that the system may take to recover after the last fault.'),
+  prefersLeader: described(
+    'Whether clients send most requests to the leader instead of a node that has refused their last one.',
+    v.optional(v.boolean()),
+  ),
+})
+
 const generalFields = {
   summary: text('One line about the system, for reports.'),
   options: described(
@@ -168,6 +194,7 @@ const clientFields = {
     v.optional(v.array(v.string(), 'a list of paths')),
   ),
   faults: faultsField,
+  defaults: described('The default settings of runs. check-system recommends them.', v.optional(defaults)),
   surelyFailed: described(
     'The HTTP statuses and exit codes that prove that an operation had no effect.',
     v.nullish(v.array(v.number(), 'a list of numbers')),
@@ -203,7 +230,7 @@ const startFields = {
 export const systemFile = object({
   ...startFields,
   ports: described(
-    'The ports of each node by name. Each value says who connects (clients, peers or both), or is a fixed port number. With numbers, the first port serves clients.',
+    'The ports of each node by name. Each value says who connects (clients, peers or both), or is a port number, or lists the port of each node on localhost. With numbers, the first port serves clients.',
     ports,
   ),
   ready: described(

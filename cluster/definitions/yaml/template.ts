@@ -8,7 +8,7 @@ import { DefinitionError } from '../../base/definition-error.ts'
 import { execa } from '../../base/lazy-packages.ts'
 import { extract, fill, fillEnvironment, fillJson, parsed } from '../../base/placeholders.ts'
 import { masked } from '../../base/secrets.ts'
-import type { Variations } from '../../base/settings.ts'
+import type { RunSettings, Variations } from '../../base/settings.ts'
 import { type ClientProgram, program } from '../../clients/client-program.ts'
 import { type HttpClient, http, httpLines, parsedLines, requireSuccess } from '../../clients/http.ts'
 import { operationsFor } from '../../clients/signatures.ts'
@@ -115,7 +115,10 @@ export function clientFields(
     operations: Array.isArray(operations)
       ? operationsFor(operations, ({ program }: Client, request) => program.call(request))
       : operationsOf(operations, surelyFailed),
-    ...(workload !== undefined && { defaults: { workload } }),
+    // YAML has no `undefined`.
+    ...((workload ?? fields.defaults) !== undefined && {
+      defaults: { ...(fields.defaults as RunSettings), ...(workload !== undefined && { workload }) },
+    }),
     ...(workloads && { workloads: workloads.map((path) => resolve(directory, path)) }),
     ...(fields.faults && { faults: faultsIn(fields.faults, file) }),
     ...(retries && { retries }),
@@ -247,6 +250,9 @@ function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields)
   const beforeList = fields.beforeList && questionOf<unknown>(fields.beforeList)
   const [add, remove] = [senderOf(fields.add, surelyFailed ?? []), senderOf(fields.remove, surelyFailed ?? [])]
   const { node = '', id = node, isLearner } = fields.list
+  const promote = fields.promote && senderOf(fields.promote, surelyFailed ?? [])
+  if (promote && isLearner === undefined)
+    throw new DefinitionError('members.promote needs members.list.isLearner, which shows the members to promote')
   const memberOf = (entry: unknown) => ({
     id: extract(entry, id),
     node: extract(entry, node),
@@ -261,6 +267,9 @@ function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields)
     },
     add: (client, other) => add(client, {}, { other: withLists(other, lists ?? {}) }),
     remove: (client, member, other) => remove(client, { member }, { other: withLists(other, lists ?? {}) }),
+    ...(promote && {
+      promote: (client, member, other) => promote(client, { member }, { other: withLists(other, lists ?? {}) }),
+    }),
   }
 }
 

@@ -163,7 +163,18 @@ export function clusterNodes({ nodes }: ClusterDefinition, options: DefinedNode[
   for (const [id, address] of Object.entries(nodes)) {
     const [, host = '', digits = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? []
     const [port, listen] = [{ client: Number(digits) }, { client: address }]
-    const known = { id, index: all.length, dir: '', host, address, port, listen, shownPort: port, shown: listen }
+    const known = {
+      id,
+      index: all.length,
+      number: all.length + 1,
+      dir: '',
+      host,
+      address,
+      port,
+      listen,
+      shownPort: port,
+      shown: listen,
+    }
     all.push({
       ...known,
       ...{ generation: 0, joins: false, members: all },

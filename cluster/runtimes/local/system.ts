@@ -56,8 +56,6 @@ export interface ProcessSystemOptions extends StopOptions {
   readonly startsInOrder?: boolean
   /** Time within which all nodes must be ready. Default: 15 s. */
   readonly startTimeoutMs?: number
-  /** A sentence for the case that a node does not start. */
-  readonly startAdvice?: string
   /** See `SystemDefinition`. Default: none. */
   readonly expectedCrashes?: readonly string[] | undefined
   /** May replace the error of a failed start, for example by a `UsageError`. */
@@ -399,7 +397,7 @@ class ProcessSystem implements System {
   ): Error {
     if (node === undefined)
       return new Error('all nodes were ready, but the preparation of the run did not finish in time')
-    const { startAdvice = '' } = this.#options
+    const startAdvice = this.#runner?.startAdvice?.() ?? ''
     const log = this.#log(node)
     return new Error(`${node} ${what}. Its log ${log} ends with:\n${tailOf(log)}\n\n${startAdvice}`.trimEnd())
   }
