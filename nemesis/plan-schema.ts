@@ -88,6 +88,7 @@ const plan = object({
   opTimeoutMs: v.pipe(above0, withinWeek),
   sessionTtl: v.optional(v.pipe(wholeAbove0, within32Bits)),
   availability: v.optional(v.pipe(v.number(share), v.minValue(0, share), v.maxValue(1, share))),
+  prefersLeader: v.optional(v.boolean()),
   recoveryMs: v.pipe(above0, withinWeek),
   faults: v.array(fault),
   scenarios: v.optional(

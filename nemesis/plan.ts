@@ -72,6 +72,8 @@ export interface Plan {
   readonly sessionTtl?: number
   /** The share of requests that must succeed, from 0 to 1. Default: failed requests are no finding. */
   readonly availability?: number
+  /** Clients send most requests to the leader instead of a node that has refused their last one. Default: false. */
+  readonly prefersLeader?: boolean
   /** A system that has not recovered this long after the last heal counts as stuck. */
   readonly recoveryMs: number
   /** The faults that begin at fixed times or events. */

@@ -24,6 +24,7 @@ export interface SetupOptions {
   readonly sessions?: number
   readonly availability?: number | 'total'
   readonly recovery?: number
+  readonly preferLeader?: boolean
   readonly scenarios?: boolean
   readonly changes?: boolean
   readonly vary?: boolean
@@ -76,6 +77,10 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
       '--recovery <ms>',
       `time to recover after the last fault, before the outcome is stuck (default: ${defaults.recoveryMs}, unless set by the system)`,
       above0(longestMs),
+    )
+    .option(
+      '--prefer-leader',
+      'send most requests to the leader instead of a node that refuses them; ignored with --availability (default: off, unless set by the system)',
     )
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
 }
@@ -228,6 +233,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.sessions === undefined ? {} : { sessionTtl: options.sessions }),
     ...(options.availability === undefined ? {} : { availability: options.availability }),
     ...(options.recovery === undefined ? {} : { recoveryMs: options.recovery }),
+    ...(options.preferLeader && { prefersLeader: true }),
     ...(options.scenarios !== undefined && { hasScenarios: options.scenarios }),
     ...(options.changes !== undefined && { hasChanges: options.changes }),
     ...(options.vary && { isVaried: true }),
@@ -237,7 +243,18 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
 /** All settings that a plan contains. They cannot be combined with `--plan`. */
 export const settings = [
   ...['seed', 'system', 'bug', 'nodes', 'workload', 'faults', 'clients', 'time', 'faultLength', 'calm'],
-  ...['set', 'with', 'opTimeout', 'sessions', 'availability', 'recovery', 'scenarios', 'vary', 'changes'],
+  ...[
+    'set',
+    'with',
+    'opTimeout',
+    'sessions',
+    'availability',
+    'recovery',
+    'preferLeader',
+    'scenarios',
+    'vary',
+    'changes',
+  ],
 ]
 
 const longestHours = 1e9

@@ -27,6 +27,8 @@ export interface PlanOptions {
   readonly sessionTtl?: number
   /** The share of requests that must succeed, from 0 to 1; `total` is 1. Default: failed requests are no finding. */
   readonly availability?: number | 'total'
+  /** Whether clients send most requests to the leader instead of a node that has refused their last one. */
+  readonly prefersLeader?: boolean
   readonly systemOptions?: Readonly<Record<string, unknown>>
   readonly workloadOptions?: Readonly<Record<string, unknown>>
   /** Whether the faults may be scenarios, which react to the system. Otherwise they have fixed times. */

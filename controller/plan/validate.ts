@@ -14,7 +14,7 @@ import { refuseUnsupported, type Subject, subjectOf, supportOf } from './subject
 type Drawn = 'seed' | 'nodes' | 'workload' | 'clients' | 'durationMs' | 'opTimeoutMs' | 'sessionTtl'
 
 export type Settings = Required<Pick<PlanOptions, Drawn>> &
-  Pick<PlanOptions, 'availability' | 'recoveryMs' | 'systemOptions' | 'workloadOptions'>
+  Pick<PlanOptions, 'availability' | 'prefersLeader' | 'recoveryMs' | 'systemOptions' | 'workloadOptions'>
 
 /** Upper bound on the number of clients. More clients find no further bugs, but slow the tester down. */
 const maxClients = 10_000
@@ -67,6 +67,9 @@ export function planWithoutFaults(subject: Subject, settings: Settings): Plan {
     opTimeoutMs,
     ...(sessionTtl > 0 && { sessionTtl }),
     ...(availability !== undefined && { availability: availability === 'total' ? 1 : availability }),
+    // The check of availability needs requests at every node.
+    ...((settings.prefersLeader ?? subject.preset.prefersLeader) &&
+      availability === undefined && { prefersLeader: true }),
     recoveryMs: settings.recoveryMs ?? subject.preset.recoveryMs ?? defaults.recoveryMs,
     faults: [],
     ...inlineOf(subject.inline),

@@ -116,6 +116,7 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   add('--sessions', options.sessionTtl)
   add('--availability', options.availability)
   add('--recovery', options.recoveryMs)
+  if (options.prefersLeader) words.push('--prefer-leader')
   for (const [name, value] of Object.entries(storedOptions(options.systemOptions ?? {})))
     add('--set', `${name}=${value}`)
   for (const [name, value] of Object.entries(options.workloadOptions ?? {})) add('--with', `${name}=${value}`)

@@ -22,6 +22,8 @@ export interface Work {
   readonly generator: Generator
   /** Default: that of the plan. */
   readonly opTimeoutMs?: number | undefined
+  /** See `Plan`. Default: false, as the final reads must reach every node. */
+  readonly prefersLeader?: boolean | undefined
   /** The clients stop after this time. Default: they run until the generator ends or `stop` is called. */
   readonly limitMs?: number
   /** Called when `limitMs` has passed. If it returns true, the clients get this time once more. */
@@ -44,12 +46,13 @@ export class Clients {
   }
 
   /** Calls `done` when all operations of this work have ended. */
-  run({ generator, opTimeoutMs, limitMs, needsMoreTime }: Work, done: () => void): void {
+  run({ generator, opTimeoutMs, limitMs, needsMoreTime, prefersLeader }: Work, done: () => void): void {
     const { plan, ...options } = this.#options
     this.#interpreter = interpret({
       ...options,
       clients: plan.clients,
       generator,
+      prefersLeader,
       opTimeoutMs: opTimeoutMs ?? plan.opTimeoutMs,
       random: seededRandom(plan.seed).fork('interpreter'),
       done: () => {

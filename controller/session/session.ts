@@ -206,7 +206,10 @@ export class Session {
     })
     const generator = this.#workload.generator(plan.workload.options, seededRandom(plan.seed).fork('workload'))
     const spread = plan.availability === undefined ? generator : atEveryNode(generator)
-    clients.run({ generator: spread }, () => this.#phase === 'main' && this.#recover())
+    clients.run(
+      { generator: spread, prefersLeader: plan.prefersLeader },
+      () => this.#phase === 'main' && this.#recover(),
+    )
     this.#cancelTimer = this.#schedule.after(plan.durationMs * 1000, () => this.#endMain())
   }
 

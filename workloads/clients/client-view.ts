@@ -6,6 +6,9 @@ import type { Reply } from '../../cluster/system/operation.ts'
 import type { NodeId } from '../../cluster/system/system.ts'
 import type { Destination } from '../generators/generator.ts'
 
+/** A client that prefers the leader sends one in this many requests for a refusing node to that node. */
+const retryEvery = 5
+
 /** A client learns only from the answers of nodes. The one exception is `previous`, which comes from the nodes' events. */
 export class ClientView {
   readonly #nodes: readonly NodeId[]
@@ -18,6 +21,8 @@ export class ClientView {
    */
   #suspected: NodeId | undefined
   #failures = 0
+  /** The nodes at which this client's last request failed, with the number of requests for them since. */
+  readonly #refusing = new Map<NodeId, number>()
 
   /**
    * `nodes` are those that serve clients. Clients start with different ones as their believed leader.
@@ -43,8 +48,21 @@ export class ClientView {
     }
   }
 
+  /**
+   * Replaces a node that refuses requests by the believed leader, but not always: the node may begin to serve stale data. A
+   * deposed leader that still serves requests keeps its whole share.
+   */
+  preferred(node: NodeId): NodeId {
+    const count = this.#refusing.get(node)
+    if (count === undefined) return node
+    this.#refusing.set(node, count + 1)
+    return count + 1 >= retryEvery ? node : this.#believed()
+  }
+
   /** Learns from an answer. Returns how many microseconds the client must wait before its next op. */
   learn(node: NodeId, reply: Reply): number {
+    if (reply.type === 'ok') this.#refusing.delete(node)
+    else this.#refusing.set(node, 0)
     if (reply.type === 'ok') {
       if (reply.node !== undefined) this.#leader = Math.max(0, this.#nodes.indexOf(reply.node))
       this.#failures = 0

@@ -23,6 +23,8 @@ export interface InterpretOptions {
   readonly generator: Generator
   /** An op that has no answer after this time ends as `info`. */
   readonly opTimeoutMs: number
+  /** See `ClientView.preferred`. Default: false. */
+  readonly prefersLeader?: boolean | undefined
   readonly history: History
   readonly leaders: LeaderTracker
   /** Called once and asynchronously, when every client is done or, after `stop`, when all open ops have ended. */
@@ -124,8 +126,9 @@ class Interpreter implements Interpretation {
   }
 
   #begin(client: Client, op: DrawnOp): void {
-    const { history, leaders, opTimeoutMs, system } = this.#options
-    const node = client.view.nodeFor(op.destination, leaders)
+    const { history, leaders, opTimeoutMs, prefersLeader, system } = this.#options
+    const wanted = client.view.nodeFor(op.destination, leaders)
+    const node = prefersLeader ? client.view.preferred(wanted) : wanted
     const { request } = op
     const connection = client.connections.get(node) ?? system.connect(node)
     client.connections.set(node, connection)
