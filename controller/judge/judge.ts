@@ -33,6 +33,7 @@ import {
   vacuousReasons,
 } from './reasons.ts'
 import { type RuleResult, withRules } from './rules/rules.ts'
+import { warningsOf } from './warnings.ts'
 
 /** Without final reads, two stale reads just before the end of a history look the same as a lost write. */
 const unprovenLossNote =
@@ -93,6 +94,14 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     .map((each) => (result.events.length === 0 ? each : { ...each, origin: originOf(each, observed) }))
   const outcome = worst?.outcome ?? 'valid'
   const [headline] = worst !== undefined && isProblem(worst) ? problems : []
+  // Only a black box has a baseline. The faults of the built-in store fit its timeouts.
+  const warnings =
+    outcome === 'valid' && result.baseline !== undefined
+      ? warningsOf({
+          ...{ counts: verdict.counts, evidence, nodes: plan.system.nodes },
+          changes: recorded.filter(({ invocation }) => !workload.operations[invocation.f]?.readOnly),
+        })
+      : []
   const judged: Outcome = {
     ...verdict,
     ...(available.anomaly && worst === unavailable && { anomaly: available.anomaly }),
@@ -101,6 +110,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(worst?.title && { title: worst.title }),
     cause: worst?.cause ?? `${validCause(plan, verdict, result)}. The history shows that ${guarantee.text}`,
     ...(problems.length > 0 && { problems }),
+    ...(warnings.length > 0 && { warnings }),
     traits: [],
     ...(headline && explain(headline)),
     ...(worst?.setupError && { setupError: worst.setupError }),
@@ -179,7 +189,7 @@ function withAlarm(judged: Outcome, { frozen }: SessionResult, kept: string): Ou
   const notes = [note, ...(isLost ? [unprovenLossNote] : []), ...judged.notes]
   if (judged.verdict !== 'valid') return { ...judged, notes }
   const cause = `the monitor reported a violation${where} at ${moment(alarm.time)}, but the history is linearizable`
-  const { setupError: _replaced, ...others } = judged
+  const { setupError: _replaced, warnings: _ofValid, ...others } = judged
   return {
     ...others,
     outcome: 'harness',

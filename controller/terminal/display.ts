@@ -96,9 +96,9 @@ export function annotate(level: 'error' | 'warning' | 'notice', title: string, m
   console.log(`::${level} title=${escaped(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}::${escaped(message)}`)
 }
 
-/** Marks the build if the run did not pass. */
+/** Marks the build if the run did not pass, or has a warning. */
 export function annotateRun(judged: Judged): void {
   const { outcome } = judged
   const { tone } = lookOf(outcome)
-  if (tone !== 'good') annotate(tone === 'bad' ? 'error' : 'warning', outcome, explanationOf(judged))
+  if (tone !== 'good' || judged.warnings) annotate(tone === 'bad' ? 'error' : 'warning', outcome, explanationOf(judged))
 }

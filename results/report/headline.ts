@@ -2,9 +2,9 @@
  * The top of every report, in one order: the title, the example, the cause. It is made from the stored outcome alone, so
  * the terminal, the pages and all summaries agree.
  */
-import type { Anomaly, Outcome, OutcomeName, SetupError } from '../store/outcome.ts'
+import type { Anomaly, Outcome, OutcomeName, SetupError, Warning } from '../store/outcome.ts'
 import { isMembershipRule } from '../store/problems.ts'
-import { moment, plural, shortened } from './figures.ts'
+import { count, moment, plural, shortened } from './figures.ts'
 
 export interface Headline {
   /** The name and the damage, short enough for a table cell: `Lost writes: 12 of 210 acknowledged appends (5.71 %)`. */
@@ -19,12 +19,12 @@ export interface Headline {
 
 /** The fields of an outcome that a headline needs. */
 export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
-  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'counts' | 'setupError'>>
+  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'counts' | 'setupError' | 'warnings'>>
 
 export function headlineOf(judged: Judged | undefined): Headline {
   if (judged === undefined)
     return { title: 'Unfinished run', example: 'The run ended before its history was checked.', output: [], cause: '' }
-  const { anomaly, outcome, why = '' } = judged
+  const { anomaly, outcome, warnings = [], why = warnings.map(warningText).join(' ') } = judged
   const isAboutAnomaly = anomaly !== undefined && outcome === 'illegal'
   const [first = '', ...output] = (isAboutAnomaly ? exampleOf(anomaly) : reasonOf(judged)).split('\n')
   return {
@@ -33,6 +33,18 @@ export function headlineOf(judged: Judged | undefined): Headline {
     output,
     cause: why,
   }
+}
+
+const warningTitles: Readonly<Record<Warning['kind'], string>> = {
+  'few-successes': 'few operations succeeded',
+  'no-failover': 'no failover was tested',
+}
+
+function warningText(warning: Warning): string {
+  return warning.kind === 'few-successes'
+    ? `Only ${count(warning.ok)} of ${plural(warning.total, 'operation')} succeeded, so bugs are easily missed.`
+    : `Faults of up to ${(warning.longestFaultUs / 1e6).toFixed(1)} s stopped all writes, and no other node took over. ` +
+        'If the system should fail over, `check-system` recommends longer faults.'
 }
 
 /** The lines of a headline below its title. */
@@ -133,7 +145,8 @@ const setupTitles: Readonly<Record<SetupError['kind'], string>> = {
   fault: 'Error in a custom fault',
 }
 
-function outcomeTitle({ outcome, invariant, setupError }: Judged): string {
+function outcomeTitle({ outcome, invariant, setupError, warnings }: Judged): string {
+  if (warnings) return `${outcomeTitles[outcome]}, but ${warnings.map(({ kind }) => warningTitles[kind]).join(' and ')}`
   if (outcome === 'invariant' && invariant) return ruleTitle(invariant.name)
   return setupError === undefined ? outcomeTitles[outcome] : setupTitles[setupError.kind]
 }

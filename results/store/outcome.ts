@@ -118,6 +118,12 @@ export interface Problem extends Reason {
   readonly origin?: Origin
 }
 
+/** What a valid run has hardly tested. */
+export type Warning =
+  | { readonly kind: 'few-successes'; readonly ok: number; readonly total: number }
+  /** Faults of a minority stopped all writes until they ended, and no fault led to a failover. */
+  | { readonly kind: 'no-failover'; readonly longestFaultUs: number }
+
 export interface Outcome extends AuditResult {
   readonly outcome: OutcomeName
   /** A more exact title than that of its outcome. An anomaly has its own. Reports get the title from `headlineOf`. */
@@ -130,6 +136,8 @@ export interface Outcome extends AuditResult {
   readonly traits?: readonly Trait[]
   /** Present if that is the reason of a `harness` outcome. */
   readonly setupError?: SetupError
+  /** Only a `valid` outcome can have them. */
+  readonly warnings?: readonly Warning[]
   /** The run ended early, so its history may lack the final reads. */
   readonly isInterrupted?: boolean
   /** The response or event that `why` is about. If a value was lost, that happened in `period`. */

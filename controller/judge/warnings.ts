@@ -1,0 +1,103 @@
+/**
+ * Finds what a valid run of a black box has hardly tested. Such a run stays `valid`: its history is, and a system with a
+ * fixed primary never fails over. The warnings become part of its headline.
+ */
+import type { Matched } from 'porcupine-ts/formats'
+import type { NodeId } from '../../cluster/system/system.ts'
+import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { isAcknowledgedWrite } from '../../nemesis/schedule.ts'
+import type { Outcome, Warning } from '../../results/store/outcome.ts'
+
+export interface ValidRun {
+  readonly counts: Pick<Outcome['counts'], 'ok' | 'fail' | 'info'>
+  /** The operations that can change data, in the order of their invocations. */
+  readonly changes: readonly Matched[]
+  readonly evidence: readonly FaultEvidence[]
+  readonly nodes: number
+}
+
+/** A run gets a warning if it is below both this number of successful operations and this share of all. */
+const fewOks = 500
+const fewOksShare = 1 / 3
+
+/** The faults that take a node away from its cluster. */
+const outages = ['partition', 'kill', 'pause', 'power']
+/** Until a fault has taken effect, acknowledgements say nothing about it. */
+const settleUs = 120_000
+/** Writes that pause for less than this time have not waited for an election. */
+const electionUs = 300_000
+/** A shorter fault is not expected to outlast a failover. */
+const shortestFaultUs = 1_000_000
+
+export function warningsOf(run: ValidRun): Warning[] {
+  const { ok, fail, info } = run.counts
+  const total = ok + fail + info
+  const few: Warning[] = ok < fewOks && ok < total * fewOksShare ? [{ kind: 'few-successes', ok, total }] : []
+  return [...few, ...failoverWarnings(run)]
+}
+
+interface Period {
+  readonly fromUs: number
+  readonly untilUs: number
+}
+
+interface Write extends Period {
+  readonly node: NodeId | undefined
+}
+
+interface Fault extends Period {
+  readonly name: string
+  readonly nodes: readonly NodeId[]
+}
+
+/** Warns if the loss of a minority has stopped all writes until the fault ended, and no fault shows a failover. */
+function failoverWarnings({ changes, evidence, nodes }: ValidRun): Warning[] {
+  const writes = changes.flatMap(({ invocation, completion }): Write[] =>
+    completion && isAcknowledgedWrite(completion)
+      ? [{ fromUs: invocation.timeUs, untilUs: completion.timeUs, node: completion.node ?? invocation.node }]
+      : [],
+  )
+  const faults = evidence.flatMap(({ beganUs, effect, endedUs, planned, resolved }): Fault[] =>
+    effect === undefined || beganUs === undefined || endedUs === undefined || resolved === undefined
+      ? []
+      : [{ name: planned.fault, nodes: resolved.nodes, fromUs: beganUs, untilUs: endedUs }],
+  )
+  const stallsUs: number[] = []
+  for (const fault of faults.filter(({ name }) => outages.includes(name))) {
+    const resumed = firstWriteWithout(fault, writes)
+    if (resumed && isFailover(fault, resumed, writes)) return []
+    const lengthUs = fault.untilUs - fault.fromUs
+    const overlapping = faults.filter(({ fromUs, untilUs }) => fromUs < fault.untilUs && untilUs > fault.fromUs)
+    const isMinority = new Set(overlapping.flatMap((each) => each.nodes)).size * 2 < nodes
+    if (resumed === undefined && isMinority && lengthUs >= shortestFaultUs) stallsUs.push(lengthUs)
+  }
+  if (writes.length === 0 || stallsUs.length === 0) return []
+  return [{ kind: 'no-failover', longestFaultUs: Math.max(...stallsUs) }]
+}
+
+/** The first write that began and succeeded during the fault, at a node that it did not hit. */
+function firstWriteWithout(fault: Fault, writes: readonly Write[]): Write | undefined {
+  for (let at = firstFrom(fault.fromUs + settleUs, writes); ; at++) {
+    const write = writes[at]
+    if (write === undefined || write.fromUs > fault.untilUs) return undefined
+    if (write.untilUs <= fault.untilUs && !fault.nodes.some((node) => node === write.node)) return write
+  }
+}
+
+/** Whether the fault hit the leader of a working cluster: only its nodes served writes before, or the writes paused. */
+function isFailover({ fromUs, nodes }: Fault, resumed: Write, writes: readonly Write[]): boolean {
+  const before = writes.slice(firstFrom(fromUs - shortestFaultUs, writes), firstFrom(fromUs, writes))
+  const wereWriters = before.every((write) => nodes.some((node) => node === write.node))
+  return before.length > 0 && (wereWriters || resumed.untilUs - fromUs >= electionUs)
+}
+
+/** The index of the first write that began at this time or later. */
+function firstFrom(timeUs: number, writes: readonly Write[]): number {
+  let [low, high] = [0, writes.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if ((writes[middle]?.fromUs ?? Infinity) < timeUs) low = middle + 1
+    else high = middle
+  }
+  return low
+}
