@@ -41,7 +41,7 @@ function campaign() {
   const mine = ++term
   ;[vote, role] = [me, 'candidate']
   for (const peer of peers) {
-    call(peer, '/vote', { term, from: me, last: log.length - 1, lastTerm: log.at(-1).term }).then((reply) => {
+    void call(peer, '/vote', { term, from: me, last: log.length - 1, lastTerm: log.at(-1).term }).then((reply) => {
       if (reply) see(reply.term)
       if (!reply?.ok || term !== mine || role !== 'candidate') return
       role = 'leader'
@@ -65,7 +65,7 @@ async function replicate(peer) {
   if (reply.ok) match[peer] = prev + entries.length
   next[peer] = (reply.ok ? match[peer] : reply.commit) + 1
   if (log[match[peer]].term === term) applyUpTo(match[peer])
-  if (next[peer] < log.length) replicate(peer)
+  if (next[peer] < log.length) await replicate(peer)
 }
 
 function applyUpTo(index) {

@@ -52,6 +52,7 @@ export default defineSystem({
   nodes: 3,
 
   // The ports of each node, and who connects to them: 'clients', 'peers' (the other nodes) or 'both'.
+  // For fixed ports on localhost, list the number of each node: { http: [8001, 8002, 8003] }
   ports: { http: 'both' },
 
   // The command that starts one node. It must stay in the foreground. Its directory survives restarts.
@@ -86,6 +87,7 @@ const yaml = `# How faultline starts your system, and how its clients read and w
 nodes: 3
 
 # The ports of each node, and who connects to them: clients, peers (the other nodes) or both.
+# For fixed ports on localhost, list the number of each node: { http: [8001, 8002, 8003] }
 ports: { http: both }
 
 # The command that starts one node. It must stay in the foreground. Its directory survives restarts.

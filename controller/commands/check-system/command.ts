@@ -24,8 +24,9 @@ import { repeatCommand } from '../../run/environment.ts'
 import { requireConsent } from '../../terminal/consent.ts'
 import { above0, addYes, planOptionsFrom, type SetupOptions, setOption, whole } from '../options.ts'
 import { askEach, tellBaseline } from './baseline.ts'
+import { failoverLimitMs, fittingPace, measureFailover, recommend, restartMsIn } from './failover.ts'
 import { tryCommands } from './fault-commands.ts'
-import { cutLinks, paceFor, restart, tryFaults } from './faults.ts'
+import { cutLinks, restart, tryFaults } from './faults.ts'
 import { tryMembers } from './members.ts'
 import { say, untilRecovered } from './steps.ts'
 
@@ -80,7 +81,8 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       say(false, `the system did not start: ${error.message}`)
       return outcomes.harness.exitCode
     }
-    const took = `${((performance.now() - startMs) / 1000).toFixed(1)} s`
+    const tookMs = performance.now() - startMs
+    const took = `${(tookMs / 1000).toFixed(1)} s`
     const tried = Object.keys(workload.operations).filter((name) => kind.operations.includes(name))
     const scratch = (number: number) => scratchRequests(workload, kind.operations, { key: 'faultline-check', number })
     // Some systems send nothing between nodes until a client changes something.
@@ -106,7 +108,8 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       console.log('\nA run would prove nothing about these faults. Fix or remove their commands.')
       return outcomes.harness.exitCode
     }
-    const pace = paceFor(events)
+    const restartMs = restartMsIn(events)
+    const canFailOver = works && runtime.startsNodes && count > 1
     const whyNot = supportOf(subject, plan.system)
     const restarts = Object.values(restartFaults).filter(
       (fault) => allFaults[fault.name] === fault && whyNot(fault.name) === undefined,
@@ -119,6 +122,14 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       await untilRecovered(system)
       works = (await tryMembers(system, say)) && works
     }
+    const failover =
+      canFailOver && change && !system.absentNodes?.().length
+        ? await measureFailover({
+            ...{ system, change, timeoutMs: probes.timeoutMs },
+            limitMs: failoverLimitMs(tookMs, subject.preset),
+          })
+        : undefined
+    const pace = recommend(fittingPace(failover, restartMs, subject.preset))
     console.log(
       `\n${works ? 'Run a test' : 'Everything else works. Run a test'}: ${repeatCommand({ ...given, ...pace })}`,
     )

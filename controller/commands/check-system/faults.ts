@@ -7,7 +7,6 @@ import type { Fault } from '../../../cluster/system/fault.ts'
 import type { Request } from '../../../cluster/system/operation.ts'
 import { type System, type SystemEvent, servingNodesOf } from '../../../cluster/system/system.ts'
 import { tryFault } from '../../../nemesis/trial.ts'
-import type { PlanOptions } from '../../plan/options.ts'
 
 import { cutMs, restartMs, say, until, untilRecovered } from './steps.ts'
 
@@ -84,11 +83,4 @@ export async function tryFaults(faults: readonly Fault[], system: System, clock:
     if (absent.length > 0) return say(false, `${absent.join(', ')} did not come back after the fault ${fault.name}`)
   }
   return doAllWork
-}
-
-/** Faults usually follow each other at once. If a node needs longer to restart, the system would be down all the time. */
-export function paceFor(events: readonly SystemEvent[]): Pick<PlanOptions, 'calmMs' | 'durationMs'> {
-  const timeOfLast = (type: SystemEvent['type']): number => events.findLast((event) => event.type === type)?.timeUs ?? 0
-  const restartS = Math.ceil((timeOfLast('node-ready') - timeOfLast('node-dead')) / 1_000_000)
-  return restartS <= 2 ? {} : { durationMs: Math.max(30, 6 * (3 + restartS)) * 1000, calmMs: restartS * 1000 }
 }

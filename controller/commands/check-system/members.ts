@@ -29,6 +29,8 @@ export async function tryMembers(system: System, say: Say, limitMs = 30_000): Pr
     const member = await trial.find(node)
     say(true, `${node} was removed after ${await secondsOf(trial.remove(member))}`)
     say(true, `${node} was wiped, added again, and was ready after ${await secondsOf(trial.add(node))}`)
+    if (trial.isLearner)
+      say(true, `${node} joined as a learner, and was a voter after ${await secondsOf(trial.promote(node))}`)
     if ((await trial.find(node)).id === member.id)
       say(false, `${node} reuses the id ${member.id}, so a delayed removal request can remove the new member`)
     const stale = await trial.listsWithoutQuorum()
@@ -50,6 +52,8 @@ async function secondsOf(step: Promise<void>): Promise<string> {
 }
 
 class Trial {
+  /** Whether the node that was added is listed as a learner. */
+  isLearner = false
   readonly #system: System
   readonly #control: MembersControl
   readonly #limitMs: number
@@ -87,7 +91,9 @@ class Trial {
     await new Promise<void>((resolve) => control.wipe(node, resolve))
     control.mark(node, 'wiped', 'check-system')
     control.mark(node, 'joining', 'check-system')
-    control.join(node, await this.#change('add', node, (via, done) => control.add(via, node, done)))
+    const members = await this.#change('add', node, (via, done) => control.add(via, node, done))
+    this.isLearner = members.some((member) => member.node === node && member.isLearner)
+    control.join(node, members)
     const seen = this.#events.length
     const isReady = () => this.#events.slice(seen).find((event) => event.type === 'node-ready' && event.node === node)
     this.#system.controls.crash?.restart(node)
@@ -97,6 +103,23 @@ class Trial {
         throw new StepFailed(`${error.message}. Check that \`start\` makes it join. Its log ends with:\n${log}`)
       },
     )
+    control.mark(node, this.isLearner ? 'learner' : 'member', 'check-system')
+  }
+
+  /** Waits until the learner is a voter. Without `members.promote`, the system has to promote it. */
+  async promote(node: NodeId): Promise<void> {
+    const control = this.#control
+    const others = this.#system.nodes.filter((each) => each !== node)
+    const failure = control.promote
+      ? `members.promote did not make ${node} a voter`
+      : `the definition has no members.promote, and the system did not make ${node} a voter`
+    await this.#repeat(failure, others, async (via) => {
+      const member = (await this.#list(via))?.find((each) => each.node === node)
+      if (!member?.isLearner) return member
+      const reply = control.promote && (await new Promise<ChangeReply>((done) => control.promote?.(via, member, done)))
+      if (reply) this.#responses.set(`promote at ${via.node}`, reply.type === 'ok' ? 'ok' : reply.error)
+      return undefined
+    })
     control.mark(node, 'member', 'check-system')
   }
 
