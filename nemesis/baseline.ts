@@ -45,14 +45,16 @@ const retryUs = 100_000
 /** The key that the probes change and read. No workload uses it. */
 export const probeKey = 'recovery-probe'
 
-/** The requests that show whether a system with these operations serves a workload. */
+/** The requests that show whether a system with these operations serves a workload. `valueFor` maps their numbers. */
 export function probesOf(
   { opTimeoutMs }: Pick<Plan, 'opTimeoutMs'>,
   workload: Workload,
   operations: readonly string[],
+  valueFor = (number: number): number => number,
 ): Omit<BaselineOptions, 'system' | 'clock' | 'done'> {
   const { probe, readsEveryNode } = workload
-  const scratch = (key: string, number: number) => scratchRequests(workload, operations, { key, number })
+  const scratch = (key: string, number: number) =>
+    scratchRequests(workload, operations, { key, number: valueFor(number) })
   return {
     probes: (attempt) =>
       probe ? [probe] : Object.values(scratch(probeKey, attempt)).filter((each) => each !== undefined),

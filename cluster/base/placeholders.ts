@@ -24,7 +24,7 @@ export function fill(text: string, context: object): string {
 }
 
 /** Scripts in definitions use these names for their own variables, so `${members}` is never a placeholder. */
-const commonVariables = ['generation', 'joins', 'members', 'number']
+const commonVariables = ['generation', 'joins', 'members', 'number', 'requestId', 'clientId', 'serial']
 
 /** Matches `{env.NAME}` with its filters, as its only group. */
 export const environmentPlaceholder = /(\{env\.[\w.|-]+\})/g

@@ -81,7 +81,7 @@ class Channel {
       if (progress.isOver) return
       progress.isOver = true
       cancelTimeout()
-      done(reply, { texts: responses.texts })
+      done(reply, { texts: responses.texts, ...(responses.last && { last: responses.last }) })
     }
     const unclear = (error: string): void => {
       if (progress.isOver) return // The client may belong to the next call by now.

@@ -28,7 +28,7 @@ function connectionTo(definition: SystemDefinition, address = '127.0.0.1:0') {
   const connection = new ClientConnection({
     workload,
     definition,
-    node: { id: 'n1', address } as DefinedNode,
+    node: { id: 'n1', address, all: [] as readonly DefinedNode[] } as DefinedNode,
     clock: realClock(),
     onMistake: (what) => mistakes.push(what),
   })

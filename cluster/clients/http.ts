@@ -1,4 +1,5 @@
 /** An HTTP client for definitions: one connection, one request at a time, JSON both ways, and no repetitions. */
+import assert from 'node:assert'
 import { isIP } from 'node:net'
 import { checkServerIdentity } from 'node:tls'
 import type { Client } from 'undici'
@@ -7,6 +8,7 @@ import { undici } from '../base/lazy-packages.ts'
 import { parsed } from '../base/placeholders.ts'
 import { masked } from '../base/secrets.ts'
 import { lineSplitter } from '../processes/program-output.ts'
+import type { Received } from '../system/operation.ts'
 import { noteResponse } from './raw-responses.ts'
 
 export interface HttpOptions {
@@ -33,8 +35,25 @@ export interface HttpClient {
 // biome-ignore lint/suspicious/noExplicitAny: checking each answer would triple the length of a definition
 export type HttpBody = any
 
+export interface HttpRequest {
+  readonly method: string
+  readonly path: string
+  /** Sent as JSON. */
+  readonly body?: unknown
+  /** Sent as it is, instead of `body`. */
+  readonly text?: string | undefined
+  /** With names in lower case. They replace those of the client. */
+  readonly headers?: Readonly<Record<string, string>>
+}
+
+export interface HttpResponse extends Received {
+  readonly status: number
+  readonly text: string
+  readonly location: string | undefined
+}
+
 /** A longer answer is an error, so that an endless one cannot fill the memory. */
-const maxResponseSize = 64 * 1024 * 1024
+export const maxResponseSize = 64 * 1024 * 1024
 
 /** A secret in the shown part of an error's body ends within this many characters. */
 const maskedLength = 65_536
@@ -50,7 +69,7 @@ export class HttpError extends Error {
   readonly isSurelyFailed: boolean
 
   constructor(status: number, body: string, isSurelyFailed: boolean) {
-    super(`status ${status}: ${masked(body.slice(0, maskedLength)).slice(0, 200).trim()}`)
+    super(`status ${status}: ${quotedBody(body)}`)
     this.status = status
     this.body = body
     this.isSurelyFailed = isSurelyFailed
@@ -62,41 +81,62 @@ export function http(address: string, options: HttpOptions = {}): HttpClient {
   const client = clientOf(address, options)
   const given = Object.entries(options.headers ?? {})
   const headers = Object.fromEntries(given.map(([name, value]) => [name.toLowerCase(), value]))
-  const send = (method: string, path: string, body: unknown) =>
-    client.request({
-      method,
-      path,
-      headers: { ...(body === undefined ? {} : { 'content-type': 'application/json' }), ...headers },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-    })
+  const send = ({ body, headers: more, method, path, text }: HttpRequest) => {
+    const content = text ?? (body === undefined ? undefined : JSON.stringify(body))
+    const type = content === undefined ? {} : { 'content-type': text === undefined ? 'application/json' : 'text/plain' }
+    return client.request({ method, path, headers: { ...type, ...headers, ...more }, body: content ?? null })
+  }
   const errorOf = (status: number, text: string): HttpError =>
     new HttpError(status, text, options.surelyFailed?.includes(status) ?? false)
+  const exchange = async (request: HttpRequest): Promise<HttpResponse> => {
+    const answer = await send(request)
+    const text = await answer.body.text()
+    const received = { status: answer.statusCode, body: parsed(text) }
+    noteResponse(`status ${received.status} ${text}`, address, received)
+    return { ...received, text, location: answer.headers.location?.toString() }
+  }
+  const stream = async (request: HttpRequest): Promise<AsyncIterable<Uint8Array>> => {
+    const answer = await send(request)
+    if (!isSuccess(answer.statusCode)) throw errorOf(answer.statusCode, await answer.body.text())
+    answer.body.on('error', () => undefined) // The client may be closed before the first line is read.
+    return answer.body
+  }
   const self: HttpClient = {
     async call(method, path, body) {
-      const answer = await send(method, path, body)
-      const text = await answer.body.text()
-      const { statusCode } = answer
-      noteResponse(`status ${statusCode} ${text}`, address)
-      if (statusCode === 204 || (statusCode === 404 && method === 'GET')) return undefined
-      if (statusCode < 200 || statusCode > 299) throw errorOf(statusCode, text)
-      return parsed(text)
+      const { status, text, body: result } = await exchange({ method, path, body })
+      if (status === 204 || (status === 404 && method === 'GET')) return undefined
+      if (!isSuccess(status)) throw errorOf(status, text)
+      return result
     },
     close: () => void client.destroy(),
   }
-  streamers.set(self, async (method, path, body) => {
-    const answer = await send(method, path, body)
-    if (answer.statusCode < 200 || answer.statusCode > 299) throw errorOf(answer.statusCode, await answer.body.text())
-    answer.body.on('error', () => undefined) // The client may be closed before the first line is read.
-    return answer.body
-  })
+  internals.set(self, { exchange, stream })
   return self
 }
 
-/** Not a method of `HttpClient`, because users also implement that interface. */
-const streamers = new WeakMap<
-  HttpClient,
-  (...request: Parameters<HttpClient['call']>) => Promise<AsyncIterable<Uint8Array>>
->()
+interface Internals {
+  exchange(request: HttpRequest): Promise<HttpResponse>
+  stream(request: HttpRequest): Promise<AsyncIterable<Uint8Array>>
+}
+
+/** Not methods of `HttpClient`, because users also implement that interface. */
+const internals = new WeakMap<HttpClient, Internals>()
+
+/** Returns the response with any status. The client must come from `http`. */
+export function exchangeHttp(client: HttpClient, request: HttpRequest): Promise<HttpResponse> {
+  const own = internals.get(client)
+  assert(own, 'the client does not come from http()')
+  return own.exchange(request)
+}
+
+export function isSuccess(status = 0): boolean {
+  return status >= 200 && status <= 299
+}
+
+/** The beginning of a response without secrets, for an error message. */
+export function quotedBody(text: string): string {
+  return masked(text.slice(0, maskedLength)).slice(0, 200).trim()
+}
 
 /**
  * Sends a request whose response is a stream of lines, and returns once its status has arrived. Each line that is not
@@ -109,9 +149,9 @@ export async function httpLines(
   path: string,
   body?: unknown,
 ): Promise<AsyncIterable<HttpBody>> {
-  const stream = streamers.get(client)
+  const stream = internals.get(client)?.stream
   if (stream === undefined) throw new DefinitionError('httpLines needs a client that http(address) has returned')
-  return parsedLines(await stream(method, path, body))
+  return parsedLines(await stream({ method, path, body }))
 }
 
 /** Parses each line that is not empty. If the output breaks off with an error, its incomplete last line is left out. */
@@ -126,14 +166,24 @@ export async function* parsedLines(output: AsyncIterable<Uint8Array>): AsyncIter
   yield* lines.map(parsed)
 }
 
-/** Sends a health check. Throws an error unless the response has a status from 200 to 299. */
-export async function requireSuccess(address: string, path: string, options: HttpOptions): Promise<void> {
+/** Sends a health check. Throws an error unless `isHealthy` accepts the response or, without it, the status is 2xx. */
+export async function requireSuccess(
+  address: string,
+  path: string,
+  options: HttpOptions,
+  isHealthy?: (response: Received) => boolean,
+): Promise<void> {
   const client = clientOf(address, options)
   try {
     const signal = AbortSignal.timeout(healthCheckMs)
     const { body, statusCode } = await client.request({ method: 'GET', path, headers: { ...options.headers }, signal })
-    await body.dump()
-    if (statusCode < 200 || statusCode > 299) throw new Error(`status ${statusCode}`)
+    if (isHealthy === undefined) {
+      await body.dump()
+      if (!isSuccess(statusCode)) throw new Error(`status ${statusCode}`)
+    } else {
+      const text = await body.text()
+      if (!isHealthy({ status: statusCode, body: parsed(text) })) throw new HttpError(statusCode, text, false)
+    }
   } catch (cause) {
     throw new Error(`GET ${address}${path}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
   } finally {

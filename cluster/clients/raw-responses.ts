@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { masked } from '../base/secrets.ts'
 import type { DefinedNode } from '../system/defined-node.ts'
-import type { NodeId } from '../system/operation.ts'
+import type { NodeId, Received } from '../system/operation.ts'
 import { describeValue } from '../system/user-code.ts'
 
 const current = new AsyncLocalStorage<RawResponses>()
@@ -14,14 +14,15 @@ const maxLength = 400
 const maskedLength = 8192
 
 /** Called by a client for each response. `address` is that of its sender. Has no effect outside of an operation. */
-export function noteResponse(text: string, address?: string): void {
-  current.getStore()?.add(text, address)
+export function noteResponse(text: string, address?: string, received?: Received): void {
+  current.getStore()?.add(text, address, received)
 }
 
 export class RawResponses {
   readonly #asked: DefinedNode
   readonly #texts: string[] = []
   #responder: NodeId | undefined
+  #last: Received | undefined
 
   constructor(asked: DefinedNode) {
     this.#asked = asked
@@ -35,7 +36,8 @@ export class RawResponses {
     return returned
   }
 
-  add(text: string, address?: string): void {
+  add(text: string, address?: string, received?: Received): void {
+    this.#last = received
     this.#responder = address === undefined ? undefined : otherNodeAt(address, this.#asked)
     const kept = text.length <= maxLength ? text : `${masked(text.slice(0, maskedLength)).slice(0, maxLength)}…`
     this.#texts.push(this.#responder === undefined ? kept : `from ${this.#responder}: ${kept}`)
@@ -45,6 +47,10 @@ export class RawResponses {
   /** The sender of the last response, if it is not the node that was asked. */
   get responder(): NodeId | undefined {
     return this.#responder
+  }
+
+  get last(): Received | undefined {
+    return this.#last
   }
 
   /** May contain secrets. They are masked only in the few responses that a report shows. */

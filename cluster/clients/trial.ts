@@ -12,10 +12,12 @@ import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts
 import { clientPort, loopback, servingNodes } from '../definitions/nodes.ts'
 import { realClock } from '../processes/clock.ts'
 import { type Json, type Reply, type Request, resultOf } from '../system/operation.ts'
-import { OtherWorkload, scratchRequests, type WorkloadSpec } from '../system/workload-spec.ts'
+import { OtherWorkload, scratchRequests, trialValues, type WorkloadSpec } from '../system/workload-spec.ts'
 import { ClientConnection, closeClient } from './client-connection.ts'
 import { proxiedHosts } from './http.ts'
+import { RawResponses } from './raw-responses.ts'
 import { operationNames } from './signatures.ts'
+import { changedValue, missingValue, quoted, type Sent, unreadError, wrongForm, wrongRole } from './trial-messages.ts'
 
 /** A system, and the workload whose operations are tried. */
 interface Subject {
@@ -42,62 +44,66 @@ export class TrialError extends Error {}
 
 /**
  * Returns the first node that has completed all operations. Throws a `DefinitionError` if a read returns a value that was
- * never written, and an error with the last answer if no node completes them in time.
+ * never written, and an error with the last responses if no node completes them in time.
  */
 async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<DefinedNode> {
   const endMs = performance.now() + limitMs
-  let lastError = 'no response'
+  const lastErrors = new Map<DefinedNode, string>()
   /** Nodes that ignored a value that was written before. If all nodes do, more attempts would not help. */
   const missing = new Set<DefinedNode>()
   for (let attempt = 0; performance.now() < endMs && missing.size < nodes.length; attempt++) {
     const node = nodes[attempt % nodes.length]
     if (node === undefined) throw new Error('the system has no nodes')
-    const failure = await attemptAt(subject, node, `faultline-trial-${attempt}`, () => missing.add(node))
+    const failure = await attemptAt(subject, node, attempt, () => missing.add(node))
     if (failure === undefined) return node
-    lastError = `${node.id}: ${failure}`
+    lastErrors.set(node, failure)
     await sleep(50, undefined, { signal: subject.signal })
   }
-  throw new TrialError(`no node completed each operation once. The last error was at ${lastError}`)
+  const errors = Array.from(lastErrors, ([node, error]) => `\n  ${node.id}: ${error}`)
+  throw new TrialError(`no node completed each operation once. The last errors were:${errors.join('')}`)
 }
 
 /** Returns what went wrong, or `undefined`. Calls `onMissing` if an operation ignored a value that was written before. */
 async function attemptAt(
   { definition, workload }: Subject,
   node: DefinedNode,
-  key: string,
+  attempt: number,
   onMissing: () => void,
 ): Promise<string | undefined> {
-  let mistake: Error | undefined
+  let mistake: { readonly what: string; readonly cause: unknown } | undefined
   const onMistake = (what: string, cause?: unknown): void => {
-    mistake = errorOfMistake(workload, what, cause)
+    mistake = { what, cause }
   }
   const connection = new ClientConnection({ definition, workload, node, clock: realClock(), onMistake })
-  const send = (request: Request): Promise<Reply> => new Promise((resolve) => connection.call(request, callMs, resolve))
+  const send = (request: Request): Promise<Sent> =>
+    new Promise((resolve) =>
+      connection.call(request, callMs, (reply, response) => resolve({ request, reply, response })),
+    )
+  const values = trialValues(attempt)
   try {
     const results: Json[] = []
-    for (const step of workload.trial?.(key, operationNames(definition)) ?? []) {
+    let change: Sent | undefined
+    for (const step of workload.trial?.(`faultline-trial-${attempt}`, operationNames(definition), values) ?? []) {
       const { request, expected, accepts, otherwise } = typeof step === 'function' ? step(results) : step
-      let reply = await send(request)
+      let sent = await send(request)
       const endMs = performance.now() + visibleMs
-      const isMissing = (): boolean => expected !== undefined && !expected.includes(null) && isAbsent(reply)
-      const isRefused = (): boolean => reply.type === 'ok' && accepts?.(resultOf(reply.output)) === false
+      const isMissing = (): boolean => expected !== undefined && !expected.includes(null) && isAbsent(sent.reply)
+      const isRefused = (): boolean => sent.reply.type === 'ok' && accepts?.(resultOf(sent.reply.output)) === false
       // A replica may show a write late, but it must show it at some time.
       while ((isMissing() || isRefused()) && performance.now() < endMs) {
         await sleep(50)
-        reply = await send(request)
+        sent = await send(request)
       }
-      if (mistake !== undefined) throw mistake
-      if (reply.type !== 'ok') return `${request.f}: ${reply.error}`
+      const { reply } = sent
+      if (mistake !== undefined) throw errorOfMistake(workload, `${mistake.what}${wrongForm(sent)}`, mistake.cause)
+      if (reply.type !== 'ok') return `${request.f}: ${reply.error}${unreadError(sent)}`
       if (isMissing()) {
         onMissing()
-        return (
-          otherwise ??
-          `${JSON.stringify(expected?.[0])} was written, but ${visibleMs / 1000} s later a read still finds nothing. ` +
-            'Check that `read` uses the right path to the value in the response'
-        )
+        return otherwise ?? missingValue(expected?.[0], visibleMs, { change, read: sent })
       }
       const result = resultOf(reply.output)
       results.push(result ?? null)
+      if (!workload.operations[request.f]?.readOnly) change = sent
       if (isRefused()) {
         onMissing()
         return `${request.f} returned ${JSON.stringify(result)}. ${otherwise ?? 'The workload expects a different result'}`
@@ -105,9 +111,9 @@ async function attemptAt(
       // A set may contain other elements.
       const found = [result, ...(Array.isArray(result) ? result : [])]
       if (expected?.some((each) => found.some((one) => isDeepStrictEqual(one, each))) ?? true) continue
-      if (otherwise === undefined) throw new DefinitionError(changedValue(result, expected?.[0]))
+      if (otherwise === undefined) throw new DefinitionError(changedValue(result, expected?.[0], sent))
       onMissing()
-      return otherwise
+      return `${otherwise}${quoted(sent)}`
     }
     return await tryQuestions(definition, node)
   } finally {
@@ -131,10 +137,11 @@ async function tryQuestions(definition: SystemDefinition, node: DefinedNode): Pr
   if (leads === undefined && applied === undefined) return undefined
   const client = Promise.resolve(connect(node))
   try {
-    const leadership: unknown = await leads?.(await client, node)
+    const responses = new RawResponses(node)
+    const leadership = await responses.during(async () => leads?.(await client, node))
     const isNumbered = typeof leadership === 'object' && leadership !== null && 'term' in leadership
     if (!(isNumbered || typeof leadership === 'boolean' || leadership === undefined)) {
-      throw new DefinitionError(`leads returned ${JSON.stringify(leadership)}, not true, false or { term }`)
+      throw new DefinitionError(wrongRole(leadership, responses.last))
     }
     const shard: unknown = await group?.(await client, node)
     if (group && shard === undefined) return 'group returned nothing'
@@ -159,21 +166,6 @@ function isAbsent(reply: Reply): boolean {
   if (reply.type !== 'ok' || !('value' in reply.output)) return false
   const { value } = reply.output
   return value === null || value === '' || (Array.isArray(value) && value.length === 0)
-}
-
-function changedValue(read: unknown, written: unknown): string {
-  if (written === null) {
-    return (
-      `read returned ${JSON.stringify(read)} for a key that was never written. It must return null (in YAML: status 404 ` +
-      'or a response without a value), and each run must begin with an empty store'
-    )
-  }
-  const isOtherType = String(read) === String(written)
-  const shown = (value: unknown): string => `${JSON.stringify(value)}${isOtherType ? ` (a ${typeof value})` : ''}`
-  const advice = isOtherType
-    ? 'Store JSON.stringify(value) and return JSON.parse(text); in YAML, write {value|json}, and read value|unjson'
-    : 'A read must return exactly what was written, or the checker would report a false anomaly'
-  return `read returned ${shown(read)} after ${shown(written)} was written. ${advice}`
 }
 
 /** Time in which a client would repeat a request. */

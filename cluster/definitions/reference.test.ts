@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { clusterSchema, maelstromSchema, systemSchema } from './schema.ts'
+import { condition } from './yaml/conditions.ts'
 import { clusterFile, maelstromFile, sender, systemFile } from './yaml/schema.ts'
 
 const page = readFileSync(new URL('../../docs/definitions.md', import.meta.url), 'utf8')
@@ -26,7 +27,7 @@ const formats = [
 test.each(formats)('the reference lists exactly the fields of a system in $format', ({ format, system }) => {
   // Each field of the type "request" has the same fields, which the page lists once, for operations.
   const isRepeated = (path: string): boolean =>
-    !path.startsWith('operations.') && fieldsOf(sender).some((name) => path.endsWith(`.${name}`))
+    !/^(operations|ready)\./.test(path) && fieldsOf(sender).some((name) => path.endsWith(`.${name}`))
   const fields = new Set(fieldsOf(system).filter((path) => !isRepeated(path)))
   expect(listed(format, between('Fields', 'Running clusters'))).toEqual([...fields].sort())
 })
@@ -68,6 +69,7 @@ function objectIn(schema: Schema): Schema {
 /** The paths of all fields, including nested ones. `NAME` stands for a key that the user chooses. */
 function fieldsOf(schema: Schema): string[] {
   const inside = (name: string, inner: Schema): string[] => fieldsOf(inner).map((path) => `${name}.${path}`)
+  if (schema === condition) return [] // The section on conditions describes their form.
   if (schema.pipe) return schema.pipe.flatMap(fieldsOf)
   if (schema.wrapped) return fieldsOf(schema.wrapped)
   if (schema.entries) return Object.entries(schema.entries).flatMap(([name, each]) => [name, ...inside(name, each)])

@@ -69,4 +69,14 @@ export interface Response {
   readonly node?: NodeId
   /** What the nodes sent, or what the operation of the definition returned. */
   readonly texts?: readonly string[]
+  /** The last of these responses, if its parts are known. */
+  readonly last?: Received
+}
+
+/** A response of a node, before a definition interprets it. */
+export interface Received {
+  /** The HTTP status, or the exit code of a command. A line over TCP has none. */
+  readonly status?: number
+  /** Parsed if it is JSON, otherwise a string. */
+  readonly body: unknown
 }

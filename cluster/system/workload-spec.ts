@@ -11,9 +11,10 @@ export interface WorkloadSpec {
   readonly operations: OperationSpecs
   /**
    * Requests that are sent before the run, to find mistakes in a definition. They are not recorded, so they must not
-   * change what the checker expects. `key` is not used otherwise, and `operations` are those that the system has.
+   * change what the checker expects. `key` is not used otherwise, and `operations` are those that the system has. `values`
+   * are two numbers that no other request sends.
    */
-  trial?(key: string, operations: readonly string[]): TrialSteps
+  trial?(key: string, operations: readonly string[], values?: readonly [number, number]): TrialSteps
   /**
    * Requests that are not recorded either. They show whether a client retries, and which nodes serve requests. `number`
    * makes the value of a change unique. It is 0 before the run, when a system with a single object may be changed.
@@ -118,6 +119,24 @@ export function scratchRequests(
 ): { readonly change: Request | undefined; readonly read: Request | undefined } {
   const { changes = [], read } = scratch?.(key, number) ?? {}
   return { change: changes.find(({ f }) => operations.includes(f)), read }
+}
+
+/**
+ * The value number `index` of a request that is not recorded. A system may drop a request whose value it has seen, so the
+ * run must not send it again. Of each thousand, `uniqueValue` leaves 501 to 1000 to the clients after the first 500.
+ */
+function spareValue(index: number): number {
+  return Math.floor(index / 500) * 1000 + 501 + (index % 500)
+}
+
+/** The two values of each attempt of the trial. */
+export function trialValues(attempt: number): readonly [number, number] {
+  return [spareValue(4 * attempt), spareValue(4 * attempt + 1)]
+}
+
+/** The value of each probe. The trial never sends it. */
+export function probeValue(number: number): number {
+  return spareValue(4 * Math.floor(number / 2) + 2 + (number % 2))
 }
 
 /** Returns the converted value. Throws an error that says what was expected. */

@@ -103,24 +103,38 @@ ready: { http: http, path: /health }
 
 # Omit the operations that your system lacks. Your own workload can use operations with other names.
 # \`value\` is the path to the result in the response.
-# With a command-line client, write \`command: my-client --server {listen.http} get {key}\` instead of the request. To use
-# a client library of any language, see "A client in any language" in docs/definitions.md.
+# Instead of \`body\`, \`text: SET {key} {value}\` sends plain text. {requestId} is a unique number for each request.
+# Instead of a request, \`line: { op: get, key: '{key}' }\` sends a line of JSON over TCP, and
+# \`command: my-client --server {listen.http} get {key}\` runs a command. To use a client library of any language, see
+# "A client in any language" in docs/definitions.md.
 operations:
   read:
     request: GET /kv/{key}
-    value: value
+    value: value # value|unjson if numbers come back as strings
+    # absent: { value: '' }
   write:
     request: PUT /kv/{key}
     body: { value: '{value}' }
+    # If a refusal also has the status 200, say what a success looks like:
+    # ok: { success: true }
   cas:
     request: POST /kv/{key}/cas
     body: { from: '{from}', to: '{to}' }
     value: swapped
+    # Without such a field of true or false, write two conditions instead:
+    # ok: { success: true }
+    # mismatch: { error: wrong value }
   delete:
     request: DELETE /kv/{key}
 
-# The HTTP statuses or exit codes that prove a request had no effect. Any other error is indeterminate.
-surelyFailed: [409]
+# The HTTP statuses, exit codes or conditions that prove a request had no effect. Any other error is indeterminate.
+surelyFailed: [409, { error: /not the leader/ }]
+
+# Sends a refused request on to the leader: true for redirects, or a condition on the refusal.
+# follow: { leaderId: '{id}' }
+
+# Lets faults aim at the leader.
+# leads: { request: GET /status, when: { role: LEADER } }
 
 # For TLS and tokens; see docs/secrets.md. The value of an environment variable is never stored.
 # url: 'https://{address}'

@@ -51,8 +51,8 @@ export const kafka = defineWorkload({
   guarantee: 'the polls agreed on each log, and returned each acknowledged entry once and in order',
   model: { name: 'log' },
   probe: { f: 'poll', key: 'probe', value: 0 },
-  trial: (key) => [
-    { request: { f: 'send', key, value: 1 } },
+  trial: (key, _operations, [value] = [1, 2]) => [
+    { request: { f: 'send', key, value } },
     { request: { f: 'poll', key, value: { [key]: 0 } } },
     ([sent = 0]) => ({ request: { f: 'commit_offsets', key, value: { [key]: sent } } }),
     { request: { f: 'list_committed_offsets', key, value: [key] } },

@@ -126,21 +126,24 @@ function observed(inner: Generator, seen: SeenValues): Generator {
   return self
 }
 
-function registerTrial(key: string, operations: readonly string[]): TrialStep[] {
+function registerTrial(
+  key: string,
+  operations: readonly string[],
+  [first, second]: readonly [number, number] = [1, 2],
+): TrialStep[] {
   const read = { f: 'read', key }
-  const cas = { f: 'cas', key, value: [1, 2] }
+  const cas = { f: 'cas', key, value: [first, second] }
   const [hasWrite, hasCas] = [operations.includes('write'), operations.includes('cas')]
-  const otherwise =
-    'a read returned 1, but `cas` did not replace 1 by 2. Does it compare 1 with the value as it is stored?'
+  const otherwise = `a read returned ${first}, but \`cas\` did not replace it by ${second}. Does it compare with the value as it is stored?`
   const writes = [
     // A store with appends may show an absent key as an empty string.
     { request: read, expected: operations.includes('append') ? [null, ''] : [null] },
-    { request: { f: 'write', key, value: 1 } },
-    { request: read, expected: [1] },
+    { request: { f: 'write', key, value: first } },
+    { request: read, expected: [first] },
     ...(hasCas
       ? [
           { request: cas, expected: [true], otherwise },
-          { request: read, expected: [1, 2] },
+          { request: read, expected: [first, second] },
         ]
       : []),
   ]
@@ -153,7 +156,7 @@ function registerTrial(key: string, operations: readonly string[]): TrialStep[] 
 function scratch(key: string, number: number): Scratch {
   const changes = [
     { f: 'write', key, value: number },
-    { f: 'append', key, value: `0.${number} ` },
+    { f: 'append', key, value: `0.${number || '00'} ` }, // The first client of a run appends `0.0 `.
     { f: 'cas', key, value: [null, number] },
     { f: 'delete', key },
   ]
@@ -189,9 +192,9 @@ export const append = defineWorkload({
     }),
   finalRead: 'read',
   model: { name: 'append-kv' },
-  trial: (key) => [
-    { request: { f: 'append', key, value: '1.2 ' } },
-    { request: { f: 'read', key }, expected: ['1.2 '] },
+  trial: (key, _operations, [number] = [2, 3]) => [
+    { request: { f: 'append', key, value: `0.${number} ` } },
+    { request: { f: 'read', key }, expected: [`0.${number} `] },
   ],
   scratch,
 })

@@ -151,8 +151,8 @@ describe('the trial', () => {
   })
 
   test.each([
-    [{ offset: 1 }, 'send returned the position 1 for the value 101, but a poll from 1 did not begin with [1, 101]'],
-    [{ heedsStart: false }, 'a poll from 1 did not begin with [1, 102]'],
+    [{ offset: 1 }, 'send returned the position 1 for the value 501, but a poll from 1 did not begin with [1, 501]'],
+    [{ heedsStart: false }, 'a poll from 1 did not begin with [1, 502]'],
     [{ heedsKey: false }, 'Each key must be a separate log'],
   ])('refuses one with %j', async (mistake, message) => {
     await expect(tried(mistake)).rejects.toThrow(message)

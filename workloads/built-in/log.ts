@@ -93,9 +93,13 @@ function entriesIn(given: unknown): Entry[] {
 }
 
 /** Finds the mistakes in a definition that would look like skipped, reordered or diverging entries. */
-function trial(key: string): TrialSteps {
+function trial(
+  key: string,
+  _operations: readonly string[],
+  values: readonly [number, number] = [101, 102],
+): TrialSteps {
   return [
-    ...positionsTrial(key, { write: 'send', read: 'poll' }),
+    ...positionsTrial(key, { write: 'send', read: 'poll' }, values),
     ([first = 0]) => ({
       request: { f: 'poll', key: `${key}-unused`, value: first },
       expected: [null, []],
@@ -105,8 +109,12 @@ function trial(key: string): TrialSteps {
   ]
 }
 
-/** Writes 101 and 102, and reads from the position of each. These must be the first steps of a trial. */
-export function positionsTrial(key: string, { write, read }: Readonly<Record<'write' | 'read', string>>): TrialSteps {
+/** Writes two values, and reads from the position of each. These must be the first steps of a trial. */
+export function positionsTrial(
+  key: string,
+  { write, read }: Readonly<Record<'write' | 'read', string>>,
+  [one, two]: readonly [number, number],
+): TrialSteps {
   const readFrom = (from: Json, value: number) => ({
     request: { f: read, key, value: from },
     otherwise:
@@ -114,10 +122,10 @@ export function positionsTrial(key: string, { write, read }: Readonly<Record<'wr
       `[${from}, ${value}]. Do both count positions alike, and does a ${read} include the position that it starts from?`,
   })
   return [
-    { request: { f: write, key, value: 101 } },
-    { request: { f: write, key, value: 102 } },
-    ([first = 0]) => ({ ...readFrom(first, 101), expected: [[first, 101]] }),
-    ([, second = 0]) => ({ ...readFrom(second, 102), expected: [[[second, 102]]] }),
+    { request: { f: write, key, value: one } },
+    { request: { f: write, key, value: two } },
+    ([first = 0]) => ({ ...readFrom(first, one), expected: [[first, one]] }),
+    ([, second = 0]) => ({ ...readFrom(second, two), expected: [[[second, two]]] }),
   ]
 }
 

@@ -45,7 +45,7 @@ export const transactions = defineWorkload({
   ...isolationCheck,
   check: lostCommit,
   probe: readOf(['probe']),
-  trial: (key) => [{ request: readOf([key]) }, { request: appendOf(key, 1) }],
+  trial: (key, _operations, [item] = [1, 2]) => [{ request: readOf([key]) }, { request: appendOf(key, item) }],
   // Retries are not looked for, as a client may safely repeat the beginning of a transaction.
   scratch: (key, number) => ({ changes: number === 0 ? [] : [appendOf(key, number)], read: readOf([key]) }),
 })

@@ -2,6 +2,8 @@ import { beforeEach, expect, test } from 'vitest'
 import { prepareSystem } from '../../cluster/clients/trial.ts'
 import type { Operations, SystemDefinition } from '../../cluster/definitions/definition.ts'
 import { definedNodes } from '../../cluster/definitions/nodes.ts'
+import { probeValue, trialValues } from '../../cluster/system/workload-spec.ts'
+import { uniqueValue } from '../generators/draw.ts'
 import { workloadNamed } from '../index.ts'
 
 const values = new Map<string, string | number>()
@@ -28,6 +30,13 @@ test('a correct definition passes', async () => {
   await trial({})
 })
 
+test('no value repeats among the trial, the probes and the operations of 500 clients', () => {
+  const numbers = Array.from({ length: 500 }, (_, number) => number)
+  const ofRun = numbers.flatMap((client) => [0, 1, 2, 3].map((count) => uniqueValue({ client, count })))
+  const all = [...numbers.flatMap(trialValues), ...numbers.map(probeValue), ...ofRun]
+  expect(new Set(all).size).toBe(all.length)
+})
+
 test('a system with a queue and a set is tried for the workload of the run', async () => {
   const operations = { add: () => undefined, read: () => [0], enqueue: () => undefined, dequeue: () => 0 }
   for (const workload of ['g-set', 'queue']) await trial(operations, { defaults: { workload } })
@@ -46,8 +55,8 @@ function watchTrial(shift: number, more: object = {}): Promise<unknown> {
 
 test('a watch must begin at the position that a put returned, or its events would look skipped or reordered', async () => {
   await watchTrial(0)
-  await expect(watchTrial(1)).rejects.toThrow('a watch from 1 did not begin with [1, 101]')
-  await expect(watchTrial(-1)).rejects.toThrow('a watch from 2 did not begin with [2, 102]')
+  await expect(watchTrial(1)).rejects.toThrow('a watch from 1 did not begin with [1, 501]')
+  await expect(watchTrial(-1)).rejects.toThrow('a watch from 2 did not begin with [2, 502]')
 })
 
 test('a delete that returns no position is refused for watch, as its events would look like phantoms', {
@@ -64,12 +73,12 @@ test.each<[string, Partial<Operations<unknown>>, RegExp]>([
   [
     'a value with another type',
     { read: (_client, key) => values.get(key)?.toString() },
-    /read returned "1" \(a string\) after 1 \(a number\) was written/,
+    /read returned "(\d+)" \(a string\) after \1 \(a number\) was written/,
   ],
   [
     'a changed value',
     { read: (_client, key) => (values.has(key) ? `x${values.get(key)}` : null) },
-    /read returned "x1" after 1 was written/,
+    /read returned "x(\d+)" after \1 was written/,
   ],
   [
     'a value for an absent key',
@@ -79,7 +88,7 @@ test.each<[string, Partial<Operations<unknown>>, RegExp]>([
   [
     'a compare-and-set that compares with another form of the value',
     { cas: () => false },
-    /a read returned 1, but `cas` did not replace 1 by 2/,
+    /a read returned \d+, but `cas` did not replace it by \d+/,
   ],
   [
     'a transaction without its parts',
@@ -89,7 +98,7 @@ test.each<[string, Partial<Operations<unknown>>, RegExp]>([
   [
     'a read that looks at the wrong place',
     { read: () => null },
-    /1 was written, but 3 s later a read still finds nothing/,
+    /\d was written, but 3 s later a read still finds nothing/,
   ],
 ])('%s is refused', async (_title, operations, message) => {
   await expect(trial(operations)).rejects.toThrow(message)

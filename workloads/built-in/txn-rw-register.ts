@@ -28,7 +28,7 @@ export const txnRwRegister = defineWorkload({
   ...isolationCheck,
   check: writeCycle,
   probe: readOf(store, ['probe']),
-  trial: (key) => [{ request: readOf(key, [key]) }, { request: writeOf(key, 1) }],
+  trial: (key, _operations, [value] = [1, 2]) => [{ request: readOf(key, [key]) }, { request: writeOf(key, value) }],
   scratch: (key, number) => ({ changes: number === 0 ? [] : [writeOf(key, number)], read: readOf(key, [key]) }),
 })
 

@@ -40,12 +40,12 @@ export const watch = defineWorkload({
     'a watch delivers each put and delete of its key once and in order, from the position that it asks for or from ' +
     'the oldest one that the system says it has kept',
   model: { name: 'log' },
-  trial: (key, known) => [
-    ...positionsTrial(key, { write: 'put', read: 'watch' }),
+  trial: (key, known, values = [101, 102]) => [
+    ...positionsTrial(key, { write: 'put', read: 'watch' }, values),
     {
       request: { f: 'watch', key, value: 0 },
-      accepts: (result) => !Array.isArray(result) || result.some((entry) => entry[1] === 101),
-      otherwise: 'A watch from position 0 must deliver [POSITION, 101] after 101 was put',
+      accepts: (result) => !Array.isArray(result) || result.some((entry) => entry[1] === values[0]),
+      otherwise: `A watch from position 0 must deliver [POSITION, ${values[0]}] after ${values[0]} was put`,
     },
     ...(known.includes('delete') ? [deleteTrial(key)] : []),
   ],

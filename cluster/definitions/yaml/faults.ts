@@ -5,6 +5,7 @@ import { described, object, record, wholeAbove0 } from '../../base/schema.ts'
 import { defaultTimeoutMs, ownFault } from '../../faults/define-fault.ts'
 import { codeOfSteps, type Step } from '../../faults/fault-steps.ts'
 import type { Fault } from '../../system/fault.ts'
+import { patternOf } from './conditions.ts'
 
 const text = (description: string) => described(description, v.optional(v.string()))
 
@@ -75,12 +76,4 @@ function stepOf(field: string, given: v.InferOutput<typeof step>): Step {
     throw new DefinitionError(`${field} needs either a command, or a request with an optional body`)
   if (isRequest(command)) throw new DefinitionError(`${field} is a command; did you mean { request: '${command}' }?`)
   return { command }
-}
-
-export function patternOf(field: string, text: string): RegExp {
-  try {
-    return new RegExp(text)
-  } catch (cause) {
-    throw new DefinitionError(`${field} is '${text}'; expected a regular expression (${String(cause)})`, { cause })
-  }
 }

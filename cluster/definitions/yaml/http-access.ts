@@ -30,11 +30,7 @@ export function httpAccess(fields: ClientFields, directory: string): HttpAccess 
   if ((ca ?? servername) !== undefined && !['', ...Object.keys(addresses)].some((id) => schemeOf(id) === 'https')) {
     throw new DefinitionError("ca and servername are for TLS, but clients use http://; add url: 'https://{address}'")
   }
-  const headers = Object.entries(fields.headers ?? {})
-  for (const [name, value] of headers) {
-    // A token that is written out is masked too, if a node quotes it.
-    if (isSecretName(name) && !String(value).includes('{')) addSecret(String(value).replace(/^\w+ /, ''), 'PASSWORD')
-  }
+  const headers = headersOf(fields.headers ?? {})
   return {
     origin: (node) => `${schemeOf(node.id)}://${node.address}`,
     options: (node) => ({
@@ -42,10 +38,21 @@ export function httpAccess(fields: ClientFields, directory: string): HttpAccess 
       ...(servername === undefined ? {} : { servername: fill(servername, node) }),
       headers: {
         ...(user === undefined ? {} : { authorization: basicAuthentication(user, node) }),
-        ...Object.fromEntries(headers.map(([name, value]) => [name.toLowerCase(), fill(String(value), node)])),
+        ...headers(node),
       },
     }),
   }
+}
+
+/** Returns a function that fills in the placeholders of the headers. */
+export function headersOf(given: NonNullable<ClientFields['headers']>): (context: object) => Record<string, string> {
+  const headers = Object.entries(given)
+  for (const [name, value] of headers) {
+    // A token that is written out is masked too, if a node quotes it.
+    if (isSecretName(name) && !String(value).includes('{')) addSecret(String(value).replace(/^\w+ /, ''), 'PASSWORD')
+  }
+  return (context) =>
+    Object.fromEntries(headers.map(([name, value]) => [name.toLowerCase(), fill(String(value), context)]))
 }
 
 function basicAuthentication(user: string, node: DefinedNode): string {

@@ -16,11 +16,13 @@ import {
   upgradeField,
   vary,
 } from '../schema.ts'
+import { condition, conditions } from './conditions.ts'
 import { faultsField } from './faults.ts'
 
 export type ReadyFields = v.InferOutput<typeof ready>
 export type Sender = v.InferOutput<typeof sender>
 export type OperationFields = v.InferOutput<typeof operation>
+export type FailureFields = v.InferOutput<typeof failures> | null | undefined
 export type MembersFields = v.InferOutput<typeof members>
 export type SystemFields = v.InferOutput<typeof systemFile>
 export type ClusterFields = v.InferOutput<typeof clusterFile>
@@ -32,13 +34,23 @@ function text(description: string) {
   return described(description, v.optional(v.string()))
 }
 
+/** A combination of fields. `NAME?` may be left out. */
+type Form<Name extends string> = readonly (Name | `${Name}?`)[]
+
 /** An object that has exactly one of these combinations of fields. The fields in no combination are optional. */
-function combined<Entries extends v.ObjectEntries>(entries: Entries, forms: readonly (keyof Entries & string)[][]) {
-  const all = [...new Set(forms.flat())]
+function combined<Entries extends v.ObjectEntries>(entries: Entries, forms: readonly Form<keyof Entries & string>[]) {
+  const plain = (name: string): string => name.replace('?', '')
+  const optional = Object.keys(entries).filter((name) => !forms.flat().map(plain).includes(name))
+  const anyOf = forms.map((form) => ({
+    required: form.filter((name) => !name.endsWith('?')),
+    propertyNames: { enum: [...form.map(plain), ...optional] },
+  }))
   const fits = (value: object): boolean =>
-    forms.some((form) => all.every((name) => form.includes(name) === name in value))
-  const optional = Object.keys(entries).filter((name) => !all.includes(name))
-  const anyOf = forms.map((required) => ({ required, propertyNames: { enum: [...required, ...optional] } }))
+    anyOf.some(
+      ({ propertyNames, required }) =>
+        required.every((name) => name in value) &&
+        Object.keys(value).every((name) => propertyNames.enum.includes(name)),
+    )
   const expected = `one of ${forms.map((form) => `{ ${form.join(', ')} }`).join(', ')}`
   return v.pipe(
     object(entries),
@@ -47,21 +59,54 @@ function combined<Entries extends v.ObjectEntries>(entries: Entries, forms: read
   )
 }
 
+function conditional(description: string) {
+  return described(description, v.optional(conditions))
+}
+
+export const failures = v.union(
+  [condition, v.array(v.union([v.number(), condition], 'a number, or a condition such as { error: not_leader }'))],
+  'a list of numbers and conditions, or one condition',
+)
+
 const senderFields = {
   request: text('The method and path of an HTTP request to the node: GET /kv/{key}.'),
   body: described("The body of the request, sent as JSON: { value: '{value}' }.", v.optional(v.unknown())),
+  text: text('The body of the request, sent as plain text: SET {key} {value}.'),
+  headers: described("More headers of this request: { Idempotency-Key: '{requestId}' }.", v.optional(record(scalar))),
+  line: described(
+    "A line to send over TCP instead of a request. An object is sent as JSON: { op: get, key: '{key}' }.",
+    v.optional(v.union([v.string(), v.array(v.unknown()), record(v.unknown())], 'a string, a list or an object')),
+  ),
+  port: text('The name of the port that gets the request or line. Default: the first one for clients.'),
   command: text('A command to run instead of a request. It runs without a shell, and its output is the response.'),
   value: text(
     'The path to the result in the response, with filters: item.content|unjson. Default: the whole response.',
   ),
+  ok: conditional(
+    'The condition for a success: { success: true }. Default: a status from 200 to 299, or the exit code 0.',
+  ),
 }
-const senderForms: (keyof typeof senderFields)[][] = [['request'], ['request', 'body'], ['command']]
+const senderForms: Form<keyof typeof senderFields>[] = [
+  ['request', 'body?', 'headers?', 'port?'],
+  ['request', 'text', 'headers?', 'port?'],
+  ['line', 'port?'],
+  ['command'],
+]
 
 export const sender = combined(senderFields, senderForms)
 
 const operation = combined(
   {
     ...senderFields,
+    surelyFailed: described('Replaces the surelyFailed of the definition for this operation.', v.optional(failures)),
+    absent: conditional(
+      "The condition for an absent key: { value: '' }. Default: no value, or the status 404 for GET.",
+    ),
+    mismatch: conditional('For cas: the condition that the key did not hold {from}, as in { error: mismatch }.'),
+    fromAbsent: described(
+      'For cas: whether the system can expect an absent key, for which {from} is null. Default: true.',
+      v.optional(v.boolean()),
+    ),
     stream: described(
       'Whether each line of the response is one batch of a stream. Lines without value are skipped. Default: false.',
       v.optional(v.boolean()),
@@ -71,7 +116,11 @@ const operation = combined(
 )
 
 const leads = combined(
-  { ...senderFields, term: text("The path to the node's term in the same response, for protocol: raft.") },
+  {
+    ...senderFields,
+    when: conditional('The condition that the node is the leader, instead of value: { role: LEADER }.'),
+    term: text("The path to the node's term in the same response, for protocol: raft."),
+  },
   senderForms,
 )
 
@@ -109,12 +158,15 @@ const ready = combined(
     http: text('The name of a port at which a GET request for path must succeed.'),
     https: text('The same as http, with TLS.'),
     path: text('The path of that request: /health.'),
+    ok: conditional(
+      'The condition that its response must match: { state: running }. Default: a status from 200 to 299.',
+    ),
     port: text('The name of a port that must accept connections.'),
     say: text('The name of a port that must respond to send with expect.'),
     send: text('The string to send to that port.'),
     expect: text('A regular expression that the response must match.'),
   },
-  [['http', 'path'], ['https', 'path'], ['port'], ['say', 'send', 'expect']],
+  [['http', 'path', 'ok?'], ['https', 'path', 'ok?'], ['port'], ['say', 'send', 'expect']],
 )
 
 const logEvents = object({
@@ -196,8 +248,12 @@ const clientFields = {
   faults: faultsField,
   defaults: described('The default settings of runs. check-system recommends them.', v.optional(defaults)),
   surelyFailed: described(
-    'The HTTP statuses and exit codes that prove that an operation had no effect.',
-    v.nullish(v.array(v.number(), 'a list of numbers')),
+    'The HTTP statuses, exit codes and conditions that prove that an operation had no effect: [409, { error: not_leader }].',
+    v.nullish(failures),
+  ),
+  follow: described(
+    "true follows HTTP redirects to other nodes. With a condition, an operation that surely failed also goes to the node for which it holds: { leader: '{id}' }.",
+    v.optional(v.union([v.boolean(), ...conditions.options], "true, false, or a condition such as { leader: '{id}' }")),
   ),
   retries: described('Whether the client may retry requests. Default: false.', v.nullish(v.boolean())),
   servesClients: described('The nodes that serve clients. Default: all.', v.optional(names)),

@@ -115,14 +115,14 @@ test.each([
   [
     'request: GET /kv/{key}',
     'value: x',
-    'operations.read is an object with value; expected one of { request }, { request, body }, { command }',
+    'operations.read is an object with value; expected one of { request, body?, headers?, port? }, { request, text',
   ],
   [
     'request: GET /kv/{key}',
     'command: get\n    body: 1',
     'operations.read is an object with body, command; expected one of',
   ],
-  ['options:', 'ready: { http: http }\noptions:', 'ready is an object with http; expected one of { http, path }'],
+  ['options:', 'ready: { http: http }\noptions:', 'ready is an object with http; expected one of { http, path, ok? }'],
   ['options:', 'client: ./client\noptions:', 'expected a list of names, because client executes them'],
   ['options:', 'surelyFailed: [409, x]\noptions:', 'surelyFailed[1] is "x"; expected a number'],
   [

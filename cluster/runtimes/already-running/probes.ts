@@ -10,7 +10,7 @@ import { operationNames } from '../../clients/signatures.ts'
 import type { DefinedNode, SystemDefinition } from '../../definitions/definition.ts'
 import type { Reply, Request } from '../../system/operation.ts'
 import type { Connection, NodeId, NodeStatus, System } from '../../system/system.ts'
-import { scratchRequests, type WorkloadSpec } from '../../system/workload-spec.ts'
+import { probeValue, scratchRequests, type WorkloadSpec } from '../../system/workload-spec.ts'
 import type { Period, Signal } from './observe.ts'
 
 export interface ProbesOptions {
@@ -141,7 +141,7 @@ export class Probes {
   }
 
   async #change(node: NodeId, send: Send): Promise<void> {
-    const request = this.#requestsFor(node, ++this.#value).change
+    const request = this.#requestsFor(node, probeValue(++this.#value)).change
     const sentUs = this.#options.clock.monotonicUs()
     if (request === undefined || (await send(request))?.type !== 'ok') return
     this.#changes.set(node, (this.#changes.get(node) ?? 0) + 1)

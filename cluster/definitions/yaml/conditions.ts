@@ -1,0 +1,88 @@
+/**
+ * Conditions on a response, such as `{ success: false, error: /not the leader/ }`. Each key is a path into the body,
+ * `$body` for all of it, or `$status`. All entries must hold. A list of conditions needs only one of them.
+ */
+import * as v from 'valibot'
+import { DefinitionError } from '../../base/definition-error.ts'
+import { extract, fill, fillJson } from '../../base/placeholders.ts'
+import { isObject, object, record } from '../../base/schema.ts'
+import type { Received } from '../../system/operation.ts'
+
+export type ConditionFields = v.InferOutput<typeof condition>
+export type ConditionsFields = v.InferOutput<typeof conditions>
+
+export interface Condition {
+  /** Whether it says which statuses it is about. */
+  readonly hasStatus: boolean
+  /** `context` has the values of the placeholders. */
+  holds(response: Received, context: object): boolean
+}
+
+const single = [v.string(), v.number(), v.boolean(), v.null()] as const
+const several = v.pipe(v.array(v.union(single, 'a value or a /pattern/')), v.minLength(1, 'at least one value'))
+const negated = object({
+  not: v.pipe(
+    v.union([...single, several], 'a value, a /pattern/, or a list of them'),
+    v.description('The field must have any other value.'),
+  ),
+})
+const expectation = v.union([...single, several, negated], 'a value, a /pattern/, a list of them, or { not: VALUE }')
+
+export const condition = v.pipe(record(expectation), v.minEntries(1, 'at least one field, as in { success: true }'))
+
+export const conditions = v.union(
+  [condition, v.pipe(v.array(condition), v.minLength(1, 'at least one condition'))],
+  'a condition such as { success: true }, or a list of conditions',
+)
+
+/** Throws a `DefinitionError` that names `field`. */
+export function conditionsOf(field: string, given: ConditionsFields | undefined): Condition[] {
+  return [given ?? []].flat().map((fields) => {
+    const entries = Object.entries(fields).map(([path, expected]) => {
+      const [find, fits] = [finderOf(field, path), testOf(`${field}.${path}`, expected)]
+      return (response: Received, context: object) => fits(find(response), context)
+    })
+    return { hasStatus: '$status' in fields, holds: (...given) => entries.every((holds) => holds(...given)) }
+  })
+}
+
+export function patternOf(field: string, text: string, flags?: string): RegExp {
+  try {
+    return new RegExp(text, flags)
+  } catch (cause) {
+    throw new DefinitionError(`${field} is '${text}'; expected a regular expression (${String(cause)})`, { cause })
+  }
+}
+
+function finderOf(field: string, path: string): (response: Received) => unknown {
+  if (path === '$status') return ({ status }) => status
+  const inBody = path.replace(/^\$body(?=$|\|)/, '')
+  if (inBody.startsWith('$')) throw new DefinitionError(`${field} has '${path}'; expected $status, $body or a path`)
+  return ({ body }) => extract(body, inBody)
+}
+
+function testOf(field: string, expected: unknown): (found: unknown, context: object) => boolean {
+  if (Array.isArray(expected)) {
+    const tests = expected.map((each) => testOf(field, each))
+    return (...given) => tests.some((fits) => fits(...given))
+  }
+  if (isObject(expected)) {
+    const fits = testOf(field, expected.not)
+    return (...given) => !fits(...given)
+  }
+  const [, source, flags] = /^\/(.+)\/(i?)$/s.exec(String(expected)) ?? []
+  if (source === undefined) return (found, context) => textOf(found) === textOf(fillJson(expected, context))
+  const filled = (textFor: (placeholder: string) => string): RegExp =>
+    patternOf(field, source.replace(/(?<!\\[pPu]?)\{[a-zA-Z][\w.|-]*\}/g, textFor), flags)
+  filled(() => 'x') // Reports a wrong pattern now.
+  return (found, context) => {
+    const text = textOf(found)
+    return text !== undefined && filled((each) => fill(each, context).replace(/\W/g, '\\$&')).test(text)
+  }
+}
+
+/** Values are compared as text, so `5` equals `"5"`, and `OK` equals `"OK\n"`. A missing field equals `null`. */
+function textOf(value: unknown): string | undefined {
+  if (value === undefined || value === null) return undefined
+  return typeof value === 'string' ? value.trim() : JSON.stringify(value)
+}

@@ -1,0 +1,152 @@
+/** Turns the requests of a definition in YAML into functions. They send the request, and return its result or throw. */
+import { DefinitionError } from '../../base/definition-error.ts'
+import { extract } from '../../base/placeholders.ts'
+import { operationsFor } from '../../clients/signatures.ts'
+import type { Request } from '../../system/operation.ts'
+import { type AnyOperations, type DefinedNode, type Leadership, SurelyFailed } from '../definition.ts'
+import type { Client } from './client.ts'
+import { conditionsOf } from './conditions.ts'
+import { holdsFor, type Meaning, meaningOf } from './meaning.ts'
+import type { ClientFields, FailureFields, OperationFields, Sender } from './schema.ts'
+import { type Arguments, type Call, type Exchange, transportOf } from './transports.ts'
+
+/** `args` are encoded in a URL, and the placeholders of `nodes` are not. */
+type Send = (client: Client, args: Arguments, nodes?: object) => Promise<unknown>
+
+/** The fields of a definition that apply to several requests. */
+type Shared = Partial<Pick<ClientFields, 'surelyFailed' | 'follow'>>
+
+/** 303 is missing, because it says that the request was executed. */
+const redirects = [301, 302, 307, 308]
+
+export function operationsOf(
+  operations: Readonly<Record<string, OperationFields>>,
+  shared: Shared,
+): AnyOperations<Client> {
+  const sends = new Map(Object.entries(operations).map(([name, each]) => [name, operationOf(name, each, shared)]))
+  return operationsFor([...sends.keys()], (client: Client, request) =>
+    sends.get(request.f)?.(client, argumentsOf(request)),
+  )
+}
+
+/** `field` is the path to `fields` in the definition. */
+export function senderOf(field: string, fields: OperationFields, { follow, surelyFailed }: Shared = {}): Send {
+  const transport = transportOf(field, fields)
+  const meaningFor = meaningOf(field, fields, surelyFailed)
+  const hints = conditionsOf('follow', typeof follow === 'object' ? follow : undefined)
+  const callsOf = callerOf(fields)
+
+  /** A request goes on only after a certain failure, so it takes effect at most once. No node gets it twice. */
+  const sendTo = async (node: DefinedNode, callAt: CallAt, asked: readonly string[]): Promise<unknown> => {
+    const call = callAt(node)
+    const exchange = await transport.send(call)
+    const isRedirect = follow && exchange.location !== undefined && redirects.some((is) => is === exchange.status)
+    const meaning: Meaning = isRedirect ? { type: 'failed' } : meaningFor(exchange, call.context)
+    if (meaning.type === 'result') return meaning.value
+    const isNamed = (other: DefinedNode): boolean =>
+      isRedirect ? isAt(other, exchange) : hints.some((hint) => hint.holds(exchange, callAt(other).context))
+    const [leader, ...others] = meaning.type === 'failed' ? node.all.filter(isNamed) : []
+    if (leader !== undefined && others.length === 0 && ![...asked, node.id].includes(leader.id))
+      return sendTo(leader, callAt, [...asked, node.id])
+    const remark = isRedirect ? `the redirect to ${exchange.location} leads to no further node` : meaning.remark
+    const message = `${exchange.describe()}${remark === undefined ? '' : ` (${remark})`}`
+    throw meaning.type === 'failed' ? new SurelyFailed(message) : new Error(message)
+  }
+
+  return async (client, args, nodes) => {
+    try {
+      return await sendTo(client.node, callsOf(client, args, nodes), [])
+    } catch (error) {
+      client.endSession()
+      throw error
+    }
+  }
+}
+
+/** A question about the node itself, which never goes to another node. The trial checks the type of the result. */
+export function questionOf<Result>(field: string, fields: Sender): (client: Client) => Promise<Result> {
+  const send = senderOf(field, fields)
+  return (client) => send(client, {}) as Promise<Result>
+}
+
+/** The role and the term come from one response, so that they belong together. */
+export function leadsOf({ term: termPath, when, ...fields }: NonNullable<ClientFields['leads']>) {
+  if (when !== undefined && fields.value !== undefined)
+    throw new DefinitionError('leads has both value and when; expected one of them')
+  const transport = transportOf('leads', fields)
+  const meaningFor = meaningOf('leads', { ...fields, value: '' }, [])
+  const conditions = conditionsOf('leads.when', when)
+  const callsOf = callerOf(fields)
+  return async (client: Client): Promise<Leadership> => {
+    const call = callsOf(client, {})(client.node)
+    const exchange = await transport.send(call)
+    const meaning = meaningFor(when ? { ...exchange, isNotFound: false } : exchange, call.context)
+    if (meaning.type !== 'result' && !conditions.some(({ hasStatus }) => hasStatus))
+      throw new Error(exchange.describe())
+    const body = meaning.type === 'result' ? meaning.value : exchange.body
+    const isLeader = when ? holdsFor(conditions, exchange, call.context) : extract(body, fields.value ?? '')
+    if (isLeader !== true || termPath === undefined) return isLeader as Leadership // The trial checks its type.
+    const term = Number(extract(body, termPath))
+    return Number.isSafeInteger(term) ? { term } : true
+  }
+}
+
+export function statusesIn(failures: FailureFields): number[] {
+  return [failures ?? []].flat().filter((each) => typeof each === 'number')
+}
+
+function operationOf(name: string, fields: OperationFields, shared: Shared): Send {
+  const field = `operations.${name}`
+  const misplaced = (['mismatch', 'fromAbsent'] as const).find((each) => each in fields && name !== 'cas')
+  if (misplaced !== undefined) throw new DefinitionError(`${field} has ${misplaced}, which only cas can have`)
+  if (fields.mismatch && (fields.ok ?? fields.value) === undefined)
+    throw new DefinitionError(`${field} has mismatch; expected ok too, which says when the value was replaced`)
+  if (fields.stream) return streamOf(field, fields, shared)
+  const send = senderOf(field, fields, shared)
+  return async (client, args) => {
+    if (fields.fromAbsent === false && args.from === null) throw new SurelyFailed('not sent, as fromAbsent is false')
+    return send(client, args)
+  }
+}
+
+function streamOf(field: string, fields: OperationFields, { surelyFailed }: Shared): Send {
+  const { stream } = transportOf(field, fields)
+  if (stream === undefined || fields.ok || fields.absent || fields.surelyFailed)
+    throw new DefinitionError(`${field} is a stream; expected only request, body, port, command and value`)
+  const callsOf = callerOf(fields)
+  return async (client, args) =>
+    batchesIn(await stream(callsOf(client, args)(client.node), statusesIn(surelyFailed)), fields.value ?? '')
+}
+
+/** Skips the lines that have nothing at the path, such as heartbeats. */
+async function* batchesIn(lines: AsyncIterable<unknown>, path: string): AsyncIterable<unknown> {
+  for await (const line of lines) {
+    const batch = extract(line, path)
+    if (batch !== undefined) yield batch
+  }
+}
+
+type CallAt = (node: DefinedNode) => Call
+
+/** A request draws its ids once, and keeps them at each node that it goes to. */
+function callerOf(fields: Sender): (client: Client, args: Arguments, nodes?: object) => CallAt {
+  const hasSerial = /(?<!\$)\{serial[|}]/.test(JSON.stringify(fields))
+  return (client, args, nodes) => {
+    const ids = client.nextIds(hasSerial)
+    return (node) => ({ client, node, args, context: { ...node, ...nodes, ...ids, ...args } })
+  }
+}
+
+/** The placeholders of an operation. `{from}` and `{to}` are the parts of a pair, as in a compare-and-set. */
+function argumentsOf({ key, value }: Request): Arguments {
+  const [from = null, to = null] = Array.isArray(value) ? value : []
+  return { key, ...(value !== undefined && { value }), ...(Array.isArray(value) && { from, to }) }
+}
+
+/** Whether a redirect names the node. Programs that know only the ports of their peers call each host `localhost`. */
+function isAt(node: DefinedNode, { location = '' }: Exchange): boolean {
+  const [, host = '', port] = /^(?:\w+:)?(?:\/\/)?([^/]+):(\d+)(?:[/?]|$)/.exec(location) ?? []
+  const addresses = [node.address, ...Object.values(node.listen), ...Object.values(node.shown)]
+  const isLocal = ['localhost', '127.0.0.1', '0.0.0.0', '[::1]', node.id].includes(host)
+  return addresses.some((each) => each === `${host}:${port}` || (isLocal && each.endsWith(`:${port}`)))
+}

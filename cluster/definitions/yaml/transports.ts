@@ -1,0 +1,142 @@
+/** Sends a request of a definition in YAML to one node: over HTTP, as a line over TCP, or by a command. */
+import { DefinitionError } from '../../base/definition-error.ts'
+import { execa } from '../../base/lazy-packages.ts'
+import { fill, fillJson, parsed } from '../../base/placeholders.ts'
+import { masked } from '../../base/secrets.ts'
+import { exchangeHttp, httpLines, isSuccess, parsedLines, quotedBody } from '../../clients/http.ts'
+import { exchangeLine } from '../../clients/line.ts'
+import { noteResponse } from '../../clients/raw-responses.ts'
+import type { Json } from '../../system/operation.ts'
+import { words } from '../command-words.ts'
+import { type DefinedNode, SurelyFailed } from '../definition.ts'
+import type { Client } from './client.ts'
+import { headersOf } from './http-access.ts'
+import type { Answer } from './meaning.ts'
+import type { Sender } from './schema.ts'
+
+export type Arguments = Readonly<Record<string, Json>>
+
+export interface Call {
+  readonly client: Client
+  /** The node of the client, or the one to which it was redirected. */
+  readonly node: DefinedNode
+  /** The values of all placeholders. */
+  readonly context: object
+  /** Those of them that are encoded in a URL. */
+  readonly args: Arguments
+}
+
+export interface Exchange extends Answer {
+  /** The target of an HTTP redirect. */
+  readonly location?: string | undefined
+  /** The response as an error message. */
+  describe(): string
+}
+
+export interface Transport {
+  send(call: Call): Promise<Exchange>
+  /** Returns the lines of the response as they arrive. Absent if the request cannot be a stream. */
+  stream?(call: Call, surelyFailed: readonly number[]): Promise<AsyncIterable<unknown>>
+}
+
+/** The status 404 never acknowledges these operations, even if they are sent with GET. */
+const changes = ['write', 'cas', 'append', 'add', 'enqueue'].map((name) => `operations.${name}`)
+
+/** `field` is the path to `fields` in the definition. The schema has checked that they have one of the three forms. */
+export function transportOf(field: string, fields: Sender): Transport {
+  if (fields.command !== undefined) return commandTransport(words(fields.command))
+  return fields.request === undefined ? lineTransport(field, fields) : httpTransport(field, fields)
+}
+
+function httpTransport(field: string, fields: Sender): Transport {
+  const { body, request = '', text } = fields
+  const [method = '', ...parts] = words(request.replace(/\s+HTTP\/[\d.]+\s*$/, ''))
+  const url = parts.join('%20')
+  if (url.startsWith('https://')) {
+    throw new DefinitionError(
+      `the request '${method} ${url}' must name only a path; for TLS, add url: 'https://{address}'`,
+    )
+  }
+  const headers = headersOf(fields.headers ?? {})
+  const pathOf = ({ args, context }: Call): string => fill(url, { ...context, ...(urlEncoded(args) as Arguments) })
+  const bodyOf = ({ context }: Call): unknown => (body === undefined ? undefined : fillJson(body, context))
+  const connectionOf = ({ client, node }: Call) => client.httpAt(node, addressOf(field, fields, node))
+  const stream: Transport['stream'] = (call) => httpLines(connectionOf(call), method, pathOf(call), bodyOf(call))
+  return {
+    async send(call) {
+      const response = await exchangeHttp(connectionOf(call), {
+        ...{ method, path: pathOf(call), body: bodyOf(call), headers: headers(call.context) },
+        text: text === undefined ? undefined : fill(text, call.context),
+      })
+      const { location, status } = response
+      return {
+        ...{ status, location, body: status === 204 ? undefined : response.body },
+        isSuccess: isSuccess(status),
+        isNotFound: status === 404 && method === 'GET' && !changes.includes(field),
+        describe: () => `status ${status}: ${quotedBody(response.text)}`,
+      }
+    },
+    ...(text === undefined && fields.headers === undefined && { stream }),
+  }
+}
+
+function lineTransport(field: string, fields: Sender): Transport {
+  const { line } = fields
+  return {
+    async send({ client, context, node }) {
+      const address = addressOf(field, fields, node)
+      const sent = typeof line === 'string' ? fill(line, context) : JSON.stringify(fillJson(line, context))
+      const text = await exchangeLine(address, sent, client.signal)
+      const received = { body: parsed(text) }
+      noteResponse(text, address, received)
+      return { ...received, isSuccess: true, describe: () => quotedBody(text) }
+    },
+  }
+}
+
+function commandTransport(command: readonly string[]): Transport {
+  const wordsOf = ({ context }: Call): string[] => command.map((word) => fill(word, context))
+  // With `cleanup`, execa would install signal handlers in a program that calls `run`.
+  const optionsOf = ({ client }: Call) =>
+    ({ cancelSignal: client.signal, killSignal: 'SIGKILL', cleanup: false, reject: false }) as const
+  const exitText = (file: string, exit: { readonly exitCode?: number | undefined; readonly stderr: string }): string =>
+    `${file} exited with code ${exit.exitCode}: ${masked(exit.stderr).slice(0, 200)}`
+  return {
+    async send(call) {
+      const [file = '', ...rest] = wordsOf(call)
+      const exit = await execa(file, rest, optionsOf(call))
+      const { exitCode: status, failed, stdout } = exit
+      // The output of a command that was killed may be incomplete.
+      if (status === undefined || (failed && status === 0)) throw new Error(exitText(file, exit))
+      const received = { status, body: stdout.trim() === '' ? null : parsed(stdout) } // No output: an absent key.
+      noteResponse(`exit code ${status} ${stdout}`.trim(), call.node.address, received)
+      const describe = (): string => (failed ? exitText(file, exit) : `${file} printed ${quotedBody(stdout)}`)
+      return { ...received, isSuccess: !failed, describe }
+    },
+    async stream(call, surelyFailed) {
+      const [file = '', ...rest] = wordsOf(call)
+      const running = execa(file, rest, { ...optionsOf(call), buffer: { stdout: false } })
+      const output = running.iterable({ binary: true })
+      const chunks = async function* (): AsyncIterable<Uint8Array> {
+        yield* output
+        const exit = await running
+        if (!exit.failed) return
+        const why = exitText(file, exit)
+        throw surelyFailed.some((code) => code === exit.exitCode) ? new SurelyFailed(why) : new Error(why)
+      }
+      return parsedLines(chunks())
+    },
+  }
+}
+
+function addressOf(field: string, { port }: Sender, node: DefinedNode): string {
+  const address = port === undefined ? node.address : node.listen[port]
+  if (address === undefined) throw new DefinitionError(`${field} names the port '${port}', which is not in ports`)
+  return address
+}
+
+function urlEncoded(value: Json): Json {
+  if (typeof value !== 'object' || value === null) return encodeURIComponent(String(value))
+  if (Array.isArray(value)) return value.map(urlEncoded)
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, urlEncoded(each ?? null)]))
+}
