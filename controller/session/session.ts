@@ -9,6 +9,7 @@ import { seededRandom } from '../../cluster/base/random.ts'
 import { CrashAtStart, crashesIn, type Death } from '../../cluster/system/crashes.ts'
 import { LeaderTracker } from '../../cluster/system/events.ts'
 import type { MessageCounts, NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
+import { probeValue } from '../../cluster/system/workload-spec.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
 import type { PlannedFault, Recovery } from '../../nemesis/plan.ts'
@@ -257,8 +258,9 @@ export class Session {
   }
 
   #probes(): ReturnType<typeof probesOf> {
-    const { plan, kind } = this.#options
-    const probes = probesOf(plan, this.#workload, kind.operations)
+    const { plan, kind, system } = this.#options
+    // The built-in nodes get small values, on which their stored simulations depend.
+    const probes = probesOf(plan, this.#workload, kind.operations, system.access && probeValue)
     // A probe that failed before any fault says nothing about the recovery.
     if (this.#baseline?.unserved !== undefined) return { ...probes, probes: () => [] }
     return kind.isBlackBox ? probes : { ...probes, timeoutMs: 1000 }
