@@ -1,6 +1,7 @@
 /** The package `faultline`: what definitions and tests import. */
 import type { RunOptions } from './controller/library/options.ts'
 import type { RunResult } from './controller/library/run.ts'
+import type { VerifyOptions, VerifyResult } from './controller/library/verify.ts'
 
 export type { OptionSpec } from './cluster/base/settings.ts'
 export { UsageError } from './cluster/base/usage.ts'
@@ -35,7 +36,7 @@ export { type CommandFaultDefinition, defineFault, type FaultDefinition } from '
 export { type ClusterDefinition, defineCluster } from './cluster/runtimes/already-running/definition.ts'
 export type { Fault } from './cluster/system/fault.ts'
 export { AttemptFailed, type FaultContext } from './cluster/system/fault-code.ts'
-export type { RunOptions, RunResult }
+export type { RunOptions, RunResult, VerifyOptions, VerifyResult }
 
 /**
  * Starts a system, runs a workload under faults, checks the history and writes a report. Prints nothing. Rejects only for
@@ -44,6 +45,14 @@ export type { RunOptions, RunResult }
 export async function run(options?: RunOptions): Promise<RunResult> {
   // Each definition imports this file, and most processes that load one never need the runner.
   return (await import('./controller/library/run.ts')).run(options)
+}
+
+/**
+ * Repeats a reproducer that `faultline save` has written, until it fails or has passed often enough. Prints nothing, and
+ * rejects only for wrong input. See docs/library.md.
+ */
+export async function verify(options: VerifyOptions): Promise<VerifyResult> {
+  return (await import('./controller/library/verify.ts')).verify(options)
 }
 export type { RegisterPart } from './workloads/built-in/txn-rw-register.ts'
 export * from './workloads/definition/api.ts'

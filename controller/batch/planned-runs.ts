@@ -33,6 +33,8 @@ export interface PlannedRuns {
   readonly system: string
   /** The known bugs of the nodes. */
   readonly bug: string | undefined
+  /** The options of the system that were given. */
+  readonly systemOptions?: PlanOptions['systemOptions']
   /** `Infinity` if only the time ends the campaign. */
   readonly count: number
   idAt(index: number): string
@@ -47,6 +49,7 @@ export function simulatedRuns(options: PlanOptions, count: number, workloads: re
     mode: 'sim',
     system: options.system ?? defaults.system,
     bug: options.bug,
+    systemOptions: options.systemOptions,
     count,
     idAt: (index) => `seed ${seedAfter(options.seed, index)}`,
     planned(id) {
@@ -106,6 +109,7 @@ export function realRuns({ open, runs }: CampaignDefinition): PlannedRuns {
     mode: 'real',
     system: first?.system ?? defaults.system,
     bug: first?.bug,
+    systemOptions: first?.systemOptions,
     count: runs.length,
     idAt: (index) => runs[index]?.id ?? '',
     planned(id) {
@@ -124,6 +128,7 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
     mode: 'real',
     system: common.system ?? defaults.system,
     bug: common.bug,
+    systemOptions: common.systemOptions,
     count: Number.POSITIVE_INFINITY,
     idAt: (index) => `run ${seedAfter(String(firstSeed), index)}`,
     planned(id) {
@@ -147,7 +152,7 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
 }
 
 /** The first word of a group is its workload, whose path may contain spaces. */
-function asWord(workload: string): string {
+export function asWord(workload: string): string {
   return workload.replaceAll(' ', '%20')
 }
 

@@ -1,11 +1,10 @@
 /**
  * A campaign: plans in, results out, whether they are simulated or run on real processes. At the end of each part, new
- * findings get a small example, and known ones that were not seen are looked for.
+ * findings get a small example, and known ones that were not seen are retested.
  */
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
-import type { Mode } from '../../cluster/system/runtime.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { isExplained } from '../../results/findings/findings.ts'
 import { type FindingRow, findingsText, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
@@ -22,8 +21,10 @@ import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { doRuns, type RunsOptions } from '../batch/do-runs.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import type { PlannedRuns } from '../batch/planned-runs.ts'
+import { nowOf } from '../batch/try-plans.ts'
 import { annotate, showProgress, wrapped } from '../terminal/display.ts'
-import { Examples, type ExamplesOptions, type ReviewOptions } from './examples.ts'
+import { Budget } from './budget.ts'
+import { Examples, type ExamplesOptions } from './examples.ts'
 import { CampaignResults, type ResultsOptions } from './results.ts'
 
 export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, ExamplesOptions {
@@ -35,15 +36,15 @@ export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, Examples
 }
 
 export interface PartOptions {
-  /** No run begins after this time. */
+  /** Limits the runs and the work on their findings together. Only the first run may end later. */
   readonly forMs?: number | undefined
   readonly jobs?: number | undefined
 }
 
-/** Time to look for a known finding, and to shrink a new one; that is never more than the runs took. */
-const reviewMs = { sim: 20_000, real: 300_000 }
-/** Enough for a few short real runs, also after a campaign of one run. */
-const leastReviewMs = { sim: 0, real: 60_000 }
+/** An interrupted real run needs this time to stop its nodes. */
+const stopMs = 2_000
+/** Longer delays overflow the timers of Node.js. */
+const longestTimerMs = 2 ** 31 - 1
 const writeEveryMs = 10_000
 /** A campaign without a list of runs ends after so many failures of the tester in a row, as more would only fill the disk. */
 const mostBrokenRuns = 5
@@ -54,6 +55,7 @@ export class Campaign {
   readonly #examples: Examples
   #crash: unknown
   #writtenMs = 0
+  #failed = 0
 
   constructor(options: CampaignOptions) {
     this.#options = options
@@ -66,9 +68,8 @@ export class Campaign {
 
   /** Does a part of the campaign. An error ends this part only; `end` reports it. */
   async run(planned: PlannedRuns, { forMs = Number.POSITIVE_INFINITY, jobs }: PartOptions = {}): Promise<void> {
-    const { root, signal, keepGoing = true } = this.#options
     const { mode } = planned
-    const beganMs = performance.now()
+    const budget = new Budget(mode, forMs, () => nowOf(this.#options))
     this.results.begin(planned, { isTimed: Number.isFinite(forMs) })
     if (mode === 'real') this.#list(this.results.runs(), writeFileSync)
     const { left } = this.results
@@ -76,47 +77,76 @@ export class Campaign {
     const what = Number.isFinite(left) ? `${left} of ${planned.count} runs left, ${first}` : `starting ${first}`
     console.log(`${what}; the campaign is in ${this.#options.dir}`)
     this.#write()
-    let failed = 0
-    const state = (): string => `${plural(this.results.finished, 'run')}, ${count(failed)} failed`
+    const onOther = (finished: FinishedRun): string => this.#add(finished) ?? ''
+    // The findings may need less than the time that was reserved for them. Further runs then get the rest.
+    for (let isFirst = true, mayGoOn = true; mayGoOn; isFirst = false) {
+      mayGoOn = await this.#doRuns(planned, budget, { jobs, isFirst })
+      await this.#examples.review(mode, { budget, onOther }).catch((error: unknown) => {
+        mayGoOn = false
+        this.fail(error)
+      })
+      mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(this.#examples.pending(mode))
+    }
+  }
+
+  /** Returns whether only the time has ended the runs. */
+  async #doRuns(
+    planned: PlannedRuns,
+    budget: Budget,
+    round: { jobs: number | undefined; isFirst: boolean },
+  ): Promise<boolean> {
+    const { root, keepGoing = true } = this.#options
+    const { mode } = planned
+    const timeUp = new AbortController()
+    const signal = AbortSignal.any([this.#options.signal, timeUp.signal])
+    let timer: NodeJS.Timeout | undefined
+    const startTimer = (): void => {
+      if (mode === 'real' && budget.leftMs < longestTimerMs)
+        timer ??= setTimeout(() => timeUp.abort(), Math.max(0, budget.leftMs - stopMs))
+    }
+    if (!round.isFirst) startTimer()
+    const state = (): string => `${plural(this.results.finished, 'run')}, ${count(this.#failed)} failed`
     const progress = mode === 'sim' ? showProgress(state) : undefined
-    const isTimeOver = (): boolean => signal.aborted || performance.now() - beganMs >= forMs
+    const print = progress?.print ?? console.log
+    let pending = this.#examples.pending(mode)
+    let [given, ended, broken] = [0, 0, 0]
     let isOver = false
-    let broken = 0
+    const hasTime = (): boolean => !signal.aborted && budget.hasTimeForRun(pending)
     try {
       await (this.#options.doRuns ?? doRuns)({
-        mode,
-        root,
-        signal,
-        jobs,
-        next: () => (isOver || isTimeOver() ? undefined : this.results.next()),
-        isTimeOver,
+        ...{ mode, root, signal, jobs: round.jobs },
+        // The first run always begins and finishes, so that a short campaign has a result.
+        next: () => {
+          const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))
+          given += Number(mayBegin)
+          return mayBegin ? this.results.next() : undefined
+        },
+        isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
         onFinished: (finished) => {
-          if (isFailure(finished.run.outcome)) failed++
+          const { run } = finished
+          ended++
+          budget.addRun(run.seconds)
+          startTimer()
+          if (isFailure(run.outcome)) this.#failed++
           planned.learn?.(finished.plan, finished.outcome)
           const text = this.#add(finished)
-          if (text !== undefined) (progress ?? { print: console.log }).print(text)
-          broken = finished.run.outcome === 'harness' ? broken + 1 : 0
+          if (text !== undefined) print(text)
+          // Only a run that gets a line can change the findings that are pending.
+          if (text !== undefined) pending = this.#examples.pending(mode)
+          broken = run.outcome === 'harness' ? broken + 1 : 0
           isOver ||= broken >= mostBrokenRuns && !Number.isFinite(planned.count)
-          isOver ||=
-            !keepGoing && isFailure(finished.run.outcome) && !isExplained(finished.run, this.results.findings())
+          isOver ||= !keepGoing && isFailure(run.outcome) && !isExplained(run, this.results.findings())
           return this.#examples.storeFirsts()
         },
       })
+      return !isOver && ended > 0 && !hasTime() && this.results.left > 0
     } catch (error) {
       this.fail(error)
+      return false
     } finally {
+      clearTimeout(timer)
       progress?.stop()
     }
-    const tookMs = Math.max(leastReviewMs[mode], performance.now() - beganMs)
-    const shrinkMs = keepGoing ? Math.min(reviewMs[mode], tookMs) : 0
-    await this.review(mode, { shrinkMs, lookMs: mode === 'sim' ? reviewMs.sim : shrinkMs })
-  }
-
-  /** Gives new findings an example, and repeats the examples of known findings that were not seen. */
-  review(mode: Mode, times: Pick<ReviewOptions, 'shrinkMs' | 'lookMs'>): Promise<void> {
-    return this.#examples
-      .review(mode, { ...times, onOther: (finished) => this.#add(finished) ?? '' })
-      .catch((error: unknown) => this.fail(error))
   }
 
   /** Keeps an error for `end`, so that the results of earlier runs are still reported. */

@@ -1,45 +1,46 @@
-/** The end of a part of a campaign: new findings get an example, the run that shows them best, and others are looked for. */
+/** The end of a part of a campaign: new findings get an example, the run that shows them best, and others are retested. */
 
 import { existsSync, rmSync } from 'node:fs'
 import { basename } from 'node:path'
-import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { findingNamed } from '../../results/findings/causes.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
-import type { CampaignRun, Example, Finding, Sighting } from '../../results/findings/finding.ts'
-import { passesToExclude, withSighting } from '../../results/findings/findings.ts'
+import type { CampaignRun, Example, Finding } from '../../results/findings/finding.ts'
 import { failuresIn, isNamedAfter } from '../../results/findings/grouping.ts'
 import { removeJoined, storeFindings } from '../../results/findings/store.ts'
 import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
+import { visible } from '../../results/report/html.ts'
 import { reasonOf } from '../../results/store/disk.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { StoreError } from '../../results/store/store.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
-import { keepingOthers, showing, type Trials } from '../batch/try-plans.ts'
-import { realExample, repeated, simulatedExample } from '../findings/example.ts'
-import { checkedPlan } from '../plan/read-plan.ts'
+import { keepingOthers, type Trials } from '../batch/try-plans.ts'
+import { realExample, simulatedExample } from '../findings/example.ts'
+import type { Search } from '../findings/shrink.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { showProgress } from '../terminal/display.ts'
+import type { CampaignSettings } from '../verify/options.ts'
+import type { Standing, Try } from '../verify/series.ts'
+import { passesText } from '../verify/text.ts'
+import type { Budget, Pending } from './budget.ts'
 import type { CampaignResults } from './results.ts'
+import { needsRetest, retest } from './retest.ts'
 
-export interface ExamplesOptions {
-  /** The directory of the campaign, and that of the runs. */
+export interface ExamplesOptions extends CampaignSettings, Pick<Trials, 'root' | 'signal' | 'nowMs'> {
+  /** The directory of the campaign. */
   readonly dir: string
-  readonly root: string
-  readonly signal: AbortSignal
-  /** The known bugs of the nodes. */
-  readonly bug: string | undefined
+  /** Otherwise the campaign ends with the first failure, whose run is stored as it is. Default: true. */
+  readonly keepGoing?: boolean
+  /** Does the tries of searches and retests. Default: this machine. */
+  readonly doTries?: Trials['doRuns']
 }
 
 export interface ReviewOptions {
-  /** Limits the time to shrink the plan of a new finding. With 0, its run is stored as it is. */
-  readonly shrinkMs: number
-  /** Limits the time to look for a known finding. */
-  readonly lookMs: number
-  /** Called with failures of other findings that this has found. Returns the text to print. */
+  readonly budget: Budget
+  /** Called with the failures that searches and retests have found. Returns the text to print. */
   readonly onOther: (finished: FinishedRun) => string
 }
 
@@ -51,6 +52,8 @@ export class Examples {
   /** The signatures of findings that have an example, and the runs that were stored at once as the first of their kind. */
   readonly #seen = new Set<string>()
   readonly #first = new Map<string, string>()
+  /** The work that this process has done on each finding, such as `retests raft-kv/stuck`. */
+  readonly #done = new Set<string>()
   readonly #unstored: { readonly found: Finding; readonly finished: FinishedRun }[] = []
   /** For each signature, the shortest simulated run with such a failure, as it is the easiest to understand. */
   readonly #shortest = new Map<string, FinishedRun>()
@@ -103,56 +106,116 @@ export class Examples {
     }
   }
 
-  /** Gives new findings an example, and repeats the examples of known findings that were not seen. */
-  async review(mode: Mode, { shrinkMs, lookMs, onOther }: ReviewOptions): Promise<void> {
-    const { dir, root, signal, bug } = this.#options
-    const all = this.#results.findings()
-    const findings = all.filter(({ sightings, example }) => sightings.at(-1)?.hits !== 0 || example.mode === mode)
-    let work = ''
+  /** How many findings the next review would work on. */
+  pending(mode: Mode): Pending {
+    const { keepGoing = true } = this.#options
+    const works = this.#findingsIn(mode).map((finding) => this.#workOn(finding))
+    const countOf = (work: keyof Pending): number => works.filter((each) => each === work).length
+    return { shrinks: keepGoing ? countOf('shrinks') : 0, retests: countOf('retests') }
+  }
+
+  /** Shrinks the reproducers of new findings, and retests the known findings that were not seen. */
+  async review(mode: Mode, { budget, onOther }: ReviewOptions): Promise<void> {
+    const { root, signal, nowMs, doTries, keepGoing = true } = this.#options
+    const findings = this.#findingsIn(mode)
+    let state = ''
     const startMs = performance.now()
-    const progress = showProgress(() => `${work}, after ${Math.round((performance.now() - startMs) / 1000)} s`)
-    const isKept = keepingOthers(all, (finished) => {
-      progress.print(onOther(finished))
+    const progress = showProgress(() => `${state}, after ${Math.round((performance.now() - startMs) / 1000)} s`)
+    const add = (finished: FinishedRun): void => {
+      const before = this.#results.findings()
+      const text = onOther(finished)
+      if (text !== '') progress.print(text)
       // The review goes on with the new findings.
-      const isNew = ({ signature }: Finding): boolean => findingNamed([...all, ...findings], signature) === undefined
-      findings.push(...this.#results.findings().filter(isNew))
-    })
-    const trials = { mode, root, signal, isKept }
-    const search = { trials, forMs: shrinkMs }
-    const exampleOf = async (finding: Finding): Promise<Example> => {
-      const { signature, example } = finding
-      work = `shrinking the reproducer of ${signature}`
-      const before = this.#results.known.find((each) => each.signature === signature)?.sightings.at(-1)
-      // An earlier part of this campaign has already shrunk it.
-      if (before?.campaign === basename(dir) && example.rate !== undefined) return example
-      const [shortest] = [...this.#shortest.values()]
-        .flatMap((finished) => soughtFor(finished.run, finding).map((sought) => ({ ...finished, sought })))
-        .sort((a, b) => a.run.seconds - b.run.seconds)
-      if (shortest === undefined) {
-        const simplest = this.#simplestRun(finding)
-        return simplest === undefined ? example : realExample(simplest.stored, simplest.sought, search)
-      }
-      const { plan, run, sought } = shortest
-      const repeat = run.repeat ?? ''
-      try {
-        const found = await simulatedExample({ plan, repeat }, sought, search)
-        if (found !== undefined) return found
-        this.problems.push(`a second run did not reproduce ${signature}; to repeat it, run ${repeat}`)
-      } catch (error) {
-        this.report(error)
-      }
-      return example
+      findings.push(...this.#results.findings().filter(({ signature }) => !findingNamed(before, signature)))
     }
-    const onLook = (signature: string): void => {
-      work = `retesting ${signature}`
+    const isKept = keepingOthers(this.#results.findings(), add)
+    const trials = { mode, root, signal, isKept, ...(nowMs && { nowMs }), ...(doTries && { doRuns: doTries }) }
+    const reviewed: Finding[] = []
+    try {
+      for (const listed of findings) {
+        const finding = this.#current(listed)
+        const { signature } = finding
+        const work = this.#workOn(finding)
+        const forMs = work && keepGoing ? budget.msFor(work, this.pending(mode)) : 0
+        if (work) this.#done.add(`${work} ${signature}`)
+        state = `${work === 'retests' ? 'retesting' : 'shrinking the reproducer of'} ${signature}`
+        if (work === 'retests') {
+          const onTry = (_tried: Try, standing: Standing): void => {
+            state = `retesting ${signature}: ${passesText(standing)}`
+          }
+          const { failure, problem, ...retested } = await retest(finding, this.#options, { trials, forMs, onTry })
+          if (problem !== undefined) progress.print(visible(`${signature} cannot be retested: ${problem}`))
+          if (failure !== undefined) add(failure)
+          reviewed.push(retested.finding)
+        } else
+          reviewed.push(work ? { ...finding, example: await this.#exampleOf(finding, { trials, forMs }) } : finding)
+      }
+    } finally {
+      progress.stop()
+      this.#store(reviewed)
     }
-    const options = { trials, exampleOf, onLook, bug, forMs: lookMs }
-    const reviewed = await reviewFindings(findings, options).finally(progress.stop)
+  }
+
+  /** The tries of a review may have shown the finding since it was listed. */
+  #current(finding: Finding): Finding {
+    return findingNamed(this.#results.findings(), finding.signature) ?? finding
+  }
+
+  /** Retests that had no time in the last campaign come before the others. */
+  #findingsIn(mode: Mode): Finding[] {
+    const placeOf = ({ sightings }: Finding): number =>
+      sightings.at(-1)?.hits === 0 ? 1 + Number(Boolean(sightings.at(-2)?.retest?.passes)) : 0
+    return this.#results
+      .findings()
+      .filter(({ sightings, example }) => sightings.at(-1)?.hits !== 0 || example.mode === mode)
+      .sort((a, b) => placeOf(a) - placeOf(b))
+  }
+
+  #workOn(finding: Finding): keyof Pending | undefined {
+    const { hits, status } = finding.sightings.at(-1) ?? {}
+    // The reproducer of a campaign that was killed or had no time left has no rate yet.
+    const isShrunk = status === 'known' && Boolean(finding.example.rate?.tries)
+    const before = findingNamed(this.#results.known, finding.signature)
+    const isReviewed =
+      before?.signature === finding.signature &&
+      before.sightings.at(-1)?.campaign === basename(this.#options.dir) &&
+      Boolean(finding.example.rate?.tries)
+    const work = needsRetest(finding) ? 'retests' : hits === 0 || isShrunk || isReviewed ? undefined : 'shrinks'
+    return this.#done.has(`${work} ${finding.signature}`) ? undefined : work
+  }
+
+  async #exampleOf(finding: Finding, search: Search): Promise<Example> {
+    const { signature, example } = finding
+    const [shortest] = [...this.#shortest.values()]
+      .flatMap((finished) => soughtFor(finished.run, finding).map((sought) => ({ ...finished, sought })))
+      .sort((a, b) => a.run.seconds - b.run.seconds)
+    if (shortest === undefined) {
+      const simplest = this.#simplestRun(finding)
+      return simplest === undefined ? example : realExample(simplest.stored, simplest.sought, search)
+    }
+    const { plan, run, sought } = shortest
+    const repeat = run.repeat ?? ''
+    try {
+      const found = await simulatedExample({ plan, repeat }, sought, search)
+      if (found !== undefined) return found
+      this.problems.push(`a second run did not reproduce ${signature}; to repeat it, run ${repeat}`)
+    } catch (error) {
+      this.report(error)
+    }
+    return example
+  }
+
+  #store(reviewed: readonly Finding[]): void {
+    const { dir, root } = this.#options
     const isOld = ({ signature }: Finding): boolean => findingNamed(reviewed, signature) === undefined
     this.#results.known = [...this.#results.known.filter(isOld), ...reviewed]
     let joined: readonly Finding[] = []
     try {
-      if (reviewed.length > 0) storeFindings(root, reviewed)
+      if (reviewed.length > 0)
+        storeFindings(
+          root,
+          reviewed.map((finding) => this.#current(finding)),
+        )
       joined = removeJoined(root, basename(dir), this.#results.findings())
     } catch (error) {
       this.report(error)
@@ -190,63 +253,4 @@ function soughtFor(run: CampaignRun, finding: Finding): Sought[] {
 /** The end of this part of the campaign tries again, and reports the error. */
 function ignoreStoreError(error: unknown): undefined {
   if (!(error instanceof StoreError)) throw error
-}
-
-interface LookOptions {
-  readonly trials: Trials
-  readonly exampleOf: (finding: Finding) => Promise<Example>
-  /** Called before the example of a finding is repeated. */
-  readonly onLook?: (signature: string) => void
-  /** The known bugs of the campaign's nodes. Examples are repeated without a bug that is not among them. */
-  readonly bug: string | undefined
-  /** Limits the time for the runs that repeat an example. */
-  readonly forMs: number
-}
-
-/** Gives each new finding an example, and repeats the examples of findings that were not seen: are they gone? */
-export async function reviewFindings(findings: readonly Finding[], options: LookOptions): Promise<Finding[]> {
-  const reviewed: Finding[] = []
-  for (const finding of findings) {
-    const last = finding.sightings.at(-1)
-    // The example of a campaign that was killed or interrupted is not small yet, and has not been repeated.
-    const { tries = 0 } = finding.example.rate ?? {}
-    if (last?.status === 'not seen') reviewed.push(await lookAgain(finding, last, options))
-    else if (last?.hits === 0 || (last?.status === 'known' && tries > 0)) reviewed.push(finding)
-    else reviewed.push({ ...finding, example: await options.exampleOf(finding) })
-  }
-  return reviewed
-}
-
-/** Repeats the example with new seeds until it fails, or until it has passed often enough to be gone. */
-async function lookAgain(finding: Finding, last: Sighting, options: LookOptions): Promise<Finding> {
-  const { plan, rate } = finding.example
-  if (plan === undefined || rate === undefined || rate.hits === 0 || !canRun(plan)) return finding
-  const { bug, ...system } = plan.system
-  const planNow = bug === undefined || options.bug?.split(',').includes(bug) ? plan : { ...plan, system }
-  const enoughTries = passesToExclude(rate)
-  options.onLook?.(finding.signature)
-  // The same bug may leave other evidence now, so a try that failed in another way is not a pass.
-  let hasFailed = false
-  const { hits, tries } = await repeated(planNow, options.trials, {
-    isHit(finished) {
-      hasFailed ||= finished.run.signature !== undefined
-      return showing(finding)(finished)
-    },
-    isOver: ({ hits, tries }) => hits.length > 0 || tries >= enoughTries,
-    forMs: options.forMs,
-  })
-  if (hits.length > 0) return withSighting(finding, { ...last, status: 'known' })
-  return hasFailed || tries < enoughTries ? finding : withSighting(finding, { ...last, status: 'gone' })
-}
-
-/** The file of an example's workload may have been moved or changed since. That must not end each later campaign. */
-function canRun(plan: Plan): boolean {
-  if (!plan.workload.isOwn) return true
-  try {
-    checkedPlan(plan)
-    return true
-  } catch (error) {
-    if (error instanceof UsageError) return false
-    throw error
-  }
 }

@@ -26,6 +26,7 @@ import {
   type CampaignOptions,
   nameList,
   planOptionsFrom,
+  timeLeft,
   whole,
   workloadsOption,
 } from './options.ts'
@@ -75,9 +76,9 @@ async function campaign(options: CampaignCommandOptions): Promise<number> {
   const planned = realRuns(definition)
   return inCampaign(options, async (place) => {
     if (resume === undefined) writeDefinition(place.dir, definition)
-    const { system, bug } = planned
-    const running = new Campaign({ ...place, system, bug, modes: ['real'] })
-    await running.run(planned, { forMs })
+    const { system, bug, systemOptions } = planned
+    const running = new Campaign({ ...place, system, bug, systemOptions, modes: ['real'] })
+    await running.run(planned, { forMs: forMs && timeLeft(forMs) })
     return running.end(`--resume ${place.dir}`)
   })
 }

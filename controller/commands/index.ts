@@ -66,6 +66,16 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
       summary: 'reduce a failed run to a small reproducer',
       load: async () => (await import('./shrink.ts')).shrinkCommand(),
     },
+    verify: {
+      summary: 'check whether a bug is fixed',
+      examples: ['raft-kv/illegal/stale-read', 'latest --set sync=true --for 10m'],
+      load: async () => (await import('./verify.ts')).verifyCommand(),
+    },
+    save: {
+      summary: 'keep a reproducer as a regression test',
+      examples: ['raft-kv/illegal/stale-read test/stale-read.yaml'],
+      load: async () => (await import('./save.ts')).saveCommand(),
+    },
     issue: {
       summary: 'print a bug report in Markdown',
       load: async () => (await import('./issue.ts')).issueCommand(),

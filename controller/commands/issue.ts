@@ -1,6 +1,4 @@
 /** `faultline issue FINDING|RUN`: prints a finding or a failed run as the text of an issue. */
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { Command } from 'commander'
 import { masked, storedOptions } from '../../cluster/base/secrets.ts'
@@ -8,12 +6,12 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { failuresOf, focusedOn, type RunFailure } from '../../results/findings/failures.ts'
 import type { Finding } from '../../results/findings/finding.ts'
-import { findingCalled, workloadsOf } from '../../results/findings/findings.ts'
+import { workloadsOf } from '../../results/findings/findings.ts'
 import { findingOf, isOwn } from '../../results/findings/grouping.ts'
+import { resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
 import { readFindings, storeIssue } from '../../results/findings/store.ts'
-import { isRunName } from '../../results/store/load.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
-import { defaultRoot, files, readRun, resolveRun } from '../../results/store/store.ts'
+import { defaultRoot, readRun } from '../../results/store/store.ts'
 import { issueText } from '../../results/summaries/issue.ts'
 import { readJudged } from '../judge/judge-interrupted.ts'
 import { systemNamed } from '../plan/parts.ts'
@@ -22,22 +20,17 @@ import { safeJson } from './safe-output.ts'
 export function issueCommand(): Command {
   return new Command('issue')
     .description('Print a bug report in Markdown for a finding or a failed run.')
-    .argument('<finding>', 'a finding such as raft-kv/illegal/stale-read, the name or directory of a run, or latest')
+    .argument('<finding>', runOrFinding)
     .option(
       '--known <issue>',
       'mark the finding as known under this issue number or URL, so that it no longer fails campaigns; none removes the mark',
     )
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, { root, known }: { root: string; known?: string }) => {
-      const findings = readFindings(root)
-      const named = findingCalled(findings, given)
-      if (named?.example.run !== undefined) {
-        if (known !== undefined) return remember(root, named, known)
-        return print(named, readRun(resolveRun(root, named.example.run)))
-      }
-      if (!isRun(root, given)) throw unknownName(given, findings)
-      const run = readJudged(resolveRun(root, given))
-      const finding = findingOf(firstFailureOf(run), findings)
+      const { dir, finding: named } = resolveRunOrFinding(root, given)
+      if (named !== undefined) return known === undefined ? print(named, readRun(dir)) : remember(root, named, known)
+      const run = readJudged(dir)
+      const finding = findingOf(firstFailureOf(run), readFindings(root))
       // The figures of a finding are about its own reproducer, not about this run.
       if (known === undefined) return print(finding?.example.run === run.name ? finding : undefined, run)
       if (finding !== undefined) return remember(root, finding, known)
@@ -47,20 +40,6 @@ export function issueCommand(): Command {
         type: 'npx faultline campaign',
       })
     })
-}
-
-function isRun(root: string, given: string): boolean {
-  return isRunName(root, given) || [given, join(root, given)].some((dir) => existsSync(join(dir, files.plan)))
-}
-
-function unknownName(given: string, findings: readonly Finding[]): UsageError {
-  const names = findings.flatMap(({ signature, example }) => (example.run === undefined ? [] : [signature]))
-  const found = names.length === 0 ? 'a finding of a campaign' : `one of ${names.join(', ')}`
-  return new UsageError({
-    given: `the finding ${JSON.stringify(given)}`,
-    expected: `${found}, or a run that failed`,
-    type: `npx faultline issue ${names[0] ?? 'latest'}`,
-  })
 }
 
 function firstFailureOf({ name, outcome, plan }: LoadedRun): RunFailure {

@@ -5,7 +5,7 @@ import { canaryFor } from '../../cluster/systems/index.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Canary } from '../../results/summaries/of-campaign.ts'
 import { realRuns, seedOfNow, simulatedRuns, writeDefinition } from '../batch/planned-runs.ts'
-import { type Trials, tryPlans } from '../batch/try-plans.ts'
+import { endingAtViolation, type Trials, tryPlans } from '../batch/try-plans.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
 import { defaults } from '../plan/options.ts'
@@ -20,6 +20,7 @@ import {
   type CampaignOptions,
   duration,
   planOptionsFrom,
+  timeLeft,
   workloadsOption,
 } from './options.ts'
 import { limitOption, prunedText, pruneRoot } from './prune.ts'
@@ -30,13 +31,16 @@ interface NightlyOptions extends Omit<CampaignOptions, 'firstSeed' | 'faults'> {
   readonly workloads?: readonly string[]
 }
 
+/** The simulation of a short night leaves time for a real run, which takes about this much beyond its main phase. */
+const realOverheadMs = 15_000
+
 export function nightlyCommand(): Command {
   const command = new Command('nightly')
     .description(
-      'Run a nightly campaign from cron or CI. It retests known findings, then runs new seeds in simulation and on real processes. The exit code is that of the worst outcome.',
+      'Run a nightly campaign from cron or CI. It runs new seeds in simulation and on real processes, shrinks new findings, and retests known ones with its own options. The exit code is that of the worst outcome.',
     )
     .addOption(
-      new Option('--for <duration>', 'stop starting runs after this time, such as 10m or 8h')
+      new Option('--for <duration>', 'time limit, such as 10m or 8h; the canaries and the first run always finish')
         .argParser(duration)
         .default(28_800_000, '8h'),
     )
@@ -51,7 +55,6 @@ export function nightlyCommand(): Command {
 
 async function nightly(options: NightlyOptions): Promise<number> {
   const { root, limit, system = defaults.system, bug } = options
-  const endMs = performance.now() + options.for
   const { sim } = systemNamed(system).runtimes
   const isSimulated = sim !== undefined && !sim.isImitation
   // Reports invalid options now, and not after the simulation.
@@ -59,14 +62,11 @@ async function nightly(options: NightlyOptions): Promise<number> {
   return inCampaign(options, async (place) => {
     const { dir, signal } = place
     console.log(`the nightly campaign is in ${dir}; watch it with npx faultline serve`)
-    const leftMs = (): number => Math.max(0, endMs - performance.now())
+    const leftMs = (): number => timeLeft(options.for)
+    const real = realRuns(definition)
+    const { systemOptions } = real
     const modes: Mode[] = isSimulated ? ['sim', 'real'] : ['real']
-    const night = new Campaign({ ...place, system, bug, modes, keepsValid: false, canary: untried })
-    if (isSimulated) {
-      await night.review('sim', { shrinkMs: 0, lookMs: options.for / 100 })
-      for (const { signature, sightings, example } of night.results.findings())
-        if (example.mode === 'sim') console.log(`${signature}: ${sightings.at(-1)?.status}`)
-    }
+    const night = new Campaign({ ...place, system, bug, systemOptions, modes, keepsValid: false, canary: untried })
     const tried: Canary[] = []
     for (const mode of modes) tried.push(await tryCanaries(system, { mode, root, signal }))
     night.results.canary = {
@@ -76,12 +76,13 @@ async function nightly(options: NightlyOptions): Promise<number> {
     if (isSimulated && !signal.aborted) {
       const first = planOptionsFrom({ ...options, seed: seedOfToday() })
       const seeds = simulatedRuns(first, Number.POSITIVE_INFINITY, options.workloads)
-      await night.run(seeds, { forMs: leftMs() / 2 })
+      const firstRealMs = real.planned(real.idAt(0)).plan.durationMs + realOverheadMs
+      await night.run(seeds, { forMs: Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs)) })
     }
     try {
       if (!signal.aborted) {
         writeDefinition(dir, definition)
-        await night.run(realRuns(definition), { forMs: leftMs() })
+        await night.run(real, { forMs: leftMs() })
       }
       console.log(prunedText(pruneRoot(root, limit)))
     } catch (error) {
@@ -117,7 +118,7 @@ async function tryCanaries(system: string, trials: Trials): Promise<Canary> {
   const { bug, name } = plans[0]?.system ?? { name: 'none' }
   const what = bug === undefined ? name : `${name} with the bug ${bug}`
   const kind = mode === 'sim' ? 'simulated' : 'real'
-  const { hits, tries } = await tryPlans(plans, trials, {
+  const { hits, tries } = await tryPlans(plans.map(endingAtViolation), trials, {
     isHit: ({ run }) => run.outcome === 'illegal',
     isOver: ({ hits }) => hits.length > 0,
   })

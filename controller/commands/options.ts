@@ -132,7 +132,7 @@ export function addCampaign(command: Command, setup?: { isSwarm: boolean }): Com
     )
     .option(
       '--for <duration>',
-      'stop starting runs after this time, such as 90s, 10m or 2h (default: no limit)',
+      'time limit for runs, shrinking and retests, such as 90s, 10m or 2h; the first run always finishes (default: no limit)',
       duration,
     )
     .option('--name <name>', 'name of the campaign directory, in campaigns/ next to --root (default: the current time)')
@@ -256,6 +256,14 @@ export const settings = [
     'changes',
   ],
 ]
+
+/** Writing the summaries and exiting take about this long. */
+const exitMs = 500
+
+/** What is left of `--for`, which counts from the start of the process. */
+export function timeLeft(forMs: number): number {
+  return Math.max(0, forMs - performance.now() - exitMs)
+}
 
 const longestHours = 1e9
 

@@ -64,7 +64,7 @@ test('a real run is repeated several times, and the rate of failures is printed'
       mode: 'real',
       repeat: `npx faultline run --plan ${relative(cwd, dir)}/plan.json`,
     })
-    expect(plan).toEqual(real.plan)
+    expect(plan).toEqual({ ...real.plan, ...(failure && { endsAtViolation: true }) })
   }
 })
 

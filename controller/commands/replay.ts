@@ -6,42 +6,65 @@
 import { join } from 'node:path'
 import { Command } from 'commander'
 import pc from 'picocolors'
+import { storedOptions } from '../../cluster/base/secrets.ts'
+import type { Options } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import type { Finding } from '../../results/findings/finding.ts'
 import { rateText } from '../../results/findings/findings.ts'
+import { resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
 import { formerSignatureOf } from '../../results/findings/signatures.ts'
+import type { Sought } from '../../results/findings/wanted.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
-import { exitCodeOf, type Outcome, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
+import {
+  exitCodeOf,
+  isFailure,
+  type Outcome,
+  type OutcomeName,
+  outcomes,
+  worstOf,
+} from '../../results/store/outcome.ts'
 import type { LoadedRun, RunWithoutHistory } from '../../results/store/run.ts'
-import { defaultRoot, files, readRun, readWithoutHistory, resolveRun } from '../../results/store/store.ts'
+import { defaultRoot, files, readRun, readWithoutHistory } from '../../results/store/store.ts'
 import { doRuns } from '../batch/do-runs.ts'
 import { showing, type Trials, type TryOptions, tryPlans } from '../batch/try-plans.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
 import { soughtIn } from '../findings/example.ts'
+import { focusedPlans } from '../findings/focus.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
+import { repeatPlan } from '../run/environment.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
-import { showProgress } from '../terminal/display.ts'
+import { coloured, showProgress } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
-import { jobCount, whole } from './options.ts'
+import { type Assignments, changesOf, runnablePlan, withChanges } from '../verify/options.ts'
+import { reproducerOfRun } from '../verify/reproducer.ts'
+import { Series } from '../verify/series.ts'
+import { setFlags } from '../verify/text.ts'
+import { jobCount, setOption, whole } from './options.ts'
+import { OtherFindings } from './other-findings.ts'
 
 interface ReplayOptions {
   readonly times: number
   readonly simulate: boolean
   readonly runs: number
   readonly jobs?: number
+  readonly set: Assignments
   readonly root: string
 }
+
+/** If the plan of a real run misses, at most so many focused plans are tried. */
+const mostFocused = 3
 
 export function replayCommand(): Command {
   return new Command('replay')
     .description(
-      'Repeat a stored run. A simulated run replays exactly. A real run is repeated several times to measure how often it fails.',
+      'Repeat a stored run. A simulated run replays exactly. A real run is repeated several times to measure how often it fails. If it never does, shorter plans repeat the faults around the damage.',
     )
-    .argument('[run]', 'name or directory of the run', 'latest')
+    .argument('[run]', runOrFinding, 'latest')
     .option('--times <n>', 'number of repetitions of a real run', whole(1), 5)
     .option(
       '--simulate',
@@ -50,14 +73,34 @@ export function replayCommand(): Command {
     )
     .option('--runs <n>', 'maximum number of runs for --simulate', whole(1), 1000)
     .option('--jobs <n>', 'worker threads for --simulate (default: one per core)', jobCount)
+    .addOption(setOption())
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action(async (given: string, options: ReplayOptions, command: Command) => {
-      const run = readWithoutHistory(resolveRun(options.root, given))
+      const { dir, finding } = resolveRunOrFinding(options.root, given)
+      const run = readWithoutHistory(dir)
       requireObjects(run.plan, {}, join(run.dir, files.plan))
       refuseUnusedOptions(run, options, (name) => command.getOptionValueSource(name) === 'cli')
-      if (run.environment.mode === 'sim') process.exitCode = await replaySimulated(readRun(run.dir))
-      else process.exitCode = await (options.simulate ? searchSimulation : replayReal)(run, options)
+      const replayed = {
+        run,
+        named: finding,
+        changes: changesOf(run.plan, run.environment.mode, storedOptions(options.set)),
+      }
+      process.exitCode = await replay(replayed, options)
     })
+}
+
+interface Replayed {
+  readonly run: RunWithoutHistory
+  /** The finding that was given instead of the run. */
+  readonly named: Finding | undefined
+  /** The options that `--set` changes. */
+  readonly changes: Options
+}
+
+function replay(replayed: Replayed, options: ReplayOptions): Promise<number> {
+  const { run, changes } = replayed
+  if (run.environment.mode !== 'sim') return (options.simulate ? searchSimulation : replayReal)(replayed, options)
+  return Object.keys(changes).length > 0 ? simulateChanged(replayed, options) : replaySimulated(readRun(run.dir))
 }
 
 /** Throws a `UsageError` if an option was given that has no effect on this kind of run. */
@@ -107,30 +150,71 @@ async function replaySimulated(run: LoadedRun): Promise<number> {
   return outcomes[outcome].exitCode
 }
 
-async function replayReal(run: RunWithoutHistory, { times, root }: ReplayOptions): Promise<number> {
-  const system = run.plan.system.name
-  const { signature: wanted, isSame } = wantedIn(run, outcomeOf(run), root)
-  const change = versionChange(run)
+/** Other options move the whole schedule, so the run cannot be compared with the stored one. */
+async function simulateChanged({ run, changes }: Replayed, { root }: ReplayOptions): Promise<number> {
+  const plan = runnablePlan(run.plan, 'sim', changes)
+  const simulated = await runSimulated(plan)
+  const { outcome } = simulated.outcome
+  console.log(coloured((await storeSimulated(plan, simulated, { root })).text, outcome))
+  if (outcome === 'valid' && run.outcome && isFailure(run.outcome.outcome)) printVerifyHint(run, changes)
+  return outcomes[outcome].exitCode
+}
+
+async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): Promise<number> {
+  const { run, named, changes } = replayed
+  const { signature: wanted, isSame, sought } = wantedIn(replayed, outcomeOf(run), root)
+  const change = Object.keys(changes).length === 0 ? versionChange(run) : undefined
   if (change !== undefined) console.log(`${pc.yellow('another version')}: ${change}`)
-  const { signal } = interruptSignal()
+  const series = sought && new Series(reproducerOfRun(root, run, named), root, changes)
+  const others = sought && new OtherFindings(sought.finding)
   const seen: OutcomeName[] = []
-  const trials: Trials = { mode: 'real', root, signal, isKept: () => true }
-  const { hits, tries } = await tryPlans(Array<Plan>(times).fill(run.plan), trials, {
-    isHit(finished) {
-      const { run, outcome } = finished
-      const signature =
-        run.failures?.map((failure) => failure.signature).join(', ') ?? formerSignatureOf(system, outcome)
-      const isHit = isSame(finished)
-      seen.push(outcome.outcome)
-      console.log(`${isHit ? pc.red('hit ') : 'miss'} ${signature}: ${headlineOf(outcome).title}\n     ${run.dir}`)
-      return isHit
+  const onTry: TryOptions['onTry'] = (finished, isHit) => {
+    const { run: tried, outcome, plan } = finished
+    const names = tried.failures?.map(({ signature }) => signature).join(', ')
+    seen.push(outcome.outcome)
+    others?.isKept(finished)
+    console.log(
+      `${isHit ? pc.red('hit ') : 'miss'} ${names ?? formerSignatureOf(plan.system.name, outcome)}: ${headlineOf(outcome).title}\n     ${tried.dir}`,
+    )
+  }
+  const trials: Trials = { mode: 'real', root, signal: interruptSignal().signal, isKept: () => true }
+  const plan = runnablePlan(run.plan, 'real', changes)
+  const { hits, tries } = await tryPlans(series?.plans() ?? Array<Plan>(times).fill(plan), trials, {
+    isHit: isSame,
+    isOver: ({ tries }) => tries >= times,
+    onTry(finished, isHit) {
+      series?.add(finished, 'test')
+      onTry(finished, isHit)
     },
   })
   const isCutShort = tries < times
   console.log(
     `${wanted}: ${rateText({ hits: hits.length, tries })}${isCutShort ? `, interrupted before all ${times} had run` : ''}`,
   )
-  return exitCodeOf(isCutShort ? [...seen, 'vacuous'] : seen)
+  if (sought && hits.length === 0 && !isCutShort) {
+    // A reproducer with a rate is focused already.
+    const plans = series?.reproducer.rate ? [] : focusedPlans({ ...run, plan }, sought).slice(0, -1)
+    await tryFocused(plans.slice(0, Math.min(times, mostFocused)), trials, { isHit: isSame, onTry })
+    if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes)
+  }
+  await others?.store(root, 'replay')
+  // Of a focused plan, only a failure of the system counts.
+  const counted = seen.filter((name, at) => at < times || outcomes[name].exitCode === 1)
+  return exitCodeOf(isCutShort ? [...counted, 'vacuous'] : counted)
+}
+
+async function tryFocused(plans: readonly Plan[], trials: Trials, options: TryOptions): Promise<void> {
+  if (plans.length === 0) return
+  console.log('The plan missed. These tries repeat only the faults around the moment of the damage:')
+  const [hit] = (await tryPlans(plans, trials, { ...options, isOver: ({ hits }) => hits.length > 0 })).hits
+  if (hit !== undefined)
+    console.log(`reproduced by a focused plan: ${repeatPlan('real', `${hit.run.dir}/${files.plan}`)}`)
+}
+
+function printVerifyHint({ name }: RunWithoutHistory, changes: Options): void {
+  console.log(
+    `Unfixed code can pass too. To test a fix, run npx faultline verify ${name} ${setFlags(changes)}`.trimEnd(),
+  )
 }
 
 /** Says how the installed system differs from that of the stored run; `undefined` if it does not, or none was stored. */
@@ -144,15 +228,16 @@ export function versionChange({ plan, environment }: Pick<LoadedRun, 'plan' | 'e
 }
 
 /** Simulates the plan with other timings until a run fails in the same way. */
-async function searchSimulation(run: RunWithoutHistory, { runs, jobs, root }: ReplayOptions): Promise<number> {
+async function searchSimulation(replayed: Replayed, { runs, jobs, root }: ReplayOptions): Promise<number> {
+  const { run, changes } = replayed
   const { name } = run.plan.system
   runtimeOf(name, systemNamed(name), 'sim') // Throws if there is none.
-  const { signature: wanted, isSame } = wantedIn(run, failureOf(run), root)
+  const { signature: wanted, isSame } = wantedIn(replayed, failureOf(run), root)
   const seen: OutcomeName[] = []
   const { signal } = interruptSignal()
   const progress = showProgress(() => `looking for ${wanted}: ${plural(seen.length, 'run')}`)
   function* otherWorlds(): Iterable<Plan> {
-    for (let roll = 1; roll <= runs; roll++) yield inOtherWorld(run.plan, String(roll))
+    for (let roll = 1; roll <= runs; roll++) yield inOtherWorld(withChanges(run.plan, changes), String(roll))
   }
   const onAllCores: Trials['doRuns'] = (options) => doRuns({ ...options, jobs })
   const trials: Trials = { mode: 'sim', root, signal, doRuns: onAllCores }
@@ -180,12 +265,12 @@ async function searchSimulation(run: RunWithoutHistory, { runs, jobs, root }: Re
 
 /** A try is a hit if it shows the finding of the run's headline. Of a run that did not fail, the outcome must recur. */
 function wantedIn(
-  { plan }: RunWithoutHistory,
+  { run: { plan }, named }: Replayed,
   outcome: Outcome,
   root: string,
-): { signature: string; isSame: TryOptions['isHit'] } {
-  const { finding } = soughtIn(plan, outcome, root) ?? {}
-  if (finding !== undefined) return { signature: finding.signature, isSame: showing(finding) }
+): { signature: string; isSame: TryOptions['isHit']; sought?: Sought } {
+  const sought = soughtIn(plan, outcome, root, named)
+  if (sought !== undefined) return { signature: sought.finding.signature, isSame: showing(sought.finding), sought }
   return {
     signature: formerSignatureOf(plan.system.name, outcome),
     isSame: ({ run }) => run.outcome === outcome.outcome,

@@ -12,7 +12,7 @@ import type { SessionResult } from '../session/result.ts'
 import type { Verdict } from './key-value.ts'
 
 /** A run with fewer `ok` ops than this number, or this share of all ops, is `vacuous`. */
-const fewOks = 50
+export const fewOks = 50
 const fewOksShare = 0.05
 /**
  * A run is also `vacuous` if the system answered in less than this share of the seconds from the first fault to the end of

@@ -1,4 +1,4 @@
-/** The options of `run`, and their check. Programs in JavaScript have no compiler that would find a misspelled one. */
+/** The options of `run`, and the check of a library call's options. Programs in JavaScript have no compiler that would find a misspelled one. */
 import * as v from 'valibot'
 import { isObject } from '../../cluster/base/schema.ts'
 import { nearest, type Setting, UsageError } from '../../cluster/base/usage.ts'
@@ -49,7 +49,7 @@ const duration = [
 const values = [v.custom(isObject), 'an object with a value for each option'] as const
 
 /** For each option, its schema and what a user is told to give. */
-const schemas = {
+export const schemas = {
   system: [textOrObject, 'a definition, its file, or the name of a system'],
   workload: [textOrObject, 'a workload, its file, or its name'],
   faults: [v.array(textOrObject), 'an array of faults or their names'],
@@ -101,11 +101,19 @@ export function checkedOptions(options: RunOptions): CheckedOptions {
       expected: 'an object with options',
       type: 'run({ system })',
     })
-  const known = new Map(Object.entries(schemas))
+  return checkedAgainst(schemas, options)
+}
+
+/** Returns the options that are not `undefined`. Throws a `UsageError` for an unknown one or a wrong value. */
+export function checkedAgainst(
+  table: Readonly<Record<string, readonly [v.GenericSchema, string]>>,
+  options: object,
+): object {
+  const known = new Map(Object.entries(table))
   const given = Object.entries(options).filter(([, value]) => value !== undefined)
   for (const [name, value] of given) {
     const [schema, expected] = known.get(name) ?? []
-    if (schema === undefined || expected === undefined) throw unknownOption(name)
+    if (schema === undefined || expected === undefined) throw unknownOption(name, [...known.keys()])
     if (!v.is(schema, value)) throw new UsageError({ given: `${name}: ${shown(value)}`, expected })
   }
   return Object.fromEntries(given)
@@ -123,9 +131,8 @@ function asOption({ flag, value }: Setting): string {
   return `${option}: ${shown(flag === 'time' ? Number(value) * 1000 : value)}`
 }
 
-function unknownOption(name: string): UsageError {
-  const names = Object.keys(schemas)
-  const meant = Object.hasOwn(optionOfFlag, name) ? optionOfFlag[name] : nearest(name, names)
+function unknownOption(name: string, names: readonly string[]): UsageError {
+  const meant = names.find((each) => each === optionOfFlag[name]) ?? nearest(name, names)
   return new UsageError({ given: `the option '${name}'`, expected: `one of ${names.join(', ')}`, type: `${meant}` })
 }
 

@@ -310,7 +310,5 @@ test('a failed run is shrunk, and its finding printed as the text of an issue th
     /^cat > plan\.json <<'END'\n(.+)\nEND\nnpx faultline simulate --plan plan\.json$/m.exec(issue.out) ?? []
   writeFileSync(join(cwd, 'pasted.json'), plan)
   expect((await typed('simulate', '--plan', 'pasted.json', '--root', 'repeated')).code).toBe(1)
-  expect((await typed('issue', 'none', '--root', 'shrunk')).err).toContain(
-    'npx faultline issue raft-kv/illegal/stale-read',
-  )
+  expect((await typed('issue', 'raft-kv/none', '--root', 'shrunk')).err).toContain('one of raft-kv/illegal/stale-read')
 })

@@ -41,7 +41,7 @@ export interface KnownIssue {
 
 /**
  * `not seen`: no run of the campaign had it. `gone`: also, its reproducer passed often enough to rule out its earlier
- * failure rate (p < 0.05). `back`: it was gone before.
+ * failure rate. `back`: it was gone before.
  */
 export type FindingStatus = 'new' | 'back' | 'known' | 'not seen' | 'gone'
 
@@ -65,6 +65,8 @@ export interface Sighting {
   readonly symptoms?: Readonly<Record<string, number>>
   /** The other causes that were joined to the finding, each with the number of runs in which it was more than a symptom. */
   readonly joined?: Readonly<Record<string, number>>
+  /** After a retest without a failure: the tries in a row that its reproducer has passed, and how many it must. */
+  readonly retest?: { readonly passes: number; readonly needed: number }
   /** What most of these runs have in common. */
   readonly common?: string
   /** The bugs and causes of these runs, in words. Absent if an older version has stored the sighting. */

@@ -116,9 +116,9 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
   const missing = { campaign: name, hits: 0, runs: finished, groups: {}, bugs: {} } as const
   return [
     ...missed.map((finding) => {
-      // A night repeats the examples of known findings before its other runs.
+      // This campaign may have retested it already.
       const repeated = finding.sightings.find(({ campaign, hits }) => campaign === name && hits === 0)
-      return withSighting(finding, { ...missing, status: repeated?.status ?? 'not seen' })
+      return withSighting(finding, { ...missing, status: 'not seen', ...repeated, runs: finished })
     }),
     ...groups.flatMap((group) => seenFinding(group, findingNamed(known, group.cause), campaign) ?? []),
   ].sort(byImportance)
@@ -255,12 +255,4 @@ export function rateText(rate: Rate): string {
   const percent = (share: number): string => `${Math.round(share * 100)} %`
   const { hits, tries } = rate
   return `${hits} of ${tries} ${tries === 1 ? 'try' : 'tries'} (95 % confidence interval ${percent(low)} to ${percent(high)})`
-}
-
-/**
- * How many tries in a row must pass to exclude this rate at 95 %. To be on the safe side, the rate is taken at the low
- * end of its interval.
- */
-export function passesToExclude(rate: Rate): number {
-  return Math.ceil(Math.log(0.05) / Math.log(1 - wilson(rate).low))
 }

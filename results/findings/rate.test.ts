@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { passesToExclude, rateText, wilson } from './findings.ts'
+import { rateText, wilson } from './findings.ts'
 
 // Computed by scipy.stats.binomtest(hits, tries).proportion_ci(method='wilson'), which uses 1.95996 instead of 1.96.
 test.each([
@@ -22,9 +22,4 @@ test.each([
   [0, 0, '0 of 0 tries (95 % confidence interval 0 % to 100 %)'],
 ])('%d of %d is printed with its confidence interval', (hits, tries, text) => {
   expect(rateText({ hits, tries })).toBe(text)
-})
-
-test('the rarer an example failed, the more often it must pass until it counts as gone', () => {
-  const passes = [20, 10, 3, 1].map((hits) => passesToExclude({ hits, tries: 20 }))
-  expect(passes).toEqual([2, 9, 56, 336])
 })

@@ -90,8 +90,11 @@ export function seenText(row: FindingRow): string {
       .join(', ')
   const planted = Object.keys(bugs).length === 0 ? '' : `; bug ${list(bugs)}`
   const mixed = Object.keys(outcomes).some((name) => name !== outcome) ? `; outcome ${list(outcomes)}` : ''
+  const retested = row.retest
+    ? `; its reproducer passed ${count(row.retest.passes)} of the ${count(row.retest.needed)} tries that it must`
+    : ''
   const where = row.isFirstFromShrinking ? first : `in ${first}`
-  return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first ${where}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${common}`}`
+  return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first ${where}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${common}`}${retested}`
 }
 
 /** `stale read (12), lost update (3)`, with the number of runs, the most frequent first; empty if there are none. */

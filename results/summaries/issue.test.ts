@@ -80,6 +80,12 @@ test('the text says what was expected and seen, how the nodes were started, and 
 
     ## How to reproduce
 
+    On 3 nodes, run the workload register with 8 clients for 20 s. Meanwhile, take these steps:
+
+    1. At 2.6 s, for 1.4 s: Begin the fault pause:leader.
+
+    This run had 1 fault and 403 operations.
+
     faultline is a test tool. It starts the nodes, sends requests, injects faults, and checks the responses. These commands repeat the failure on real processes:
 
     \`\`\`sh
@@ -134,7 +140,7 @@ test('the steps to a lost delete have the put before it, and the last compaction
     { signature: 'etcd/illegal/lost-write', outcome: 'illegal', sightings: [], example: { mode: 'real', cause: '' } },
     { ...run, files: [], operations, evidence, outcome: { ...run.outcome!, anomaly } },
   )
-  expect(text.match(/^\d\. .*/gm)).toEqual([
+  expect(text.split('## Settings')[0]?.match(/^\d\. .*/gm)).toEqual([
     '1. 0.000 s: client p0 on key `k`: `put 7: 2`, response at 0.001 s',
     '2. 1.000 s: client p0 on key `k`: `delete: 3`, response at 1.001 s',
     '3. 1.500 s: the fault compact: compacted at 3',

@@ -11,22 +11,27 @@ import { changedOptions, type OptionSpec } from '../../cluster/base/settings.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { Finding } from '../findings/finding.ts'
 import { symptomsText } from '../findings/rows.ts'
+import { experimentSentences } from '../report/experiments.ts'
 import { count, moment, plural, share } from '../report/figures.ts'
 import { headlineOf } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
 import { longestLogLine, readLogs } from '../report/logs.ts'
 import { endOfRun } from '../report/page.ts'
+import { stepsOf } from '../report/steps.ts'
 import { coreLanes } from '../report/text.ts'
 import { brokeAt, failureOf } from '../store/messages.ts'
 import { actorOf, type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
-import { installText, type LoadedRun } from '../store/run.ts'
+import { installText, type LoadedRun, files as runFiles } from '../store/run.ts'
+import { faultCounts } from '../store/statistics.ts'
 import { escapeMarkdown, inlineCode, quoted } from './markdown.ts'
 
 /** Log lines from this long before the failure until this long after it are quoted, at most so many of each node. */
 const logBeforeUs = 1_000_000
 const logAfterUs = 100_000
 const logLinesAtMost = 15
+/** Enough for the plan of one long scenario. */
+const planLengthAtMost = 3_000
 /** Larger files of a node are data. */
 const configurationBytes = 4_000
 const configurations = new Set(['.cnf', '.conf', '.ini', '.json', '.toml', '.yaml', '.yml'])
@@ -62,17 +67,10 @@ export function issueText(
       logsAround(run, broke.timeUs),
     ),
     '## How to reproduce',
+    ...stepLines(run, failure.timeUs),
+    ...experimentLines(finding),
     `faultline is a test tool. It ${system.names ? '' : 'starts the nodes, '}sends requests, injects faults, and checks the responses. These commands repeat the failure ${isSimulated ? 'exactly, in simulation' : 'on real processes'}:`,
-    fenced(
-      [
-        ...definitionOf(system.name),
-        "cat > plan.json <<'END'",
-        JSON.stringify(plan),
-        'END',
-        `npx faultline ${isSimulated ? 'simulate' : 'run'} --plan plan.json`,
-      ],
-      'sh',
-    ),
+    ...repeatLines(run),
     installText(environment),
     ...(finding === undefined ? [] : [seenLines(finding).join('\n')]),
   ].join('\n\n')}\n`
@@ -144,6 +142,38 @@ function deletedBy(
       core.every((other) => other.f !== f),
   )
   return write === undefined ? [] : [shownOperation(write)]
+}
+
+function stepLines({ plan, evidence, outcome }: LoadedRun, failedUs: number): string[] {
+  const untilUs = outcome?.explained?.timeUs ?? failedUs
+  const begun = evidence.filter(({ beganUs = Number.POSITIVE_INFINITY }) => beganUs <= untilUs)
+  const { introduction, steps } = stepsOf(plan, begun)
+  const list = steps.map((step, at) => `${at + 1}. ${escapeMarkdown(step)}`).join('\n')
+  const { ok = 0, fail = 0, info = 0 } = outcome?.counts ?? {}
+  const size = `This run had ${plural(faultCounts(evidence).begun, 'fault')} and ${plural(ok + fail + info, 'operation')}.`
+  return [escapeMarkdown(introduction), ...(list === '' ? [] : [list]), ...(outcome ? [size] : [])]
+}
+
+function experimentLines(finding: Finding | undefined): string[] {
+  const sentences = experimentSentences(finding?.example.experiments ?? [])
+  if (sentences.length === 0) return []
+  return [
+    'Experiments show what the failure needs:',
+    sentences.map((each) => `- It ${escapeMarkdown(each)}.`).join('\n'),
+  ]
+}
+
+/** A short plan is included. A long one is drawn again from its seed, or attached. */
+function repeatLines({ plan, environment, name }: LoadedRun): string[] {
+  const text = JSON.stringify(plan)
+  const definition = definitionOf(plan.system.name)
+  if (text.length > planLengthAtMost)
+    return [
+      fenced([...definition, environment.repeat], 'sh'),
+      `The whole plan is in ${inlineCode(`${name}/${runFiles.plan}`)}.`,
+    ]
+  const command = `npx faultline ${environment.mode === 'sim' ? 'simulate' : 'run'} --plan plan.json`
+  return [fenced([...definition, "cat > plan.json <<'END'", text, 'END', command], 'sh')]
 }
 
 /** The command that writes the definition of the system, if it is a text. Its passwords are masked. */

@@ -1,0 +1,66 @@
+/** Divides the time of one part of a campaign between its runs and the work on its findings. */
+import type { Mode } from '../../cluster/system/runtime.ts'
+
+/** The most time for shrinking or retesting one finding. */
+const mostMs = { sim: 20_000, real: 300_000 }
+/** Enough for a few short real runs. */
+const leastMs = { sim: 0, real: 60_000 }
+/** A long campaign can afford more time for a reproducer that rarely fails. */
+const retestShare = 0.01
+/** The runs keep at least this share of the time. */
+const runsShare = 0.5
+
+/** The number of findings that wait for each kind of work. */
+export interface Pending {
+  readonly shrinks: number
+  readonly retests: number
+}
+
+export class Budget {
+  /** `Infinity` without a limit. */
+  readonly endMs: number
+  readonly #mode: Mode
+  readonly #forMs: number
+  readonly #nowMs: () => number
+  readonly #startMs: number
+  #runsEndedMs = 0
+  #longestRunMs = 0
+
+  constructor(mode: Mode, forMs: number, nowMs: () => number) {
+    this.#mode = mode
+    this.#forMs = forMs
+    this.#nowMs = nowMs
+    this.#startMs = nowMs()
+    this.endMs = this.#startMs + forMs
+  }
+
+  get leftMs(): number {
+    return Math.max(0, this.endMs - this.#nowMs())
+  }
+
+  /** `seconds` is the duration of a run that has just ended. */
+  addRun(seconds: number): void {
+    this.#runsEndedMs = this.#nowMs()
+    if (this.#mode === 'real') this.#longestRunMs = Math.max(this.#longestRunMs, seconds * 1000)
+  }
+
+  /** Whether another run would end before the time that is reserved for the pending work. */
+  hasTimeForRun({ shrinks, retests }: Pending): boolean {
+    const neededMs = shrinks * this.#usualMs('shrinks') + retests * this.#usualMs('retests')
+    return this.leftMs > this.#longestRunMs + Math.min(neededMs, this.#forMs * (1 - runsShare))
+  }
+
+  /** The time for the next finding. If the time is too short for all, the first ones get enough for a few runs. */
+  msFor(work: keyof Pending, { shrinks, retests }: Pending): number {
+    const shareMs = Math.max(this.leftMs / Math.max(1, shrinks + retests), leastMs[this.#mode])
+    return Math.min(this.#usualMs(work), shareMs, this.leftMs)
+  }
+
+  /** Without a limit, a finding gets no more time than the runs took, except for the cheap retests of a simulation. */
+  #usualMs(work: keyof Pending): number {
+    const mode = this.#mode
+    if (Number.isFinite(this.#forMs)) return Math.max(mostMs[mode], work === 'retests' ? this.#forMs * retestShare : 0)
+    if (mode === 'sim' && work === 'retests') return mostMs.sim
+    return Math.min(mostMs[mode], Math.max(leastMs[mode], this.#runsEndedMs - this.#startMs))
+  }
+}

@@ -1,0 +1,97 @@
+import { mkdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { Plan } from '../../nemesis/plan.ts'
+import type { Example } from '../../results/findings/finding.ts'
+import { readFindings, storeFindings } from '../../results/findings/store.ts'
+import { freshRoot } from '../../results/store/list/runs.fixture.ts'
+import { realRuns } from '../batch/planned-runs.ts'
+import { planOf } from '../planner/planner.ts'
+import { type FakeOutcome, fakeSystem } from '../verify/fake-system.fixture.ts'
+import { Budget } from './budget.ts'
+import { Campaign } from './campaign.ts'
+
+let root = ''
+let nights = 0
+beforeEach(() => {
+  root = freshRoot()
+})
+afterEach(() => rmSync(root, { recursive: true }))
+
+const system = 'raft-kv-blind'
+const plan = planOf({ seed: 'v2-plain-1', system, durationMs: 3_000, systemOptions: { bug: 'double-vote' } })
+const isTry = ({ seed }: Plan): boolean => seed === plan.seed || seed.startsWith('try')
+/** Only the reproducer shows the bug. */
+const rarely = (each: Plan): FakeOutcome => (isTry(each) && each.system.options.bug ? { outcome: 'stuck' } : {})
+
+function storeFinding(more: Partial<Example> = { rate: { hits: 4, tries: 5 } }): void {
+  const sightings = [{ campaign: 'first', status: 'new', hits: 1, runs: 3, groups: { register: 1 }, bugs: {} } as const]
+  const example = { mode: 'real', cause: 'it got stuck', plan, ...more } as const
+  storeFindings(root, [{ signature: `${system}/stuck`, outcome: 'stuck', sightings, example }])
+}
+
+/** Each run and each try takes 10 s. */
+async function night(seconds: number, outcomeOf: (plan: Plan) => FakeOutcome, systemOptions = {}) {
+  const { doRuns, nowMs, plans } = fakeSystem(outcomeOf)
+  const dir = join(root, `night-${++nights}`)
+  mkdirSync(dir)
+  const { signal } = new AbortController()
+  const settings = { system, bug: undefined, systemOptions }
+  const campaign = new Campaign({ dir, root, signal, ...settings, modes: ['real'], doRuns, doTries: doRuns, nowMs })
+  const open = { firstSeed: 'v2-1', common: { system, systemOptions } }
+  await campaign.run(realRuns({ campaign: 1, runs: [], open }), { forMs: seconds * 1000 })
+  const order = plans.map((each) => (isTry(each) ? 't' : 'r')).join('')
+  return { exitCode: campaign.end(), order, last: readFindings(root)[0]?.sightings.at(-1) }
+}
+
+test('without findings, the runs get all the time and end within it', async () => {
+  expect((await night(65, () => ({}))).order).toBe('rrrrrr')
+})
+
+test('a campaign that is too short for a run still does one', async () => {
+  expect(await night(0, () => ({}))).toMatchObject({ order: 'r', exitCode: 0 })
+})
+
+test('retests use the options of the campaign, and their passes add up until the finding is gone', async () => {
+  storeFinding()
+  const [first, second, third] = [await night(65, rarely), await night(65, rarely), await night(65, rarely)]
+  expect(first).toMatchObject({ order: 'rrrttt', last: { status: 'not seen', retest: { passes: 3, needed: 5 } } })
+  expect(second).toMatchObject({ order: 'rrrttr', last: { status: 'gone' }, exitCode: 0 })
+  expect(third.order).toBe('rrrrrr')
+})
+
+test('a retest that fails counts as a run of the campaign, and fails it', async () => {
+  storeFinding()
+  const { exitCode, last } = await night(45, rarely, { bug: 'double-vote' })
+  expect({ exitCode, last }).toMatchObject({ exitCode: 1, last: { status: 'known', hits: 1 } })
+})
+
+test('a finding is not gone if its reproducer fails in another way', async () => {
+  storeFinding()
+  const { last } = await night(600, (each) => (isTry(each) ? { outcome: 'unknown' } : {}))
+  expect(last).toMatchObject({ status: 'not seen', retest: { passes: 0 } })
+})
+
+test('the finding of an interrupted campaign, which has no rate, is retested too', async () => {
+  storeFinding({})
+  expect((await night(600, rarely)).last).toMatchObject({ status: 'gone' })
+})
+
+test('a reproducer that cannot run does not end the campaign', async () => {
+  storeFinding({ plan: { ...plan, workload: { name: './removed.ts', options: {}, isOwn: true } } })
+  expect(await night(45, rarely)).toMatchObject({ exitCode: 0, last: { status: 'not seen' } })
+})
+
+test('a new finding reserves time for shrinking, but at most half of it', () => {
+  let nowMs = 0
+  const budget = new Budget('real', 3_600_000, () => nowMs)
+  budget.addRun(60)
+  const lastStartMs = (shrinks: number): number => {
+    for (nowMs = 0; budget.hasTimeForRun({ shrinks, retests: 0 }); ) nowMs += 60_000
+    return nowMs
+  }
+  expect([0, 1, 20].map((shrinks) => lastStartMs(shrinks) / 60_000)).toEqual([59, 54, 29])
+  expect([1, 20, 100].map((shrinks) => budget.msFor('shrinks', { shrinks, retests: 0 }))).toEqual([
+    300_000, 93_000, 60_000,
+  ])
+})

@@ -1,0 +1,79 @@
+/** `faultline verify FINDING|RUN|FILE`: repeats a reproducer until it can say whether the bug is fixed. */
+import { Command, Option } from 'commander'
+import pc from 'picocolors'
+import { storedOptions } from '../../cluster/base/secrets.ts'
+import { runOrFinding } from '../../results/findings/resolve.ts'
+import { plural } from '../../results/report/figures.ts'
+import { visible } from '../../results/report/html.ts'
+import { defaultRoot } from '../../results/store/run.ts'
+import { doRunsHere, type RunsOptions } from '../batch/do-runs.ts'
+import { showProgress, wrapped } from '../terminal/display.ts'
+import { interruptSignal } from '../terminal/interrupt.ts'
+import type { Assignments } from '../verify/options.ts'
+import { reproducerNamed } from '../verify/reproducer-file.ts'
+import { passesText, tryText, verificationText } from '../verify/text.ts'
+import { type Answer, usualVerifyMs, verify } from '../verify/verify.ts'
+import { addYes, duration, setOption, timeLeft } from './options.ts'
+import { OtherFindings } from './other-findings.ts'
+
+interface VerifyCommandOptions {
+  readonly set: Assignments
+  readonly for: number
+  readonly yes: boolean
+  readonly root: string
+}
+
+const answers = {
+  fixed: { exitCode: 0, colour: pc.green },
+  'still failing': { exitCode: 1, colour: pc.red },
+  undecided: { exitCode: 2, colour: pc.yellow },
+} satisfies Record<Answer, unknown>
+
+export function verifyCommand(): Command {
+  const command = new Command('verify')
+    .description(
+      'Repeat a reproducer with the current code, until its bug is fixed (exit code 0) or still failing (1). Otherwise the answer is undecided (2), and the next call continues the count.',
+    )
+    .argument('<finding>', `${runOrFinding}, or a file that \`save\` has written`)
+    .addOption(setOption())
+    .addOption(
+      new Option('--for <duration>', 'time limit, such as 90s, 10m or 2h')
+        .argParser(duration)
+        .default(usualVerifyMs, `${usualVerifyMs / 60_000}m`),
+    )
+    .option('--root <dir>', 'directory of stored runs', defaultRoot)
+  return addYes(command).action(async (given: string, options: VerifyCommandOptions) => {
+    process.exitCode = await verifyInTerminal(given, options)
+  })
+}
+
+async function verifyInTerminal(given: string, options: VerifyCommandOptions): Promise<number> {
+  const { root, yes } = options
+  const reproducer = reproducerNamed(root, given)
+  const { finding, mode, title } = reproducer
+  console.log(visible(`${finding.signature}: ${title}`))
+  let state = 'the first try is running'
+  let tries = 0
+  const progress = showProgress(() => `${Math.round(performance.now() / 1000)} s: ${state}`)
+  const others = new OtherFindings(finding)
+  const trials = {
+    ...{ root, signal: interruptSignal().signal },
+    ...(!reproducer.isFromFile && { isKept: others.isKept }),
+    doRuns: (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } }),
+  }
+  const verification = await verify(reproducer, {
+    trials,
+    set: storedOptions(options.set),
+    forMs: timeLeft(options.for),
+    onTry(tried, standing) {
+      const goal = tried.purpose === 'test' ? passesText(standing) : 'measuring the rate with the old options'
+      state = `${plural(++tries, 'try', 'tries')}, ${goal}`
+      if (mode === 'real') progress.print(visible(tryText(tried, standing)))
+    },
+  }).finally(progress.stop)
+  await others.store(root, 'verify')
+  const { colour, exitCode } = answers[verification.answer]
+  const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
+  console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))
+  return exitCode
+}

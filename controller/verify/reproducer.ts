@@ -1,0 +1,103 @@
+/** A reproducer as `verify` needs it: the plan, what counts as its failure and as a pass, and how often it failed. */
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { UsageError } from '../../cluster/base/usage.ts'
+import type { Mode } from '../../cluster/system/runtime.ts'
+import { effectiveKinds, type Plan } from '../../nemesis/plan.ts'
+import { causeOf, findingNamed } from '../../results/findings/causes.ts'
+import type { Finding, Rate } from '../../results/findings/finding.ts'
+import { findingGiven, resolveRunOrFinding } from '../../results/findings/resolve.ts'
+import { readFindings } from '../../results/findings/store.ts'
+import type { Wanted } from '../../results/findings/wanted.ts'
+import { headlineOf } from '../../results/report/headline.ts'
+import { files, type RunWithoutHistory } from '../../results/store/run.ts'
+import { readWithoutHistory } from '../../results/store/store.ts'
+import { soughtIn } from '../findings/example.ts'
+import { requireObjects } from '../plan/parts.ts'
+
+export interface Reproducer {
+  readonly finding: Wanted
+  readonly title: string
+  readonly mode: Mode
+  readonly plan: Plan
+  /** Whether its tries keep the seed of the plan. They must be drawn in the same way as those of its rate. */
+  readonly keepsSeed: boolean
+  /** What the search has measured. */
+  readonly rate?: Rate
+  /** The kinds of faults that must take effect in a pass. */
+  readonly faults: readonly string[]
+  /** How many operations succeeded in the failed run. Absent if that is unknown. */
+  readonly operations?: number
+  /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
+  readonly isFromFile?: boolean
+}
+
+/** Throws a `UsageError` unless a finding with a plan or a failed run has this name. */
+export function reproducerGiven(root: string, given: string): Reproducer {
+  const finding = findingGiven(root, given)
+  const reproducer = finding && reproducerOfFinding(root, finding)
+  return reproducer ?? reproducerOfRun(root, readWithoutHistory(resolveRunOrFinding(root, given).dir))
+}
+
+/** Returns `undefined` if the finding has no plan, as when its run could not be stored. */
+export function reproducerOfFinding(root: string, finding: Finding): Reproducer | undefined {
+  const { mode, plan, rate, run: name, title = finding.signature } = finding.example
+  if (plan === undefined) return undefined
+  const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined
+  const { symptomSignatures = [] } = (run?.outcome && soughtIn(plan, run.outcome, root, finding)?.finding) ?? {}
+  return {
+    finding: { ...finding, symptomSignatures },
+    ...{ title, mode, plan },
+    ...measuredAs(mode, rate),
+    ...(run ? needsOf(run) : { faults: [] }),
+  }
+}
+
+/** Throws a `UsageError` if the run did not fail. A try of a finding's reproducer stands for that reproducer. */
+export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Finding): Reproducer {
+  const { plan, outcome, environment, dir, name } = run
+  requireObjects(plan, {}, join(dir, files.plan))
+  const sought = outcome && soughtIn(plan, outcome, root, named)
+  if (outcome === undefined || sought === undefined) {
+    throw new UsageError({
+      given: `the run ${name}, which ${outcome === undefined ? 'has no outcome' : `is ${outcome.outcome}`}`,
+      expected: 'a finding, or a run that failed',
+      type: 'npx faultline runs --outcome illegal,stuck',
+    })
+  }
+  const { mode } = environment
+  const own = { finding: sought.finding, title: headlineOf(outcome).title, mode, plan }
+  const finding = findingNamed(readFindings(root), sought.finding.signature)
+  const known = finding && reproducerOfFinding(root, finding)
+  if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
+  return { ...own, ...measuredAs(mode, undefined), ...needsOf(run) }
+}
+
+/** The search measures with new seeds. Otherwise a real run keeps the operations that are known to show the bug. */
+function measuredAs(mode: Mode, rate: Rate | undefined): Pick<Reproducer, 'keepsSeed' | 'rate'> {
+  return rate?.tries ? { keepsSeed: false, rate } : { keepsSeed: mode === 'real' }
+}
+
+/** Faults that began after the failure had shown cannot have caused it. */
+function needsOf({ evidence, outcome }: RunWithoutHistory): Pick<Reproducer, 'faults' | 'operations'> {
+  const untilUs = outcome?.explained?.timeUs ?? Number.POSITIVE_INFINITY
+  return {
+    faults: effectiveKinds(evidence.filter(({ beganUs = 0 }) => beganUs <= untilUs)),
+    ...(outcome && { operations: outcome.counts.ok }),
+  }
+}
+
+/** The name under which the tries are stored. It stays the same if the definition of the system is moved. */
+export function idOf(reproducer: Pick<Reproducer, 'finding' | 'mode' | 'plan' | 'keepsSeed'>): string {
+  const { finding, mode, plan, keepsSeed } = reproducer
+  const { seed, endsAtViolation: _ends, world: { seed: _worldSeed, ...world } = {}, ...settings } = plan
+  const same = { ...settings, world, system: { ...plan.system, name: '' }, ...(keepsSeed && { seed }) }
+  const text = JSON.stringify([causeOf(finding.signature), mode, same], withSortedFields)
+  return createHash('sha256').update(text).digest('hex').slice(0, 16)
+}
+
+function withSortedFields(_field: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+}

@@ -1,0 +1,85 @@
+/** Words the tries and the answer of a verification, for the terminal and the library. */
+import type { Options } from '../../cluster/base/settings.ts'
+import { rateText } from '../../results/findings/findings.ts'
+import { count, plural } from '../../results/report/figures.ts'
+import { explanationOf, headlineOf } from '../../results/report/headline.ts'
+import { quoted } from '../../results/summaries/markdown.ts'
+import { systemNamed } from '../plan/parts.ts'
+import type { Reproducer } from './reproducer.ts'
+import type { Standing, Try } from './series.ts'
+import type { Verification } from './verify.ts'
+
+/** `passed   12.3 s  3 of 5 passes`. */
+export function tryText({ finished, purpose, result, reason }: Try, { passes, needed }: Standing): string {
+  const { outcome, run } = finished
+  const progress = purpose === 'test' && passes > 0 ? passesText({ passes, needed }) : ''
+  const detail = result === 'passed' ? progress : (reason ?? headlineOf(outcome).title)
+  const where = purpose === 'measure' ? 'with the old options' : ''
+  return `${result.padEnd(7)} ${run.seconds.toFixed(1).padStart(5)} s  ${[where, detail].filter(Boolean).join(': ')}`.trimEnd()
+}
+
+export function passesText({ passes, needed }: Pick<Standing, 'passes' | 'needed'>): string {
+  return `${count(passes)} of ${plural(needed, 'pass', 'passes')}`
+}
+
+/** `--set a=1 --set b=2`. */
+export function setFlags(options: Options): string {
+  return Object.entries(options)
+    .map(([name, value]) => `--set ${quoted(`${name}=${value}`)}`)
+    .join(' ')
+}
+
+/** The first line begins with the answer. */
+export function verificationText(reproducer: Reproducer, verification: Verification): string {
+  const { answer, changes, failure, rate, tries, passes, needed } = verification
+  const of = (result: Try['result']): number => tries.filter((each) => each.result === result).length
+  const earlier = passes > of('passed') ? `, ${count(passes - of('passed'))} of them in earlier calls` : ''
+  const reasons = Map.groupBy(tries, ({ reason }) => reason)
+  const rows: (readonly [string, string])[] = [
+    ['options', setFlags(changes)],
+    ['now', `failed in ${count(of('failed'))} of ${plural(of('failed') + of('passed'), 'try', 'tries')}`],
+    [
+      failure ? 'so far' : 'before',
+      rate.hits > 0
+        ? `failed in ${rateText(rate)}`
+        : `failed once, and in 0 of ${plural(rate.tries, 'later try', 'later tries')}`,
+    ],
+    ...[...reasons].map(
+      ([reason, same]) => ['not counted', reason ? `${reason} (${count(same.length)})` : ''] as const,
+    ),
+    [
+      'passes',
+      failure
+        ? `a fix needs ${count(needed)} in a row`
+        : `${count(passes)} in a row${earlier}; ${count(needed)} are needed`,
+    ],
+    ['failure', failure ? explanationOf(failure.outcome) : ''],
+    ['run', failure?.run.dir ?? ''],
+  ]
+  return [
+    `${answer}: ${reproducer.finding.signature}`,
+    ...rows.flatMap(([label, text]) => (text === '' ? [] : `  ${label.padEnd(11)}  ${text}`)),
+    ...adviceFor(reproducer, verification),
+  ].join('\n')
+}
+
+function adviceFor({ plan, isFromFile }: Reproducer, { answer, changes, rate, tries }: Verification): string[] {
+  if (answer === 'fixed') return []
+  if (answer === 'still failing') {
+    const { bug, name, options } = plan.system
+    const kind = systemNamed(name)
+    const own = Object.entries(kind.options).flatMap(([option, { default: usual }]) =>
+      option in changes || (options[option] ?? usual) === usual ? [] : `${option}=${options[option]}`,
+    )
+    const all = [...(bug === undefined || 'bug' in changes ? [] : [`bug=${bug}`]), ...own]
+    return all.length === 0 ? [] : [`The reproducer has its own options, unless you set them: ${all.join(', ')}.`]
+  }
+  if (tries.length === 0) return ['No try ended in time.']
+  if (tries.every(({ reason }) => reason !== undefined)) return ['No try tested the bug.']
+  return [
+    isFromFile ? 'It needs more time.' : 'Repeat the command, or give it more time with --for. The passes add up.',
+    ...(rate.hits < 2
+      ? ['Far fewer passes are needed after you have run verify or shrink on the code that has the bug.']
+      : []),
+  ]
+}
