@@ -203,6 +203,7 @@ const membership = [
   ...[
     `--system etcd ${changing}`,
     `--system etcd ${changing} --nodes 5 --set strict-reconfig-check=false`,
+    `--system calibration/systems/etcd-learners.yaml ${changing}`,
     '--system etcd --faults membership,power,disk --time 40 --set strict-reconfig-check=false',
   ].map((options) => ({ ...correct(options), knownCrash: 'IsLocalMemberLearner' })),
   correct(`--system mongodb ${changing}`),
@@ -225,6 +226,15 @@ const rules = [
   // The lost learner also keeps the cluster from recovering, which must not hide the violation.
   breaking('member-vanished', `${replacements} --recovery 6000 --set bug=loses-learner`, short),
   breaking('removed-member-returned', `${removals} --set bug=revives-member`),
+]
+
+/** Fixed ports on localhost. With elections of 5 to 10 s, the settings are those that `check-system` recommends. */
+const fixedPorts = '--system calibration/systems/fixed-ports.yaml'
+const slowPace = '--time 96 --fault-length 16 --calm 8 --recovery 48000 --prefer-leader'
+const localhost = [
+  ...twins(`${fixedPorts} --faults partition:n1 --time 5 --fault-length 2.5 --calm 1`, 'bug=local-read', short),
+  ...twins(`${fixedPorts} ${paced} --set host=::1`, 'bug=local-read'),
+  ...twins(`${fixedPorts} ${slowPace} --set electionMs=5000`, 'bug=local-read'),
 ]
 
 const thirdParty = [
@@ -269,5 +279,6 @@ export const cases: readonly Case[] = [
   ...combinations,
   ...membership,
   ...rules,
+  ...localhost,
   ...thirdParty,
 ]

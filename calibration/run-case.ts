@@ -32,7 +32,7 @@ export async function runCase(
     execa(process.execPath, ['controller/launch.js', ...words, '--root', root], { cwd: project, reject: false })
   const seeded = options.startsWith('--plan ') ? [] : ['--seed', String(seed)]
   const { exitCode, stderr } = await faultline('run', ...options.split(' '), ...seeded, '--quiet')
-  if (exitCode === 254 && /is not installed|does not support/.test(stderr)) {
+  if (exitCode === 254 && /is not installed|does not support|need Linux namespaces/.test(stderr)) {
     return { outcome: 'skipped', cause: stderr.split('\n', 1)[0] ?? '', root }
   }
   const stored = exitCode !== undefined && exitCode <= 3 ? readSmallFiles(join(root, latest)).outcome : undefined

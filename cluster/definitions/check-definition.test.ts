@@ -18,6 +18,7 @@ test.each([
   maelstrom,
   { ...system, operations: { write: () => {}, cas: undefined }, leads: undefined, version: null },
   { ...system, ready: { http: { http: 'http', path: '/' }, proxy: () => true } },
+  { ...system, ports: { http: [8001, 8002], gossip: 7000 }, nodes: 2 },
   { ...system, ready: { say: 'http', send: 'ping', expect: /pong/ } },
 ])('definition %# is accepted without a warning', (definition) => {
   checkForm(definition)
@@ -27,6 +28,14 @@ test.each([
 test.each([
   [{ version: 'store --version' }, "expected a command such as ['etcd', '--version']"],
   [{ stopSignal: 'TERM' }, 'stopSignal is "TERM"; expected'],
+  [{ ports: { http: [] } }, 'expected one port for each of 1 to 9 nodes'],
+  [{ ports: { http: [8001, 70_000] } }, 'ports.http[1] is 70000; expected a port'],
+  [{ ports: { http: [8001, 8002], raft: 'peers' } }, 'expected a port, because the first one has a number'],
+  [{ ports: { http: [8001, 8002], raft: [7001] } }, 'the lists in ports differ in length'],
+  [{ ports: { http: [8001, 8002], raft: [8002, 8003] } }, 'ports has 8002 twice'],
+  [{ ports: { http: [8001] }, hosts: false }, 'lists in ports need namespaces, which `hosts: false` turns off'],
+  [{ ports: { http: [8001] }, nodes: 3 }, 'nodes asks for 3 nodes, but ports has numbers for 1'],
+  [{ ports: { http: [8001] }, vary: { nodes: [1, 5] } }, 'vary.nodes asks for 5 nodes'],
   [{ upgrade: {} }, 'expected an object with start or options'],
   [{ upgrade: { options: { level: 1 } } }, 'upgrade.options.level is not in options'],
   [{ version: ['store', undefined] }, 'version[1] is missing; expected a word'],

@@ -51,6 +51,7 @@ export function finishedRun(
     group,
     outcome: outcome.outcome,
     ...(outcome.outcome !== 'valid' && { title: headlineOf(outcome).title, traits: outcome.traits ?? [] }),
+    ...(outcome.warnings && { title: headlineOf(outcome).title }),
     cause: explanationOf(outcome),
     ...(failures[0] && { signature: failures[0].signature, failures }),
     ...(bug === undefined ? {} : { bug }),

@@ -166,7 +166,7 @@ export class Campaign {
     if (!keepsValid && run.outcome === 'valid' && run.dir !== undefined && existsSync(run.dir))
       removeRun(root, readRow(root, basename(run.dir)))
     if (run.mode === 'sim' && !isFirst) return undefined
-    const cause = run.outcome === 'valid' ? '' : `\n  ${run.cause}`
+    const cause = run.outcome === 'valid' && run.title === undefined ? '' : `\n  ${run.cause}`
     return (
       `${run.id.padEnd(48)} ${run.outcome.padEnd(10)} ${run.seconds.toFixed(1)} s  ${run.dir ?? ''}`.trimEnd() + cause
     )

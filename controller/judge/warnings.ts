@@ -25,7 +25,7 @@ const outages = ['partition', 'kill', 'pause', 'power']
 /** Until a fault has taken effect, acknowledgements say nothing about it. */
 const settleUs = 120_000
 /** Writes that pause for less than this time have not waited for an election. */
-const electionUs = 300_000
+const electionUs = 500_000
 /** A shorter fault is not expected to outlast a failover. */
 const shortestFaultUs = 1_000_000
 
@@ -62,33 +62,35 @@ function failoverWarnings({ changes, evidence, nodes }: ValidRun): Warning[] {
       ? []
       : [{ name: planned.fault, nodes: resolved.nodes, fromUs: beganUs, untilUs: endedUs }],
   )
+  const healthy = writes.slice(0, firstFrom(Math.min(...faults.map(({ fromUs }) => fromUs)), writes))
+  const hasOneWriter = new Set(healthy.map(({ node }) => node)).size === 1
   const stallsUs: number[] = []
   for (const fault of faults.filter(({ name }) => outages.includes(name))) {
-    const resumed = firstWriteWithout(fault, writes)
-    if (resumed && isFailover(fault, resumed, writes)) return []
+    const resumedUs = resumptionUs(fault, writes)
+    const before = writes.slice(firstFrom(fault.fromUs - shortestFaultUs, writes), firstFrom(fault.fromUs, writes))
+    if (resumedUs !== undefined && before.length > 0) {
+      // If only the leader accepts writes, they show whether it was hit. If nodes forward them, only their pause does.
+      if (hasOneWriter ? before.every((write) => isHit(write, fault)) : resumedUs - fault.fromUs >= electionUs)
+        return []
+    }
     const lengthUs = fault.untilUs - fault.fromUs
     const overlapping = faults.filter(({ fromUs, untilUs }) => fromUs < fault.untilUs && untilUs > fault.fromUs)
     const isMinority = new Set(overlapping.flatMap((each) => each.nodes)).size * 2 < nodes
-    if (resumed === undefined && isMinority && lengthUs >= shortestFaultUs) stallsUs.push(lengthUs)
+    if (resumedUs === undefined && isMinority && lengthUs >= shortestFaultUs) stallsUs.push(lengthUs)
   }
   if (writes.length === 0 || stallsUs.length === 0) return []
   return [{ kind: 'no-failover', longestFaultUs: Math.max(...stallsUs) }]
 }
 
-/** The first write that began and succeeded during the fault, at a node that it did not hit. */
-function firstWriteWithout(fault: Fault, writes: readonly Write[]): Write | undefined {
-  for (let at = firstFrom(fault.fromUs + settleUs, writes); ; at++) {
-    const write = writes[at]
-    if (write === undefined || write.fromUs > fault.untilUs) return undefined
-    if (write.untilUs <= fault.untilUs && !fault.nodes.some((node) => node === write.node)) return write
-  }
+/** When the first write succeeded that was sent during the fault to a node that it did not hit. Absent if none did in time. */
+function resumptionUs(fault: Fault, writes: readonly Write[]): number | undefined {
+  const during = writes.slice(firstFrom(fault.fromUs + settleUs, writes), firstFrom(fault.untilUs, writes))
+  const firstUs = during.reduce((us, write) => (isHit(write, fault) ? us : Math.min(us, write.untilUs)), Infinity)
+  return firstUs <= fault.untilUs ? firstUs : undefined
 }
 
-/** Whether the fault hit the leader of a working cluster: only its nodes served writes before, or the writes paused. */
-function isFailover({ fromUs, nodes }: Fault, resumed: Write, writes: readonly Write[]): boolean {
-  const before = writes.slice(firstFrom(fromUs - shortestFaultUs, writes), firstFrom(fromUs, writes))
-  const wereWriters = before.every((write) => nodes.some((node) => node === write.node))
-  return before.length > 0 && (wereWriters || resumed.untilUs - fromUs >= electionUs)
+function isHit({ node }: Write, { nodes }: Fault): boolean {
+  return node !== undefined && nodes.includes(node)
 }
 
 /** The index of the first write that began at this time or later. */

@@ -117,7 +117,7 @@ export interface CampaignRun {
   /** Workload and faults. Runs of one group differ only in their seeds. */
   readonly group: string
   readonly outcome: OutcomeName
-  /** Absent if the run is valid. */
+  /** Absent if the run is valid and has no warning. */
   readonly title?: string
   readonly cause: string
   /** Those of its outcome. Absent if the run is valid. */

@@ -202,7 +202,10 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     `${(members.reduce((sum, { seconds }) => sum + seconds, 0) / members.length).toFixed(1)} s`,
     tallyText(tallyOf(members)),
   ])
-  const vacuous = runs.filter(({ outcome }) => outcome === 'vacuous')
+  const weak = Object.entries({
+    'vacuous run': runs.filter(({ outcome }) => outcome === 'vacuous'),
+    'weak valid run': runs.filter(({ outcome, title }) => outcome === 'valid' && title !== undefined),
+  })
   return `${[
     `# ${passed ? '✓' : '✕'} ${escapeMarkdown(name)}: ${count(finished)} of ${plural(planned, 'run')}, ${finished === 0 ? 'no run finished' : tallyText(tallyOf(runs, onlyCounted))}`,
     ...(summary.startedAt === undefined ? [] : ['', escapeMarkdown(originText(summary))]),
@@ -234,12 +237,14 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
             situations.map((row) => situationCells(row).map(escapeAroundCode)),
           ),
         ]),
-    ...vacuous
-      .slice(0, 1)
-      .map(
-        ({ id, cause }) =>
-          `\n${plural(vacuous.length, 'vacuous run')}, such as ${escapeMarkdown(`${id}. ${asSentence(cause)}`)}`,
-      ),
+    ...weak.flatMap(([noun, ofKind]) =>
+      ofKind
+        .slice(0, 1)
+        .map(
+          ({ id, cause }) =>
+            `\n${plural(ofKind.length, noun)}, such as ${escapeMarkdown(`${id}. ${asSentence(cause)}`)}`,
+        ),
+    ),
     ...(rows.length === 0 ? [] : ['', ...table(['workload and faults', 'runs', 'mean time', 'outcomes'], rows)]),
     ...(onlyCounted === 0 ? [] : ['', `Not in this table: ${plural(onlyCounted, 'more valid run')}.`]),
   ].join('\n')}\n`

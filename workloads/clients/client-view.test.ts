@@ -86,3 +86,15 @@ test('the back-off grows up to 100 ms and starts anew after an ok', () => {
   const again = make()
   expect(Array.from({ length: 12 }, () => again.learn('n1', refused))).toEqual(waits)
 })
+
+test('a client that prefers the leader sends a refusing node every fifth of its requests, until it serves one', () => {
+  const view = make()
+  const fiveFor = (node: string) => Array.from({ length: 5 }, () => view.preferred(node)).join()
+  expect(fiveFor('n3')).toBe('n3,n3,n3,n3,n3')
+  view.learn('n3', refused)
+  expect(fiveFor('n3')).toBe('n1,n1,n1,n1,n3')
+  view.learn('n3', refused)
+  expect(fiveFor('n3')).toBe('n1,n1,n1,n1,n3')
+  view.learn('n3', ok)
+  expect(fiveFor('n3')).toBe('n3,n3,n3,n3,n3')
+})

@@ -16,6 +16,7 @@ members:
   list: { command: 'echo [{"n":"n1","ID":"a"},{"n":"127.0.0.1:1003","ID":"c","learns":true}]', id: ID, node: n, isLearner: learns }
   add: { command: 'echo {id} adds {other.peers} in generation {other.generation}' }
   remove: { command: 'echo {id} removes {member} of {other.id}' }
+  promote: { command: 'echo {id} promotes {member} of {other.id}' }
   start: store --join {members.peers} --generation {generation}
   files: { mode: 'join {joins}' }
 `
@@ -37,7 +38,7 @@ test('a node that joins has its own command and files, which know its generation
   expect(files?.(n3)).toEqual({ id: 'n3', mode: 'join true' })
 })
 
-test('commands list, add and remove members', async () => {
+test('commands list, add, remove and promote members', async () => {
   const definition = templateDefinition(base + members)
   const client = await definition.connect(n1)
   expect(membersIn(await definition.members?.list(client, n1), nodes)).toEqual([
@@ -46,6 +47,8 @@ test('commands list, add and remove members', async () => {
   ])
   expect(await definition.members?.add(client, n3)).toBe('n1 adds n3=127.0.0.1:1003 in generation 2')
   expect(await definition.members?.remove(client, 'c', n3)).toBe('n1 removes c of n3')
+  expect(await definition.members?.promote?.(client, 'c', n3)).toBe('n1 promotes c of n3')
+  expect(membersIn([{ id: 'b', node: 'http://localhost:1002' }], nodes)).toEqual([{ id: 'b', node: 'n2' }])
 })
 
 test('there is no list if beforeList fails', async () => {
@@ -63,6 +66,7 @@ test('the names of these placeholders stay free for lists and for variables of a
 test.each([
   [/ {2}remove: .*\n/, '', 'members.remove is missing'],
   [/add: .*/, 'add: POST /members', 'members.add is "POST /members"; expected an object'],
+  [', isLearner: learns', '', 'members.promote needs members.list.isLearner'],
   ['isLearner:', 'learner:', "members.list has no field 'learner'; did you mean 'isLearner'?"],
 ])('a mistake in members is named: %s', (right, wrong, expected) => {
   expect(() => templateDefinition(base + members.replace(right, wrong))).toThrow(expected)

@@ -76,3 +76,24 @@ test('a removal that fails is shown with its responses, and the node keeps its d
   expect(lines).toEqual([expect.stringMatching(/members.remove did not remove n3 .*remove at n1: forbidden/s)])
   expect(readdirSync(join(directory, 'n3'))).toContain('stale')
 })
+
+/** Members that are added as learners. */
+function withLearners() {
+  const members = founders()
+  const learners = new Set<string>()
+  const requests: Members<unknown> = {
+    list: () => listOf(members).map((member) => ({ ...member, isLearner: learners.has(member.id) })),
+    add: (_client, { id }) => learners.add(`${id}.1`) && members.set(`${id}.1`, id),
+    remove: (_client, id) => members.delete(id),
+  }
+  return { learners, requests }
+}
+
+test('a learner is promoted, also if the first request is refused', { tags: ['slow'] }, async () => {
+  const { learners, requests } = withLearners()
+  let attempts = 0
+  const promote = async (_client: unknown, id: string) =>
+    attempts++ === 0 ? Promise.reject(new Error('not in sync')) : learners.delete(id)
+  const { lines } = await tried({ ...requests, promote }, 600_000)
+  expect(lines[2]).toBe('ok: n3 joined as a learner, and was a voter after TIME')
+})
