@@ -184,6 +184,15 @@ describe('invalid options cause a usage error that says what was given, what was
       { given: '--bug commit-old-term with --system stale-replica', expected: 'supports bugs', type: '--bug' },
     ],
     [
+      'a bug in a system that has it as an option',
+      { system: 'raft-kv-blind', bug: 'double-vote' },
+      {
+        given: '--bug double-vote with',
+        expected: 'supports bugs',
+        type: '--system raft-kv-blind --set bug=double-vote',
+      },
+    ],
+    [
       'an unknown option of the system',
       { systemOptions: { tick: 5 } },
       { given: "option 'tick' of system 'raft-kv'", expected: 'tickMs, ', type: '--set tickMs=' },

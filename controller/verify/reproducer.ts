@@ -80,7 +80,10 @@ function measuredAs(mode: Mode, rate: Rate | undefined): Pick<Reproducer, 'keeps
 }
 
 /** Faults that began after the failure had shown cannot have caused it. */
-function needsOf({ evidence, outcome }: RunWithoutHistory): Pick<Reproducer, 'faults' | 'operations'> {
+export function needsOf({
+  evidence,
+  outcome,
+}: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Pick<Reproducer, 'faults' | 'operations'> {
   const untilUs = outcome?.explained?.timeUs ?? Number.POSITIVE_INFINITY
   return {
     faults: effectiveKinds(evidence.filter(({ beganUs = 0 }) => beganUs <= untilUs)),
