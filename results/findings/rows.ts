@@ -90,9 +90,8 @@ export function seenText(row: FindingRow): string {
       .join(', ')
   const planted = Object.keys(bugs).length === 0 ? '' : `; bug ${list(bugs)}`
   const mixed = Object.keys(outcomes).some((name) => name !== outcome) ? `; outcome ${list(outcomes)}` : ''
-  const retested = row.retest
-    ? `; its reproducer passed ${count(row.retest.passes)} of the ${count(row.retest.needed)} tries that it must`
-    : ''
+  const { passes = 0, needed = 0 } = row.retest ?? {}
+  const retested = passes < needed ? `; retest: ${count(passes)} of the ${count(needed)} passes that are needed` : ''
   const where = row.isFirstFromShrinking ? first : `in ${first}`
   return `${count(hits)} of ${plural(runs, 'run')}${first === undefined ? '' : `, first ${where}: ${list(groups)}${planted}${mixed}`}${common === undefined ? '' : `; ${common}`}${retested}`
 }
