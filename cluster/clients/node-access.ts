@@ -1,14 +1,20 @@
-/** Lets the faults of users open clients of a definition. */
+/** Lets the faults of users, and `check-system`, open clients of a definition. */
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
+import { readable } from '../processes/program-output.ts'
 import type { NodeAccess } from '../system/system.ts'
-import { closeClient } from './client-connection.ts'
+import { closeClient, textOf } from './client-connection.ts'
+import { RawResponses } from './raw-responses.ts'
 
 export function nodeAccess(definition: SystemDefinition, nodes: readonly DefinedNode[]): NodeAccess {
-  return {
-    nodes,
-    open(node) {
-      const client = Promise.resolve(node).then((each) => definition.connect(each))
-      return { client, close: () => closeClient(definition, client) }
-    },
+  const open: NodeAccess['open'] = (node) => {
+    const client = Promise.resolve(node).then((each) => definition.connect(each))
+    return { client, close: () => closeClient(definition, client) }
   }
+  const leadsResponse = async (node: DefinedNode): Promise<string> => {
+    const { client, close } = open(node)
+    const responses = new RawResponses(node)
+    const asked = responses.during(async () => definition.leads?.(await client, node))
+    return asked.then(() => readable(responses.texts.at(-1) ?? 'nothing'), textOf).finally(close)
+  }
+  return { nodes, open, ...(definition.leads && { leadsResponse }) }
 }

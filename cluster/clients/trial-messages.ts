@@ -1,6 +1,6 @@
 /** The messages of the trial before a run. They quote the response, and show the line of YAML that would read it rightly. */
 import { isObject } from '../base/schema.ts'
-import { conditionOn, pathTo, yamlAdvice } from '../definitions/yaml/advice.ts'
+import { absentCondition, conditionOn, pathTo, yamlAdvice } from '../definitions/yaml/advice.ts'
 import { readable } from '../processes/program-output.ts'
 import type { Received, Reply, Request, Response } from '../system/operation.ts'
 
@@ -65,11 +65,11 @@ export function wrongForm(sent: Sent): string {
   return `${quoted(sent)}${isObject(response.last.body) ? '\n  In YAML, `value` is the path to the result in the response' : ''}`
 }
 
-/** Follows an error whose status may have another meaning. */
+/** Follows an error that may have another meaning. */
 export function unreadError({ request, response }: Sent): string {
-  const status = response?.last?.status ?? 0
-  if (status !== 404 || !['read', 'delete'].includes(request.f)) return ''
-  return `\n  This may stand for an absent key. ${yamlAdvice(`operations.${request.f}`, 'absent: { $status: 404 }')}`
+  const condition = response?.last && ['read', 'delete'].includes(request.f) && absentCondition(response.last)
+  if (!condition) return ''
+  return `\n  This may stand for an absent key. ${yamlAdvice(`operations.${request.f}`, `absent: ${condition}`)}`
 }
 
 export function wrongRole(role: unknown, response: Received | undefined): string {

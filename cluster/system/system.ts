@@ -370,6 +370,8 @@ export interface NodeAccess {
   readonly nodes: readonly DefinedNode[]
   /** Opens a client of the system's definition. */
   open(node: DefinedNode): { readonly client: Promise<unknown>; close(): void }
+  /** What the node responds to the question `leads`, or the error. Absent if the definition has no `leads`. */
+  leadsResponse?(node: DefinedNode): Promise<string>
   /**
    * Exists if the nodes outlive the tester. Must be called before a fault begins on a node, and the returned function
    * when it has ended.

@@ -339,6 +339,18 @@ test('an outcome says what was known about the nodes only if the events of the s
   expect(judge(plan, workloads.register, result, calm).why).toBeUndefined()
 })
 
+test('an anomaly before any fault points to check-system, if the system has a definition file', () => {
+  const events = [{ timeUs: 0, type: 'node-ready', node: 'n2' }] as const
+  const result = left({ history: stale().map((event) => ({ ...event, node: 'n1' })), evidence: [], events })
+  const notesFor = (name: string, given = result): string =>
+    judge({ ...plan, system: { ...plan.system, name } }, workloads.register, given, calm).notes.join()
+  expect(notesFor('./store.yaml')).toContain('run: npx faultline check-system ./store.yaml')
+  expect(notesFor('etcd')).not.toContain('check-system')
+  const planned = { id: 'f1', fault: 'pause', target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 1 } as const
+  const evidence = [{ planned, beganUs: 0, effect: 'n1 was paused' }]
+  expect(notesFor('./store.yaml', { ...result, evidence })).not.toContain('check-system')
+})
+
 test('the nodes of the operations are explained that the sentence is about', () => {
   const op = (node: string, f: string, value: number | null): Omit<HistoryEvent, 'index' | 'timeUs'>[] => [
     { process: 0, node, type: 'invoke', f, key: 'k9', ...(f === 'write' ? { value } : {}) },

@@ -20,7 +20,7 @@ import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import type { Verdict } from './key-value.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
-import { lagNotes, notesOf, shortenedNotes } from './notes.ts'
+import { lagNotes, misreadNotes, notesOf, shortenedNotes } from './notes.ts'
 import {
   absenceReasons,
   harnessReasons,
@@ -121,6 +121,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     nodes: result.nodes,
     faults: faultCounts(evidence),
     notes: [
+      ...misreadNotes(plan, problems),
       ...notes,
       ...shortenedNotes(result, plan),
       ...reasons

@@ -1,11 +1,14 @@
 /** The notes of a run: what it did not test, and what may point to a mistake in its setup. They change no outcome. */
 import { crashText, failedExitsIn, joinNotes } from '../../cluster/system/crashes.ts'
+import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { baselineNotes, unservedNote } from '../../nemesis/baseline.ts'
 import { sparedNotes } from '../../nemesis/node-faults.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { stopNotes } from '../../nemesis/restart-faults.ts'
 import { moment, plural } from '../../results/report/figures.ts'
 import { noticeableLagMs } from '../../results/store/outcome.ts'
+import type { Problem } from '../../results/store/problems.ts'
+import { quoted } from '../../results/summaries/markdown.ts'
 import type { SessionResult } from '../session/result.ts'
 import { expectedCrashNotes } from './crashes.ts'
 import { needlessFaults } from './reasons.ts'
@@ -27,6 +30,16 @@ export function notesOf(plan: Plan, result: SessionResult): string[] {
     ...removedExitNotes(result),
     ...joinNotes(events),
     ...Object.entries(plan.leftOut ?? {}).map(([fault, why]) => `the fault ${fault} was left out: ${why}`),
+  ]
+}
+
+/** A definition that takes a refusal for a success makes a correct system look illegal, and needs no fault for that. */
+export function misreadNotes({ system }: Plan, problems: readonly Problem[]): string[] {
+  const isEarly = ({ origin, type }: Problem): boolean =>
+    type === 'anomaly' && origin?.facts.some((fact) => fact.type === 'no-fault') === true
+  if (!isDefinitionFile(system.name) || !problems.some(isEarly)) return []
+  return [
+    `an anomaly showed before any fault, so the definition may misread a response. To test that, run: npx faultline check-system ${quoted(system.name)}`,
   ]
 }
 

@@ -1,7 +1,9 @@
+/** The part of `check-system` that reports which nodes serve requests without faults. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Reply, Request } from '../../../cluster/system/operation.ts'
 import { type System, servingNodesOf } from '../../../cluster/system/system.ts'
 import { type Baseline, baselineNotes, isSilent, unservedNote } from '../../../nemesis/baseline.ts'
-
 import { cutMs, say } from './steps.ts'
 
 /** Says what a run cannot check on this system. Returns false if requests fail even without faults. */
@@ -17,6 +19,17 @@ export function tellBaseline(baseline: Baseline): boolean {
     false,
     `${silent.join(', ')} did not respond to reads. ${advice}. Exclude an arbiter with \`servesClients\``,
   )
+}
+
+/** If no node counts as leader, `leads` probably misreads their responses. */
+export async function quoteRoles(system: System): Promise<void> {
+  const { access } = system
+  if (access?.leadsResponse === undefined || system.leader?.() !== undefined) return
+  const texts = await Promise.all(
+    access.nodes.map((node) => Promise.race([access.leadsResponse?.(node), sleep(cutMs)])),
+  )
+  const lines = access.nodes.map(({ id }, at) => `\n  ${id}: ${texts[at] ?? 'no response'}`)
+  say(false, `no node is the leader according to \`leads\`. Compare it with their responses:${lines.join('')}`)
 }
 
 /** Names each node of a running cluster at which no request succeeds. */

@@ -4,11 +4,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
+import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
+import { TrialError } from '../../../cluster/clients/trial.ts'
 import { realClock } from '../../../cluster/processes/clock.ts'
 import type { SystemEvent } from '../../../cluster/system/system.ts'
 import { scratchRequests } from '../../../cluster/system/workload-spec.ts'
-import { measureBaseline, probesOf } from '../../../nemesis/baseline.ts'
+import { type Baseline, measureBaseline, probesOf } from '../../../nemesis/baseline.ts'
 import { nodeNames } from '../../../nemesis/plan.ts'
 import { restartFaults } from '../../../nemesis/registry.ts'
 import { plural } from '../../../results/report/figures.ts'
@@ -23,17 +25,18 @@ import { planOf } from '../../planner/planner.ts'
 import { repeatCommand } from '../../run/environment.ts'
 import { requireConsent } from '../../terminal/consent.ts'
 import { above0, addYes, planOptionsFrom, type SetupOptions, setOption, whole } from '../options.ts'
-import { askEach, tellBaseline } from './baseline.ts'
+import { askEach, quoteRoles, tellBaseline } from './baseline.ts'
 import { failoverLimitMs, fittingPace, measureFailover, recommend, restartMsIn } from './failover.ts'
 import { tryCommands } from './fault-commands.ts'
 import { cutLinks, restart, tryFaults } from './faults.ts'
 import { tryMembers } from './members.ts'
+import { tryResponses } from './responses.ts'
 import { say, untilRecovered } from './steps.ts'
 
 export function checkSystemCommand(): Command {
   const command = new Command('check-system')
     .description(
-      'Verify a system definition. Starts the system, tries each operation, partitions the nodes, restarts one, and reports what works.',
+      'Verify a system definition. Starts the system, tries each operation, tests what the responses mean, partitions the nodes, restarts one, and reports what works.',
     )
     .argument('<system>', 'definition file, or the name of a built-in system')
     .option('--nodes <n>', 'number of nodes (default: set by the system)', whole(0))
@@ -78,7 +81,8 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     const error = await new Promise<Error | undefined>((resolve) => system.start(resolve))
     if (error instanceof UsageError) throw error
     if (error) {
-      say(false, `the system did not start: ${error.message}`)
+      const hasStarted = error instanceof TrialError || error instanceof DefinitionError
+      say(false, hasStarted ? error.message : `the system did not start: ${error.message}`)
       return outcomes.harness.exitCode
     }
     const tookMs = performance.now() - startMs
@@ -93,8 +97,15 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     for (const note of misspellingNotes(workload, kind.operations)) say(false, note)
     if (!kind.retries && scratch(0).change) say(true, 'the client does not retry a request whose response was lost')
     const probes = { system, clock, ...probesOf(plan, workload, kind.operations) }
-    if (!tellBaseline(await new Promise((done) => measureBaseline({ ...probes, done }))))
+    const baseline = await new Promise<Baseline>((done) => measureBaseline({ ...probes, done }))
+    if (!tellBaseline(baseline)) return outcomes.harness.exitCode
+    if (!baseline.hasOneLeader) await quoteRoles(system)
+    if (!(await tryResponses(system, { workload, operations: kind.operations, timeoutMs: probes.timeoutMs }))) {
+      console.log(
+        `\nFix the definition. If it is right, a run shows the bug: ${repeatCommand({ ...given, faults: [] })}`,
+      )
       return outcomes.harness.exitCode
+    }
     if (!runtime.startsNodes && (read ?? change)) await askEach(system, read ? [read, ...known] : known)
     let isNodeLost = false
     if (system.commands === undefined) {

@@ -7,7 +7,6 @@ import type { Fault } from '../../../cluster/system/fault.ts'
 import type { Request } from '../../../cluster/system/operation.ts'
 import { type System, type SystemEvent, servingNodesOf } from '../../../cluster/system/system.ts'
 import { tryFault } from '../../../nemesis/trial.ts'
-
 import { cutMs, restartMs, say, until, untilRecovered } from './steps.ts'
 
 /** Client programs need a while to start. */

@@ -1,3 +1,5 @@
+/** What the steps of `check-system` share: printing a result, and waiting for the system. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import pc from 'picocolors'
 import { masked } from '../../../cluster/base/secrets.ts'

@@ -1,0 +1,236 @@
+/** Judges the experiments of `responses.ts`, and words what a definition lacks. */
+
+import {
+  conditionOn,
+  differsFromAbsent,
+  refusalCondition,
+  successCondition,
+  yamlAdvice,
+} from '../../../cluster/definitions/yaml/advice.ts'
+import { readable } from '../../../cluster/processes/program-output.ts'
+import type { Json, Received } from '../../../cluster/system/operation.ts'
+import { type Call, claimsChange, hasEffect, isNew, type Observed, resultIn } from './experiments.ts'
+
+export interface Finding {
+  /** After `misread`, a run would be illegal without any fault. A `warning` does not prevent a true verdict. */
+  readonly type: 'passed' | 'warning' | 'misread'
+  readonly text: string
+}
+
+/** The experiments on a register, each with what its key holds and what is sent. */
+const registerKinds = {
+  repeat: 'a write of a value that another key holds',
+  overwrite: 'a write to a key that has a value',
+  swap: 'a cas that expected the right value',
+  mismatch: 'a cas that expected a wrong value',
+  missing: 'a cas that expected a value in an absent key',
+  create: 'a cas that rightly expected an absent key',
+  exists: 'a cas that wrongly expected an absent key',
+  delete: 'a delete',
+} as const
+
+export type RegisterKind = keyof typeof registerKinds
+
+const mustNotSwap: readonly string[] = ['mismatch', 'missing', 'exists'] satisfies RegisterKind[]
+
+/** `writes` are one change through each node. Without `hasOwnKeys`, the effect of one may show in the key of another. */
+export function judgeWrites(writes: readonly Observed[], { hasOwnKeys }: { readonly hasOwnKeys: boolean }): Finding[] {
+  const served = writes.filter((write) => claimsChange(write) && hasEffect(write))
+  const f = writes[0]?.request.f ?? 'change'
+  const wrong = writes
+    .filter((write) => hasOwnKeys || claimsChange(write))
+    .flatMap((write) => wrongEffect(write, `${/^[aeiou]/.test(f) ? 'an' : 'a'} ${f}`, served[0]) ?? [])
+  if (wrong.length > 0) return wrong
+  if (served.length === 0)
+    return [{ type: 'warning', text: `no ${f} could be read back, so responses were not tested` }]
+  const refusing = writes.filter(({ reply }) => reply.type === 'fail')
+  const refused = refusing.length === 0 ? '' : `; ${namesOf(refusing)} refused it`
+  const unclear = writes.find((write) => write.reply.type === 'info' && !hasEffect(write) && write.response?.last)
+  return [
+    { type: 'passed', text: `${f} through ${namesOf(served)} took effect${refused}` },
+    ...(unclear ? [unclearRefusal(unclear, served[0])] : []),
+  ]
+}
+
+/** `absent` lists the results that a read may have before the write. Default: any. */
+export function judgeReads(writes: readonly Observed[], absent?: readonly Json[]): Finding[] {
+  const present = writes
+    .flatMap(({ before }) => before)
+    .find((read) => absent?.includes(resultIn(read) ?? null) === false)
+  if (present) {
+    const last = present.response?.last
+    const condition = last && conditionOn(last, resultIn(present))
+    const advice = `If this is a refusal, add ${condition} to surelyFailed. Otherwise it stands for an absent key. ${yamlAdvice('operations.read', `absent: ${condition}`)}`
+    const what = `${present.node} returned ${JSON.stringify(resultIn(present))} for a key that was never written`
+    return [misread(what, [['its response', present]], condition && advice)]
+  }
+  const visible = writes.filter(hasEffect)
+  const stale: Call[] = []
+  for (const write of visible) {
+    const shown = write.after.find((read) => isNew(read, write))
+    const unwritten = write.before.find(({ node }) => node === shown?.node)
+    for (const read of write.after.filter((each) => !isNew(each, write))) {
+      // A stale node responds as the other one did before the write. A refusal looks different.
+      if (between(differsFromAbsent, read, unwritten)) return [refusedRead(read, { shown, unwritten })]
+      stale.push(read)
+    }
+  }
+  if (stale.length > 0) {
+    const what = `${namesOf(stale)} did not show a change that another node showed`
+    const advice = 'Unless this is a refusal, the store serves stale reads, and a run will report them'
+    return [{ type: 'warning', text: paragraph(what, [['the last response', stale.at(-1)]], advice) }]
+  }
+  const readers = namesOf(visible.flatMap(({ after }) => after))
+  return readers === ''
+    ? []
+    : [{ type: 'passed', text: `${readers} read it back${absent ? ', and found an unused key absent' : ''}` }]
+}
+
+/** `write` is one that took effect. */
+export function judgeRegister(observed: readonly Observed<RegisterKind>[], write: Observed): Finding[] {
+  const swap = observed.find((each) => each.kind === 'swap' && claimsChange(each) && hasEffect(each))
+  const mismatch = observed.find(({ kind, node }) => kind === 'mismatch' && node === swap?.node)
+  const deletion = observed.find((each) => each.kind === 'delete' && claimsChange(each) && hasEffect(each))
+  const wrong = Object.keys(registerKinds)
+    .flatMap((kind) => observed.filter((each) => each.kind === kind))
+    .flatMap((each) => {
+      if (each.request.f === 'cas') return wrongSwap(each, { swap, mismatch }) ?? []
+      return wrongEffect(each, registerKinds[each.kind], each.kind === 'delete' ? deletion : write) ?? []
+    })
+  if (wrong.length > 0 || mismatch === undefined) return wrong
+  if (mismatch.reply.type === 'ok') return [{ type: 'passed', text: `${registerKinds.mismatch} returned false` }]
+  const condition = between(refusalCondition, mismatch, swap)
+  const advice =
+    condition && `If no other error has this response, the checker can learn from it. ${swapAdvice(swap, mismatch)}`
+  const what = `${registerKinds.mismatch} ended with an error instead of false: ${mismatch.reply.error}`
+  return [{ type: 'warning', text: paragraph(what, [], advice) }]
+}
+
+/** `shown` and `unwritten` are the reads of a serving node after and before the write. */
+function refusedRead(
+  read: Call,
+  { shown, unwritten }: Readonly<Record<'shown' | 'unwritten', Call | undefined>>,
+): Finding {
+  const [refusal, success] = [between(refusalCondition, read, unwritten), between(successCondition, unwritten, read)]
+  const isCommon = success !== undefined && between(successCondition, shown, read) === success
+  const line = isCommon ? `ok: ${success}` : refusal && `surelyFailed: ${refusal}`
+  const what = `${read.node} seems to refuse reads, but the definition takes its response for an absent key`
+  const quotes = [
+    ['its response', read],
+    [`an absent key at ${unwritten?.node}`, unwritten],
+  ] as const
+  return misread(what, quotes, line && yamlAdvice(`operations.${read.request.f}`, line))
+}
+
+/** Compares a reply with the effect of its change. `served` is a change of the same kind that took effect. */
+function wrongEffect(observed: Observed, title: string, served: Call | undefined): Finding | undefined {
+  const { after, node, reply, request } = observed
+  if (after.length === 0) return undefined
+  if (reply.type === 'fail' && hasEffect(observed)) {
+    const advice = 'This response must not count as a certain failure. Remove it from surelyFailed'
+    return misread(
+      `${title} through ${node} took effect, although it surely failed by the definition`,
+      [['its response', observed]],
+      advice,
+    )
+  }
+  if (!claimsChange(observed) || hasEffect(observed)) return undefined
+  const success = between(successCondition, served, observed)
+  const advice =
+    success !== undefined
+      ? yamlAdvice(`operations.${request.f}`, `ok: ${success}`)
+      : observed.response?.last === undefined
+        ? 'An operation must throw an error if the node refuses it'
+        : 'If the response is a refusal, describe a success, as in ok: { success: true }. ' +
+          "If the store drops requests whose id it has seen, send a new one each time, as in id: '{requestId}'"
+  const responses = [
+    ['its response', observed],
+    [`one that took effect at ${served?.node}`, served],
+  ] as const
+  return misread(`${node} acknowledged ${title}, but it had no effect`, responses, advice)
+}
+
+/** `swap` took effect, and `mismatch` went to the same node. */
+function wrongSwap(
+  observed: Observed<RegisterKind>,
+  { mismatch, swap }: Readonly<Record<'swap' | 'mismatch', Call | undefined>>,
+): Finding | undefined {
+  const { kind, node, reply } = observed
+  const title = registerKinds[kind]
+  const own = ['its response', observed] as const
+  const isAboutAbsent = kind === 'create' || kind === 'exists'
+  const noAbsent = `The store may be unable to expect an absent key, for which {from} is null. ${yamlAdvice('operations.cas', 'fromAbsent: false')}`
+  if (mustNotSwap.includes(kind) && hasEffect(observed)) {
+    const advice = isAboutAbsent
+      ? noAbsent
+      : 'Check that the request has the expected value under the name that the store reads'
+    return misread(`${title} replaced the value at ${node}`, [own], advice)
+  }
+  if (mustNotSwap.includes(kind) && claimsChange(observed) && observed.after.length > 0)
+    return misread(`${title} returned true at ${node}, but had no effect`, [own], swapAdvice(swap, observed))
+  if (reply.type !== 'ok' || claimsChange(observed)) return wrongEffect(observed, title, swap)
+  if (mustNotSwap.includes(kind)) return undefined
+  const refusal = between(refusalCondition, observed, mismatch)
+  const advice = hasEffect(observed)
+    ? 'It replaced the value all the same. Check `value` and `mismatch` of operations.cas'
+    : isAboutAbsent
+      ? noAbsent
+      : refusal === undefined
+        ? 'If a refusal looks like a mismatch, describe only a success: in YAML, give operations.cas `ok`, without `value` and `mismatch`'
+        : `If this is a refusal, add ${refusal} to surelyFailed`
+  return misread(
+    `${title} returned false at ${node}`,
+    [own, [`a true mismatch at ${mismatch?.node}`, mismatch]],
+    advice,
+  )
+}
+
+function swapAdvice(swap: Call | undefined, mismatch: Call): string | undefined {
+  const [success, refusal] = [between(successCondition, swap, mismatch), between(refusalCondition, mismatch, swap)]
+  if (success === undefined || refusal === undefined) return undefined
+  const { status = 0 } = mismatch.response?.last ?? {}
+  const needsStatus = status !== swap?.response?.last?.status && !refusal.includes('$status')
+  const condition = needsStatus ? `{ $status: ${status},${refusal.slice(1)}` : refusal
+  return yamlAdvice('operations.cas', `ok: ${success}`, `mismatch: ${condition}`)
+}
+
+/** Indeterminate operations cause no false alarm, but they hide anomalies and slow the checker down. */
+function unclearRefusal(write: Observed, served: Call | undefined): Finding {
+  const { status = 0 } = write.response?.last ?? {}
+  const refusal = between(refusalCondition, write, served)
+  const advice =
+    status >= 300 && status < 400
+      ? yamlAdvice('the definition', 'follow: true')
+      : refusal && `If the store sends this response only when a request had no effect, add ${refusal} to surelyFailed`
+  const what = `${write.request.f} through ${write.node} had no effect, but counts as indeterminate, which weakens a run`
+  return { type: 'warning', text: paragraph(what, [['its response', write]], advice) }
+}
+
+type Quote = readonly [label: string, call: Call | undefined]
+
+function misread(what: string, quotes: readonly Quote[], advice: string | undefined): Finding {
+  const doubt = 'The store may also be at fault. If the definition is right, this is a bug that needs no fault to show'
+  return { type: 'misread', text: `${paragraph(what, quotes, advice)}\n  ${doubt}` }
+}
+
+function paragraph(what: string, quotes: readonly Quote[], advice: string | undefined): string {
+  const responses = quotes.flatMap(([label, call]) => {
+    const text = call?.response?.texts?.at(-1)
+    return text === undefined ? [] : [`${label}: ${readable(text).trim()}`]
+  })
+  return [what, ...responses, ...(advice ? [advice] : [])].join('\n  ')
+}
+
+/** Compares the responses to two calls. The result is `undefined` unless the client has noted both. */
+function between<Result>(
+  compare: (response: Received, other: Received) => Result,
+  call: Call | undefined,
+  other: Call | undefined,
+): Result | undefined {
+  const [own, others] = [call?.response?.last, other?.response?.last]
+  return own && others && compare(own, others)
+}
+
+function namesOf(calls: readonly Call[]): string {
+  return [...new Set(calls.map(({ node }) => node))].sort().join(', ')
+}
