@@ -101,6 +101,7 @@ const plan = object({
   inline: v.optional(v.array(oneOf(['system', 'workload', 'faults']))),
   sweep: v.optional(v.boolean()),
   endsAtViolation: v.optional(v.boolean()),
+  endsAtBrokenRule: v.optional(v.boolean()),
   world: v.optional(
     object({
       seed: v.optional(v.string()),

@@ -8,7 +8,7 @@ import type { Mode } from '../../cluster/system/runtime.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import type { RunOptions } from '../run/prepare.ts'
 import { runReal } from '../run/run.ts'
-import { type FinishedRun, finishedRun, simulate, storedSituations } from './finished-run.ts'
+import { type FinishedRun, finishedRun, simulate, storedSituations, withFaults } from './finished-run.ts'
 import type { PlannedRun } from './planned-runs.ts'
 
 export interface RunsOptions {
@@ -113,7 +113,7 @@ export function doRunsHere(options: RunsOptions): Promise<void> {
 async function doReal(planned: PlannedRun, options: RunsOptions): Promise<FinishedRun | undefined> {
   const { root, signal, removesInterrupted, consent } = options
   const startMs = performance.now()
-  const { outcome, dir, systemVersion, effects } = await runReal(planned.plan, {
+  const { outcome, dir, systemVersion, evidence, shortened } = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
     ...{ root, signal, ...consent },
   })
@@ -124,7 +124,7 @@ async function doReal(planned: PlannedRun, options: RunsOptions): Promise<Finish
       ...(systemVersion && { systemVersion }),
       ...storedSituations(dir),
     })
-    return { ...finished, effects }
+    return withFaults(finished, { evidence, shortened })
   }
   if (removesInterrupted) rmSync(dir, { recursive: true, force: true })
   return undefined

@@ -1,13 +1,14 @@
 /** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
 
-import { effectiveKinds, type Plan } from '../../nemesis/plan.ts'
+import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
 import { type RunSituations, situationsOf } from '../../results/situations/of-run.ts'
 import { DamagedRunError, readRun } from '../../results/store/load.ts'
-import type { Outcome } from '../../results/store/outcome.ts'
+import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { systemNamed } from '../plan/parts.ts'
+import type { SessionResult } from '../session/result.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import type { PlannedRun } from './planned-runs.ts'
 
@@ -17,6 +18,10 @@ export interface FinishedRun {
   readonly outcome: Outcome
   /** The kinds of faults that took effect. */
   readonly effects?: readonly string[]
+  /** Only a failed run has it, to guide a search. */
+  readonly evidence?: readonly FaultEvidence[]
+  /** The length of the main phase, if it ended early. */
+  readonly mainMs?: number
 }
 
 export async function simulate(planned: PlannedRun): Promise<FinishedRun> {
@@ -24,7 +29,20 @@ export async function simulate(planned: PlannedRun): Promise<FinishedRun> {
   const run = await runSimulated(plan)
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   const finished = finishedRun(planned, run.outcome, { seconds: run.seconds, situations })
-  return { ...finished, effects: effectiveKinds(run.evidence) }
+  return withFaults(finished, run)
+}
+
+/** Adds what became of the faults of a run. */
+export function withFaults(
+  finished: FinishedRun,
+  { evidence, shortened }: Pick<SessionResult, 'evidence' | 'shortened'>,
+): FinishedRun {
+  return {
+    ...finished,
+    effects: effectiveKinds(evidence),
+    ...(isFailure(finished.run.outcome) && { evidence }),
+    ...(shortened && { mainMs: shortened.timeUs / 1000 }),
+  }
 }
 
 /** Counts the situations of a stored real run. There are none if its files are removed, or damaged as on a full disk. */

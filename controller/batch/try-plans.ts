@@ -88,9 +88,15 @@ export function nowOf({ nowMs }: Pick<Trials, 'nowMs'>): number {
   return nowMs?.() ?? performance.now()
 }
 
-/** The time that a run took beyond its main phase. Unknown for a failed run, whose main phase may have ended early. */
+/** The time that a run took beyond its main phase. A failed run may have waited in vain for the recovery, or skipped its sweep. */
 export function overheadOf({ plan, run }: FinishedRun): number | undefined {
   return isFailure(run.outcome) ? undefined : Math.max(0, run.seconds * 1000 - plan.durationMs)
+}
+
+/** The same settings and faults with other operations and timings. */
+export function withSeed({ world, ...plan }: Plan, seed: string): Plan {
+  const { seed: _seed, ...others } = world ?? {}
+  return { ...plan, seed, ...(Object.keys(others).length === 0 ? {} : { world: others }) }
 }
 
 /** The same plan, which ends at its first violation. A simulated run of it still replays exactly. */
@@ -105,7 +111,7 @@ export function showing(wanted: Wanted): TryOptions['isHit'] {
 
 /** A try is a hit if it can be the reproducer of this failure. */
 export function reproducing(sought: Sought): TryOptions['isHit'] {
-  return ({ run }) => failuresIn(run).some((failure) => reproduces(failure, sought))
+  return ({ run }) => failuresIn(run).some((failure, _at, all) => reproduces(failure, sought, all))
 }
 
 const whileShrinking = 'while shrinking'

@@ -1,105 +1,196 @@
-/** `faultline shrink RUN`: looks for a smaller plan that fails in the same way as a stored run. */
-import { join } from 'node:path'
+/** `faultline shrink RUN`: searches for a small plan that quickly shows the failure of a stored run. */
+import { basename, join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { faultsOf, type Plan } from '../../nemesis/plan.ts'
-import type { Example } from '../../results/findings/finding.ts'
-import { rateText } from '../../results/findings/findings.ts'
-import { isNamedAfter } from '../../results/findings/grouping.ts'
+import { causeOf } from '../../results/findings/causes.ts'
+import { failuresOf, type RunFailure } from '../../results/findings/failures.ts'
+import type { Example, Finding, RunSize } from '../../results/findings/finding.ts'
+import { findingCalled, findingsOf, rateText } from '../../results/findings/findings.ts'
+import { findingOf, isNamedAfter } from '../../results/findings/grouping.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
 import { readFindings, storeFindings } from '../../results/findings/store.ts'
+import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
+import { experimentSentences } from '../../results/report/experiments.ts'
 import { plural } from '../../results/report/figures.ts'
+import type { Outcome } from '../../results/store/outcome.ts'
+import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { defaultRoot, files, readWithoutHistory } from '../../results/store/store.ts'
+import { type FinishedRun, finishedRun } from '../batch/finished-run.ts'
 import { keepingOthers, type Trials } from '../batch/try-plans.ts'
-import { realExample, simulatedExample, soughtIn } from '../findings/example.ts'
+import { realExample, simulatedExample, sizeOf, soughtIn } from '../findings/example.ts'
+import { progressText, type Search } from '../findings/shrink.ts'
 import { requireObjects } from '../plan/parts.ts'
 import { showProgress } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
 import { duration } from './options.ts'
 
 interface ShrinkOptions {
+  readonly finding?: string
   readonly for?: number
   readonly root: string
 }
 
-const simulatedMs = 20_000
-const realMs = 300_000
+const defaultMs = { sim: 20_000, real: 300_000 }
+/** The longest time between two lines of progress, if the output is no terminal. */
+const progressMs = 30_000
 
 export function shrinkCommand(): Command {
   return new Command('shrink')
     .description(
-      'Search for a smaller plan that fails in the same way as a run, with fewer faults, nodes, clients and operations.',
+      'Search for a plan that shows the failure of a run in fewer seconds, with fewer faults, nodes, clients and keys. Then test which faults the failure needs.',
     )
     .argument('[run]', runOrFinding, 'latest')
+    .option('--finding <name>', 'the failure to look for, if the run has several (default: that in its headline)')
     .option(
       '--for <duration>',
-      `time limit, such as 90s, 10m or 2h (default: ${simulatedMs / 1000}s for a simulated run, ${realMs / 60_000}m for a real run)`,
+      `time limit, such as 90s, 10m or 2h (default: ${defaultMs.sim / 1000}s for a simulated run, ${defaultMs.real / 60_000}m for a real run)`,
       duration,
     )
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, options: ShrinkOptions) => shrinkRun(given, options))
 }
 
-async function shrinkRun(given: string, { root, for: givenMs }: ShrinkOptions): Promise<void> {
+async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
+  const startMs = performance.now()
+  const { root } = options
   const { dir, finding: named } = resolveRunOrFinding(root, given)
   const run = readWithoutHistory(dir)
   const { plan, outcome, environment } = run
+  const { mode } = environment
   requireObjects(plan, {}, join(run.dir, files.plan))
-  const sought = outcome && soughtIn(plan, outcome, root, named)
-  if (sought === undefined) {
+  const headline = outcome && soughtIn(plan, outcome, root, named)
+  if (outcome === undefined || headline === undefined) {
     throw new UsageError({
       given: `${run.name}, which has the outcome ${outcome?.outcome ?? 'none'}`,
       expected: 'a run that failed',
       type: 'npx faultline runs --outcome illegal,stuck',
     })
   }
-  const { finding } = sought
-  const size = (each: Plan): string =>
-    `${plural(faultsOf(each).length, 'fault')}, ${plural(each.clients, 'client')}, ${each.durationMs / 1000} s`
-  let smallest = plan
-  const onSmaller = (smaller: Plan): void => {
-    smallest = smaller
-  }
-  const startMs = performance.now()
-  const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${size(smallest)}`)
-  const isKept = keepingOthers([finding], ({ run }, others) => {
-    for (const { signature: other, headline = run } of others)
-      progress.print(`also found ${other}: ${headline.cause}${run.dir === undefined ? '' : ` (${run.dir})`}`)
+  const sought = options.finding === undefined ? headline : soughtByName(options.finding, { ...run, outcome }, root)
+  let work = 'starting'
+  const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
+  const others: Failed[] = []
+  const isKept = keepingOthers([sought.finding, ...readFindings(root)], (finished, failures) => {
+    others.push(...failures.map((failure) => ({ finished, failure })))
+    for (const { signature, headline = finished.run } of failures)
+      progress.print(`also found ${signature}: ${headline.cause}`)
   })
-  const { mode } = environment
   const trials: Trials = { mode, root, signal: interruptSignal().signal, isKept }
-  const search = { trials, forMs: givenMs ?? (mode === 'sim' ? simulatedMs : realMs), onSmaller }
-  let example: Example | undefined
-  try {
-    example =
-      mode === 'sim'
-        ? await simulatedExample(
-            { plan, repeat: environment.repeatsPlanFile ? undefined : environment.repeat },
-            sought,
-            search,
-          )
-        : await realExample(run, sought, search)
-  } finally {
-    progress.stop()
+  const search: Search = {
+    trials,
+    forMs: (options.for ?? defaultMs[mode]) - (performance.now() - startMs),
+    onProgress: (now) => {
+      work = progressText(now)
+    },
   }
-  if (example?.plan === undefined) {
+  const example = await exampleFrom(run, sought, search).finally(progress.stop)
+  if (example === undefined) {
     throw new UsageError({
       given: `${run.name}, which no longer fails`,
       expected: 'a run of this version of faultline',
       type: `npx faultline replay ${run.name}`,
     })
   }
-  // A run with a weaker outcome or a joined cause would show the finding less well.
-  const known = readFindings(root).find(
-    (each) => each.signature === finding.signature && isNamedAfter(sought.failure, each),
+  const finished = finishedRun({ id: run.name, mode, group: plan.workload.name, plan }, outcome, { seconds: 0 })
+  const campaign = `shrink ${run.name}`
+  storeExample({ finished, failure: sought.failure }, example, { root, campaign })
+  for (const other of others) {
+    const { dir: otherDir } = other.finished.run
+    const asItIs = { trials, forMs: 0 }
+    const found = await (otherDir === undefined
+      ? simulatedExample({ plan: other.finished.plan, repeat: undefined }, soughtOf(other.failure), asItIs)
+      : realExample(readWithoutHistory(otherDir), soughtOf(other.failure), asItIs))
+    if (found !== undefined) storeExample(other, found, { root, campaign })
+  }
+  console.log(resultText(sought, example, { root, run, before: sizeOf(plan, outcome) }))
+}
+
+function exampleFrom(run: RunWithoutHistory, sought: Sought, search: Search): Promise<Example | undefined> {
+  const { mode, repeat, repeatsPlanFile } = run.environment
+  if (mode === 'real') return realExample(run, sought, search)
+  return simulatedExample({ plan: run.plan, repeat: repeatsPlanFile ? undefined : repeat }, sought, search)
+}
+
+/** Throws a `UsageError` if the run has no failure with this name, or of the finding with this name. */
+function soughtByName(name: string, run: RunWithoutHistory & { outcome: Outcome }, root: string): Sought {
+  const findings = readFindings(root)
+  const failures = failuresOf(run.plan.system.name, run.outcome)
+  const finding = findingCalled(findings, name)
+  const failure =
+    failures.find(({ signature }) => causeOf(signature) === causeOf(name)) ??
+    failures.find((each) => finding !== undefined && findingOf(each, findings) === finding)
+  if (failure !== undefined) return soughtOf(failure, findings)
+  const names = failures.map(({ signature }) => signature)
+  throw new UsageError({
+    given: `--finding ${name}, which is no failure of ${run.name}`,
+    expected: `one of ${names.join(', ')}`,
+    type: `--finding ${names[0]}`,
+  })
+}
+
+interface Failed {
+  readonly finished: FinishedRun
+  readonly failure: RunFailure
+}
+
+/** Stores a failure that no campaign has seen as a new finding. A known finding gets the reproducer if it is better. */
+function storeExample(
+  { finished: { plan, run }, failure }: Failed,
+  example: Example,
+  { root, campaign }: { root: string; campaign: string },
+): void {
+  const known = findingOf(failure, readFindings(root))
+  if (known !== undefined) {
+    // Without sightings, only the example changes.
+    if (isBetter(example, known, failure)) storeFindings(root, [{ ...known, sightings: [], example }])
+    return
+  }
+  const runs = [{ ...run, group: plan.workload.name, failures: [failure] }]
+  const found = findingsOf({ name: campaign, modes: [], system: plan.system.name, runs, finished: 1 }, [])
+  storeFindings(
+    root,
+    found.map((finding) => ({ ...finding, example })),
   )
-  const isSmaller =
-    known?.example.plan !== undefined && faultsOf(example.plan).length < faultsOf(known.example.plan).length
-  // Without sightings, as this is no campaign: only the example changes.
-  if (known !== undefined && isSmaller) storeFindings(root, [{ ...known, sightings: [], example }])
-  console.log(`${finding.signature}: ${example.cause}
-  before      ${size(plan)}
-  after       ${size(example.plan)}${!example.rate?.tries ? '' : `; it fails in ${rateText(example.rate)}`}
-  reproducer  ${join(root, example.run ?? '')}
-  repeat      ${example.repeat}`)
+}
+
+/** A run with a weaker outcome or a joined cause would show the finding less well. */
+function isBetter(example: Example, known: Finding, failure: RunFailure): boolean {
+  const { secondsPerFailure: now, size, mode } = example
+  const { secondsPerFailure: before, size: sizeBefore, mode: modeBefore } = known.example
+  if (!isNamedAfter(failure, known) || now === undefined) return false
+  if (before === undefined) return true
+  const isSmaller = size !== undefined && sizeBefore !== undefined && size.faults < sizeBefore.faults
+  return mode === modeBefore && now < (isSmaller ? 1.5 * before : before)
+}
+
+function resultText(
+  { finding }: Sought,
+  example: Example,
+  { root, run, before }: { root: string; run: RunWithoutHistory; before: RunSize },
+): string {
+  const { experiments = [], plan, rate, secondsPerFailure, size = before } = example
+  const speed = secondsPerFailure === undefined ? '' : `, once in ${secondsPerFailure} s`
+  const isUnchanged = plan === run.plan
+  const rows = [
+    ['before', sizeText(before)],
+    [
+      'after',
+      isUnchanged ? 'unchanged, as no try showed the failure in time. Give it more with --for' : sizeText(size),
+    ],
+    ...(rate === undefined ? [] : [['fails', `in ${rateText(rate)}${speed}`]]),
+    ...experimentSentences(experiments).map((sentence, at) => [at === 0 ? 'cause' : '', sentence]),
+    ['reproducer', example.run === basename(run.dir) ? run.dir : join(root, example.run ?? '')],
+    ['repeat', example.repeat],
+  ]
+  const lines = rows.map(([name = '', text]) => `  ${name.padEnd(11)} ${text}`)
+  return [`${finding.signature}: ${example.cause}`, ...lines].join('\n')
+}
+
+function sizeText({ clients, faults, nodes, operations }: RunSize): string {
+  return [
+    plural(faults, 'fault'),
+    plural(operations, 'operation'),
+    plural(nodes, 'node'),
+    plural(clients, 'client'),
+  ].join(', ')
 }

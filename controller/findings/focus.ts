@@ -1,65 +1,188 @@
-/** Short plans that aim at the moment of the damage in a failed run. */
+/**
+ * Lists the loops that may repeat the failure of a run: the scenario that was playing at the moment of the damage, its
+ * neighbours, and pairs. Timed faults give windows in the same way. The weights only order the first tries.
+ */
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
-import { focusedOn } from '../../results/findings/failures.ts'
-import type { Sought } from '../../results/findings/wanted.ts'
+import { failuresOf, type RunFailure } from '../../results/findings/failures.ts'
+import { type Sought, shows } from '../../results/findings/wanted.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
+import { type Problem, problemsOf } from '../../results/store/problems.ts'
 import { endingAtViolation } from '../batch/try-plans.ts'
+import { beginMs, changed, type Loop, roundedMs, shifted, unrolled, withoutFaults, withScenarios } from './loop.ts'
 
 /** The records of a failed run that guide a search. A stored run and a simulated one both have them. */
 export interface FailedRun {
   readonly plan: Plan
-  readonly evidence: readonly FaultEvidence[]
+  /** Without it, only the whole plan is a candidate. */
+  readonly evidence?: readonly FaultEvidence[] | undefined
   readonly outcome?: Outcome | undefined
 }
 
-/** One performance of a scenario. */
-interface Play {
-  readonly scenario: PlannedScenario
-  readonly fromMs: number
+export interface Candidate {
+  /** The ids of its scenarios or faults. The same in all runs of one plan. */
+  readonly key: string
+  readonly loop: Loop
+  /** How likely it fails. The best guess has 1. */
+  readonly weight: number
+  /** It has all faults of the plan. Its failures show where else to look. */
+  readonly isBroad?: boolean
 }
 
-const loopMs = 15_000
-const windowsMs = [5_000, 10_000]
-
-/** The most promising plan comes first, and the whole plan last. All of them end at their first violation. */
+/** The plans of the candidates, the most promising first, and the whole plan last. All end at their first violation. */
 export function focusedPlans(run: FailedRun, sought: Sought): Plan[] {
+  const focused = candidatesOf(run, sought).filter(({ isBroad }) => !isBroad)
+  return [...focused.map(({ loop }) => unrolled(loop)), run.plan].map(endingAtViolation)
+}
+
+/** The heaviest comes first. */
+export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const { plan } = run
-  const { scenarios } = plan
-  const atMs = damageMs(run, sought)
+  const problems = soughtProblems(run, sought)
+  const firstMs = Math.min(...problems.flatMap(({ timesUs }) => timesUs.slice(0, 1))) / 1000
+  const moments = momentsOf(problems, firstMs, plan.durationMs)
+  const { sweep: _sweep, ...unswept } = plan
+  // Only a failure that showed after the main phase may need the sweep.
+  const base: Loop = { plan: firstMs < plan.durationMs ? unswept : plan }
   const plays = playsOf(run)
-  const nearest = [...plays.filter(({ fromMs }) => fromMs <= atMs).reverse(), ...plays.filter((p) => p.fromMs > atMs)]
-  const durationMs = Math.min(plan.durationMs, loopMs)
-  const loops = [...new Set(nearest.map(({ scenario }) => scenario))].flatMap((scenario) =>
-    scenarios ? { ...plan, durationMs, scenarios: { ...scenarios, list: [scenario] } } : [],
+  const weights = weightsOf(plays, moments)
+  const singles = plays.map((play, at) => candidateOf(base, [play], weights[at] ?? 0))
+  const pairs = plays.slice(1).flatMap((play, at) => {
+    const before = plays[at]
+    const isPair = before !== undefined && before.id !== play.id && !before.scenario === !play.scenario
+    if (!isPair) return []
+    // If the second play showed the failure, the first pair repeats the run exactly.
+    const isStart = at === 0 && play.fromMs <= firstMs && firstMs < (plays[2]?.fromMs ?? 0)
+    const share = isStart ? 1 : pairShare
+    return candidateOf(base, [before, play], share * Math.sqrt((weights[at] ?? 0) * (weights[at + 1] ?? 0)))
+  })
+  const timed = plays.filter(({ scenario }) => scenario === undefined)
+  const windows = moments.flatMap(({ atMs, weight }) =>
+    windowShares.flatMap(({ ms, share }) => {
+      const active = timed.filter(({ fromMs, toMs }) => fromMs <= atMs && toMs >= atMs - ms)
+      return active.length === 0 ? [] : candidateOf(base, active, weight * share)
+    }),
   )
-  const windows = windowsMs.flatMap((ms) =>
-    plan.faults.length > 0 && ms < plan.durationMs ? windowOf(plan, atMs, ms) : [],
-  )
-  return [...loops, ...windows, plan].map(endingAtViolation)
+  const until = (ms: number): Loop => changed(base, { durationMs: Math.min(plan.durationMs, roundedMs(ms)) })
+  const isBeforeFaults = run.evidence !== undefined && plays.every(({ fromMs }) => fromMs > firstMs)
+  const all: Candidate[] = [
+    ...(isBeforeFaults ? [{ key: 'no faults', loop: withoutFaults(until(2 * firstMs + 2_000)), weight: 2 }] : []),
+    ...windows,
+    ...singles,
+    ...pairs,
+    ...(firstMs + 5_000 < plan.durationMs
+      ? [{ key: 'start', loop: until(firstMs + 5_000), weight: 0.45, isBroad: true }]
+      : []),
+    { key: 'whole', loop: { plan }, weight: 0.36, isBroad: true },
+  ].sort((a, b) => b.weight - a.weight)
+  return all.filter((candidate) => all.find(({ key }) => key === candidate.key) === candidate)
 }
 
-function damageMs({ outcome, plan }: FailedRun, { failure }: Sought): number {
-  const focused = outcome && focusedOn(plan.system.name, outcome, ({ signature }) => signature === failure.signature)
-  const timeUs = focused?.explained?.timeUs ?? focused?.anomaly?.core[0]?.returnUs
-  return Math.min(plan.durationMs, (timeUs ?? Number.POSITIVE_INFINITY) / 1000)
+/** The weight of a pair, relative to those of its two parts. */
+const pairShare = 0.5
+/** The windows of timed faults that end at a moment of damage. */
+const windowShares = [
+  { ms: 1_000, share: 1 },
+  { ms: 4_000, share: 0.7 },
+  { ms: 10_000, share: 0.4 },
+]
+/** The weight of the play at a moment of damage, and of those before it. */
+const nearShares = [1, 0.6, 0.35]
+/** Damage can stay hidden for long. A later play may also show the same bug. */
+const farShares = { before: 0.2, after: 0.08 }
+
+/** The problems of a run that belong to the sought finding. */
+function soughtProblems({ outcome, plan }: FailedRun, { finding }: Sought): readonly Problem[] {
+  if (outcome === undefined) return []
+  const failures = failuresOf(plan.system.name, outcome).filter((failure) => shows(failure, finding))
+  const isPart = ({ name, type }: Problem, { layer, symptoms }: RunFailure): boolean =>
+    type === 'anomaly' ? symptoms.includes(name) : type === layer
+  return problemsOf(outcome).filter((problem) => failures.some((failure) => isPart(problem, failure)))
 }
 
-function playsOf({ evidence, plan }: FailedRun): Play[] {
-  return evidence.flatMap(({ beganUs, planned }) => {
-    const scenario = plan.scenarios?.list.find(({ id }) => id === planned.id.split(/[.-]/)[0])
-    return scenario && beganUs !== undefined ? { scenario, fromMs: beganUs / 1000 } : []
+interface Moment {
+  readonly atMs: number
+  readonly weight: number
+}
+
+/** The first violation counts most. Later ones may be its effects. The final reads show only that damage was done. */
+function momentsOf(problems: readonly Problem[], firstMs: number, durationMs: number): Moment[] {
+  const at = (weight: number, timeUs: number | undefined): Moment[] =>
+    timeUs === undefined || timeUs > durationMs * 1000 ? [] : [{ atMs: timeUs / 1000, weight }]
+  const moments = problems.flatMap(({ anomaly, origin, timesUs }) => {
+    const example = anomaly?.core.filter((_op, place) => anomaly.mentioned?.includes(place) ?? true) ?? []
+    const [loss] = origin?.facts.filter((fact) => fact.type === 'loss') ?? []
+    // The damage came after the value was last seen.
+    const lastGoodUs = loss?.had.timeUs ?? Math.min(...example.flatMap(({ returnUs }) => returnUs ?? []))
+    return [...at(0.5, timesUs[0]), ...at(0.5, loss?.lacked.timeUs), ...at(0.65, lastGoodUs)]
+  })
+  return [firstMs <= durationMs ? { atMs: firstMs, weight: 1 } : { atMs: durationMs, weight: 0.5 }, ...moments]
+}
+
+/** One performance of a scenario, or the timed faults that belong together. */
+interface Play {
+  /** That of the scenario, or of the group of faults. */
+  readonly id: string
+  readonly scenario: PlannedScenario | undefined
+  readonly faults: readonly PlannedFault[]
+  readonly fromMs: number
+  readonly toMs: number
+  /** The time from its end until the next play began. */
+  readonly calmMs: number
+}
+
+/** In the order in which they began. */
+function playsOf({ evidence = [], plan }: FailedRun): Play[] {
+  const begun = evidence.flatMap(({ planned, beganUs, endedUs = plan.durationMs * 1000 }) =>
+    beganUs === undefined ? [] : { planned, fromMs: beganUs / 1000, toMs: endedUs / 1000 },
+  )
+  // The faults of the second performance of `s3` are `s3-2.1`, `s3-2.2` …
+  const plays = [...Map.groupBy(begun, ({ planned }) => planned.id.split('.', 1)[0] ?? '')].map(([group, parts]) => {
+    const faults = plan.faults.filter(({ id }) => parts.some(({ planned }) => planned.id === id))
+    const list = faults.length > 0 ? [] : (plan.scenarios?.list ?? [])
+    const scenario = list.find(({ id }) => id === group) ?? list.find(({ id }) => id === group.replace(/-\d+$/, ''))
+    const [fromMs, toMs] = [Math.min(...parts.map((part) => part.fromMs)), Math.max(...parts.map((part) => part.toMs))]
+    return { id: scenario?.id ?? group, scenario, faults, fromMs, toMs }
+  })
+  return plays
+    .filter(({ faults, scenario }) => scenario !== undefined || faults.length > 0)
+    .sort((a, b) => a.fromMs - b.fromMs)
+    .map((play, _at, all) => {
+      const nextMs = all.find(({ fromMs }) => fromMs >= play.toMs)?.fromMs ?? play.toMs
+      return { ...play, calmMs: nextMs - play.toMs }
+    })
+}
+
+/** Each play gets the weight of the moment that points to it most clearly. */
+function weightsOf(plays: readonly Play[], moments: readonly Moment[]): number[] {
+  const playing = moments.map(({ atMs, weight }) => ({
+    weight,
+    at: plays.findLastIndex(({ fromMs }) => fromMs <= atMs),
+  }))
+  return plays.map(({ scenario }, place) => {
+    const near = playing.map(({ at, weight }) => weight * (nearShares[at - place] ?? 0))
+    const far = place <= (playing[0]?.at ?? 0) ? farShares.before : farShares.after
+    // Timed faults overlap, so a window is a better guess than one of them.
+    return Math.max(far, ...near) * (scenario === undefined ? 0.6 : 1)
   })
 }
 
-function windowOf(plan: Plan, atMs: number, durationMs: number): Plan {
-  const fromMs = Math.max(0, Math.round(atMs) + 1_000 - durationMs)
-  const faults = plan.faults.flatMap((fault): PlannedFault[] => {
-    const { begin } = fault
-    const beginMs = ('atMs' in begin ? begin.atMs : begin.notBeforeMs) - fromMs
-    if (beginMs >= durationMs || beginMs + fault.forMs <= 0) return []
-    const ms = Math.max(0, beginMs)
-    return [{ ...fault, begin: 'atMs' in begin ? { atMs: ms } : { ...begin, notBeforeMs: ms } }]
-  })
-  return { ...plan, durationMs, faults }
+/** The clients write for this time before the first timed fault, and at least as long between two rounds. */
+const leadMs = 1_000
+/** A first try lasts for about three rounds, within these bounds. It has at least one whole round. */
+const tryMs = { least: 8_000, most: 15_000 }
+
+/** The plays are all scenarios, or all timed faults. */
+function candidateOf(base: Loop, plays: readonly Play[], weight: number): Candidate {
+  const list = plays.flatMap(({ scenario }) => scenario ?? [])
+  const faults = plays.flatMap((play) => play.faults)
+  const last = plays.reduce((a, b) => (b.toMs > a.toMs ? b : a))
+  // A fault that waits for an event may have begun long after its earliest time.
+  const fromMs = Math.min(...plays.map((play) => play.fromMs), ...faults.map(beginMs))
+  const roundMs = roundedMs(last.toMs - fromMs + Math.max(leadMs, last.calmMs))
+  const wantedMs = Math.max(Math.min(3 * roundMs, tryMs.most), tryMs.least, 1.5 * roundMs)
+  const durationMs = Math.min(base.plan.durationMs, roundedMs(wantedMs))
+  const byMs = Math.min(0, leadMs - Math.min(...faults.map(beginMs)))
+  const { plan } = withScenarios(changed(base, { durationMs, faults: faults.map((each) => shifted(each, byMs)) }), list)
+  return { key: plays.map(({ id }) => id).join(' '), loop: { plan, ...(faults.length > 0 && { roundMs }) }, weight }
 }

@@ -1,22 +1,35 @@
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import type { Plan } from '../../nemesis/plan.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { failuresIn } from '../../results/findings/grouping.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
-import { trialsWith } from '../batch/trials.fixture.ts'
+import type { OutcomeName } from '../../results/store/outcome.ts'
+import { type FinishedRun, simulate } from '../batch/finished-run.ts'
+import { simulatedRuns } from '../batch/planned-runs.ts'
+import { asIfReal, trialsWith } from '../batch/trials.fixture.ts'
 import type { Trials } from '../batch/try-plans.ts'
 import { planOf } from '../planner/planner.ts'
-import { simulatedRate } from './example.ts'
-import { shrink } from './shrink.ts'
+import { isBeyondChance } from './experiments.ts'
+import { type Progress, shrink } from './shrink.ts'
 
-const signature = 'raft-kv/stuck'
-const stuck = soughtOf({ signature, outcome: 'stuck', symptoms: [], explains: [] })
+const stuck = soughtOf({ signature: 'raft-kv/stuck', outcome: 'stuck', symptoms: [], explains: [] })
 const plan = planOf({ isVaried: false, durationMs: 60_000, seed: '1', isSimulated: true })
+const forMs = Number.POSITIVE_INFINITY
+const has = (tried: Plan, kind: string): boolean => faultsOf(tried).some(({ fault }) => fault === kind)
 
 /** Trials of a system that gets stuck exactly if the plan meets the condition. */
 function stuckIf(isStuck: (plan: Plan) => boolean): Trials {
   return trialsWith((tried) => (isStuck(tried) ? 'stuck' : 'valid'))
 }
 
-const forMs = Number.POSITIVE_INFINITY
+/** Changes each finished run of the trials. */
+function changing(trials: Trials, change: (finished: FinishedRun) => FinishedRun): Trials {
+  const doRuns: Trials['doRuns'] = async (options) =>
+    trials.doRuns?.({ ...options, onFinished: (finished) => options.onFinished(change(finished)) })
+  return { ...trials, doRuns }
+}
 
 test.each<[string, (plan: Plan) => boolean, object]>([
   [
@@ -26,40 +39,122 @@ test.each<[string, (plan: Plan) => boolean, object]>([
   ],
   [
     'all faults but the one that matters, which becomes short and early',
-    ({ faults }) => faults.some(({ fault }) => fault === 'kill'),
+    (tried) => has(tried, 'kill'),
     { faults: [{ fault: 'kill', forMs: 100 }], clients: 1, system: { nodes: 3 } },
   ],
   [
     'all faults but two that only fail together',
-    ({ faults }) => ['kill', 'partition'].every((name) => faults.some(({ fault }) => fault === name)),
+    (tried) => has(tried, 'kill') && has(tried, 'partition'),
     { faults: [{ forMs: 100 }, { forMs: 100 }] },
   ],
   [
     'nothing that the failure needs',
-    ({ clients, durationMs }) => clients >= 3 && durationMs >= 7_000,
-    { clients: 3, durationMs: 7_000 },
+    ({ clients, durationMs }) => clients >= 3 && durationMs >= 7_500,
+    { clients: 3, durationMs: 7_500 },
   ],
 ])('leaves out %s', async (_what, isStuck, smallest) => {
   expect(plan.faults.length).toBeGreaterThan(5)
-  expect(await shrink(plan, stuck, { forMs, trials: stuckIf(isStuck) })).toMatchObject(smallest)
+  const { hit, rate } = await shrink({ plan }, stuck, { forMs, trials: stuckIf(isStuck) })
+  expect(hit?.plan).toMatchObject(smallest)
+  expect(rate).toEqual({ hits: 20, tries: 20 })
 })
 
 test('a plan that fails with one of fifty seeds does not replace one that always fails', async () => {
-  const isStuck = ({ faults, seed }: Plan): boolean => faults.length > 2 || Number(seed) % 50 === 0
-  const { faults } = await shrink(plan, stuck, { forMs, trials: stuckIf(isStuck) })
-  expect(faults).toHaveLength(3)
+  const isStuck = ({ faults, seed }: Plan): boolean => faults.length > 2 || seed.endsWith('50') || seed.endsWith('00')
+  const { hit } = await shrink({ plan }, stuck, { forMs, trials: stuckIf(isStuck) })
+  expect(hit?.plan.faults).toHaveLength(3)
 })
 
-test('without time left, the plan stays as it is', async () => {
-  const trials = stuckIf(() => true)
-  expect(await shrink(plan, stuck, { forMs: 0, trials })).toBe(plan)
-  expect(await shrink(plan, stuck, { forMs, trials: { ...trials, signal: AbortSignal.abort() } })).toBe(plan)
+test('a simulated plan that fails only with its own seed shrinks with that seed', async () => {
+  const trials = stuckIf((tried) => tried.seed === plan.seed && tried.clients > 1 && has(tried, 'kill'))
+  const { hit, rate } = await shrink({ plan }, stuck, { forMs, trials })
+  expect(hit?.plan).toMatchObject({ seed: plan.seed, faults: [{ fault: 'kill' }], clients: 2 })
+  expect(rate?.hits).toBe(0)
 })
 
-test('a rate is measured until the plan has failed three times, or the time is over', async () => {
+test('the rate comes from tries that did not choose the plan', async () => {
+  let phase: Progress['phase'] = 'locate'
   let runs = 0
-  const trials = stuckIf(() => ++runs % 50 === 0)
-  expect(await simulatedRate(plan, stuck.finding, trials, forMs)).toEqual({ hits: 3, tries: 150 })
-  const never = stuckIf(() => false)
-  expect(await simulatedRate(plan, stuck.finding, never, 0)).toEqual({ hits: 0, tries: 20 })
+  const trials = stuckIf(() => phase !== 'rate' || ++runs % 50 === 0)
+  const onProgress = (progress: Progress): void => {
+    phase = progress.phase
+  }
+  expect((await shrink({ plan }, stuck, { forMs, trials, onProgress })).rate).toEqual({ hits: 3, tries: 150 })
 })
+
+test('without time left, or after a Ctrl-C, nothing is tried', async () => {
+  const trials = stuckIf(() => expect.fail('there is no time'))
+  expect(await shrink({ plan }, stuck, { forMs: 0, trials })).toEqual({ experiments: [] })
+  const interrupted = { ...trials, signal: AbortSignal.abort() }
+  expect(await shrink({ plan }, stuck, { forMs, trials: interrupted })).toEqual({ experiments: [] })
+})
+
+test.each<[string, (plan: Plan) => OutcomeName, object[]]>([
+  ['no fault', () => 'stuck', [{ type: 'no-faults', hits: 20, tries: 20 }]],
+  [
+    'a kill',
+    (tried) => (has(tried, 'kill') ? 'stuck' : 'valid'),
+    [
+      { type: 'instead', fault: 'kill', replacement: 'pause', hits: 0, tries: 12, isNeeded: true },
+      { type: 'no-faults', hits: 0, tries: 12, isNeeded: true },
+    ],
+  ],
+  ['a partition, if the tries without one are vacuous', (tried) => (has(tried, 'partition') ? 'stuck' : 'vacuous'), []],
+])('the experiments of a failure that needs %s', async (_what, outcomeOf, expected) => {
+  expect((await shrink({ plan }, stuck, { forMs, trials: trialsWith(outcomeOf) })).experiments).toEqual(expected)
+})
+
+test.each([
+  [1, 5, 5, false],
+  [2, 5, 5, true],
+  [3, 4, 5, false],
+  [4, 4, 5, true],
+  [12, 1, 20, false],
+])('whether %i passes differ from %i hits in %i tries', (passes, hits, tries, isBeyond) => {
+  expect(isBeyondChance(passes, { hits, tries })).toBe(isBeyond)
+})
+
+test('tries stop ending early if another failure keeps ending them', async () => {
+  const hidden = trialsWith(({ endsAtViolation }) => (endsAtViolation ? 'node-crash' : 'stuck'))
+  const trials = changing(hidden, (finished) => (finished.plan.endsAtViolation ? { ...finished, mainMs: 1 } : finished))
+  const { hit, rate } = await shrink({ plan }, stuck, { forMs, trials })
+  expect([hit?.plan.endsAtViolation, rate]).toEqual([undefined, { hits: 20, tries: 20 }])
+})
+
+test('only the reproducer and the runs of other findings keep their files', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'faultline-shrink-'))
+  const outcomes = trialsWith((tried) =>
+    tried.seed === 'try 1' ? 'node-crash' : has(tried, 'kill') ? 'stuck' : 'valid',
+  )
+  const trials = changing(outcomes, (finished) => {
+    const dir = join(root, finished.plan.seed)
+    mkdirSync(dir)
+    return { ...finished, run: { ...finished.run, dir } }
+  })
+  try {
+    const { hit } = await shrink({ plan }, stuck, { forMs, trials: { ...trials, mode: 'real', isKept: () => true } })
+    expect(existsSync(hit?.run.dir ?? '')).toBe(true)
+    expect(readdirSync(root).sort()).toEqual(['try 1', hit?.plan.seed].sort())
+  } finally {
+    rmSync(root, { recursive: true })
+  }
+})
+
+test.each([
+  ['leader-local-read', 'v2-4', 300],
+  ['vote-length-only', 'v2-6', 100],
+])(
+  'a blind failure of %s shrinks to one scenario within the time of real runs',
+  { tags: ['slow'] },
+  async (bug, seed, seconds) => {
+    const runs = simulatedRuns({ system: 'raft-kv-blind', systemOptions: { bug }, seed }, 1)
+    const failed = await simulate(runs.planned(runs.idAt(0)))
+    const trials = asIfReal()
+    const { hit, rate } = await shrink(failed, soughtOf(failuresIn(failed.run)[0]!), { forMs: seconds * 1000, trials })
+    expect(trials.nowMs()).toBeLessThanOrEqual(seconds * 1000)
+    expect(failed.outcome.faults.begun).toBeGreaterThan(20)
+    expect(hit?.plan.scenarios?.list).toHaveLength(1)
+    expect(hit?.outcome.faults.begun).toBeLessThanOrEqual(6)
+    expect(rate?.hits).toBeGreaterThanOrEqual(0.8 * (rate?.tries ?? Number.NaN))
+  },
+)

@@ -184,13 +184,13 @@ test('a finding of scenarios repeats exactly from its stored plan, and shrinks t
   )
   const stop = new AbortController()
   const failure = failuresOf(plan.system.name, run.outcome)[0]!
-  const smallest = await shrink(plan, soughtOf(failure), {
+  const { hit } = await shrink({ ...run, plan }, soughtOf(failure), {
     trials: { mode: 'sim', root, signal: stop.signal },
     forMs: Infinity,
-    onSmaller: ({ scenarios }) => scenarios?.list.length === 1 && stop.abort(),
+    onProgress: ({ loop }) => loop.plan.scenarios?.list.length === 1 && stop.abort(),
   })
-  expect(smallest.scenarios?.list).toHaveLength(1)
-  expect(failuresOf(plan.system.name, (await runSimulated(smallest)).outcome)[0]?.signature).toBe(failure.signature)
+  expect(hit?.plan.scenarios?.list).toHaveLength(1)
+  expect(failuresOf(plan.system.name, (await runSimulated(hit!.plan)).outcome)[0]?.signature).toBe(failure.signature)
 })
 
 test.each([

@@ -1,5 +1,6 @@
 /** Runs a plan on real processes, stores its history, then checks it and writes the report. */
-import { effectiveKinds, type Plan } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import type { SessionResult } from '../session/result.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
 import { judgeRun } from './judge-run.ts'
 import { prepareRun, type RunOptions } from './prepare.ts'
@@ -7,11 +8,9 @@ import { record } from './record.ts'
 import { type Report, storeRun } from './store-run.ts'
 
 /** What the caller of a run needs. All else is in the run's directory. */
-export interface EndedRun extends Report {
+export interface EndedRun extends Report, Pick<SessionResult, 'evidence' | 'shortened'> {
   readonly dir: string
   readonly systemVersion: string | undefined
-  /** The kinds of faults that took effect. */
-  readonly effects: readonly string[]
   /** Addresses of the nodes if they are still running. */
   readonly addresses: Readonly<Record<string, string>>
   /** Stops the nodes if they are still running. */
@@ -39,7 +38,8 @@ export async function runReal(plan: Plan, options: RunOptions): Promise<EndedRun
       ...storeRun(run, recording, outcome),
       dir: run.stored.dir,
       systemVersion: run.environment.systemVersion,
-      effects: effectiveKinds(recording.result.evidence),
+      evidence: recording.result.evidence,
+      shortened: recording.result.shortened,
       addresses: isLeftUp ? nodes.system.addresses() : {},
       stop: async () => void (await nodes.stop()),
     }

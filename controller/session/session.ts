@@ -19,6 +19,7 @@ import { History } from '../../workloads/clients/history.ts'
 import { withGuardedClients } from '../../workloads/definition/guard.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { atEveryNode } from '../../workloads/generators/every-node.ts'
+import { checkRules, mayBreakRule } from '../judge/rules/rules.ts'
 import { Clients } from './clients.ts'
 import { EventLog } from './event-log.ts'
 import { FailFast } from './fail-fast.ts'
@@ -361,6 +362,10 @@ export class Session {
     this.#failFast?.observeSystem(event)
     if (event.type === 'node-dead' && this.#options.plan.endsAtViolation && isCertainCrash(event, this.#log.events))
       this.#endAtViolation(`${event.node} had crashed`)
+    if (this.#options.plan.endsAtBrokenRule && this.#phase === 'main' && mayBreakRule(event)) {
+      const [broken] = checkRules(this.#log.events, this.#options.kind.protocol).broken
+      if (broken !== undefined) this.#endAtViolation(`the rule ${broken.name} had been broken`)
+    }
     if (event.type !== 'harness') return
     this.#harness.push(event.what)
     // Not synchronously, because this may have been called by a fault.

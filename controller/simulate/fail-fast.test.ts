@@ -76,3 +76,10 @@ test('a plan that ends at its violation heals the faults and does the final read
   expect(seconds).toBeLessThan((await runSimulated(buggy)).seconds)
   expect(outcome.notes).toContainEqual(expect.stringMatching(/^the clients stopped .* had become illegal$/))
 })
+
+test('a plan that ends at a broken rule stops at the second leader of a term', async () => {
+  const system = { system: 'raft-kv-blind', systemOptions: { bug: 'rpc-failure-counts-as-vote' } }
+  const plan = planOf({ ...system, isVaried: true, hasScenarios: true, seed: 'v2-2', isSimulated: true })
+  const { outcome, shortened } = await runSimulated({ ...plan, endsAtBrokenRule: true })
+  expect(outcome.invariant).toMatchObject({ name: 'election-safety', timeUs: shortened?.timeUs })
+})

@@ -300,7 +300,7 @@ test('a failed run is shrunk, and its finding printed as the text of an issue th
   const { code, out, err } = await typed('shrink', '--for', '30s', '--root', 'shrunk')
   expect([code, err]).toEqual([0, ''])
   expect(out).toMatch(
-    /^raft-kv\/illegal\/stale-read-from-deposed-leader: .+\n {2}before .+\n {2}after .+\n {2}reproducer .+\n {2}repeat .+$/m,
+    /^raft-kv\/illegal\/stale-read-from-deposed-leader: .+\n {2}before .+\n {2}after .+\n {2}fails .+\n(?: {2}cause .+\n(?: {14}.+\n)*)? {2}reproducer .+\n {2}repeat .+$/m,
   )
   const again = await typed('shrink', '--for', '30s', '--root', 'shrunk')
   const [, example] = /^ {2}reproducer {2}(.+)$/m.exec(again.out) ?? []

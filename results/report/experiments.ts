@@ -1,5 +1,5 @@
 /** Words the experiments that show what a failure needs. */
-import type { Experiment } from '../store/experiments.ts'
+import type { Experiment, ReproducerFacts } from '../store/experiments.ts'
 import { plural } from './figures.ts'
 
 const nouns: Readonly<Record<string, string>> = {
@@ -26,6 +26,18 @@ export function experimentSentences(experiments: readonly Experiment[]): string[
     const how = experiment.type === 'instead' ? `with ${nounOf(experiment.replacement)} instead` : 'without one'
     return `${isNeeded ? 'needs' : 'may need'} ${needed}; passed ${tries} of ${all} ${how}`
   })
+}
+
+export const experimentsHeading = 'What the failure needs'
+
+/** The sentences of a reproducer's report. There are none for another run. */
+export function reproducerLines(facts: ReproducerFacts | undefined): string[] {
+  if (facts === undefined) return []
+  const { hits, tries, experiments } = facts
+  return [
+    `This plan failed in ${hits} of ${plural(tries, 'try', 'tries')} with new seeds.`,
+    ...experimentSentences(experiments).map((sentence) => `It ${sentence}.`),
+  ]
 }
 
 function conditionOf(experiment: Experiment): string {

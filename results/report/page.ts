@@ -13,6 +13,7 @@ import { installText, type LoadedRun } from '../store/run.ts'
 import { type FaultRecovery, recoveries } from '../store/statistics.ts'
 import { failurePicture } from './anomaly.ts'
 import { opsAtMost, packData, pageData } from './data.ts'
+import { experimentsHeading, reproducerLines } from './experiments.ts'
 import { count, duration, moment, plural, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf } from './headline.ts'
 import { type Html, html, trusted } from './html.ts'
@@ -81,12 +82,17 @@ ${output.length === 0 ? undefined : html`<pre class="output">${output.map((line)
 ${cause === '' ? undefined : html`<p class="lead">${cause}</p>`}
 ${further && html`<h2>${anomalyTitle(further)}</h2><p>${exampleOf(further)}</p>`}
 ${failurePicture(run, endUs)}
-${problemList(run)}
+${experimentList(run)}${problemList(run)}
 <h2>Repeat this run</h2>
 <div class="repeat"><pre id="repeat">${commandOf(environment.repeat)}</pre><button type="button" data-copies="repeat" hidden>Copy</button></div>
 <p class="note">${installText(environment)}${hasFailed(run) && !run.plan.inline ? html` <code>npx faultline shrink ${run.name}</code> searches for a smaller reproducer.` : undefined}</p>
 ${notes.length === 0 ? undefined : html`<ul class="notes">${notes.map((note) => html`<li>${asSentence(note)}</li>`)}</ul>`}
 </section>`
+}
+
+function experimentList({ outcome }: LoadedRun): Html | undefined {
+  const items = reproducerLines(outcome?.reproducer).map((line) => html`<li>${line}</li>`)
+  return items.length === 0 ? undefined : html`<h2>${experimentsHeading}</h2><ul id="experiments">${items}</ul>`
 }
 
 function problemList({ outcome }: LoadedRun): Html | undefined {

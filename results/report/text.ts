@@ -9,6 +9,7 @@ import { actorOf, type ShownOperation } from '../store/operations.ts'
 import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { countsOf, longestUnavailability, probeSuccessOf, recoveries } from '../store/statistics.ts'
+import { experimentsHeading, reproducerLines } from './experiments.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from './headline.ts'
 import { visible } from './html.ts'
@@ -27,6 +28,7 @@ export function reportText(run: LoadedRun): string {
   const paragraphs = [
     [`${(outcome?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`, ...linesBelowTitle(headline)],
     ...(outcome?.anomaly === undefined ? [] : anomalyParagraphs(outcome.anomaly, outcome)),
+    experimentLines(outcome),
     problemLines(listedProblems(outcome), outcome?.outcome),
     auditLines(outcome ?? {}).filter((line, place) => place > 0 || line !== ''),
     factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
@@ -46,6 +48,11 @@ export function reportText(run: LoadedRun): string {
 /** Whether the system has failed, so that a smaller plan may show the same failure. */
 export function hasFailed({ outcome }: LoadedRun): boolean {
   return outcome !== undefined && outcomes[outcome.outcome].exitCode === 1
+}
+
+function experimentLines(outcome: Outcome | undefined): string[] {
+  const lines = reproducerLines(outcome?.reproducer)
+  return lines.length === 0 ? [] : [`${experimentsHeading}:`, ...lines.map((line) => `  ${line}`)]
 }
 
 /** The operations of the anomaly, what confirms it, and which weaker guarantees still hold. */

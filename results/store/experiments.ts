@@ -13,3 +13,11 @@ export type Experiment = Variation & {
   /** The reproducer fails too often to pass this many tries by chance (p < 0.05). */
   readonly isNeeded?: boolean
 }
+
+/** What a search has measured with the plan of a run, which is then a reproducer. */
+export interface ReproducerFacts {
+  /** Of new tries of the plan. */
+  readonly hits: number
+  readonly tries: number
+  readonly experiments: readonly Experiment[]
+}

@@ -4,6 +4,7 @@ import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
 import type { AuditResult, MessageCounts, NodeStatus } from '../../cluster/system/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
+import type { ReproducerFacts } from './experiments.ts'
 import { isFields } from './fields.ts'
 import type { ShownOperation } from './operations.ts'
 import type { Origin } from './origin.ts'
@@ -161,6 +162,8 @@ export interface Outcome extends AuditResult {
    * of `tries` runs failed again. Ordered by time.
    */
   readonly rewinds?: readonly { readonly atUs: number; readonly hits: number; readonly tries: number }[]
+  /** Present if a search has chosen this run as a reproducer. */
+  readonly reproducer?: ReproducerFacts
   /** The nodes' own status at the end of the run. */
   readonly nodes: readonly NodeStatus[]
   readonly faults: FaultCounts

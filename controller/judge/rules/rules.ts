@@ -38,6 +38,12 @@ export function checkRules(events: readonly SystemEvent[], protocol: Protocol | 
   }
 }
 
+/** Only reports of leaders and of member lists can break a rule. */
+export function mayBreakRule(event: SystemEvent): boolean {
+  if (event.type === 'trace') return event.event.type === 'role' && event.event.role === 'leader'
+  return event.type === 'member-list'
+}
+
 /** Adds the broken rules to an audit of traces. Where both have found a rule, the audit knows the exact moment. */
 export function withRules(audited: AuditResult, { broken }: RuleResult): AuditResult {
   const fromEvents = broken.map((each): BrokenInvariant => ({ ...each, isFromEvents: true }))

@@ -1,0 +1,204 @@
+/** Runs the tries of one search, one at a time and each with a new seed. Owns its time and the files of its best runs. */
+import { rmSync } from 'node:fs'
+import type { Plan } from '../../nemesis/plan.ts'
+import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
+import { type Sought, shows } from '../../results/findings/wanted.ts'
+import type { FinishedRun } from '../batch/finished-run.ts'
+import {
+  endingAtViolation,
+  nowOf,
+  overheadOf,
+  reproducing,
+  showing,
+  type Trials,
+  tryPlans,
+  usualOverheadMs,
+  withSeed,
+} from '../batch/try-plans.ts'
+import { type Loop, roundedMs, unrolled } from './loop.ts'
+
+/** The tries of one loop. */
+export interface Tally {
+  readonly tries: number
+  /** The tries that showed the finding under any symptom. */
+  readonly hits: number
+  /** The hits that can be its reproducer, and those of all hits that ended the main phase early. */
+  readonly reproductions: number
+  readonly earlyHits: number
+  readonly passes: number
+  /** The time of all tries, and that of their main phases. */
+  readonly seconds: number
+  readonly mainMs: number
+  readonly last?: FinishedRun
+  /** The reproduction that shows the finding best. Its files exist until `finish`. */
+  readonly best?: FinishedRun | undefined
+}
+
+export const untried: Tally = { tries: 0, hits: 0, reproductions: 0, earlyHits: 0, passes: 0, seconds: 0, mainMs: 0 }
+
+export interface Measured {
+  readonly loop: Loop
+  readonly tally: Tally
+}
+
+export interface AttemptOptions {
+  /** The try begins only if it can end by then. Default: the end of the search. */
+  readonly untilMs?: number
+  /** Uses the seed of the loop, with which a simulation repeats itself. */
+  readonly keepsSeed?: boolean
+}
+
+export class Attempts {
+  readonly sought: Sought
+  readonly mode: Trials['mode']
+  readonly endMs: number
+  count = 0
+  readonly #trials: Trials
+  readonly #onTry: () => void
+  /** The directories that are kept only for this search. */
+  readonly #dirs = new Set<string>()
+  #overheadMs = usualOverheadMs
+  /** The time that the last simulated try took for each millisecond of its plan. */
+  #pace = 0
+  /** The tries that another failure has ended early, minus those that the sought one has. */
+  #masked = 0
+  #isSettled = false
+
+  constructor(sought: Sought, trials: Trials, { forMs, onTry }: { forMs: number; onTry: () => void }) {
+    this.sought = sought
+    this.mode = trials.mode
+    this.endMs = nowOf(trials) + forMs
+    this.#trials = trials
+    this.#onTry = onTry
+  }
+
+  get nowMs(): number {
+    return nowOf(this.#trials)
+  }
+
+  /** The time that a real try takes beyond its main phase. */
+  get overheadMs(): number {
+    return this.mode === 'real' ? this.#overheadMs : 0
+  }
+
+  isOver(untilMs: number): boolean {
+    return this.#trials.signal.aborted || this.nowMs >= untilMs
+  }
+
+  /** The time that a try of this loop takes if it passes. */
+  passMs({ plan }: Loop): number {
+    return this.mode === 'real' ? plan.durationMs + this.#overheadMs : plan.durationMs * this.#pace
+  }
+
+  /** From now on, all tries of one loop have the same plan, as a rate needs. */
+  settle(): void {
+    this.#isSettled = true
+  }
+
+  /** Adds one try to the tally. Returns `undefined` if there is no time for it, or after a Ctrl-C. */
+  async add({ loop, tally }: Measured, options: AttemptOptions = {}): Promise<Tally | undefined> {
+    const { untilMs = this.endMs, keepsSeed = false } = options
+    const startMs = this.nowMs
+    if (startMs + this.passMs(loop) >= untilMs) return undefined
+    const plan = this.#planOf(loop)
+    let next: Tally | undefined
+    const isKept = (finished: FinishedRun): boolean => this.#isKept(finished, next?.best === finished)
+    await tryPlans(
+      [keepsSeed ? plan : withSeed(plan, `try ${this.count + 1}`)],
+      { ...this.#trials, isKept },
+      {
+        isHit: showing(this.sought.finding),
+        forMs: this.endMs - startMs,
+        overheadMs: this.#overheadMs,
+        onTry: (finished, isHit) => {
+          next = this.#counted(tally, finished, isHit)
+        },
+      },
+    )
+    if (next === undefined) return undefined
+    this.count++
+    this.#pace = (this.nowMs - startMs) / plan.durationMs
+    this.#onTry()
+    return next
+  }
+
+  /** Removes the files of all tries except this one. */
+  finish(kept: FinishedRun | undefined): void {
+    for (const dir of this.#dirs) if (dir !== kept?.run.dir) rmSync(dir, { recursive: true, force: true })
+  }
+
+  /** Tries stop ending early once another failure keeps ending them, because that would hide the sought one. */
+  #planOf(loop: Loop): Plan {
+    const { endsAtViolation: _violation, endsAtBrokenRule: _rule, ...plan } = unrolled(loop)
+    if (this.#masked >= 2) return plan
+    return endingAtViolation(this.sought.failure.outcome === 'invariant' ? { ...plan, endsAtBrokenRule: true } : plan)
+  }
+
+  #counted(tally: Tally, finished: FinishedRun, isHit: boolean): Tally {
+    const { plan, run, mainMs = plan.durationMs } = finished
+    const isReproduction = reproducing(this.sought)(finished)
+    const isEarly = mainMs < plan.durationMs
+    if (isEarly && !this.#isSettled) this.#masked += isReproduction ? -1 : 1
+    this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
+    return {
+      tries: tally.tries + 1,
+      hits: tally.hits + Number(isHit),
+      reproductions: tally.reproductions + Number(isReproduction),
+      earlyHits: tally.earlyHits + Number(isHit && isEarly),
+      passes: tally.passes + Number(run.outcome === 'valid'),
+      seconds: tally.seconds + run.seconds,
+      mainMs: tally.mainMs + mainMs,
+      last: finished,
+      best: isReproduction && this.#isBetter(finished, tally.best) ? finished : tally.best,
+    }
+  }
+
+  /** A run with the very failure that is sought comes first, and then one with fewer faults. */
+  #isBetter(finished: FinishedRun, other: FinishedRun | undefined): boolean {
+    if (other === undefined) return true
+    const { failure, finding } = this.sought
+    const isExact = ({ run }: FinishedRun): number =>
+      Number(failuresIn(run).some((each) => isOwn(each, finding) && each.outcome === failure.outcome))
+    return (isExact(other) - isExact(finished) || finished.outcome.faults.begun - other.outcome.faults.begun) < 0
+  }
+
+  #isKept(finished: FinishedRun, isBest: boolean): boolean {
+    const { run } = finished
+    const isOnlySought = failuresIn(run).every((failure) => shows(failure, this.sought.finding))
+    if (!isOnlySought && this.#trials.isKept?.(finished)) return true
+    if (isBest && run.dir !== undefined) this.#dirs.add(run.dir)
+    return isBest
+  }
+}
+
+/** Whether most hits keep the depth of the sought failure. Otherwise they may come from a shallower bug. */
+export function isFaithful({ hits, reproductions }: Tally): boolean {
+  return reproductions > 0 && 2 * reproductions >= hits
+}
+
+/** The time of a tally. A simulated try counts with the start of real nodes, so both modes prefer the same plans. */
+export function costOf({ seconds, tries }: Tally, mode: Trials['mode']): number {
+  return seconds + (mode === 'sim' ? (tries * usualOverheadMs) / 1000 : 0)
+}
+
+/** A reproducer that fails within this time is quick, and a few passes of it fit into minutes. */
+export const quickMs = 30_000
+/** Real timing varies, and a longer main phase costs little beside the start of the nodes. */
+const shortestMeanMs = { sim: 250, real: 3_000 }
+
+/**
+ * The loop with a duration of `times` its mean time to the violation. Only a pass takes that long, if hits end early. An
+ * exponential time exceeds twice its mean in 14 % of tries, and 3.5 times in 3 %.
+ */
+export function fitted({ loop, tally }: Measured, mode: Trials['mode'], times = 3.5): Loop {
+  const { earlyHits, hits, mainMs, tries } = tally
+  const { plan, roundMs = 0 } = loop
+  const isRepeating = plan.faults.length === 0 || roundMs > 0
+  if (hits === 0 || !isRepeating || (hits === tries && 2 * earlyHits < hits)) return loop
+  // A few hits often underestimate the mean.
+  const meanMs = mainMs / (hits - 0.5)
+  const longestMs = Math.min(Math.max(quickMs, 2.5 * meanMs), Math.max(2 * quickMs, plan.durationMs))
+  const grownMs = 2 * earlyHits < hits ? (plan.durationMs * tries) / hits : times * meanMs
+  const durationMs = roundedMs(Math.max(Math.min(grownMs, longestMs), times * shortestMeanMs[mode], roundMs))
+  return { ...loop, plan: { ...plan, durationMs } }
+}

@@ -1,0 +1,76 @@
+/** The last phase of a search: shows what a failure needs, by trying its reproducer with milder or fewer faults. */
+import { faultsOf } from '../../nemesis/plan.ts'
+import type { Rate } from '../../results/findings/finding.ts'
+import type { Experiment, Variation } from '../../results/store/experiments.ts'
+import { type Attempts, untried } from './attempts.ts'
+import { canRun, changed, type Loop, withoutFaults, withoutSteps, withScenarios } from './loop.ts'
+
+/** A kill keeps the unsynced data that a power cut removes. A pause keeps the memory that a kill removes. */
+const milder: Readonly<Record<string, string>> = { power: 'kill', kill: 'pause' }
+/** A simulated experiment has time for this many tries. A real one ends as soon as it has an answer. */
+const mostTries = 12
+
+/** `rate` is that of the loop. Experiments for which no time is left are omitted. */
+export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts): Promise<Experiment[]> {
+  if (rate.hits === 0) return []
+  if (faultsOf(loop.plan).length === 0) return [{ type: 'no-faults', ...rate }]
+  const experiments: Experiment[] = []
+  for (const { variation, varied } of variationsOf(loop)) {
+    let tally = untried
+    const isAnswered = (): boolean => tally.hits > 0 || isBeyondChance(tally.passes, rate)
+    while (tally.tries < mostTries && !(attempts.mode === 'real' && isAnswered())) {
+      const next = await attempts.add({ loop: varied, tally })
+      if (next === undefined) break
+      tally = next
+    }
+    // A vacuous try, or one with another failure, says nothing about this one.
+    const { hits, passes } = tally
+    const isNeeded = hits === 0 && isBeyondChance(passes, rate)
+    if (hits + passes > 0) experiments.push({ ...variation, hits, tries: hits + passes, ...(isNeeded && { isNeeded }) })
+  }
+  return experiments
+}
+
+/** Whether so many passes in a row differ from the rate, by Fisher's exact test (one-sided, p < 0.05). */
+export function isBeyondChance(passes: number, { hits, tries }: Rate): boolean {
+  let chance = 1
+  for (let pass = 1; pass <= passes; pass++) chance *= (tries - hits + pass) / (tries + pass)
+  return chance < 0.05
+}
+
+/** One for each kind of fault. Those with a milder fault say most, so they come first. */
+export function variationsOf(loop: Loop): { readonly variation: Variation; readonly varied: Loop }[] {
+  const kinds = [...new Set(faultsOf(loop.plan).map(({ fault }) => fault))]
+  const all = kinds.map((fault): { variation: Variation; varied: Loop } => {
+    const replacement = Object.hasOwn(milder, fault) ? milder[fault] : undefined
+    const varied = replacement === undefined ? undefined : replaced(loop, fault, replacement)
+    return replacement !== undefined && varied !== undefined && canRun(varied)
+      ? { variation: { type: 'instead', fault, replacement }, varied }
+      : { variation: { type: 'without', fault }, varied: without(loop, fault) }
+  })
+  const isMilder = ({ variation }: (typeof all)[number]): number => Number(variation.type === 'instead')
+  const isImplied = all.length === 1 && all[0]?.variation.type === 'without'
+  const none = isImplied ? [] : [{ variation: { type: 'no-faults' } as const, varied: withoutFaults(loop) }]
+  return [...all.sort((a, b) => isMilder(b) - isMilder(a)), ...none]
+}
+
+function replaced(loop: Loop, kind: string, fault: string): Loop {
+  const { faults, scenarios } = loop.plan
+  const list = (scenarios?.list ?? []).map((scenario) => ({
+    ...scenario,
+    steps: scenario.steps.map((step) => (step.step === 'begin' && step.fault === kind ? { ...step, fault } : step)),
+  }))
+  const timed = faults.map((each) => (each.fault === kind ? { ...each, fault } : each))
+  return withScenarios(changed(loop, { faults: timed }), list)
+}
+
+function without(loop: Loop, kind: string): Loop {
+  const { faults, scenarios } = loop.plan
+  const list = (scenarios?.list ?? []).map((scenario) =>
+    withoutSteps(
+      scenario,
+      scenario.steps.flatMap((step) => (step.step === 'begin' && step.fault === kind ? step.as : [])),
+    ),
+  )
+  return withScenarios(changed(loop, { faults: faults.filter(({ fault }) => fault !== kind) }), list)
+}

@@ -1,0 +1,75 @@
+/** The first phase of a search: finds the loop that fails in the fewest seconds. */
+import { type Attempts, costOf, isFaithful, type Measured, quickMs, type Tally, untried } from './attempts.ts'
+import { type Candidate, candidatesOf, type FailedRun } from './focus.ts'
+import { changed, type Loop, roundedMs } from './loop.ts'
+
+export interface LocateLimits {
+  /** Until then, a loop that fails slowly does not end the phase. */
+  readonly betterUntilMs: number
+  readonly untilMs: number
+}
+
+interface Arm extends Omit<Candidate, 'loop' | 'weight'> {
+  loop: Loop
+  weight: number
+  tally: Tally
+}
+
+/** The hits that confirm a loop. */
+const enoughHits = { sim: 4, real: 2 }
+/** The phase also ends after this many tries, with a confirmed loop or without one. */
+const mostTries = { confirmed: 40, unconfirmed: 150 }
+/** A reader can follow this many faults. */
+const fewFaults = 6
+
+/**
+ * Always tries the candidate that is most likely to fail, by its weight and its tries so far. Returns `undefined` if no
+ * try has reproduced the failure.
+ */
+export async function locate(run: FailedRun, attempts: Attempts, limits: LocateLimits): Promise<Measured | undefined> {
+  const { mode, sought } = attempts
+  const arms: Arm[] = candidatesOf(run, sought).map((candidate) => ({ ...candidate, tally: untried }))
+  const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= enoughHits[mode] && isFaithful(tally)
+  const isGood = (arm: Arm): boolean =>
+    !arm.isBroad &&
+    isConfirmed(arm) &&
+    costOf(arm.tally, mode) / arm.tally.hits <= quickMs / 1000 &&
+    (arm.tally.best?.outcome.faults.begun ?? 0) <= fewFaults
+  const tooLong = new Set<Arm>()
+  while (!arms.some(isGood)) {
+    const hasOne = arms.some((arm) => !arm.isBroad && isConfirmed(arm))
+    const open = arms.filter((arm) => !isConfirmed(arm) && !tooLong.has(arm))
+    const [arm] = open.sort((a, b) => promiseOf(b) - promiseOf(a))
+    if (arm === undefined || attempts.count >= mostTries[hasOne ? 'confirmed' : 'unconfirmed']) break
+    // If the nodes take long to start and stop, a longer try uses the time better.
+    const durationMs = Math.min(run.plan.durationMs, roundedMs(1.25 * attempts.overheadMs))
+    if (!arm.isBroad && durationMs > arm.loop.plan.durationMs) arm.loop = changed(arm.loop, { durationMs })
+    const tally = await attempts.add(arm, { untilMs: hasOne ? limits.betterUntilMs : limits.untilMs })
+    if (tally === undefined) {
+      tooLong.add(arm)
+      continue
+    }
+    const isNewLead = arm.isBroad && tally.hits > arm.tally.hits
+    arm.tally = tally
+    if (isNewLead && tally.last) addLeads(arms, candidatesOf(tally.last, sought))
+  }
+  // A loop of few faults is worth twice the time of the whole plan.
+  const cost = ({ isBroad, tally }: Arm): number => ((isBroad ? 2 : 1) * costOf(tally, mode)) / (tally.hits - 0.75)
+  return arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => cost(a) - cost(b))[0]
+}
+
+/** Each miss lowers the promise so far that the neighbours get their turn early. A broad try only gives new leads. */
+function promiseOf({ isBroad, tally: { hits, reproductions, tries }, weight }: Arm): number {
+  if (isBroad) return weight * 0.6 ** tries
+  const misses = tries - (hits + reproductions) / 2
+  return (weight + reproductions) * 0.35 ** (misses / (1 + reproductions))
+}
+
+/** Another failure of the whole plan has its own moment of damage. */
+function addLeads(arms: Arm[], leads: readonly Candidate[]): void {
+  for (const lead of leads.filter(({ isBroad }) => !isBroad)) {
+    const known = arms.find(({ key }) => key === lead.key)
+    if (known === undefined) arms.push({ ...lead, tally: untried })
+    else known.weight += lead.weight
+  }
+}

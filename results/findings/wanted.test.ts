@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest'
+import type { RunFailure } from './failures.ts'
+import type { Finding } from './finding.ts'
+import type { Layer } from './origins.ts'
+import { reproduces, shows, soughtOf } from './wanted.ts'
+
+function failure(name: string, layer: Layer, outcome: RunFailure['outcome'] = 'illegal'): RunFailure {
+  return { signature: `kv/${outcome}/${name}`, outcome, layer, symptoms: [], explains: [] }
+}
+
+const stale = failure('stale-read-from-new-leader', 'read')
+const missing = failure('missing-write', 'write')
+const twoLeaders = failure('election-safety', 'rule')
+
+test.each<[string, RunFailure, RunFailure, boolean, boolean]>([
+  ['a stale read for a missing write', missing, stale, true, false],
+  ['a missing write for a stale read', stale, missing, true, true],
+  ['a broken rule for a missing write', missing, twoLeaders, true, true],
+  ['a missing write with another cause', failure('missing-write-after-power-cut', 'write'), missing, true, false],
+  ['a stale read that needs no fault', missing, { ...stale, isBeforeFaults: true }, false, false],
+  ['a missing write for a stale read that needs no fault', { ...stale, isBeforeFaults: true }, missing, false, false],
+  ['another kind of anomaly', missing, failure('double-apply', 'anomaly'), false, false],
+  ['a crash', missing, failure('sigsegv', 'crash', 'node-crash'), false, false],
+])('whether %s is a hit, and can be the reproducer', (_title, first, tried, isHit, isReproducer) => {
+  const sought = soughtOf(first)
+  expect([shows(tried, sought.finding), reproduces(tried, sought)]).toEqual([isHit, isReproducer])
+})
+
+test('the failure of another stored finding is no hit', () => {
+  const other: Finding = { ...stale, isByCause: true, sightings: [], example: { mode: 'sim', cause: '' } }
+  expect(shows(stale, soughtOf(missing, [other]).finding)).toBe(false)
+})
+
+test('a broken rule reproduces an illegal run only beside an anomaly of the same bug', () => {
+  const alone = failure('election-safety', 'rule', 'invariant')
+  expect(reproduces(alone, soughtOf(twoLeaders))).toBe(false)
+  expect(reproduces(alone, soughtOf(twoLeaders), [missing, alone])).toBe(true)
+})
