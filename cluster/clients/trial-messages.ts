@@ -27,7 +27,7 @@ export function missingValue(
   const last = read.response?.last
   const path = last && (pathTo(last, written) ?? pathTo(last, String(written)))
   if (path !== undefined)
-    return `${what}${responses}\n  ${yamlAdvice(`operations.${read.request.f}`, `value: ${path}`)}`
+    return `${what}${responses}\n  ${yamlAdvice(`operations.${read.request.f}`, `value: '${path.replace('$body', '')}'`)}`
   return (
     `${what}${responses}\n  Check that \`read\` uses the right path to the value, and that a refusal does not count as ` +
     'success (in YAML: `ok`). The store may also be at fault'

@@ -146,6 +146,15 @@ test.each<[string, Response, unknown]>([
   expect(await Promise.resolve(definition.leads?.(client, node)).catch(({ message }) => message)).toEqual(expected)
 })
 
+test('a question can go to another port', async () => {
+  const yaml = 'operations: { read: { request: GET / } }\napplied: { request: GET /, port: admin }'
+  const { definition, node } = await httpNodes(yaml, (number) => [200, number])
+  const withAdmin = { ...node, listen: { ...node.listen, admin: node.all[2]!.address } }
+  const client = await definition.connect(withAdmin)
+  onTestFinished(() => void definition.close?.(client))
+  expect(await definition.applied?.(client, withAdmin)).toBe(3)
+})
+
 test('a node is ready when its response matches the condition', async () => {
   const states = ['starting', 'running']
   const yaml = 'operations: { read: { request: GET / } }\nready: { http: api, path: /, ok: { state: running } }'
@@ -253,6 +262,7 @@ test.each([
   ['write: { request: GET /, ok: { a: /(/ } }', "operations.write.ok.a is '('; expected a regular expression"],
   ['write: { request: GET /, mismatch: { a: 1 } }', 'which only cas can have'],
   ['write: { request: GET /, body: 1, text: a }', 'is an object with request, body, text; expected one of'],
+  ['write: { request: GET /, port: api }', 'operations go to the first port for clients'],
   ['cas: { request: GET /, mismatch: { a: 1 } }', 'expected ok too'],
   ['watch: { line: a, stream: true }', 'operations.watch is a stream; expected only'],
 ])('%s is refused', (operation, message) => {

@@ -99,6 +99,9 @@ function operationOf(name: string, fields: OperationFields, shared: Shared): Sen
   const field = `operations.${name}`
   const misplaced = (['mismatch', 'fromAbsent'] as const).find((each) => each in fields && name !== 'cas')
   if (misplaced !== undefined) throw new DefinitionError(`${field} has ${misplaced}, which only cas can have`)
+  // The test for retries watches only that port.
+  if (fields.port !== undefined)
+    throw new DefinitionError(`${field} has port; operations go to the first port for clients, so list theirs first`)
   if (fields.mismatch && (fields.ok ?? fields.value) === undefined)
     throw new DefinitionError(`${field} has mismatch; expected ok too, which says when the value was replaced`)
   if (fields.stream) return streamOf(field, fields, shared)
@@ -112,7 +115,7 @@ function operationOf(name: string, fields: OperationFields, shared: Shared): Sen
 function streamOf(field: string, fields: OperationFields, { surelyFailed }: Shared): Send {
   const { stream } = transportOf(field, fields)
   if (stream === undefined || fields.ok || fields.absent || fields.surelyFailed)
-    throw new DefinitionError(`${field} is a stream; expected only request, body, port, command and value`)
+    throw new DefinitionError(`${field} is a stream; expected only request, body, command and value`)
   const callsOf = callerOf(fields)
   return async (client, args) =>
     batchesIn(await stream(callsOf(client, args)(client.node), statusesIn(surelyFailed)), fields.value ?? '')

@@ -77,7 +77,7 @@ const senderFields = {
     "A line to send over TCP instead of a request. An object is sent as JSON: { op: get, key: '{key}' }.",
     v.optional(v.union([v.string(), v.array(v.unknown()), record(v.unknown())], 'a string, a list or an object')),
   ),
-  port: text('The name of the port that gets the request or line. Default: the first one for clients.'),
+  port: text('The name of the port that gets the request or line. Operations always go to the first one for clients.'),
   command: text('A command to run instead of a request. It runs without a shell, and its output is the response.'),
   value: text(
     'The path to the result in the response, with filters: item.content|unjson. Default: the whole response.',
