@@ -27,6 +27,7 @@ interface Subject {
   readonly signal?: AbortSignal
 }
 
+/** The first election may take this long, or as long as the definition allows for a recovery. */
 const limitMs = 15_000
 const callMs = 2_000
 /** A read must return a write to the same node within this time. */
@@ -47,7 +48,7 @@ export class TrialError extends Error {}
  * never written, and an error with the last responses if no node completes them in time.
  */
 async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<DefinedNode> {
-  const endMs = performance.now() + limitMs
+  const endMs = performance.now() + Math.max(limitMs, subject.definition.defaults?.recoveryMs ?? 0)
   const lastErrors = new Map<DefinedNode, string>()
   /** Nodes that ignored a value that was written before. If all nodes do, more attempts would not help. */
   const missing = new Set<DefinedNode>()

@@ -130,7 +130,7 @@ export interface SystemDefinition<Client = unknown> {
   start(node: DefinedNode): CommandLine | Readonly<Record<string, CommandLine>>
   /** Whether each node starts only when the one before it is ready, for systems whose first node founds the cluster. */
   readonly startsInOrder?: boolean
-  /** Time within which all nodes must be ready or, if they start in order, each of them. Default: 30 s. */
+  /** Time within which all nodes must be ready or, if they start in order, each of them. Default: 30 s, or twice `defaults.recoveryMs`. */
   readonly startTimeoutMs?: number
   /** The signal by which `restart` and `upgrade` ask a node to shut down. Default: SIGTERM. */
   readonly stopSignal?: StopSignal

@@ -44,7 +44,7 @@ function warningText(warning: Warning): string {
   return warning.kind === 'few-successes'
     ? `Only ${count(warning.ok)} of ${plural(warning.total, 'operation')} succeeded, so bugs are easily missed.`
     : `Faults of up to ${(warning.longestFaultUs / 1e6).toFixed(1)} s stopped all writes, and no other node took over. ` +
-        'If the system should fail over, `check-system` recommends longer faults.'
+        'If the system should fail over, use longer faults. `check-system` measures how long they must be.'
 }
 
 /** The lines of a headline below its title. */
