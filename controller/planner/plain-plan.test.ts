@@ -251,3 +251,11 @@ function usageOf(run: () => unknown): UsageError['usage'] {
 function defaultsOf(options: Readonly<Record<string, { readonly default: unknown }>>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(options).map(([name, option]) => [name, option.default]))
 }
+
+test.each<[Partial<PlanOptions>, true | undefined]>([
+  [{}, undefined],
+  [{ prefersLeader: true }, true],
+  [{ prefersLeader: true, availability: 'total' }, undefined],
+])('with %o, prefersLeader of the plan is %s', (options, expected) => {
+  expect(planOf({ seed: '1', ...options }).prefersLeader).toBe(expected)
+})
