@@ -120,7 +120,6 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       return outcomes.harness.exitCode
     }
     const restartMs = restartMsIn(events)
-    const canFailOver = works && runtime.startsNodes && count > 1
     const whyNot = supportOf(subject, plan.system)
     const restarts = Object.values(restartFaults).filter(
       (fault) => allFaults[fault.name] === fault && whyNot(fault.name) === undefined,
@@ -133,8 +132,9 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       await untilRecovered(system)
       works = (await tryMembers(system, say)) && works
     }
+    // A failed step may have left the cluster without a spare node.
     const failover =
-      canFailOver && change && !system.absentNodes?.().length
+      works && runtime.startsNodes && count > 1 && change
         ? await measureFailover({
             ...{ system, change, timeoutMs: probes.timeoutMs },
             limitMs: failoverLimitMs(tookMs, subject.preset),
