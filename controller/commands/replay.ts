@@ -45,7 +45,7 @@ import { reproducerOfRun } from '../verify/reproducer.ts'
 import { Series } from '../verify/series.ts'
 import { setFlags } from '../verify/text.ts'
 import { jobCount, setOption, whole } from './options.ts'
-import { OtherFindings } from './other-findings.ts'
+import { OtherFindings } from './store-findings.ts'
 
 interface ReplayOptions {
   readonly times: number
@@ -166,16 +166,16 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
   const change = Object.keys(changes).length === 0 ? versionChange(run) : undefined
   if (change !== undefined) console.log(`${pc.yellow('another version')}: ${change}`)
   const series = sought && new Series(reproducerOfRun(root, run, named), root, changes)
-  const others = sought && new OtherFindings(sought.finding)
+  const others = sought && new OtherFindings(root, sought.finding, console.log)
   const seen: OutcomeName[] = []
   const onTry: TryOptions['onTry'] = (finished, isHit) => {
     const { run: tried, outcome, plan } = finished
     const names = tried.failures?.map(({ signature }) => signature).join(', ')
     seen.push(outcome.outcome)
-    others?.isKept(finished)
     console.log(
       `${isHit ? pc.red('hit ') : 'miss'} ${names ?? formerSignatureOf(plan.system.name, outcome)}: ${headlineOf(outcome).title}\n     ${tried.dir}`,
     )
+    others?.isKept(finished)
   }
   const trials: Trials = { mode: 'real', root, signal: interruptSignal().signal, isKept: () => true }
   const plan = runnablePlan(run.plan, 'real', changes)
@@ -197,7 +197,7 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     await tryFocused(plans.slice(0, Math.min(times, mostFocused)), trials, { isHit: isSame, onTry })
     if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes)
   }
-  await others?.store(root, 'replay')
+  await others?.store(`replay ${run.name}`)
   // Of a focused plan, only a failure of the system counts.
   const counted = seen.filter((name, at) => at < times || outcomes[name].exitCode === 1)
   return exitCodeOf(isCutShort ? [...counted, 'vacuous'] : counted)

@@ -3,26 +3,28 @@ import { basename, join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { causeOf } from '../../results/findings/causes.ts'
-import { failuresOf, type RunFailure } from '../../results/findings/failures.ts'
-import type { Example, Finding, RunSize } from '../../results/findings/finding.ts'
-import { findingCalled, findingsOf, rateText } from '../../results/findings/findings.ts'
-import { findingOf, isNamedAfter } from '../../results/findings/grouping.ts'
+import { failuresOf } from '../../results/findings/failures.ts'
+import type { Example, RunSize } from '../../results/findings/finding.ts'
+import { findingCalled, rateText } from '../../results/findings/findings.ts'
+import { findingOf } from '../../results/findings/grouping.ts'
 import { resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
-import { readFindings, storeFindings } from '../../results/findings/store.ts'
+import { sizeOf } from '../../results/findings/rows.ts'
+import { readFindings } from '../../results/findings/store.ts'
 import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { experimentSentences } from '../../results/report/experiments.ts'
 import { plural } from '../../results/report/figures.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { defaultRoot, files, readWithoutHistory } from '../../results/store/store.ts'
-import { type FinishedRun, finishedRun } from '../batch/finished-run.ts'
-import { keepingOthers, type Trials } from '../batch/try-plans.ts'
-import { realExample, simulatedExample, sizeOf, soughtIn } from '../findings/example.ts'
+import { finishedRun } from '../batch/finished-run.ts'
+import type { Trials } from '../batch/try-plans.ts'
+import { realExample, simulatedExample, soughtIn } from '../findings/example.ts'
 import { progressText, type Search } from '../findings/shrink.ts'
 import { requireObjects } from '../plan/parts.ts'
 import { showProgress } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
 import { duration } from './options.ts'
+import { OtherFindings, storeExample } from './store-findings.ts'
 
 interface ShrinkOptions {
   readonly finding?: string
@@ -69,13 +71,8 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const sought = options.finding === undefined ? headline : soughtByName(options.finding, { ...run, outcome }, root)
   let work = 'starting'
   const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
-  const others: Failed[] = []
-  const isKept = keepingOthers([sought.finding, ...readFindings(root)], (finished, failures) => {
-    others.push(...failures.map((failure) => ({ finished, failure })))
-    for (const { signature, headline = finished.run } of failures)
-      progress.print(`also found ${signature}: ${headline.cause}`)
-  })
-  const trials: Trials = { mode, root, signal: interruptSignal().signal, isKept }
+  const others = new OtherFindings(root, sought.finding, progress.print)
+  const trials: Trials = { mode, root, signal: interruptSignal().signal, isKept: others.isKept }
   const search: Search = {
     trials,
     forMs: (options.for ?? defaultMs[mode]) - (performance.now() - startMs),
@@ -94,14 +91,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const finished = finishedRun({ id: run.name, mode, group: plan.workload.name, plan }, outcome, { seconds: 0 })
   const campaign = `shrink ${run.name}`
   storeExample({ finished, failure: sought.failure }, example, { root, campaign })
-  for (const other of others) {
-    const { dir: otherDir } = other.finished.run
-    const asItIs = { trials, forMs: 0 }
-    const found = await (otherDir === undefined
-      ? simulatedExample({ plan: other.finished.plan, repeat: undefined }, soughtOf(other.failure), asItIs)
-      : realExample(readWithoutHistory(otherDir), soughtOf(other.failure), asItIs))
-    if (found !== undefined) storeExample(other, found, { root, campaign })
-  }
+  await others.store(campaign)
   console.log(resultText(sought, example, { root, run, before: sizeOf(plan, outcome) }))
 }
 
@@ -126,41 +116,6 @@ function soughtByName(name: string, run: RunWithoutHistory & { outcome: Outcome 
     expected: `one of ${names.join(', ')}`,
     type: `--finding ${names[0]}`,
   })
-}
-
-interface Failed {
-  readonly finished: FinishedRun
-  readonly failure: RunFailure
-}
-
-/** Stores a failure that no campaign has seen as a new finding. A known finding gets the reproducer if it is better. */
-function storeExample(
-  { finished: { plan, run }, failure }: Failed,
-  example: Example,
-  { root, campaign }: { root: string; campaign: string },
-): void {
-  const known = findingOf(failure, readFindings(root))
-  if (known !== undefined) {
-    // Without sightings, only the example changes.
-    if (isBetter(example, known, failure)) storeFindings(root, [{ ...known, sightings: [], example }])
-    return
-  }
-  const runs = [{ ...run, group: plan.workload.name, failures: [failure] }]
-  const found = findingsOf({ name: campaign, modes: [], system: plan.system.name, runs, finished: 1 }, [])
-  storeFindings(
-    root,
-    found.map((finding) => ({ ...finding, example })),
-  )
-}
-
-/** A run with a weaker outcome or a joined cause would show the finding less well. */
-function isBetter(example: Example, known: Finding, failure: RunFailure): boolean {
-  const { secondsPerFailure: now, size, mode } = example
-  const { secondsPerFailure: before, size: sizeBefore, mode: modeBefore } = known.example
-  if (!isNamedAfter(failure, known) || now === undefined) return false
-  if (before === undefined) return true
-  const isSmaller = size !== undefined && sizeBefore !== undefined && size.faults < sizeBefore.faults
-  return mode === modeBefore && now < (isSmaller ? 1.5 * before : before)
 }
 
 function resultText(

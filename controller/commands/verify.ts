@@ -1,4 +1,5 @@
 /** `faultline verify FINDING|RUN|FILE`: repeats a reproducer until it can say whether the bug is fixed. */
+import { basename } from 'node:path'
 import { Command, Option } from 'commander'
 import pc from 'picocolors'
 import { storedOptions } from '../../cluster/base/secrets.ts'
@@ -14,7 +15,7 @@ import { reproducerNamed } from '../verify/reproducer-file.ts'
 import { passesText, tryText, verificationText } from '../verify/text.ts'
 import { type Answer, usualVerifyMs, verify } from '../verify/verify.ts'
 import { addYes, duration, setOption, timeLeft } from './options.ts'
-import { OtherFindings } from './other-findings.ts'
+import { OtherFindings } from './store-findings.ts'
 
 interface VerifyCommandOptions {
   readonly set: Assignments
@@ -22,6 +23,9 @@ interface VerifyCommandOptions {
   readonly yes: boolean
   readonly root: string
 }
+
+/** The longest time between two lines of progress, if the output is no terminal. */
+const progressMs = 30_000
 
 const answers = {
   fixed: { exitCode: 0, colour: pc.green },
@@ -54,11 +58,16 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   console.log(visible(`${finding.signature}: ${title}`))
   let state = 'the first try is running'
   let tries = 0
-  const progress = showProgress(() => `${Math.round(performance.now() / 1000)} s: ${state}`)
-  const others = new OtherFindings(finding)
+  // A real try prints a line, so a log needs no others.
+  const isShown = mode === 'sim' || process.stdout.isTTY
+  const progress = isShown
+    ? showProgress(() => `${Math.round(performance.now() / 1000)} s: ${state}`, progressMs)
+    : undefined
+  const print = progress?.print ?? console.log
+  const others = reproducer.isFromFile ? undefined : new OtherFindings(root, finding, print)
   const trials = {
     ...{ root, signal: interruptSignal().signal },
-    ...(!reproducer.isFromFile && { isKept: others.isKept }),
+    ...(others && { isKept: others.isKept }),
     doRuns: (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } }),
   }
   const verification = await verify(reproducer, {
@@ -68,10 +77,10 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
     onTry(tried, standing) {
       const goal = tried.purpose === 'test' ? passesText(standing) : 'measuring the rate with the old options'
       state = `${plural(++tries, 'try', 'tries')}, ${goal}`
-      if (mode === 'real') progress.print(visible(tryText(tried, standing)))
+      if (mode === 'real') print(visible(tryText(tried, standing)))
     },
-  }).finally(progress.stop)
-  await others.store(root, 'verify')
+  }).finally(progress?.stop)
+  await others?.store(`verify ${basename(given)}`)
   const { colour, exitCode } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
   console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))

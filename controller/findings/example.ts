@@ -3,8 +3,9 @@
 import { basename } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
 import { failuresOf, focusedOn } from '../../results/findings/failures.ts'
-import type { Example, RunSize } from '../../results/findings/finding.ts'
+import type { Example } from '../../results/findings/finding.ts'
 import { isOwn } from '../../results/findings/grouping.ts'
+import { sizeOf } from '../../results/findings/rows.ts'
 import { readFindings } from '../../results/findings/store.ts'
 import { reproduces, type Sought, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
@@ -77,10 +78,6 @@ export async function realExample(run: RunWithoutHistory, sought: Sought, search
   writeOutcome(dir, withFacts(hit.outcome, shrunk))
   writeReport(dir)
   return exampleOf({ ...hit, mode: 'real', dir }, sought, shrunk)
-}
-
-export function sizeOf({ clients, system }: Plan, { counts, faults }: Outcome): RunSize {
-  return { faults: faults.begun, operations: counts.ok + counts.fail + counts.info, nodes: system.nodes, clients }
 }
 
 function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {

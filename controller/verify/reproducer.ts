@@ -45,9 +45,9 @@ export function reproducerOfFinding(root: string, finding: Finding): Reproducer 
   const { mode, plan, rate, run: name, title = finding.signature } = finding.example
   if (plan === undefined) return undefined
   const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined
-  const { symptomSignatures = [] } = (run?.outcome && soughtIn(plan, run.outcome, root, finding)?.finding) ?? {}
+  const sought = run?.outcome && soughtIn(plan, run.outcome, root, finding)
   return {
-    finding: { ...finding, symptomSignatures },
+    finding: { ...sought?.finding, ...finding },
     ...{ title, mode, plan },
     ...measuredAs(mode, rate),
     ...(run ? needsOf(run) : { faults: [] }),
@@ -71,7 +71,8 @@ export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Fi
   const finding = findingNamed(readFindings(root), sought.finding.signature)
   const known = finding && reproducerOfFinding(root, finding)
   if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
-  return { ...own, ...measuredAs(mode, undefined), ...needsOf(run) }
+  const { hits = 0, tries = 0 } = outcome.reproducer ?? {}
+  return { ...own, ...measuredAs(mode, { hits, tries }), ...needsOf(run) }
 }
 
 /** The search measures with new seeds. Otherwise a real run keeps the operations that are known to show the bug. */

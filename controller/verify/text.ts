@@ -33,11 +33,12 @@ export function setFlags(options: Options): string {
 export function verificationText(reproducer: Reproducer, verification: Verification): string {
   const { answer, changes, failure, rate, tries, passes, needed } = verification
   const of = (result: Try['result']): number => tries.filter((each) => each.result === result).length
+  const decided = of('failed') + of('passed')
   const earlier = passes > of('passed') ? `, ${count(passes - of('passed'))} of them in earlier calls` : ''
   const reasons = Map.groupBy(tries, ({ reason }) => reason)
   const rows: (readonly [string, string])[] = [
     ['options', setFlags(changes)],
-    ['now', `failed in ${count(of('failed'))} of ${plural(of('failed') + of('passed'), 'try', 'tries')}`],
+    ['now', decided === 0 ? '' : `failed in ${count(of('failed'))} of ${plural(decided, 'try', 'tries')}`],
     [
       failure ? 'so far' : 'before',
       rate.hits > 0

@@ -1,12 +1,13 @@
 /** Findings as rows of a table. The console, the summaries, the web interface and `faultline runs` show the same rows. */
 
 import { join } from 'node:path'
-import { faultsOf } from '../../nemesis/plan.ts'
+import type { Plan } from '../../nemesis/plan.ts'
 import { count, plural } from '../report/figures.ts'
 import { outcomeTitles } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
-import type { OutcomeName } from '../store/outcome.ts'
-import type { Finding, FindingStatus, Rate, Sighting } from './finding.ts'
+import { DamagedRunError, readSmallFiles } from '../store/load.ts'
+import type { Outcome, OutcomeName } from '../store/outcome.ts'
+import type { Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { shownTrait, unexplainedBy } from './findings.ts'
 
 /** A finding as its last campaign saw it. */
@@ -21,6 +22,7 @@ export interface FindingRow extends Sighting {
   readonly repeat?: string
   /** Directory of the example; absent if it was not stored. */
   readonly dir?: string
+  /** The faults that began in the reproducer, and its operations. */
   readonly faults?: number
   readonly operations?: number
   readonly rate?: Rate
@@ -37,7 +39,8 @@ export function isOpen({ hits, issue, unexplained = [] }: FindingRow): boolean {
 export function rowOf({ signature, outcome, sightings, example, issue }: Finding, root: string): FindingRow {
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
-  const { title, cause, repeat, run, plan, operations, rate } = example
+  const { title, cause, repeat, run, rate } = example
+  const size = example.size ?? (run === undefined ? undefined : storedSize(join(root, run)))
   const unexplained = issue === undefined ? [] : unexplainedBy(issue, last)
   return {
     signature,
@@ -48,11 +51,25 @@ export function rowOf({ signature, outcome, sightings, example, issue }: Finding
     cause,
     ...(repeat === undefined ? {} : { repeat }),
     ...(run === undefined ? {} : { dir: join(root, run) }),
-    ...(plan === undefined ? {} : { faults: faultsOf(plan).length }),
-    ...(operations === undefined ? {} : { operations }),
+    ...(size && { faults: size.faults, operations: size.operations }),
     ...(rate === undefined ? {} : { rate }),
     ...(issue === undefined ? {} : { issue: issue.name }),
     ...(unexplained.length === 0 ? {} : { unexplained }),
+  }
+}
+
+export function sizeOf({ clients, system }: Plan, { counts, faults }: Outcome): RunSize {
+  return { faults: faults.begun, operations: counts.ok + counts.fail + counts.info, nodes: system.nodes, clients }
+}
+
+/** Older releases stored no size with a finding. Returns `undefined` if its run is removed or damaged. */
+function storedSize(dir: string): RunSize | undefined {
+  try {
+    const { plan, outcome } = readSmallFiles(dir)
+    return outcome && sizeOf(plan, outcome)
+  } catch (error) {
+    if (error instanceof DamagedRunError) return undefined
+    throw error
   }
 }
 
@@ -104,7 +121,7 @@ export function symptomsText({ symptoms = {} }: Pick<Sighting, 'symptoms'>): str
     .join(', ')
 }
 
-/** `2 faults, 3 operations, fails in 9 of 10 tries`; empty if there is no reproducer. */
+/** `2 faults, 310 operations, fails in 9 of 10 tries`; empty if there is no reproducer. */
 export function exampleText({ faults, operations, rate }: FindingRow): string {
   return [
     ...(faults === undefined ? [] : [plural(faults, 'fault')]),

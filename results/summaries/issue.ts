@@ -10,7 +10,7 @@ import { maskedDefinition } from '../../cluster/base/secrets.ts'
 import { changedOptions, type OptionSpec } from '../../cluster/base/settings.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { Finding } from '../findings/finding.ts'
-import { symptomsText } from '../findings/rows.ts'
+import { sizeOf, symptomsText } from '../findings/rows.ts'
 import { experimentSentences } from '../report/experiments.ts'
 import { count, moment, plural, share } from '../report/figures.ts'
 import { headlineOf } from '../report/headline.ts'
@@ -23,7 +23,6 @@ import { brokeAt, failureOf } from '../store/messages.ts'
 import { actorOf, type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { installText, type LoadedRun, files as runFiles } from '../store/run.ts'
-import { faultCounts } from '../store/statistics.ts'
 import { escapeMarkdown, inlineCode, quoted } from './markdown.ts'
 
 /** Log lines from this long before the failure until this long after it are quoted, at most so many of each node. */
@@ -68,7 +67,7 @@ export function issueText(
     ),
     '## How to reproduce',
     ...stepLines(run, failure.timeUs),
-    ...experimentLines(finding),
+    ...experimentLines(outcome),
     `faultline is a test tool. It ${system.names ? '' : 'starts the nodes, '}sends requests, injects faults, and checks the responses. These commands repeat the failure ${isSimulated ? 'exactly, in simulation' : 'on real processes'}:`,
     ...repeatLines(run),
     installText(environment),
@@ -149,13 +148,13 @@ function stepLines({ plan, evidence, outcome }: LoadedRun, failedUs: number): st
   const begun = evidence.filter(({ beganUs = Number.POSITIVE_INFINITY }) => beganUs <= untilUs)
   const { introduction, steps } = stepsOf(plan, begun)
   const list = steps.map((step, at) => `${at + 1}. ${escapeMarkdown(step)}`).join('\n')
-  const { ok = 0, fail = 0, info = 0 } = outcome?.counts ?? {}
-  const size = `This run had ${plural(faultCounts(evidence).begun, 'fault')} and ${plural(ok + fail + info, 'operation')}.`
-  return [escapeMarkdown(introduction), ...(list === '' ? [] : [list]), ...(outcome ? [size] : [])]
+  const size = outcome && sizeOf(plan, outcome)
+  const ran = size ? [`This run had ${plural(size.faults, 'fault')} and ${plural(size.operations, 'operation')}.`] : []
+  return [escapeMarkdown(introduction), ...(list === '' ? [] : [list]), ...ran]
 }
 
-function experimentLines(finding: Finding | undefined): string[] {
-  const sentences = experimentSentences(finding?.example.experiments ?? [])
+function experimentLines(outcome: Outcome | undefined): string[] {
+  const sentences = experimentSentences(outcome?.reproducer?.experiments ?? [])
   if (sentences.length === 0) return []
   return [
     'Experiments show what the failure needs:',
