@@ -1,4 +1,4 @@
-import { run } from 'faultline'
+import { run, verify } from 'faultline'
 import { test } from 'vitest'
 import { compact } from './compact.ts'
 import inventory from './inventory.ts'
@@ -32,4 +32,13 @@ test.concurrent(
     expect(result.why).toContain('compact')
   },
   timeoutMs,
+)
+
+test.concurrent(
+  'the reproducer of that bug passes with the safe compaction',
+  async ({ expect, signal }) => {
+    const { answer, text } = await verify({ file: new URL('unsafe-compaction.yaml', import.meta.url), signal })
+    expect(answer, text).toBe('fixed')
+  },
+  5 * timeoutMs,
 )
