@@ -141,6 +141,7 @@ const forms: readonly (readonly [string, Check])[] = [
     ([node, fault], r) => about(r, node, ({ us }) => activeFaults(r.run, us, us).includes(fault ?? '')),
   ],
   ['The value was (?:acknowledged|last read|last seen) on NODE at TIME, and first missing on NODE at TIME', isLoss],
+  ['The newer value was seen again on NODE at TIME', isSeenAgain],
   [
     '(all nodes|[n\\d, ]+) (lost power|died \\(.*\\)) at TIME( with unsynced data)?',
     ([who, what, time, unsynced], { run, fromUs, toUs }) => {
@@ -245,6 +246,25 @@ function isLoss([hadNode, hadTime, node, time]: readonly string[], reader: Reade
       return later.includes(lacked) && reader.toUs <= reader.failedUs && hadWords.some(isGone)
     }),
   )
+}
+
+/** The operation must begin after a response of the example, and show a value which that response lacks. */
+function isSeenAgain([node, time]: readonly string[], { run, key, responses }: Reader): boolean {
+  const all = matched(run.history).filter(
+    ({ invocation, completion }) => completion?.type === 'ok' && invocation.key === key,
+  )
+  const shown = ({ invocation, completion }: Matched): string[] =>
+    wordsIn([completion?.output, invocation.f === 'cas' ? invocation.value : []])
+  const example = all.filter((each) => responses.some(({ us }) => us === endOf(each)))
+  return all
+    .filter((each) => (each.completion?.node ?? each.invocation.node) === node && isAt(time, endOf(each)))
+    .some((again) =>
+      example.some(
+        (lacking) =>
+          endOf(lacking) < again.invocation.timeUs &&
+          shown(again).some((word) => !wordsIn(lacking.completion?.output).includes(word)),
+      ),
+    )
 }
 
 /** The values in a request or response, without versions. */

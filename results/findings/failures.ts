@@ -5,13 +5,13 @@
 import { explanationOf, headlineOf } from '../report/headline.ts'
 import { explain } from '../report/why.ts'
 import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
-import { type Problem, problemsOf } from '../store/problems.ts'
+import { isMembershipRule, type Problem, problemsOf } from '../store/problems.ts'
 import type { Trait } from '../store/traits.ts'
-import { type Cause, causeOfProblem, effects, type Layer } from './origins.ts'
+import { type Cause, causeOfProblem, effects, type Layer, mayAllBe } from './origins.ts'
 import { formerSignatureOf, systemWord } from './signatures.ts'
 
 /** The problems of one run that have one cause. */
-export interface RunFailure {
+export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   /** Names the cause: `raft-kv/illegal/election-safety`. It does not depend on seed, version or workload. */
   readonly signature: string
   /** Its signature in releases up to 0.2.0, which named the anomaly. Absent if that is the same. */
@@ -22,7 +22,7 @@ export interface RunFailure {
   readonly layer?: Layer
   /** It showed before any fault had begun. */
   readonly isBeforeFaults?: boolean
-  /** The names of its anomalies, and `no recovery`. */
+  /** The names of its anomalies and broken rules of member lists, and `no recovery`. */
   readonly symptoms: readonly string[]
   /** The signatures that the problems which it explains would have by themselves. */
   readonly explains: readonly string[]
@@ -63,11 +63,15 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
     const signature = signatureOf(worst.problem.outcome, root.cause)
     const formerSignature = formerSignatureOf(system, focused)
     const explained = members.filter((each) => keyOf(each) !== keyOf(root))
+    const causes = members.flatMap((each) => (keyOf(each) === keyOf(root) ? each.cause : []))
+    const mayBe = mayAllBe(causes)
     const failure: RunFailure = {
       signature,
       ...(formerSignature !== signature && { formerSignature }),
       outcome: worst.problem.outcome,
       layer: root.cause.layer,
+      ...(mayBe && { mayBe }),
+      ...(causes.some(({ isTransient }) => isTransient) && { isTransient: true }),
       ...(root.problem.isAfterFault === false && { isBeforeFaults: true }),
       symptoms: [...new Set(members.flatMap(({ problem }) => symptomOf(problem)))],
       explains: [...new Set(explained.map(({ problem, cause }) => signatureOf(problem.outcome, cause)))],
@@ -87,7 +91,9 @@ function keyOf({ cause, problem }: Caused): string {
 /** The deepest problem that may have led to this one, or else this one. A broken rule also explains later ones. */
 function rootOf(own: Caused, all: readonly Caused[]): Caused {
   // Problems with one cause stay together, so the first of them decides.
-  const firstUs = Math.min(...all.flatMap((each) => (keyOf(each) === keyOf(own) ? shownUs(each.problem) : [])))
+  const same = all.filter((each) => keyOf(each) === keyOf(own))
+  if (same.some(({ cause }) => cause.isTransient)) return own
+  const firstUs = Math.min(...same.map(({ problem }) => shownUs(problem)))
   const layers = Object.keys(effects)
   const [root] = all
     .filter(({ cause, problem }) =>
@@ -114,7 +120,7 @@ function beganUs(problem: Problem): number {
 }
 
 function symptomOf({ name, type }: Problem): string[] {
-  return type === 'anomaly' ? [name] : type === 'recovery' ? ['no recovery'] : []
+  return type === 'anomaly' || isMembershipRule(name) ? [name] : type === 'recovery' ? ['no recovery'] : []
 }
 
 function withHeadline(judged: Outcome, problem: Problem, root: Problem): Outcome {

@@ -43,6 +43,16 @@ const twice = anomaly('double apply', 5, 'unknown')
 const stale = anomaly('stale read', 7, 'outdated-node', [outdated(true)])
 const onFollower: Fact = { type: 'follower', response: responseOf(true), leader: { node: 'n2', timeUs: 0 } }
 const early: Problem = { ...anomaly('stale read', 1, 'follower', [onFollower]), isAfterFault: false }
+const behind = anomaly('stale read', 7, 'outdated-node', [
+  outdated(true),
+  { type: 'returned', shown: responseOf(true) },
+])
+const acknowledged = { ...responseOf(false), timeUs: 4e6 }
+const period = { had: acknowledged, lacked: responseOf(true), outages: [], elections: [], faults: [] }
+const unconfirmed = anomaly('lost acknowledged write', 5, 'election', [
+  { type: 'loss', ...period, isUnconfirmed: true },
+])
+const vanished = rule('member-vanished', 9)
 const panic = crash('panic: boom in apply')
 
 function judged(...problems: readonly Problem[]): Outcome {
@@ -93,6 +103,11 @@ test.each<[string, Problem[], string[]]>([
     'diverging reads are stale reads',
     [early, { ...early, name: 'diverging reads' }],
     ['illegal/stale-read-from-follower'],
+  ],
+  [
+    'a read whose value returned is no symptom of a lost write',
+    [lost, behind],
+    ['illegal/missing-write', 'illegal/stale-read-from-deposed-leader'],
   ],
   ['a stale read explains no lost write', [early, lost], ['illegal/stale-read-from-follower', 'illegal/missing-write']],
   ['a stale read explains no failed recovery', [stale, stuck], ['illegal/stale-read-from-deposed-leader', 'stuck']],
@@ -155,6 +170,33 @@ test.each<[string, Runs, Record<string, number>]>([
     [[twice], [twice, twoLeaders]],
     { 'illegal/election-safety': 2 },
   ],
+  [
+    'a node that was only behind has its own cause',
+    [[behind], ...times(9, lost)],
+    { 'illegal/missing-write': 9, 'illegal/stale-read-from-deposed-leader': 1 },
+  ],
+  [
+    'unless that is rare, and a write was lost too',
+    [[lost, behind], ...times(9, lost)],
+    { 'illegal/missing-write': 10 },
+  ],
+  [
+    'two frequent causes stay apart although they share all runs',
+    times(9, lost, behind),
+    { 'illegal/missing-write': 9, 'illegal/stale-read-from-deposed-leader': 9 },
+  ],
+  [
+    'a rare loss that may be a stale read joins frequent stale reads',
+    [[early, unconfirmed], ...times(9, early)],
+    { 'illegal/stale-read-from-follower': 10 },
+  ],
+  [
+    'one confirmed loss keeps the others apart',
+    [[early, unconfirmed], [early, lost], ...times(9, early)],
+    { 'illegal/missing-write': 2, 'illegal/stale-read-from-follower': 11 },
+  ],
+  ['a rare lost member joins frequent lost writes', [[vanished], ...times(3, lost)], { 'illegal/missing-write': 4 }],
+  ['otherwise it explains them', [[vanished], [lost]], { 'invariant/member-vanished': 2 }],
   ['a crash stays apart', times(3, lost, panic), { 'illegal/missing-write': 3, 'node-crash/panic-boom-in-apply': 3 }],
 ])('in a campaign, %s', (_title, runs, hits) => {
   expect(hitsOf(campaign('a', runs))).toEqual(hits)

@@ -5,7 +5,7 @@
 import { causeOf, findingNamed } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import type { CampaignRun, Finding } from './finding.ts'
-import { effects, type Layer } from './origins.ts'
+import { effects, type Layer, mayAllBe } from './origins.ts'
 
 /** A run with those of its failures that belong to one finding. The finding's own cause comes first, if the run has it. */
 export interface Member {
@@ -24,17 +24,21 @@ export interface Group {
 interface Occurred {
   readonly cause: string
   readonly layer: Layer | undefined
-  isBeforeFaults: boolean
+  readonly isBeforeFaults: boolean
   /** Those in which it was a failure. The runs of joined causes are added. */
   readonly runs: Set<CampaignRun>
   /** Those in which it was a symptom of another failure. */
-  readonly explained: Set<CampaignRun>
+  readonly explained: ReadonlySet<CampaignRun>
+  /** Those in which a node was only behind. */
+  readonly transient: readonly CampaignRun[]
 }
 
 /** A cause is joined to a deeper finding that shows in at least this share of its runs. */
 const leastShared = 1 / 3
 /** A missing write or a wrong read is also joined to a finding with this many times as many runs. */
 const leastRatio = { deeper: 1, sameLayer: 2 }
+/** A cause is rare beside one with this many times as many runs. */
+const rareRatio = 3
 /** With fewer runs of a cause, a campaign keeps the join that an earlier one has made. */
 const enoughRuns = 10
 
@@ -61,24 +65,26 @@ export function groupsOf(runs: readonly CampaignRun[], known: readonly Finding[]
 
 /** The deepest layer comes first, and within it the most frequent cause. */
 function occurrencesOf(all: readonly { run: CampaignRun; failure: RunFailure; cause: string }[]): Occurred[] {
-  const causes = new Map<string, Occurred>()
-  for (const { run, failure, cause } of all) {
-    const occurred: Occurred = causes.get(cause) ?? {
+  const found = [...Map.groupBy(all, ({ cause }) => cause)].map(([cause, same]) => {
+    const failures = same.map(({ failure }) => failure)
+    const explaining = all.filter(({ failure }) => failure.explains.some((each) => causeOf(each) === cause))
+    return {
       cause,
-      layer: failure.layer,
-      isBeforeFaults: false,
-      runs: new Set(),
-      explained: new Set(),
+      layer: failures[0]?.layer,
+      mayBe: mayAllBe(failures),
+      isBeforeFaults: failures.some(({ isBeforeFaults }) => isBeforeFaults),
+      runs: new Set(same.map(({ run }) => run)),
+      explained: new Set(explaining.map(({ run }) => run)),
+      transient: same.flatMap(({ failure, run }) => (failure.isTransient ? run : [])),
     }
-    occurred.isBeforeFaults ||= failure.isBeforeFaults === true
-    occurred.runs.add(run)
-    causes.set(cause, occurred)
-  }
-  for (const { run, failure } of all) for (const each of failure.explains) causes.get(causeOf(each))?.explained.add(run)
+  })
+  // A rare cause whose evidence also fits a frequent, shallower one moves to that layer.
+  const causes = found.map(({ mayBe, ...own }): Occurred => {
+    const isRare = found.some(({ layer, runs }) => layer === mayBe && runs.size >= own.runs.size * rareRatio)
+    return mayBe !== undefined && isRare ? { ...own, layer: mayBe } : own
+  })
   const placeOf = ({ layer = 'recovery' }: Occurred): number => Object.keys(effects).indexOf(layer)
-  return [...causes.values()].sort(
-    (a, b) => placeOf(a) - placeOf(b) || b.runs.size - a.runs.size || (a.cause < b.cause ? -1 : 1),
-  )
+  return causes.sort((a, b) => placeOf(a) - placeOf(b) || b.runs.size - a.runs.size || (a.cause < b.cause ? -1 : 1))
 }
 
 /** Maps each joined cause to that of its finding. */
@@ -102,14 +108,18 @@ function joinsOf(causes: readonly Occurred[], known: readonly Finding[]): Map<st
 
 /** The finding that explains a cause: the one with which it shares most runs, or else the most frequent one. */
 function explanationOf(own: Occurred, findings: readonly Occurred[]): Occurred | undefined {
-  const { layer, isBeforeFaults, runs, explained } = own
+  const { layer, isBeforeFaults, runs, explained, transient } = own
   if (layer === undefined) return undefined
   const all = [...runs, ...explained]
   const isVague = layer === 'write' || layer === 'read'
   const fitting = findings.flatMap((finding) => {
     const shared = all.filter((run) => finding.runs.has(run)).length
     const ratio = finding.runs.size / runs.size
-    const isDeeper = !isBeforeFaults && finding.layer !== undefined && effects[finding.layer].includes(layer)
+    // A bug that loses writes leaves a node behind only now and then, and in runs that show the loss too.
+    const mayExplain =
+      transient.every((run) => finding.runs.has(run)) && (transient.length - 1) * rareRatio < finding.runs.size
+    const isDeeper =
+      !isBeforeFaults && mayExplain && finding.layer !== undefined && effects[finding.layer].includes(layer)
     const fits =
       (isDeeper && shared >= all.length * leastShared) ||
       (isVague && isDeeper && ratio >= leastRatio.deeper) ||

@@ -3,7 +3,7 @@
  * they tell a write that went missing from a read that the wrong node served.
  */
 import type { Origin, OriginKind } from '../store/origin.ts'
-import type { Problem } from '../store/problems.ts'
+import { isMembershipRule, type Problem } from '../store/problems.ts'
 import { anomalyWord, word } from './signatures.ts'
 
 /** `write`: a write went missing. `read`: a read was wrong, which may have any deeper cause. `anomaly`: any other anomaly. */
@@ -23,6 +23,10 @@ export interface Cause {
   /** The last part of a signature; empty if the outcome says all. */
   readonly name: string
   readonly layer: Layer
+  /** The evidence also fits this shallower layer. */
+  readonly mayBe?: Layer
+  /** A read lacked a value only because its node was behind, so no write went missing. */
+  readonly isTransient?: boolean
 }
 
 const staleReads = ['stale read', 'non-monotonic read', 'diverging reads']
@@ -35,7 +39,8 @@ export function causeOfProblem(problem: Problem): Cause {
   if (type === 'recovery') return { name: '', layer: type }
   // Releases up to 0.2.0 did not name crashes.
   if (type === 'crash') return { name: name === outcome ? '' : word(name).replace(/^-|-$/g, ''), layer: type }
-  if (type === 'rule') return { name: word(name), layer: type }
+  // A change of members is a write too, which a system may lose like any other.
+  if (type === 'rule') return { name: word(name), layer: type, ...(isMembershipRule(name) && { mayBe: 'write' }) }
   const own = anomaly?.class === undefined ? '' : anomalyWord(anomaly.class)
   // The anomalies of transactions stay apart, because isolation levels allow some and forbid others.
   const isOfKeys = origin !== undefined && !anomaly?.core.some(({ transaction }) => transaction)
@@ -53,14 +58,28 @@ export function causeOfProblem(problem: Problem): Cause {
   return missingWrites.includes(name) ? missingWrite(origin) : { name: own, layer: 'anomaly' }
 }
 
-function missingWrite({ kind }: Origin): Cause {
-  return { name: kind === 'power-cut' ? 'missing-write-after-power-cut' : 'missing-write', layer: 'write' }
+/** The shallower layer that all these occurrences of a cause fit. */
+export function mayAllBe([first, ...others]: readonly Pick<Cause, 'mayBe'>[]): Layer | undefined {
+  return others.every(({ mayBe }) => mayBe === first?.mayBe) ? first?.mayBe : undefined
+}
+
+function missingWrite({ kind, facts }: Origin): Cause {
+  const name = kind === 'power-cut' ? 'missing-write-after-power-cut' : 'missing-write'
+  const isUnconfirmed = facts.some((fact) => fact.type === 'loss' && fact.isUnconfirmed)
+  return { name, layer: 'write', ...(isUnconfirmed && { mayBe: 'read' }) }
 }
 
 function causeOfStaleRead({ isAfterFault }: Problem, origin: Origin): Cause | undefined {
   const { facts, kind } = origin
-  const from = (reader: string): Cause => ({ name: `stale-read-from-${reader}`, layer: 'read' })
   const [first] = facts
+  const shownBy = facts.find((fact) => fact.type === 'returned')?.shown.node
+  // If replicas have diverged, a value returns with the next leader. A new leader that was behind shows it itself.
+  const isTransient = first?.type === 'near' ? shownBy === first.response.node : shownBy !== undefined
+  const from = (reader: string): Cause => ({
+    name: `stale-read-from-${reader}`,
+    layer: 'read',
+    ...(isTransient && { isTransient }),
+  })
   if (first?.type === 'outdated' && first.response.isRead)
     return from(first.isLeader || first.successor !== undefined ? 'deposed-leader' : 'follower')
   if (kind === 'new-leader') return from(kind)

@@ -48,7 +48,40 @@ test('a loss without any event has an unknown cause', () => {
 
 test('a value that returns was not lost', () => {
   const events = [leader(4, 'n1', 2)]
-  expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events }).kind).toBe('unknown')
+  expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events })).toMatchObject({
+    kind: 'unknown',
+    why: 'The cause is unknown. The newer value was seen again on n1 at 10.000 s.',
+  })
+})
+
+test('the node of a write is not blamed if its value returns', () => {
+  const events: SystemEvent[] = [{ timeUs: 1.1e6, type: 'node-paused', node: 'n1' }, leader(5.5, 'n1', 2)]
+  expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events }).why).toBe(
+    'n1 served this read 500 ms after it had become the leader. The newer value was seen again on n1 at 10.000 s.',
+  )
+})
+
+test.each<[string, Matched[], SystemEvent[], boolean]>([
+  ['two reads of the leader', register, [leader(4, 'n1', 2)], true],
+  ['two reads, if no leader is known', register, [], true],
+  ['one read of the leader', register.slice(0, -1), [leader(4, 'n1', 2)], false],
+  ['two reads of a follower', register, [leader(4, 'n2', 2)], false],
+  ['a change', [...register.slice(0, -1), op(7, 'cas', [1, 3], { swapped: true })], [leader(4, 'n2', 2)], true],
+])('whether a loss is confirmed by %s', (_title, operations, events, isConfirmed) => {
+  const core = [operations[1]!, operations[4]!].map(shownOperation)
+  const symptom = { type: 'anomaly', timesUs: [], anomaly: { class: lost, core } } as const
+  const { facts } = originOf(symptom, { operations, events: [...started, ...events], faults: [] })
+  expect(facts.flatMap((fact) => (fact.type === 'loss' ? !fact.isUnconfirmed : []))).toEqual([isConfirmed])
+})
+
+test('a member list that breaks a rule is not its own cause', () => {
+  const events: SystemEvent[] = [
+    { timeUs: -2e6, type: 'member', node: 'n4', state: 'removed', why: '' },
+    { timeUs: 4e6, type: 'member', node: 'n4', state: 'member', why: '' },
+  ]
+  const observed = { operations: [], events, faults: [fault('kill', 0, 0.1)] }
+  expect(originOf({ type: 'rule', timesUs: [4e6] }, observed).facts).toEqual([])
+  expect(originOf({ type: 'rule', timesUs: [5e6] }, observed).kind).toBe('member-change')
 })
 
 test('a leader that the tester has numbered has no term', () => {

@@ -8,11 +8,11 @@ import { type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Fact, Loss, Origin, OriginKind, Response } from '../store/origin.ts'
 import type { Anomaly } from '../store/outcome.ts'
 import type { Problem } from '../store/problems.ts'
-import { type Reign, reignsOf, twoLeaders } from '../store/reigns.ts'
+import { leadersAt, type Reign, reignsOf, twoLeaders } from '../store/reigns.ts'
 import { endOf } from '../store/statistics.ts'
 import { lastReports, withoutIdleCuts } from './nodes.ts'
 import { activeFault, follower, lagOf, lossBetween, near, outdated, ownFault, type Scene } from './responses.ts'
-import { otherKeyOf, vanishedIn, withoutFailed } from './values.ts'
+import { fateOf, otherKeyOf, withoutFailed } from './values.ts'
 
 /** The fields of a problem that its cause depends on. */
 export interface Symptom extends Pick<Problem, 'type' | 'timesUs'> {
@@ -87,16 +87,20 @@ function anomalyFacts(anomaly: NonNullable<Symptom['anomaly']>, observed: Observ
   const events = withoutIdleCuts(observed.events, faults)
   // The isolation level decides whether transactions miss changes of others that run at the same time.
   const isAboutLevel = isolation !== undefined && missedChanges.includes(kind)
-  const responses = isAboutLevel ? [] : suspects(all, kind)
-  const vanished = isAboutLevel ? undefined : vanishedIn(example, operations)
-  const [had, lacked] = responsesOf(vanished ? [vanished.had, vanished.lacked].map(shownOperation) : [], reads)
+  const fate = isAboutLevel ? undefined : fateOf(example, operations)
+  const responsesTo = (matched: readonly Matched[]): Response[] => responsesOf(matched.map(shownOperation), reads)
+  const [had, ...lacking] = responsesTo(fate?.type === 'vanished' ? [fate.had, ...fate.lacked] : [])
+  const [lacked] = lacking
   const isLost = lostWrites.includes(kind) || kind === 'lost element'
+  const [shown] = responsesTo(fate?.type === 'returned' && !isLost ? [fate.shown] : [])
+  const responses = isAboutLevel ? [] : suspects(all, { kind, hasReturned: shown !== undefined })
   const shownUs = Math.max(...all.map(({ timeUs }) => timeUs))
   const lastUs = isLost && lacked !== undefined ? lacked.timeUs : shownUs
   const scene = { events, faults, reigns: reignsOf(events), lastUs }
   const isBroken = invariant !== undefined && invariant.timeUs <= lastUs
   const leaders = isAboutLevel ? undefined : twoLeaders(seenBy(all, scene))
-  const loss = had && lacked && lossBetween({ had, lacked }, scene)
+  const isUnconfirmed = had !== undefined && !isConfirmed({ example: all, had, lacking }, scene)
+  const loss = had && lacked && { ...lossBetween({ had, lacked }, scene), ...(isUnconfirmed && { isUnconfirmed }) }
   const known = nodeFacts({ responses, loss, isLost, isExplained: isBroken || leaders !== undefined }, scene)
   const [first] = known
   const subject = (first?.type === 'loss' ? first.lacked : first && 'response' in first && first.response) || undefined
@@ -109,12 +113,27 @@ function anomalyFacts(anomaly: NonNullable<Symptom['anomaly']>, observed: Observ
     kind === 'phantom' ? otherKeyOf(example, operations) : undefined,
     leaders && { type: 'two-leaders', ...leaders },
     ...known,
+    shown && { type: 'returned', shown },
     response && memberChange(response, events),
     response && (first?.type !== 'loss' || kindOf(first) === undefined) ? ownFault(response, scene) : undefined,
     upgrade && { type: 'versions', upgrade, atUs: lastUs },
     isBroken && !isRepeated ? { type: 'invariant', invariant } : undefined,
     withoutFaults(faults, lastUs),
   ]
+}
+
+/**
+ * Whether a loss rests on more than reads that may be stale: those of followers, or a single one of a leader. A stale read
+ * can also be the only sign that a write took effect at all.
+ */
+function isConfirmed(
+  { example, had, lacking }: { example: readonly Response[]; had: Response; lacking: readonly Response[] },
+  { reigns }: Scene,
+): boolean {
+  const isChange = ({ isRead }: Response): boolean => !isRead
+  const mayLead = (each: Response): boolean => reigns.length === 0 || leadersAt(reigns, each).own !== undefined
+  const hasExisted = [...example, had].some(isChange) || mayLead(had)
+  return hasExisted && (lacking.some(isChange) || lacking.filter(mayLead).length > 1)
 }
 
 /** The reigns that had begun by the end of the failure. That of a responding node may have been recorded just after it. */
@@ -197,9 +216,11 @@ function responsesOf(operations: readonly ShownOperation[], reads: readonly stri
 }
 
 /** The responses whose nodes may be to blame, with what tells them from the others. */
-function suspects(all: readonly Response[], kind: string): Response[] {
+function suspects(all: readonly Response[], { kind, hasReturned }: { kind: string; hasReturned: boolean }): Response[] {
   const named = all.map((each) => ({ ...each, isOnlyOfFunction: all.filter(({ f }) => f === each.f).length === 1 }))
-  const chosen = chosenOf(named, kind)
+  // A write whose value returned was not lost, so its node is not to blame for a read that lacked it.
+  const reads = named.filter(({ isRead }) => isRead)
+  const chosen = hasReturned && reads.length > 0 ? reads : chosenOf(named, kind)
   return chosen.map((each) => ({ ...each, isOnlyOfNode: chosen.filter(({ node }) => node === each.node).length === 1 }))
 }
 
@@ -222,7 +243,8 @@ function memberChange(
   { node, timeUs }: Pick<Response, 'node' | 'timeUs'>,
   events: readonly SystemEvent[],
 ): Fact | undefined {
-  const changes = lastChanges(events, timeUs)
+  // A member list that breaks a rule is recorded as a change too, and is not its own cause.
+  const changes = lastChanges(events, timeUs - 1)
   const recent = changes.filter((each) => timeUs - each.timeUs <= changeNearUs)
   const change =
     changes.find((each) => each.node === node && each.what === 'removed') ??

@@ -4,18 +4,26 @@ import { isFields } from '../store/fields.ts'
 import { isTransaction, type ShownOperation } from '../store/operations.ts'
 import type { Fact } from '../store/origin.ts'
 
+/** What became of the value that one operation of an example showed and a later one lacked. */
+export type Fate = Vanished | Returned
+
 export interface Vanished {
+  readonly type: 'vanished'
   /** The last operation that showed the value. */
   readonly had: Matched
-  /** The first operation that began after that one had returned, and lacked the value. */
-  readonly lacked: Matched
+  /** The operations that began after that one had returned, and lacked the value, in the order of their responses. */
+  readonly lacked: readonly [Matched, ...Matched[]]
 }
 
-/**
- * Finds the value that one operation of the example showed and a later one lacked, and the place in the history where it
- * vanished. Returns `undefined` if there is no such value, or if it was seen again and stayed.
- */
-export function vanishedIn(example: readonly ShownOperation[], history: readonly Matched[]): Vanished | undefined {
+/** The value was seen again, and stayed. */
+export interface Returned {
+  readonly type: 'returned'
+  /** The first operation that showed it after the example. */
+  readonly shown: Matched
+}
+
+/** Returns `undefined` if the example has no such value. */
+export function fateOf(example: readonly ShownOperation[], history: readonly Matched[]): Fate | undefined {
   const operations = recordedOf(example, history).filter(isOk)
   const pairs = operations.flatMap((earlier) =>
     operations.filter((later) => precedes(earlier, later)).map((later) => ({ earlier, later })),
@@ -26,10 +34,12 @@ export function vanishedIn(example: readonly ShownOperation[], history: readonly
     if (shows === undefined) continue
     const succeeded = ofKey.filter(isOk)
     const had = succeeded.findLast((each) => shows(each) === true) ?? pair.earlier
-    const [lacked] = succeeded
+    const [lacked, ...others] = succeeded
       .filter((each) => precedes(had, each) && shows(each) === false)
       .toSorted((a, b) => returnOf(a) - returnOf(b))
-    return lacked && { had, lacked }
+    if (lacked !== undefined) return { type: 'vanished', had, lacked: [lacked, ...others] }
+    const shown = succeeded.find((each) => precedes(pair.later, each) && shows(each) === true)
+    return shown && { type: 'returned', shown }
   }
   return undefined
 }

@@ -58,6 +58,8 @@ function sentencesOf(fact: Fact): string[] {
       return outdatedSentences(fact)
     case 'loss':
       return lossSentences(fact)
+    case 'returned':
+      return [`The newer value was seen again on ${fact.shown.node} at ${moment(fact.shown.timeUs)}`]
     case 'stopped':
       return [`${subjectOf(fact.response)} had been ${fact.state} for ${duration(fact.response.timeUs - fact.sinceUs)}`]
     case 'follower':

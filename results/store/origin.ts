@@ -43,6 +43,8 @@ export type Fact =
   | { readonly type: 'two-leaders'; readonly first: Election; readonly second: Election }
   | Outdated
   | Loss
+  /** A later operation showed the value that a read had lacked, and no operation lacked it after that. */
+  | { readonly type: 'returned'; readonly shown: Response }
   /** The node was down or paused when another one acknowledged an element. */
   | { readonly type: 'stopped'; readonly response: Response; readonly state: string; readonly sinceUs: number }
   | { readonly type: 'follower'; readonly response: Response; readonly leader: Election }
@@ -109,6 +111,8 @@ export interface Loss {
   readonly had: Response
   /** The first later operation that lacked it. */
   readonly lacked: Response
+  /** The reads that prove the loss may have been stale. */
+  readonly isUnconfirmed?: boolean
   /** Power cuts that removed data come first. */
   readonly outages: readonly Deaths[]
   /** The election of the node of `lacked` may have been recorded just after the period, because roles are polled. */
