@@ -104,7 +104,7 @@ export class Attempts {
     let next: Tally | undefined
     const isKept = (finished: FinishedRun): boolean => this.#isKept(finished, next?.best === finished)
     await tryPlans(
-      [keepsSeed ? plan : withSeed(plan, `try ${this.count + 1}`)],
+      [keepsSeed ? plan : withSeed(plan, `try-${this.count + 1}`)],
       { ...this.#trials, isKept },
       {
         isHit: showing(this.sought.finding),

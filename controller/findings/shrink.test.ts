@@ -124,7 +124,7 @@ test('tries stop ending early if another failure keeps ending them', async () =>
 test('only the reproducer and the runs of other findings keep their files', async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-shrink-'))
   const outcomes = trialsWith((tried) =>
-    tried.seed === 'try 1' ? 'node-crash' : has(tried, 'kill') ? 'stuck' : 'valid',
+    tried.seed === 'try-1' ? 'node-crash' : has(tried, 'kill') ? 'stuck' : 'valid',
   )
   const trials = changing(outcomes, (finished) => {
     const dir = join(root, finished.plan.seed)
@@ -134,7 +134,7 @@ test('only the reproducer and the runs of other findings keep their files', asyn
   try {
     const { hit } = await shrink({ plan }, stuck, { forMs, trials: { ...trials, mode: 'real', isKept: () => true } })
     expect(existsSync(hit?.run.dir ?? '')).toBe(true)
-    expect(readdirSync(root).sort()).toEqual(['try 1', hit?.plan.seed].sort())
+    expect(readdirSync(root).sort()).toEqual(['try-1', hit?.plan.seed].sort())
   } finally {
     rmSync(root, { recursive: true })
   }
