@@ -188,9 +188,9 @@ const shortestMeanMs = { sim: 250, real: 3_000 }
 
 /**
  * The loop with a duration of `times` its mean time to the violation. Only a pass takes that long, if hits end early. An
- * exponential time exceeds twice its mean in 14 % of tries, and 3.5 times in 3 %.
+ * exponential time exceeds twice its mean in 14 % of tries, and three times in 5 %.
  */
-export function fitted({ loop, tally }: Measured, mode: Trials['mode'], times = 3.5): Loop {
+export function fitted({ loop, tally }: Measured, mode: Trials['mode'], times = 3): Loop {
   const { earlyHits, hits, mainMs, tries } = tally
   const { plan, roundMs = 0 } = loop
   const isRepeating = plan.faults.length === 0 || roundMs > 0

@@ -42,8 +42,8 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const firstMs = Math.min(...problems.flatMap(({ timesUs }) => timesUs.slice(0, 1))) / 1000
   const moments = momentsOf(problems, firstMs, plan.durationMs)
   const { sweep: _sweep, ...unswept } = plan
-  // Only a failure that showed after the main phase may need the sweep.
-  const base: Loop = { plan: firstMs < plan.durationMs ? unswept : plan }
+  // A sweep can take longer than the main phase. Only a failure that showed after the first final reads may need it.
+  const base: Loop = { plan: firstMs < plan.durationMs + plan.opTimeoutMs + finalReadsMs ? unswept : plan }
   const plays = playsOf(run)
   const weights = weightsOf(plays, moments)
   const singles = plays.map((play, at) => candidateOf(base, [play], weights[at] ?? 0))
@@ -78,6 +78,8 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   return all.filter((candidate) => all.find(({ key }) => key === candidate.key) === candidate)
 }
 
+/** The usual time of the recovery and the final reads. */
+const finalReadsMs = 2_000
 /** The weight of a pair, relative to those of its two parts. */
 const pairShare = 0.5
 /** The windows of timed faults that end at a moment of damage. */

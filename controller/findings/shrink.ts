@@ -17,7 +17,7 @@ import { Attempts, type Measured, type Tally, untried } from './attempts.ts'
 import { experimentsOn } from './experiments.ts'
 import type { FailedRun } from './focus.ts'
 import { locate } from './locate.ts'
-import type { Loop } from './loop.ts'
+import { changed, type Loop, roundedMs } from './loop.ts'
 import { reduce } from './reduce.ts'
 
 export interface Search {
@@ -87,6 +87,7 @@ export async function shrink(run: FailedRun, sought: Sought, { trials, forMs, on
 
     enter('rate')
     attempts.settle()
+    smallest = withinTime(smallest, attempts)
     const tally = await measureRate(smallest.loop, attempts)
     hit = tally.best ?? smallest.tally.best
     // An earlier hit may have had a shorter plan than the one that was measured.
@@ -114,6 +115,14 @@ function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number)
   const rateMs = (rateTries.real * tally.seconds * 1000) / Math.max(1, tally.tries)
   const experimentsMs = 3 * attempts.passMs(loop)
   return Math.min(lateShares.rate, rateMs / forMs) + Math.min(lateShares.experiments, experimentsMs / forMs)
+}
+
+/** Takes back as much of a longer duration as would leave no time for two passes. */
+function withinTime({ loop, tally }: Measured, attempts: Attempts): Measured {
+  if (attempts.mode === 'sim') return { loop, tally }
+  const triedMs = tally.last?.plan.durationMs ?? loop.plan.durationMs
+  const affordableMs = roundedMs((attempts.endMs - attempts.nowMs) / 2 - attempts.overheadMs)
+  return { tally, loop: changed(loop, { durationMs: Math.min(loop.plan.durationMs, Math.max(triedMs, affordableMs)) }) }
 }
 
 async function measureRate(loop: Loop, attempts: Attempts): Promise<Tally> {

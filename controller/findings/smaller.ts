@@ -15,12 +15,14 @@ export const mainPasses: readonly Pass[] = [
   inEachScenario(fewerFaults),
   (loop) => (faultsOf(loop.plan).length === 1 ? [withoutFaults(loop)] : []),
   fewerNodes,
-  (loop) => below(loop.plan.clients, [1, 2, 3, 5]).map((clients) => changed(loop, { clients })),
-  (loop) => fewerOps(loop, 'keys', [1, 2]),
+  (loop) => fewerClients(loop, [3]),
+  (loop) => fewerOps(loop, 'keys', [2]),
 ]
 
 /** These gain little, and each may lower the rate unnoticed. Only a simulation has enough tries to tell. */
 export const finePasses: readonly Pass[] = [
+  (loop) => fewerClients(loop, [1, 2, 5]),
+  (loop) => fewerOps(loop, 'keys', [1]),
   inEachScenario(fewerWaits),
   withoutExtras,
   ({ plan: { sessionTtl, ...plan }, ...loop }) => (sessionTtl === undefined ? [] : [{ ...loop, plan }]),
@@ -96,6 +98,10 @@ function fewerNodes(loop: Loop): Loop[] {
     const list = (scenarios?.list ?? []).map((scenario) => ({ ...scenario, steps: scenario.steps.map(scaled) }))
     return withScenarios(changed(loop, { system: { ...system, nodes } }), list)
   })
+}
+
+function fewerClients(loop: Loop, counts: readonly number[]): Loop[] {
+  return below(loop.plan.clients, counts).map((clients) => changed(loop, { clients }))
 }
 
 function fewerOps(loop: Loop, name: string, values: readonly number[]): Loop[] {
