@@ -18,7 +18,7 @@ import { StoreError } from '../../results/store/store.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { keepingOthers, type Trials } from '../batch/try-plans.ts'
 import { realExample, simulatedExample } from '../findings/example.ts'
-import type { Search } from '../findings/shrink.ts'
+import { type Progress, progressText, type Search } from '../findings/shrink.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { showProgress } from '../terminal/display.ts'
@@ -147,8 +147,13 @@ export class Examples {
           if (problem !== undefined) progress.print(visible(`${signature} cannot be retested: ${problem}`))
           if (failure !== undefined) add(failure)
           reviewed.push(retested.finding)
-        } else
-          reviewed.push(work ? { ...finding, example: await this.#exampleOf(finding, { trials, forMs }) } : finding)
+        } else {
+          const onProgress = (now: Progress): void => {
+            state = `shrinking ${signature}, ${progressText(now)}`
+          }
+          const search = { trials, forMs, onProgress }
+          reviewed.push(work ? { ...finding, example: await this.#exampleOf(finding, search) } : finding)
+        }
       }
     } finally {
       progress.stop()

@@ -63,7 +63,11 @@ export function storeExample(
   const found = findingsOf({ name: campaign, modes: [], system: plan.system.name, runs, finished: 1 }, [])
   storeFindings(
     root,
-    found.map((finding) => ({ ...finding, example })),
+    found.map(({ sightings, ...finding }) => ({
+      ...finding,
+      example,
+      sightings: sightings.map((each) => ({ ...each, isFromCommand: true })),
+    })),
   )
 }
 

@@ -48,6 +48,8 @@ export type FindingStatus = 'new' | 'back' | 'known' | 'not seen' | 'gone'
 /** What one campaign saw of a finding. */
 export interface Sighting {
   readonly campaign: string
+  /** A command such as `shrink` has stored the finding. `campaign` then names that command, and has no directory. */
+  readonly isFromCommand?: boolean
   readonly status: FindingStatus
   /** Number of runs that failed with this cause, of all runs. */
   readonly hits: number

@@ -41,7 +41,10 @@ function cellsOf(finding: Finding, row: FindingRow, root: string, dateOf: Return
   const nights = sightings.slice(-nightsAtMost).map((night) => {
     const text = `${night.campaign}: ${night.hits > 0 ? seenText({ ...row, ...night }) : night.status}`
     const [look, sign] = night.hits > 0 ? ['bad', '✕'] : night.status === 'gone' ? ['good', '✓'] : ['none', '·']
-    return html`<a class="${look}" href="/campaigns/${encodeURIComponent(night.campaign)}/" title="${text}" aria-label="${text}">${sign}</a>`
+    const href = night.isFromCommand
+      ? `/runs/${encodeURIComponent(example.run ?? '')}/${files.page}`
+      : `/campaigns/${encodeURIComponent(night.campaign)}/`
+    return html`<a class="${look}" href="${href}" title="${text}" aria-label="${text}">${sign}</a>`
   })
   const { run } = example
   return [
