@@ -2,6 +2,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { guestFlags } from './cluster/runtimes/nodejs/guest/flags.ts'
 import { summaryReporter } from './scripts/summary-reporter.ts'
 
 /**
@@ -13,6 +14,9 @@ const withoutNodes = [
   'controller/{batch,simulate}/*.real.test.ts',
   'controller/commands/{cli,released,runs}.real.test.ts',
 ]
+
+/** The tests that simulate Node.js programs in their own process. */
+const guests = '**/*.guest.test.ts'
 
 const ignored = ['**/node_modules/**', 'results/runs/**', 'examples/**']
 
@@ -60,7 +64,19 @@ export default defineConfig({
           name: 'others',
           sequence: { groupOrder: 0 },
           include: ['**/!(*.real).test.ts', ...withoutNodes],
+          exclude: [...ignored, guests],
+        },
+      },
+      {
+        test: {
+          ...common,
+          name: 'guests',
+          sequence: { groupOrder: 0 },
+          include: [guests],
           exclude: ignored,
+          execArgv: [...guestFlags, '--no-warnings'],
+          // The tests must get the instances of the modules that Node.js has preloaded.
+          experimental: { viteModuleRunner: false, nodeLoader: false },
         },
       },
       {

@@ -106,6 +106,9 @@ const plan = object({
     object({
       seed: v.optional(v.string()),
       encodesMessages: v.optional(v.boolean()),
+      splitsSegments: v.optional(v.boolean()),
+      mergesSegments: v.optional(v.boolean()),
+      connectionDelayUs: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(60e6))),
       crashPoints: v.optional(v.pipe(v.number(probability), v.minValue(0, probability), v.maxValue(1, probability))),
     }),
   ),

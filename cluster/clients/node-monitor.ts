@@ -187,15 +187,11 @@ const lineLength = 65_536
 
 /** Reports each new line from now on, until the returned function is called. That function reports the last lines. */
 export function followLog({ path, clock, logEvents, hasGroups = false, trace }: FollowedLog): () => void {
-  const patterns = Object.entries(logEvents) as [LogEventName, RegExp][]
   const file = openSync(path, 'a+')
   let at = statSync(path).size
   const chunk = Buffer.alloc(65_536)
   const split = lineSplitter((line) => {
-    for (const [name, pattern] of patterns) {
-      const found = pattern.exec(line)
-      if (found) trace(eventOf(name, Number(found.groups?.term ?? found.groups?.index ?? 0), hasGroups))
-    }
+    for (const event of eventsInLine(line, logEvents, hasGroups)) trace(event)
   }, lineLength)
   const read = (): void => {
     for (let bytes = -1; bytes !== 0; at += bytes) {
@@ -213,6 +209,14 @@ export function followLog({ path, clock, logEvents, hasGroups = false, trace }: 
     read()
     closeSync(file)
   }
+}
+
+/** The events that one line of a log names. */
+export function eventsInLine(line: string, logEvents: FollowedLog['logEvents'], hasGroups: boolean): ReportedEvent[] {
+  return (Object.entries(logEvents) as [LogEventName, RegExp][]).flatMap(([name, pattern]) => {
+    const found = pattern.exec(line)
+    return found ? eventOf(name, Number(found.groups?.term ?? found.groups?.index ?? 0), hasGroups) : []
+  })
 }
 
 function eventOf(name: LogEventName, position: number, isAmbiguous: boolean): ReportedEvent {

@@ -37,9 +37,13 @@ export function hasFixedPorts(definition: Pick<SystemDefinition, 'ports'>): bool
 }
 
 /** Gives each port without a number one that is free. */
-export function assignPorts(definition: Pick<SystemDefinition, 'ports'>, nodes: readonly NodeId[]): NodePorts {
+export function assignPorts(
+  definition: Pick<SystemDefinition, 'ports'>,
+  nodes: readonly NodeId[],
+  unused: (count: number) => number[] = freePorts,
+): NodePorts {
   const uses = Object.entries(definition.ports)
-  const free = freePorts(nodes.length * uses.length)
+  const free = unused(nodes.length * uses.length)
   const portsOf = (index: number) =>
     uses.map(([name, use]) => [name, typeof use === 'string' ? free.pop() : typeof use === 'number' ? use : use[index]])
   return Object.fromEntries(nodes.map((node, index) => [node, Object.fromEntries(portsOf(index))]))

@@ -51,9 +51,21 @@ export interface SimulatedRuntime extends Runtime {
   readonly isImitation?: boolean
   /** What campaigns draw instead of the system's `defaults` and `vary`. Simulated runs can afford extreme settings. */
   readonly search?: Search
+  /** Draws the world of a varied run, if there is no `search`. */
+  drawWorld?(random: Random): World
+  /** Present if the runtime changes Node.js itself. `create` then works only in a process that was started for it. */
+  readonly isolation?: {
+    /** The flags of Node.js for that process. */
+    readonly flags: readonly string[]
+    /** Throws `SimulationRefused` if it is clear without a run that the nodes cannot be simulated. */
+    check(cluster: ClusterSettings): void
+  }
   /** Creates the simulation, but does not start its system. */
   create(setup: SimulatedSetup): Simulation | Promise<Simulation>
 }
+
+/** A program does something that cannot be simulated. Its message says what, as a clause. This is never a finding. */
+export class SimulationRefused extends Error {}
 
 export interface Setup {
   readonly nodes: readonly NodeId[]
@@ -104,6 +116,8 @@ export interface Simulation {
   readonly clock: Clock
   /** Advances the virtual time until `isOver`, and returns the number of events so far. Fails if it cannot get there. */
   runUntil(isOver: () => boolean): number | Promise<number>
+  /** What each node has printed, with times since `startUs`. */
+  logs?(startUs: number): Record<string, string>
   /** Frees what the simulation holds outside this process. The system is not stopped first. */
   close?(): Promise<void>
 }
@@ -116,6 +130,12 @@ export interface World {
   readonly encodesMessages?: boolean
   /** Probability that a node is killed at a crash point, each time that it passes one. Default: 0. */
   readonly crashPoints?: number
+  /** Whether a node may receive one write of another node in several reads. Default: false. */
+  readonly splitsSegments?: boolean
+  /** Whether a node may receive several writes of another node in one read. Default: false. */
+  readonly mergesSegments?: boolean
+  /** Half of the connections between nodes have an extra delay of up to this. Default: 0. */
+  readonly connectionDelayUs?: number
 }
 
 /** The values from which a simulated campaign draws. A value that is listed twice is twice as likely. */

@@ -66,6 +66,7 @@ export function withSecrets(kind: SystemKind): SystemKind {
     { ...spec, default: storedOption(name, spec.default, 'DEFAULT') },
   ])
   const { consent, prepare } = real ?? {}
+  const { isolation } = sim ?? {}
   return {
     ...kind,
     options: Object.fromEntries(specs),
@@ -85,6 +86,7 @@ export function withSecrets(kind: SystemKind): SystemKind {
           ...sim,
           whyNot: (fault, cluster) => sim.whyNot(fault, filled(cluster)),
           create: (setup) => sim.create(filled(setup)),
+          ...(isolation && { isolation: { ...isolation, check: (cluster) => isolation.check(filled(cluster)) } }),
         },
       }),
     },

@@ -6,6 +6,7 @@ import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { outcomes } from '../../results/store/outcome.ts'
+import { NotSimulated } from '../plan/parts.ts'
 import type { RunOptions } from '../run/prepare.ts'
 import { runReal } from '../run/run.ts'
 import { type FinishedRun, finishedRun, simulate, storedSituations, withFaults } from './finished-run.ts'
@@ -52,7 +53,7 @@ const resourceLimits = { maxYoungGenerationSizeMb: 192 }
 export class Threads {
   readonly #workers = new Map<number, Worker>()
 
-  /** Rejects with a `RunError` if the simulation crashes. */
+  /** Rejects with a `RunError` if the simulation crashes, and with `NotSimulated` if it refuses a program. */
   async simulate(at: number, planned: PlannedRun): Promise<FinishedRun> {
     const worker =
       this.#workers.get(at) ?? new Worker(new URL('./simulation-thread.ts', import.meta.url), { resourceLimits })
@@ -61,6 +62,7 @@ export class Threads {
     const [finished] = await once(worker, 'message').catch((cause: unknown) => {
       throw new RunError(planned, cause)
     })
+    if ('refusal' in finished) throw new NotSimulated(planned.plan.system.name, finished.refusal)
     return finished
   }
 

@@ -23,6 +23,8 @@ export interface PlannedRun {
   /** Runs of one group differ only in their seeds. */
   readonly group: string
   readonly plan: Plan
+  /** It only guides a search. Default: false. */
+  readonly isTry?: boolean
   /** The command that repeats the run; absent if it is not a part of the campaign's plan. */
   readonly repeat?: string
 }
@@ -38,7 +40,7 @@ export interface PlannedRuns {
   /** `Infinity` if only the time ends the campaign. */
   readonly count: number
   idAt(index: number): string
-  planned(id: string): Required<PlannedRun>
+  planned(id: string): PlannedRun & { readonly repeat: string }
   /** Lets a finished run change the plans of later ones. */
   learn?(plan: Plan, outcome: Pick<Outcome, 'outcome' | 'counts'>): void
 }

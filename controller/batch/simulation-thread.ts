@@ -9,6 +9,7 @@ if (!port) throw new Error('simulation-thread.ts must be started as a worker thr
 // A thread does not inherit the cache of compiled code, and is terminated before it would write it. Node.js 20 has none.
 module.enableCompileCache?.()
 const { simulate } = await import('./finished-run.ts')
+const { NotSimulated } = await import('../plan/parts.ts')
 const { handleUncaught } = await import('../terminal/uncaught.ts')
 module.flushCompileCache?.()
 
@@ -24,5 +25,5 @@ handleUncaught({ onBug: crash, onMistake: (what, isInRun) => isInRun || crash(ne
 port.on('message', (planned: PlannedRun) =>
   simulate(planned)
     .then((finished) => port.postMessage(finished))
-    .catch(crash),
+    .catch((error) => (error instanceof NotSimulated ? port.postMessage({ refusal: error.why }) : crash(error))),
 )

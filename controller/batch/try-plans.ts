@@ -68,7 +68,7 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
     next() {
       if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries })) return undefined
       const { value: plan } = left.next()
-      return plan && fits(plan) ? { id: String(++given), mode, group: whileShrinking, plan } : undefined
+      return plan && fits(plan) ? { id: String(++given), mode, group: whileShrinking, plan, isTry: true } : undefined
     },
     onFinished(finished) {
       tries++

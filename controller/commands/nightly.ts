@@ -56,7 +56,7 @@ export function nightlyCommand(): Command {
 async function nightly(options: NightlyOptions): Promise<number> {
   const { root, limit, system = defaults.system, bug } = options
   const { sim } = systemNamed(system).runtimes
-  const isSimulated = sim !== undefined && !sim.isImitation
+  const isSimulated = sim !== undefined && !sim.isImitation && !sim.isolation
   // Reports invalid options now, and not after the simulation.
   const definition = campaignFrom({ ...options, firstSeed: seedOfNow() })
   return inCampaign(options, async (place) => {

@@ -37,7 +37,7 @@ import { checkRules } from '../judge/rules/rules.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
 import { repeatPlan } from '../run/environment.ts'
 import { runSimulated } from '../simulate/simulate.ts'
-import { storeSimulated } from '../simulate/store-simulated.ts'
+import { storeSimulated, writeLogs } from '../simulate/store-simulated.ts'
 import { coloured, showProgress } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
 import { type Assignments, changesOf, runnablePlan, withChanges } from '../verify/options.ts'
@@ -125,13 +125,25 @@ function refuseUnusedOptions(
 
 /** Repeats a simulated run and prints any difference: a bug in the simulation, or the run is of another version. */
 async function replaySimulated(run: LoadedRun): Promise<number> {
-  const again = await runSimulated(run.plan)
-  const different = differences(run, again)
+  const again = await runSimulated(run.plan, { isTry: true })
+  const { faultline, fingerprint, git, node } = run.environment
+  const bytes = fingerprint && differing('the fingerprint of the sent bytes', fingerprint, again.digest)
+  const different = [...differences(run, again), ...(bytes ? [bytes] : [])]
+  if (again.logs) {
+    writeLogs(join(run.dir, 'replay'), again.logs)
+    console.log(`the logs of this replay are in ${join(run.dir, 'replay')}`)
+  }
   for (const { what, recorded, now } of different)
     console.log(`${pc.red('not the same')}: ${what} differs\n  recorded: ${recorded}\n  now:      ${now}`)
   if (different.length > 0) {
-    const { faultline, git } = run.environment
     console.log(`recorded by faultline ${faultline}, ${git?.commit ?? 'no commit'}${git?.dirty ? ' with changes' : ''}`)
+    if (fingerprint) {
+      const why =
+        node === process.version ? 'The store or its definition may have changed' : `It ran on Node.js ${node}`
+      console.log(
+        `${why}. This time the outcome was ${again.outcome.outcome}. To test a fix, run npx faultline verify ${run.name}`,
+      )
+    }
     return outcomes.harness.exitCode
   }
   const { outcome } = again.outcome

@@ -19,7 +19,7 @@ const plan = planOf({ seed: '1' })
 test.each<[unknown, string]>([
   [{ durationMS: 5 }, "given the option 'durationMS'; expected one of system, "],
   [{ time: 5 }, 'Try: durationMs'],
-  [{ isSimulated: true }, "the option 'isSimulated'"],
+  [{ worldSeed: '1' }, "the option 'worldSeed'"],
   [{ durationMs: '5s' }, "given durationMs: '5s'; expected whole milliseconds"],
   [{ clients: 0 }, 'given clients: 0; expected a whole number of at least 1'],
   [{ signal: new AbortController() }, 'expected an AbortSignal'],

@@ -10,7 +10,7 @@ import { longestMs } from '../../nemesis/plan-schema.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../plan/options.ts'
 
-type Settings = Omit<PlanOptions, 'seed' | 'system' | 'workload' | 'faults' | 'isSimulated' | 'worldSeed' | 'inline'>
+type Settings = Omit<PlanOptions, 'seed' | 'system' | 'workload' | 'faults' | 'worldSeed' | 'inline'>
 
 interface Given extends Settings {
   /** A definition, its file, or the name of a built-in system. Default: `raft-kv`. */
@@ -78,6 +78,7 @@ export const schemas = {
   hasScenarios: flag,
   hasChanges: flag,
   isVaried: flag,
+  isSimulated: flag,
 } satisfies Record<keyof Given, readonly [v.GenericSchema, string]>
 
 /** The option of `run` for each flag of the command that has another name. */

@@ -1,19 +1,22 @@
-/** `run`: one run on real processes, for a test or a script. The command `faultline run` calls it too. */
+/** `run`: one run, on real processes or in simulation, for a test or a script. The command `faultline run` calls it too. */
 import { masked, storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { collectingWarnings } from '../../cluster/base/warnings.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/run.ts'
-import type { RunSummary } from '../../results/summaries/of-run.ts'
+import { type RunSummary, readSummary } from '../../results/summaries/of-run.ts'
 import { type Named, named } from '../plan/inline.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { partsOf } from '../plan/parts.ts'
 import { checkedPlan, readPlan } from '../plan/read-plan.ts'
 import { randomSeed } from '../plan/seed.ts'
 import { planOf } from '../planner/planner.ts'
+import type { DirectoryOptions } from '../run/directory.ts'
 import { repeatCommand, repeatPlan } from '../run/environment.ts'
 import { type EndedRun, runReal } from '../run/run.ts'
+import { runSimulated } from '../simulate/simulate.ts'
+import { storeSimulated } from '../simulate/store-simulated.ts'
 import { type CheckedOptions, checkedOptions, inOptions, type RunOptions } from './options.ts'
 
 /** The fields of `summary.json`, and the report. */
@@ -47,10 +50,15 @@ export async function run(options: RunOptions = {}, terminal?: Terminal): Promis
 }
 
 async function runChecked(options: CheckedOptions, terminal?: Terminal): Promise<RunResult> {
-  const { plan: stored, root = defaultRoot, signal, failFast = false, yes = false, ...others } = options
+  const { plan: stored, root = defaultRoot, signal, failFast = false, yes = false, isSimulated, ...others } = options
   const { system, workload, faults, ...settings } = others
   const names = named({ system, workload, faults })
-  const { plan, repeat } = stored === undefined ? drawn(names, settings) : read(stored, names, settings)
+  if (isSimulated) refuseObjects(names)
+  const { plan, repeat } =
+    stored === undefined
+      ? drawn(names, { ...settings, ...(isSimulated && { isSimulated }) })
+      : read(stored, names, settings)
+  if (isSimulated) return simulated(plan, { root, failFast, repeat: stored === undefined ? repeat : undefined })
   const ended = await runReal(plan, {
     parts: partsOf(plan, names.inline),
     root,
@@ -68,6 +76,25 @@ async function runChecked(options: CheckedOptions, terminal?: Terminal): Promise
     await ended.stop()
   }
   return { ...ended.summary, outcome: ended.outcome.outcome, dir: ended.dir, text: ended.text }
+}
+
+function refuseObjects({ inline }: Named): void {
+  const [part] = Object.keys(inline)
+  if (part === undefined) return
+  throw new UsageError({
+    given: `isSimulated with an object in ${part}`,
+    expected: 'a name or a file, because the simulation loads it in its own process',
+    type: "run({ system: './store.ts', isSimulated: true })",
+  })
+}
+
+async function simulated(
+  plan: Plan,
+  { failFast, ...place }: DirectoryOptions & { failFast: boolean },
+): Promise<RunResult> {
+  const ended = await runSimulated(plan, { failFast })
+  const { dir, text } = await storeSimulated(plan, ended, place)
+  return { ...readSummary(dir), outcome: ended.outcome.outcome, dir, text }
 }
 
 type Settings = Omit<CheckedOptions, 'system' | 'workload' | 'faults' | 'plan' | 'root' | 'signal' | 'failFast' | 'yes'>

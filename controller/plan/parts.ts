@@ -3,13 +3,15 @@ import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { DefinitionError } from '../../cluster/base/definition-error.ts'
 import { isObject } from '../../cluster/base/schema.ts'
+import { masked } from '../../cluster/base/secrets.ts'
 import { lookUp, UsageError } from '../../cluster/base/usage.ts'
 import { runningCluster } from '../../cluster/runtimes/already-running/cluster.ts'
 import { isCluster } from '../../cluster/runtimes/already-running/definition.ts'
 import { maelstromSystem } from '../../cluster/runtimes/maelstrom/system.ts'
+import { withSimulation } from '../../cluster/runtimes/nodejs/runtime.ts'
 import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
 import type { Fault } from '../../cluster/system/fault.ts'
-import type { Mode } from '../../cluster/system/runtime.ts'
+import { type Mode, SimulationRefused } from '../../cluster/system/runtime.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { defaultExportOf, isDefinitionFile, loadDefinition, withSecrets } from '../../cluster/systems/load.ts'
@@ -92,7 +94,9 @@ export function systemOfDefinition(definition: ReturnType<typeof loadDefinition>
   )
   const repeated = listed.find(({ name }, at) => listed.findIndex((other) => other.name === name) < at)
   if (repeated) throw new DefinitionError(`two of its workloads have the name '${repeated.name}'`)
-  const kind = withSecrets(isCluster(definition) ? runningCluster(definition) : thirdPartySystem(definition))
+  const kind = withSecrets(
+    isCluster(definition) ? runningCluster(definition) : withSimulation(thirdPartySystem(definition)),
+  )
   // A definition that extends a built-in one inherits its default workload, which must not hide the listed ones.
   const [first] = listed
   const named = kind.defaults?.workload
@@ -183,7 +187,8 @@ export function runtimeOf<Of extends Mode>(
     mode === 'sim'
       ? {
           given: `a simulation of ${name}`,
-          expected: 'a system that is implemented in faultline; third-party systems run only on real processes',
+          expected:
+            'a built-in store, or a definition whose nodes are Node.js programs; other systems run only on real processes',
           type: `npx faultline run --system ${name}`,
         }
       : {
@@ -192,6 +197,26 @@ export function runtimeOf<Of extends Mode>(
           type: `npx faultline simulate --system ${name}`,
         },
   )
+}
+
+/** The system cannot be simulated, but it may run on real processes. */
+export class NotSimulated extends UsageError {
+  /** The reason, as a clause. */
+  readonly why: string
+
+  constructor(name: string, why: string) {
+    super({
+      given: `a simulation of ${name}, but ${why}`,
+      expected: 'Node.js programs within the limits of docs/node-simulation.md',
+      type: `npx faultline run --system ${name}`,
+    })
+    this.why = why
+  }
+}
+
+/** Turns the refusal of a simulated runtime into a `UsageError`, and returns other errors as they are. */
+export function asSimulationUsage(name: string, error: unknown): unknown {
+  return error instanceof SimulationRefused ? new NotSimulated(name, masked(error.message)) : error
 }
 
 /** Throws a `UsageError` on machines without the files by which the tester finds processes and connections. */

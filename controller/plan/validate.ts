@@ -35,7 +35,7 @@ export function validPlan(plan: Plan, inline: Inline): Plan {
   checkTargets(subject, { ...plan, system: checked.system })
   const faults = faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`)
   // A plan may have been drawn for the other runtime. A run skips the basic faults that its runtime lacks, with a note.
-  refuseUnsupported(real && sim ? faults.filter(isExtra) : faults, supportOf(subject, checked.system))
+  refuseUnsupported(real && sim && !sim.isolation ? faults.filter(isExtra) : faults, supportOf(subject, checked.system))
   return { ...plan, system: checked.system, workload: checked.workload, ...inlineOf(inline) }
 }
 

@@ -24,7 +24,7 @@ export function drawPlan(ranges: Ranges, seed: Seed): Plan {
   const draw = { seed: text, random: seededRandom(text), pick: stratifiedPicker(seed.number) }
   const hasChanges = draw.pick('changes', ranges.changes)
   const plan = drawSettings(ranges, draw, hasChanges)
-  const world = ranges.search?.drawWorld(draw.random, plan.system.nodes)
+  const world = ranges.drawWorld?.(draw.random, plan.system.nodes)
   return { ...plan, ...drawFaults(ranges, draw, { plan, hasChanges }), ...(world && { world }) }
 }
 

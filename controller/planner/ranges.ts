@@ -35,8 +35,9 @@ interface SettingRanges {
   readonly sessionTtls: readonly number[]
   readonly systemOptions: Values
   workloadOptions(workload: Workload): Values
-  /** Draws further options and the world of a simulation. */
+  /** Draws further options of a simulation. */
   readonly search?: Search
+  readonly drawWorld?: Search['drawWorld']
 }
 
 interface FaultRanges {
@@ -126,8 +127,10 @@ function variedRanges(subject: Subject, given: PlanOptions): SettingRanges & Fau
   const needsChanges = bug?.reproduction.faults?.some((name) => Object.hasOwn(changes, nameIn(name))) === true
   const mayChange = chosen === undefined && (given.hasChanges ?? bug === undefined)
   const settings = search ? searchedSettings(subject, given, search) : variedSettings(subject, given, { preset, vary })
+  const drawWorld = mode === 'sim' ? (search ?? kind.runtimes.sim)?.drawWorld : undefined
   return {
     ...settings,
+    ...(drawWorld && { drawWorld }),
     // A healthy system may not meet a drawn timeout, which the check of availability would blame on it.
     ...(given.availability !== undefined && { opTimeoutsMs: [preset.opTimeoutMs ?? defaults.opTimeoutMs] }),
     isTimeoutPerAttempt: preset.opTimeoutMs === undefined,

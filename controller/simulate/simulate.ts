@@ -1,102 +1,20 @@
-/** Simulates a plan and decides its outcome. Uses the same session as runs on real processes, but virtual time. */
+/** Simulates a plan: in this thread, or in a child process if its runtime changes Node.js itself. */
+import type { Plan } from '../../nemesis/plan.ts'
+import { asSimulationUsage, runtimeOf, systemNamed } from '../plan/parts.ts'
+import { simulateIsolated } from './isolated.ts'
+import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
 
-import assert from 'node:assert/strict'
-import { createHash } from 'node:crypto'
-import { setImmediate } from 'node:timers/promises'
-import type { Observers } from '../../cluster/system/runtime.ts'
-import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
-import { type Plan, setupOf } from '../../nemesis/plan.ts'
-import type { Outcome } from '../../results/store/outcome.ts'
-import { judge } from '../judge/judge.ts'
-import { withResponders } from '../judge/responses.ts'
-import { checkRules } from '../judge/rules/rules.ts'
-import { partsOf, runtimeOf } from '../plan/parts.ts'
-import type { SessionResult } from '../session/result.ts'
-import { Session } from '../session/session.ts'
-import { watcherOf } from '../session/watcher.ts'
-import { onUncaught } from '../terminal/uncaught.ts'
-
-/** A simulated run in memory. `storeSimulated` writes its directory. */
-export interface SimulatedRun extends SessionResult {
-  readonly outcome: Outcome
-  /** Duration in simulated seconds, and number of simulated events. */
-  readonly seconds: number
-  readonly steps: number
-  /** The simulated time that is time 0 of the history; 0 if the main phase never began. */
-  readonly startUs: number
-  /** A hash of time, node and kind of every event. Empty unless `hashes` was set. */
-  readonly digest: string
-  /** Those that `keepsMessage` has selected, on the simulation's clock. */
-  readonly messages: readonly NodeMessage[]
-}
-
-export interface SimulateOptions extends Observers {
-  /** Receives the events of the system at once. */
-  readonly onSystem?: (event: SystemEvent) => void
-  /** Compute `digest`, which makes the run a little slower. */
-  readonly hashes?: boolean
-  /** Freeze the nodes and end the run as soon as the history is illegal. */
-  readonly failFast?: boolean
-}
+export type { SimulatedRun, SimulateOptions }
 
 /** Runs a plan to its end. Equal plans give equal runs, to the last event. */
 export async function runSimulated(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
-  const { onTrace, onSystem, hashes = false, failFast = false, ...observers } = options
-  const parts = partsOf(plan)
-  const { system: kind, workload } = parts
-  const hash = hashes ? createHash('sha256') : undefined
-  const traced = (timeUs: number, node: string, what: string): void => {
-    hash?.update(`${timeUs} ${node} ${what}\n`)
-    onTrace?.(timeUs, node, what)
-  }
-  const { seed = plan.seed, ...world } = plan.world ?? {}
-  const simulation = await runtimeOf(plan.system.name, kind, 'sim').create({
-    ...setupOf(plan, workload),
-    ...{ seed, world, ...observers },
-    durationMs: plan.durationMs,
-    onTrace: (hash ?? onTrace) && traced,
-  })
-  const { system, clock } = simulation
-  let result: SessionResult | undefined
-  const session = new Session({
-    ...{ plan, parts, kind, system, clock },
-    isSimulated: true,
-    comparesReplicas: kind.isBlackBox,
-    onHistory: () => undefined,
-    onSystem: (event) => onSystem?.(event),
-    onPhase: () => undefined,
-    failFast: failFast ? watcherOf(workload, plan) : undefined,
-    done: (ended) => {
-      result = ended
-    },
-  })
-  let uncaught: string | undefined
-  const ignoreUncaught = onUncaught((what) => {
-    uncaught ??= what
-  })
+  const { name } = plan.system
+  const { isolation } = runtimeOf(name, systemNamed(name), 'sim')
+  if (isolation === undefined) return simulateHere(plan, options)
   try {
-    session.start()
-    const steps = await simulation.runUntil(() => result !== undefined)
-    assert(result !== undefined, 'the simulation returned before the run had ended')
-    const { startUs } = session
-    const conditions = { audited: system.audited?.(startUs) ?? {}, rules: checkRules(result.events, kind.protocol) }
-    let outcome = judge(plan, workload, withResponders(result), conditions)
-    await setImmediate() // Node.js reports the promises that were rejected meanwhile only now.
-    if (uncaught !== undefined) {
-      result = { ...result, harness: [...result.harness, uncaught] }
-      outcome = judge(plan, workload, withResponders(result), conditions)
-    }
-    return {
-      ...result,
-      outcome,
-      seconds: clock.monotonicUs() / 1e6,
-      steps,
-      startUs: startUs ?? 0,
-      digest: hash?.digest('hex').slice(0, 16) ?? '',
-      messages: system.messages?.() ?? [],
-    }
-  } finally {
-    ignoreUncaught()
-    await simulation.close?.()
+    isolation.check(plan.system)
+    return await simulateIsolated({ plan, flags: isolation.flags }, options)
+  } catch (error) {
+    throw asSimulationUsage(name, error)
   }
 }

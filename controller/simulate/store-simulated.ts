@@ -1,5 +1,8 @@
 /** Writes the directory of a simulated run. */
 
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { masked } from '../../cluster/base/secrets.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { brokeAt, type Failure, isNear, messagesAround, type StoredMessage } from '../../results/store/messages.ts'
@@ -18,7 +21,13 @@ export async function storeSimulated(
   options: DirectoryOptions & Pick<Environment, 'repeatsPlanFile'>,
 ): Promise<{ dir: string; text: string }> {
   const { repeat, repeatsPlanFile = repeat === undefined } = options
-  const stored = createDirectory(plan, { ...describeEnvironment('sim', repeat), repeatsPlanFile }, options)
+  const environment = {
+    ...describeEnvironment('sim', repeat),
+    repeatsPlanFile,
+    ...(run.logs && { fingerprint: run.digest }),
+  }
+  const stored = createDirectory(plan, environment, options)
+  if (run.logs) writeLogs(join(stored.dir, 'logs'), run.logs)
   const history = createHistory(stored, plan, partsOf(plan).workload)
   for (const event of run.history) history.add(event)
   history.close()
@@ -33,6 +42,11 @@ export async function storeSimulated(
   return { dir: stored.dir, text: writeReport(stored.dir) }
 }
 
+export function writeLogs(dir: string, logs: NonNullable<SimulatedRun['logs']>): void {
+  mkdirSync(dir, { recursive: true })
+  for (const [name, text] of Object.entries(logs)) writeAtomically(dir, `${name}.log`, masked(text))
+}
+
 /** Writes the plan as a file for `regressions/`. Nodes with a known bug must fail again, and correct nodes must be fixed. */
 function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }: Outcome): void {
   const failure = { outcome, ...(invariant && { invariant: invariant.name }) }
@@ -42,7 +56,9 @@ function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }:
 }
 
 /** Finds the messages around the failure of a simulated run, by repeating the run. */
-export async function messagesNear(plan: Plan, { startUs }: SimulatedRun, failure: Failure): Promise<StoredMessage[]> {
+export async function messagesNear(plan: Plan, run: SimulatedRun, failure: Failure): Promise<StoredMessage[]> {
+  const { startUs } = run
+  if (run.logs) return messagesAround(failure, run.messages, startUs)
   const { messages } = await runSimulated(plan, {
     keepsMessage: ({ sentUs, receivedUs = sentUs }) =>
       isNear(failure, { sentUs: sentUs - startUs, receivedUs: receivedUs - startUs }),

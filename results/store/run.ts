@@ -56,6 +56,8 @@ export interface Environment {
   readonly repeat: string
   /** Whether `repeat` needs the file of a plan. Only simulated runs record it. */
   readonly repeatsPlanFile?: boolean
+  /** A hash of all bytes that simulated programs sent, with their times. */
+  readonly fingerprint?: string
 }
 
 /** The version with its commit. */

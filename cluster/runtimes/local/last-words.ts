@@ -17,18 +17,20 @@ const shownLines = 30
 /** Call it before the node starts. The returned function reads only what the log has gained since. */
 export function watchLog(path: string): (exit: Exit) => LastWords {
   const startBytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0
-  return ({ exitCode, signal }) => {
-    const lines = linesOf(path, startBytes)
-    // An error in the log was not the reason for these ends.
-    const found = exitCode === 0 || /^SIG(KILL|TERM|INT|HUP)$/.test(signal ?? '') ? undefined : lastErrorIn(lines)
-    const last = signal !== undefined && found?.kind === 'exception' ? undefined : found
-    return {
-      ...(last && { error: readable(last.error), errorKind: last.kind }),
-      ...(last?.frame !== undefined && { frame: readable(last.frame) }),
-      ...(lines.length > 0 && {
-        logEnd: readable(endOf(lines, last).join('\n').replaceAll('\t', '    '), Number.POSITIVE_INFINITY),
-      }),
-    }
+  return (exit) => lastWordsIn(linesOf(path, startBytes), exit)
+}
+
+/** `lines` are those of one start of a node. */
+export function lastWordsIn(lines: readonly string[], { exitCode, signal }: Exit): LastWords {
+  // An error in the log was not the reason for these ends.
+  const found = exitCode === 0 || /^SIG(KILL|TERM|INT|HUP)$/.test(signal ?? '') ? undefined : lastErrorIn(lines)
+  const last = signal !== undefined && found?.kind === 'exception' ? undefined : found
+  return {
+    ...(last && { error: readable(last.error), errorKind: last.kind }),
+    ...(last?.frame !== undefined && { frame: readable(last.frame) }),
+    ...(lines.length > 0 && {
+      logEnd: readable(endOf(lines, last).join('\n').replaceAll('\t', '    '), Number.POSITIVE_INFINITY),
+    }),
   }
 }
 

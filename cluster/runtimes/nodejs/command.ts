@@ -1,0 +1,77 @@
+/** Finds the Node.js program that the command of a node runs. */
+import { closeSync, openSync, readSync, realpathSync } from 'node:fs'
+import { basename, resolve } from 'node:path'
+import { words } from '../../definitions/command-words.ts'
+import type { CommandLine } from '../../definitions/definition.ts'
+import { SimulationRefused } from '../../system/runtime.ts'
+import type { Program } from './guest/process.ts'
+
+/** Flags of Node.js that do not change what a program does. */
+const harmlessFlag =
+  /^--(no-warnings|no-deprecation|disable-warning=.*|trace-[\w-]+|enable-source-maps|max-[\w-]+-size=\d+|experimental-strip-types|transpile-only|no-cache)$|^-T$/
+
+/** The modules that make Node.js itself a launcher, as in `node --import tsx`. */
+const launcherModule = /^(tsx|ts-node)(\/(esm|cjs|register)(\/transpile-only)?)?$/
+
+/** Throws `SimulationRefused` if the command is no Node.js program, or needs something that is not simulated. */
+export function programOf(command: CommandLine, cwd: string): Program {
+  const all = command.map(String)
+  const refuse = (why: string): never => {
+    throw new SimulationRefused(`the command \`${all.slice(0, 3).join(' ')}${all.length > 3 ? ' …' : ''}\` ${why}`)
+  }
+  const { env, rest } = withoutWrappers(all)
+  const [file = '', ...given] = rest
+  const name = basename(file)
+  if (/^(npm|pnpm|yarn)$/.test(name)) refuse('runs a package manager. Write the command of its script instead')
+  if (env.NODE_OPTIONS?.split(' ').some((flag) => !harmlessFlag.test(flag))) refuse('sets NODE_OPTIONS')
+  let launcher = launcherNamed(name.replace(/-(esm|transpile-only)$/, ''))
+  if (launcher === undefined && !/^node(js)?$/.test(name) && file !== process.execPath) {
+    const script = nodeScript(resolve(cwd, file)) ?? refuse('is not a Node.js program')
+    return { script, args: given, env, preloads: [] }
+  }
+  const preloads: string[] = []
+  while (given[0]?.startsWith('-')) {
+    const flag = given.shift() ?? ''
+    if (harmlessFlag.test(flag)) continue
+    const [, loads, attached] = /^(-r|--require|--import|--loader)(?:=(.*))?$/.exec(flag) ?? []
+    const module = loads === undefined ? '' : (attached ?? given.shift() ?? '')
+    if (launcherModule.test(module)) launcher = launcherNamed(module.split('/')[0])
+    else if (loads === undefined || loads === '--loader') refuse(`has the flag ${flag}, which is not simulated`)
+    else preloads.push(module)
+  }
+  const [script = refuse('names no script'), ...args] = given
+  return { script: resolve(cwd, script), args, env, preloads, ...(launcher && { launcher }) }
+}
+
+function launcherNamed(name: string | undefined): Program['launcher'] {
+  return name === 'tsx' || name === 'ts-node' ? name : undefined
+}
+
+/** Removes `env NAME=VALUE`, `npx`, and a shell around a single command. */
+function withoutWrappers(command: readonly string[]): { env: Record<string, string>; rest: readonly string[] } {
+  const [first = '', ...others] = command
+  const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(first) ?? []
+  if (name !== undefined) {
+    const { env, rest } = withoutWrappers(others)
+    return { env: { [name]: value, ...env }, rest }
+  }
+  if (/^(env|cross-env|exec|npx|-y|--yes|--no-install)$/.test(basename(first))) return withoutWrappers(others)
+  const [flag, line = ''] = others
+  const isPlainShell = /^(ba|da)?sh$/.test(basename(first)) && flag === '-c' && !/[;&|<>$`*?~(\n]/.test(line)
+  return isPlainShell ? withoutWrappers(words(line)) : { env: {}, rest: command }
+}
+
+/** The file behind an executable that begins with `#!/usr/bin/env node`. */
+function nodeScript(path: string): string | undefined {
+  let file: number | undefined
+  try {
+    file = openSync(path, 'r')
+    const head = Buffer.alloc(100)
+    readSync(file, head)
+    return /^#!.*[/ ]node\r?\n/.test(head.toString()) ? realpathSync(path) : undefined
+  } catch {
+    return undefined
+  } finally {
+    if (file !== undefined) closeSync(file)
+  }
+}

@@ -1,0 +1,219 @@
+import { existsSync, readFileSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { Machines, type Main, projectWith, simulated, sourceOf } from './programs.fixture.ts'
+
+/** The outputs of two machines that run the same files. The first file is the script. */
+async function onTwo(files: Record<string, string>): Promise<string[]> {
+  const machines = new Machines()
+  const script = join(projectWith(files), Object.keys(files)[0] ?? '')
+  const started = [machines.start(script), machines.start(script)]
+  await machines.run()
+  return started.map(({ output }) => output.trim())
+}
+
+describe('time', () => {
+  test('a day passes at once, on all clocks', async () => {
+    const { output } = await simulated(() => {
+      const read = () => [
+        Date.now(),
+        Date.parse(new Date().toISOString()),
+        performance.now(),
+        Number(process.hrtime.bigint()) / 1e6,
+      ]
+      const before = read()
+      setTimeout(
+        () =>
+          console.log(
+            read()
+              .map((ms, at) => Math.round((ms - before[at]!) / 1000))
+              .join(),
+          ),
+        86_400_000,
+      )
+    })
+    expect(output).toBe('86400,86400,86400,86400\n')
+  })
+
+  test('loops that wait for the clock end', async () => {
+    const { output } = await simulated(async (require) => {
+      const start = Date.now()
+      while (Date.now() < start + 20);
+      while (Date.now() < start + 40) await require('node:timers/promises').setImmediate()
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000)
+      console.log(Date.now() - start)
+    })
+    expect(output).toBe('1040\n')
+  })
+
+  test('a paused process runs its timers when it continues, and a killed one never', async () => {
+    const machines = new Machines()
+    const script = join(projectWith({ 'a.js': 'setTimeout(() => console.log(process.uptime() | 0), 2000)' }), 'a.js')
+    const [paused, killed] = [machines.start(script), machines.start(script)]
+    await machines.run(1)
+    paused.process.pause()
+    killed.process.kill()
+    await machines.run(4)
+    paused.process.resume()
+    await machines.run()
+    expect([paused.output, killed.output]).toEqual(['5\n', ''])
+  })
+})
+
+test('the seed decides all random numbers and times', async () => {
+  const main: Main = async (require) => {
+    const { randomBytes, randomInt } = require('node:crypto')
+    await require('node:fs/promises').writeFile('a', 'a', { flush: true })
+    console.log(Math.random(), randomBytes(4), randomInt(1e9), crypto.randomUUID(), performance.now())
+    console.log(crypto.getRandomValues(new Uint32Array(1)), require('node:fs').statSync('a').mtimeMs)
+    console.log(process.memoryUsage().heapUsed, require('node:os').freemem())
+  }
+  const { output } = await simulated(main, 'a')
+  expect((await simulated(main, 'a')).output).toBe(output)
+  expect((await simulated(main, 'b')).output).not.toBe(output)
+})
+
+test('logging changes neither times nor random numbers', async () => {
+  const main: Main = async (require) => {
+    const fs = require('node:fs')
+    for (let round = 0; round < 20; round++) {
+      if (process.env.LOGS) {
+        console.log(new Date(), round)
+        fs.write(1, 'a line\n', () => 0)
+        fs.appendFile('debug.log', 'a line\n', () => 0)
+      }
+      await fs.promises.appendFile('data', 'a', { flush: true })
+      await require('node:timers/promises').setTimeout(Math.random() * 10)
+    }
+    console.log('end', performance.now(), Math.random())
+  }
+  const ends = []
+  for (const env of [{}, { LOGS: '1' }]) {
+    const machines = new Machines()
+    const started = machines.start(join(projectWith({ 'a.js': sourceOf(main) }), 'a.js'), { env })
+    await machines.run()
+    ends.push(/end .*/.exec(started.output)?.[0] ?? started.output)
+  }
+  expect(ends[0]).toMatch(/^end /)
+  expect(ends[1]).toBe(ends[0])
+})
+
+describe('programs in one thread', () => {
+  test('have their own ES modules, CommonJS modules and process', async () => {
+    const main = `import { argv, cwd } from 'node:process'
+      import { count } from './state.mjs'
+      import old from './state.cjs'
+      process.env.NAME = argv[2]
+      process.on('ping', () => console.log(process.env.NAME, cwd(), count(), old.count(), import.meta.url.endsWith('.mjs')))
+      setTimeout(() => process.emit('ping'), 100)`
+    const files = {
+      'main.mjs': main,
+      'state.mjs': 'let n = 0; export const count = () => ++n',
+      'state.cjs': 'let n = 0; exports.count = () => ++n',
+    }
+    expect(await onTwo(files)).toEqual(['n1 /faultline/n1 1 1 true', 'n2 /faultline/n2 1 1 true'])
+  })
+
+  test('have their own globals, and their own patches of built-in objects', async () => {
+    const main = `const [, , id] = process.argv, { log } = console, cwd = process.cwd()
+      process.cwd = () => cwd
+      Date.now = () => id
+      console.log = (...words) => log(id, ...words)
+      Object.defineProperty(globalThis, 'defined', { value: id })
+      setTimeout(() => { global.late = id; undeclared = id }, 10)
+      setTimeout(() => console.log(process.cwd(), Date.now(), defined, late, undeclared, require.main === module), 100)`
+    expect(await onTwo({ 'main.cjs': main })).toEqual(
+      ['n1', 'n2'].map((id) => `${id} /faultline/${id} ${id} ${id} ${id} ${id} true`),
+    )
+    expect([Reflect.get(globalThis, 'late'), typeof Date.now()]).toEqual([undefined, 'number'])
+  })
+})
+
+test('changes to real files stay in the simulation', async () => {
+  const main = `const fs = require('fs'), at = (name) => __dirname + '/' + name
+    fs.appendFileSync(at('old'), '+'); fs.writeFileSync(at('new'), ''); fs.unlinkSync(at('removed'))
+    console.log(fs.readFileSync(at('old'), 'utf8'), fs.readdirSync(__dirname).join())`
+  const directory = projectWith({ 'main.cjs': main, old: 'old', removed: '' })
+  const machines = new Machines()
+  const started = machines.start(join(directory, 'main.cjs'))
+  await machines.run()
+  expect(started.output).toBe('old+ main.cjs,new,old\n')
+  expect(['new', 'removed'].map((name) => existsSync(join(directory, name)))).toEqual([false, true])
+  expect(readFileSync(join(directory, 'old'), 'utf8')).toBe('old')
+})
+
+test('an uncaught error is printed, and ends the program with 1', async () => {
+  const { exitCode, output } = await simulated(() => void setTimeout(() => Promise.reject(new TypeError('a bug')), 5))
+  expect(exitCode).toBe(1)
+  expect(output).toMatch(/^TypeError: a bug\n +at .*main\.cjs:1:/)
+})
+
+test.each([
+  ["require('child_process').spawn('true')", 'starts a child process'],
+  ["require('child_process').execSync('true')", 'starts a child process'],
+  ["new (require('worker_threads').Worker)('', { eval: true })", 'starts a thread'],
+  ["require('./addon.node')", 'loads the native addon'],
+  ["require('dgram').createSocket('udp4').bind(0, '127.0.0.1')", 'uses UDP'],
+  ["require('tls').connect(1, '127.0.0.1')", 'uses TLS'],
+  ["require('fs').watch('.')", 'watches a file'],
+  ["require('fs').symlinkSync('a', 'b')", 'uses the file operation symlink'],
+  ["require('fs').readFileSync('/dev/zero')", 'opens /dev/zero'],
+  ["require('crypto').generateKeyPairSync('ed25519')", 'lets OpenSSL generate a key'],
+  ["crypto.subtle.digest('SHA-1', new Uint8Array(1))", 'uses asynchronous cryptography'],
+  ["new (require('node:sqlite').DatabaseSync)(':memory:')", 'uses node:sqlite'],
+  ["process.kill(process.pid, 'SIGCONT')", 'sends a signal'],
+])('%s is refused, also if the program catches errors', async (code, why) => {
+  const files = { 'main.cjs': `process.on('uncaughtException', () => 0)\ntry { ${code} } catch {}`, 'addon.node': '' }
+  await expect(onTwo(files)).rejects.toThrow(new RegExp(`^n1 ${why}.* at /.*/main.cjs:2$`))
+})
+
+test('a refusal in a package also names the line of the program', async () => {
+  const files = {
+    'main.cjs': "\nrequire('lib')()",
+    'node_modules/lib/index.js': "module.exports = () => require('fs').watch('.')",
+  }
+  await expect(onTwo(files)).rejects.toThrow(/at .*lib\/index.js:1, called from .*main.cjs:2$/)
+})
+
+test('a late patch of a shared object is refused', async () => {
+  const { max } = Math
+  try {
+    await expect(
+      onTwo({ 'main.cjs': 'setTimeout(() => { const { max } = Math; Math.max = (...all) => max(...all) }, 5)' }),
+    ).rejects.toThrow('replaces Math.max')
+  } finally {
+    Math.max = max
+  }
+})
+
+describe('TypeScript', () => {
+  test('Node.js strips its types', async () => {
+    const files = {
+      'main.ts': "import { one } from './one.ts'\nconsole.log(one satisfies number)",
+      'one.ts': 'export const one: number = 1',
+    }
+    expect(await onTwo(files)).toEqual(['1', '1'])
+  })
+
+  const tsx = join(import.meta.dirname, '../../../../node_modules/tsx')
+
+  test.runIf(existsSync(tsx)).each(['module', 'commonjs'])(
+    'tsx compiles a package of the type %s (needs tsx)',
+    async (type) => {
+      const directory = projectWith({
+        'package.json': JSON.stringify({ type }),
+        'tsconfig.json': '{ /* a comment */ "compilerOptions": { "paths": { "@/*": ["./src/*"] }, } }',
+        'node_modules/.keep': '',
+        'src/main.ts': `import { Role, Shape } from './role.js'\nimport { Node } from '@/node'
+        const shape: Shape = {}\nconsole.log(new Node(Role.Leader).role, shape)\nsetTimeout(() => process.kill(1, 'SIGCONT'), 5)`,
+        'src/role.ts': 'export enum Role { Follower, Leader }\nexport interface Shape {}',
+        'src/node/index.ts': 'export class Node { constructor(readonly role: number) {} }',
+      })
+      symlinkSync(tsx, join(directory, 'node_modules/tsx'))
+      const machines = new Machines()
+      const started = machines.start(join(directory, 'src/main.ts'), { launcher: 'tsx' })
+      await expect(machines.run()).rejects.toThrow(/src\/main.ts:5$/)
+      expect(started.output).toBe('1 {}\n')
+    },
+  )
+})

@@ -1,0 +1,341 @@
+/**
+ * A simulated process: the event loop of one start of a program, in virtual time. All processes share this thread. Each
+ * callback ends with empty queues of ticks and promise jobs, so one variable tells whose code runs.
+ */
+import { AsyncResource } from 'node:async_hooks'
+import { inspect } from 'node:util'
+import type { Cancel } from '../../../base/clock.ts'
+import type { Random } from '../../../base/random.ts'
+import type { Machine } from '../machine/machine.ts'
+import { drain, priorityQueue, resetAsyncContext } from './internals.ts'
+
+/** What a command asks Node.js to run. */
+export interface Program {
+  readonly script: string
+  readonly args: readonly string[]
+  /** Variables in addition to those of the tester. */
+  readonly env: Readonly<Record<string, string>>
+  /** The modules of `--require` and `--import`. */
+  readonly preloads: readonly string[]
+  /** The launcher that compiles its TypeScript. Default: Node.js strips the types. */
+  readonly launcher?: 'tsx' | 'ts-node'
+}
+
+/** What a process needs from the loop of the whole simulation. */
+export interface Host {
+  /** Whether an event of the scheduler runs. Only then can a process drain its promise jobs. */
+  readonly isInEvent: boolean
+  /** Lets the real event loop turn as this process, before the next event of the simulation. */
+  turnFor(process: Process): void
+  /** Ends the simulation, because a program has left it. */
+  refuse(why: string): void
+  /** Called after a step in which a program has loaded code. */
+  afterLoading(process: Process): void
+}
+
+export interface ProcessOptions {
+  readonly host: Host
+  readonly machine: Machine
+  /** Absent for the tester, whose modules are loaded already. */
+  readonly program?: Program
+  readonly cwd: string
+  readonly pid: number
+  readonly random: Random
+  onOutput(fd: number, bytes: Uint8Array): void
+  /** The process has exited by itself. `error` is what it did not catch. */
+  onExit(exitCode: number, error?: unknown): void
+}
+
+/** A timer, socket or request that may keep its process alive. */
+export interface Resource {
+  hasRef(): boolean
+  /** Called when the process dies. */
+  release?(): void
+}
+
+export interface Task {
+  /** `undefined` once it was cancelled. */
+  run: (() => void) | undefined
+  readonly dueUs: number
+  readonly sequence: number
+  /** Its position in the heap of timers, or 0. */
+  position: number
+}
+
+/** Unwinds the stack of a process that has exited or was killed in the middle of a callback. */
+export const exited = new Error('the process has exited')
+
+/** Code takes no virtual time, so loops that wait for the clock must be made to consume some. */
+const freeClockReads = 100_000
+const freeImmediates = 1000
+const immediateUs = 100
+/** Timers run up to this much late. Otherwise nodes with equal timeouts would stay in step for ever. */
+const maxLatenessUs = 500
+
+const phases = ['timers', 'events', 'immediates'] as const
+
+export class Process {
+  /** The process whose code runs now. */
+  static current: Process | undefined
+
+  readonly options: ProcessOptions
+  readonly machine: Machine
+  /** The numbers that the program sees. */
+  readonly random: Random
+  readonly resources = new Set<Resource>()
+  /** Its values of the properties that each program has for itself. */
+  readonly slots = new Map<symbol, unknown>()
+  cwd: string
+  isDead = false
+  /** Native HTTP/2 sessions write only when the real event loop turns. */
+  needsRealLoop = false
+  hasLoadedCode = false
+  readonly #timing: Random
+  readonly #startUs: number
+  readonly #timers = priorityQueue<Task>(
+    (a, b) => a.dueUs - b.dueUs || a.sequence - b.sequence,
+    (task, position) => {
+      task.position = position
+    },
+  )
+  #sequence = 0
+  #events: Task[] = []
+  #immediates: Task[] = []
+  /** The remaining tasks of the current phase, last first. */
+  #batch: Task[] = []
+  #phase = 0
+  #isPaused = false
+  /** The uptime until which a blocking call holds the process. */
+  #blockedUntilUs = 0
+  #clockReads = 0
+  #immediateRounds = 0
+  #wake: { readonly dueUs: number; readonly cancel: Cancel } | undefined
+
+  constructor(options: ProcessOptions) {
+    this.options = options
+    this.machine = options.machine
+    this.cwd = options.cwd
+    this.random = options.random.fork('program')
+    this.#timing = options.random.fork('timing')
+    this.#startUs = this.machine.clock.monotonicUs()
+  }
+
+  get uptimeUs(): number {
+    return Math.max(this.#machineUs, this.#blockedUntilUs)
+  }
+
+  /** How far blocking calls have taken this process ahead of its machine. Counts as a reading of the clock. */
+  readAheadUs(): number {
+    if (++this.#clockReads > freeClockReads) this.block(1)
+    return this.uptimeUs - this.#machineUs
+  }
+
+  /** Lets time pass within a callback. */
+  block(us: number): void {
+    if (us > 0) this.#blockedUntilUs = this.uptimeUs + us
+  }
+
+  /** Does something that other machines can see, once the blocking calls before it have taken their time. */
+  act(action: () => void): void {
+    const aheadUs = this.#blockedUntilUs - this.#machineUs
+    if (aheadUs > 0) this.machine.clock.after(aheadUs, () => this.isDead || action())
+    else if (!this.isDead) action()
+  }
+
+  /** Runs a callback at this uptime. */
+  at(dueUs: number, run: () => void): Task {
+    const task = { run, dueUs, sequence: this.#sequence++, position: 0 }
+    this.#timers.insert(task)
+    if (Process.current !== this) this.#sleep()
+    return task
+  }
+
+  cancel(task: Task): void {
+    if (task.position > 0) this.#timers.removeAt(task.position)
+    task.position = 0
+    task.run = undefined
+  }
+
+  immediate(run: () => void): void {
+    this.#immediates.push({ run, dueUs: 0, sequence: 0, position: 0 })
+    if (Process.current !== this) this.#sleep()
+  }
+
+  /** Delivers an I/O event. Called by the scheduler, it runs at once if the process can run. */
+  post(run: () => void): void {
+    if (this.isDead) return
+    this.#events.push({ run, dueUs: 0, sequence: 0, position: 0 })
+    if (Process.current === undefined && this.options.host.isInEvent) this.step()
+    else if (Process.current !== this) this.#sleep()
+  }
+
+  /** Work of the thread pool, which completes after `us`. Default: a short random time. */
+  inPool(complete: () => void, us = this.#timing.between(20, 300)): void {
+    const context = new AsyncResource('SimulatedWork')
+    const work = { hasRef: () => true }
+    const deliver = (): void =>
+      this.post(() => {
+        this.resources.delete(work)
+        context.runInAsyncScope(complete)
+      })
+    this.resources.add(work)
+    if (us === 0) deliver()
+    else this.machine.clock.after(this.uptimeUs - this.#machineUs + us, deliver)
+  }
+
+  pause(): void {
+    this.#isPaused = true
+  }
+
+  /** A process that continues may see its timers or its sockets first. */
+  resume(): void {
+    this.#isPaused = false
+    if (this.#batch.length === 0) this.#phase = this.#timing.pick([0, 2])
+    this.#sleep()
+  }
+
+  kill(): void {
+    if (this.isDead) return
+    this.isDead = true
+    this.#wake?.cancel()
+    for (const resource of this.resources) resource.release?.()
+    this.resources.clear()
+  }
+
+  /** Must be called as this process. */
+  exit(exitCode: number, error?: unknown): void {
+    if (this.isDead) return
+    const listeners = this.options.program ? process.listeners('exit') : []
+    if (listeners.length > 0) process.removeAllListeners('exit')
+    try {
+      for (const listener of listeners) listener.call(process, exitCode)
+    } catch {
+      // The process exits anyway.
+    }
+    if (this.isDead) return
+    this.kill()
+    this.options.onExit(exitCode, error)
+  }
+
+  /** Handles an uncaught exception as Node.js does. Must be called as this process. */
+  fail(error: unknown, origin: NodeJS.UncaughtExceptionOrigin = 'uncaughtException'): void {
+    if (this.isDead) return
+    if (this.options.program === undefined) return this.options.onExit(1, error)
+    let last = error
+    try {
+      const events: NodeJS.EventEmitter = process
+      if (events.emit('uncaughtException', error, origin)) return
+    } catch (second) {
+      last = second
+    }
+    if (this.isDead) return
+    this.options.onOutput(2, Buffer.from(`${inspect(last)}\n\nNode.js ${process.version}\n`))
+    this.exit(1, last)
+  }
+
+  /** Runs the callbacks that are ready. */
+  step(): void {
+    if (this.#isPaused || this.isDead) return
+    const { host, program } = this.options
+    Process.current = this
+    this.#clockReads = 0
+    while (!this.isDead && this.#blockedUntilUs <= this.#machineUs) {
+      const task = this.#nextTask()
+      if (task === undefined) break
+      if (task.run) this.#run(task.run)
+      if (this.needsRealLoop) break
+    }
+    if (program && !this.needsRealLoop && this.#isIdle()) this.#run(() => this.#exitIfIdle())
+    if (this.hasLoadedCode && program) host.afterLoading(this)
+    this.hasLoadedCode = false
+    Process.current = undefined
+    if (this.needsRealLoop) host.turnFor(this)
+    this.#sleep()
+  }
+
+  /** Called after the real event loop has turned as this process, which may have planned callbacks. */
+  afterTurn(): void {
+    if (this.options.program && this.#isIdle()) this.immediate(() => this.#exitIfIdle())
+    this.#sleep()
+  }
+
+  get #machineUs(): number {
+    return this.machine.clock.monotonicUs() - this.#startUs
+  }
+
+  get #isReady(): boolean {
+    return this.#batch.length + this.#events.length + this.#immediates.length > 0
+  }
+
+  /** Goes through the phases of libuv's loop. */
+  #nextTask(): Task | undefined {
+    for (let tried = 0; tried < phases.length && this.#batch.length === 0; tried++) {
+      this.#phase = (this.#phase + 1) % phases.length
+      const phase = phases[this.#phase]
+      if (phase === 'timers') this.#takeTimers()
+      else if (phase === 'events' && this.#events.length > 0)
+        [this.#batch, this.#events] = [this.#events.reverse(), this.#batch]
+      else if (phase === 'immediates') this.#takeImmediates()
+    }
+    if (this.#batch.length === 0) this.#phase = 0
+    return this.#batch.pop()
+  }
+
+  #takeTimers(): void {
+    const nowUs = this.#machineUs
+    for (let task = this.#timers.peek(); task !== undefined && task.dueUs <= nowUs; task = this.#timers.peek()) {
+      this.#timers.removeAt(task.position)
+      task.position = 0
+      this.#batch.push(task)
+    }
+    this.#batch.reverse()
+  }
+
+  #takeImmediates(): void {
+    this.#immediateRounds = this.#immediates.length === 0 ? 0 : this.#immediateRounds + 1
+    if (this.#immediateRounds === 0) return
+    if (this.#immediateRounds > freeImmediates) this.block(immediateUs)
+    ;[this.#batch, this.#immediates] = [this.#immediates.reverse(), this.#batch]
+  }
+
+  #run(callback: () => void): void {
+    for (let run: (() => void) | undefined = callback; ; run = undefined) {
+      try {
+        run?.()
+        return drain()
+      } catch (error) {
+        resetAsyncContext()
+        this.fail(error)
+      }
+    }
+  }
+
+  #isIdle(): boolean {
+    if (this.isDead || this.#isReady) return false
+    for (const resource of this.resources) if (resource.hasRef()) return false
+    return true
+  }
+
+  #exitIfIdle(): void {
+    const exitCode = Number(process.exitCode ?? 0)
+    process.exitCode = undefined // Node.js does not let the simulation give each process its own.
+    process.emit('beforeExit', exitCode)
+    drain()
+    if (this.#isIdle()) this.exit(exitCode)
+  }
+
+  /** Plans the next step, unless an earlier one is planned. */
+  #sleep(): void {
+    const firstUs = this.#isReady ? 0 : this.#timers.peek()?.dueUs
+    if (firstUs === undefined || this.isDead || this.#isPaused) return
+    const dueUs = Math.max(firstUs, this.uptimeUs)
+    if (this.#wake !== undefined && this.#wake.dueUs <= dueUs) return
+    this.#wake?.cancel()
+    const latenessUs = this.#isReady ? 0 : this.#timing.below(maxLatenessUs)
+    const cancel = this.machine.clock.after(dueUs - this.#machineUs + latenessUs, () => {
+      this.#wake = undefined
+      this.step()
+    })
+    this.#wake = { dueUs: dueUs + latenessUs, cancel }
+  }
+}

@@ -1,0 +1,292 @@
+/** Replaces the handles below `node:net`. Sockets, `node:http`, `fetch` and `ws` run unchanged above them. */
+import { AsyncResource } from 'node:async_hooks'
+import { resolve } from 'node:path'
+import type { Address, Socket } from '../machine/network.ts'
+import { binding, errno, type Request, unload } from './internals.ts'
+import { exited, Process, type Resource } from './process.ts'
+import { refuse } from './refusals.ts'
+import { replace } from './replace.ts'
+
+/** Native streams pass the results of reads and writes in a shared array. */
+interface StreamBinding {
+  readonly streamBaseState: Int32Array
+  readonly kReadBytesOrError: number
+  readonly kArrayBufferOffset: number
+  readonly kBytesWritten: number
+  readonly kLastWriteWasAsync: number
+}
+
+let streams: StreamBinding
+
+export function simulateSockets(): void {
+  const loaded: string[] = Reflect.get(process, 'moduleLoadList')
+  if (loaded.includes('NativeModule _http_agent')) throw new Error('node:http was loaded before the simulation')
+  unload('net') // It keeps the classes of its handles.
+  streams = binding('stream_wrap')
+  for (const [name, type, Simulated] of [
+    ['tcp_wrap', 'TCP', TcpHandle] as const,
+    ['pipe_wrap', 'Pipe', PipeHandle] as const,
+  ]) {
+    const handles = binding<Record<typeof type, new () => object>>(name)
+    const Real = handles[type]
+    function Handle(...given: unknown[]): object {
+      return Process.current ? new Simulated(Process.current) : Reflect.construct(Real, given)
+    }
+    const isHandle = (handle: object | undefined) => handle?.constructor === Simulated || handle instanceof Real
+    Reflect.set(handles, type, Object.defineProperty(Handle, Symbol.hasInstance, { value: isHandle }))
+  }
+  replace(binding('cares_wrap'), 'getaddrinfo', (self, request: Request, name: string) => {
+    if (name !== 'localhost' && name !== hostname) refuse(self, `looks up the host ${name}`)
+    self.inPool(() => request.oncomplete(0, ['127.0.0.1']))
+    return 0
+  })
+}
+
+/** The name of every simulated machine. */
+export const hostname = 'simulated'
+
+/** The methods are those of libuv's streams. Most return 0, or the number of an error. */
+class TcpHandle implements Resource {
+  /** Set by `node:net`. With a buffer of the program, it returns the next one. */
+  declare onread: (bytes?: ArrayBufferLike) => Uint8Array | undefined
+  declare onconnection: (error: number, client: TcpHandle) => void
+  bytesRead = 0
+  bytesWritten = 0
+  readonly writeQueueSize = 0
+  protected readonly owner: Process
+  readonly #context = new AsyncResource('SimulatedSocket')
+  #local: Address | undefined
+  #socket: Socket | undefined
+  #stopListening: (() => void) | undefined
+  #userBuffer: Uint8Array | undefined
+  #hasRef = true
+  #isConnecting = false
+  #isReading = false
+  #isReadPlanned = false
+  #isClosed = false
+
+  constructor(owner: Process) {
+    this.owner = owner
+    owner.resources.add(this)
+  }
+
+  bind(address: string, port: Address['port']): number {
+    if (this.owner.machine.network.route('clients', { address, port }) === undefined) return errno('EADDRNOTAVAIL')
+    this.#local = { address, port: port || this.owner.machine.network.ephemeralPort() }
+    return 0
+  }
+
+  listen(): number {
+    if (this.owner.isDead) throw exited
+    const { id, network } = this.owner.machine
+    this.#stopListening = network.listen(id, this.#local?.port ?? 0, (socket) => this.#accept(socket))
+    return this.#stopListening ? 0 : errno('EADDRINUSE')
+  }
+
+  /** The kernel accepts connections also while the process is paused. */
+  #accept(socket: Socket): void {
+    const client = new TcpHandle(this.owner)
+    client.#attach(socket)
+    this.#post(() => (this.#isClosed ? client.reset() : this.onconnection(0, client)))
+  }
+
+  connect(request: Request, address: string, port: Address['port']): number {
+    const { id: from, network } = this.owner.machine
+    const remote = { address, port }
+    const to = network.route(from, remote)
+    if (to === undefined) refuse(this.owner, `connects to ${address}:${port}`)
+    const complete = (isAccepted: boolean): void => {
+      this.#isConnecting = false
+      const status = this.#isClosed ? errno('ECANCELED') : isAccepted ? 0 : errno('ECONNREFUSED')
+      request.oncomplete(status, this, request, isAccepted, isAccepted)
+    }
+    this.#isConnecting = true
+    this.owner.act(() =>
+      this.#attach(network.connect({ from, to }, remote, (isAccepted) => this.#post(() => complete(isAccepted)))),
+    )
+    return 0
+  }
+
+  #attach(socket: Socket): void {
+    this.#socket = socket
+    this.#local = socket.local
+    socket.onReadable = () => this.#planRead()
+  }
+
+  readStart(): number {
+    this.#isReading = true
+    this.#planRead()
+    return 0
+  }
+
+  readStop(): number {
+    this.#isReading = false
+    return 0
+  }
+
+  useUserBuffer(buffer: Uint8Array): void {
+    this.#userBuffer = buffer
+  }
+
+  #planRead(): void {
+    if (this.#isReadPlanned || !this.#isReading || !this.#socket?.isReadable) return
+    this.#isReadPlanned = true
+    this.#post(() => {
+      this.#isReadPlanned = false
+      const segment = this.#isReading ? this.#socket?.read() : undefined
+      if (typeof segment === 'string') this.#isReading = false
+      this.#planRead()
+      if (typeof segment === 'string') this.#emitRead(errno(segment === 'end' ? 'EOF' : 'ECONNRESET'))
+      else if (segment) this.#emitBytes(segment)
+    })
+  }
+
+  #emitBytes(bytes: Buffer): void {
+    this.bytesRead += bytes.length
+    if (this.#userBuffer === undefined) return this.#emitRead(bytes.length, bytes)
+    for (let at = 0; at < bytes.length && !this.#isClosed; ) {
+      const length = bytes.copy(this.#userBuffer, 0, at)
+      at += length
+      this.#emitRead(length)
+    }
+  }
+
+  #emitRead(lengthOrError: number, bytes?: Buffer): void {
+    streams.streamBaseState[streams.kReadBytesOrError] = lengthOrError
+    streams.streamBaseState[streams.kArrayBufferOffset] = 0
+    // As in Node.js, each read has its own memory. Programs rely on that when they use `chunk.buffer`.
+    this.#userBuffer = this.onread(bytes && new Uint8Array(bytes).buffer) ?? this.#userBuffer
+  }
+
+  writeBuffer(_request: Request, bytes: Uint8Array): number {
+    return this.#send(Buffer.from(bytes))
+  }
+
+  writeUtf8String(_request: Request, text: string): number {
+    return this.#send(Buffer.from(text))
+  }
+
+  writeLatin1String(_request: Request, text: string): number {
+    return this.#send(Buffer.from(text, 'latin1'))
+  }
+
+  writeAsciiString(request: Request, text: string): number {
+    return this.writeLatin1String(request, text)
+  }
+
+  writeUcs2String(_request: Request, text: string): number {
+    return this.#send(Buffer.from(text, 'ucs2'))
+  }
+
+  /** Unless all chunks are buffers, each is followed by its encoding. */
+  writev(_request: Request, chunks: readonly (string | Uint8Array)[], areBuffers: boolean): number {
+    const parts: Uint8Array[] = []
+    for (let at = 0; at < chunks.length; at += areBuffers ? 1 : 2) {
+      const chunk = chunks[at] ?? ''
+      parts.push(typeof chunk === 'string' ? Buffer.from(chunk, chunks[at + 1] as BufferEncoding) : chunk)
+    }
+    return this.#send(Buffer.concat(parts))
+  }
+
+  /** The buffer of the kernel is never full, so each write completes at once. */
+  #send(bytes: Buffer): number {
+    const socket = this.#socket
+    if (socket === undefined) return errno('EPIPE')
+    const { machine } = this.owner
+    if (socket.isBetweenNodes) machine.pass('before-send')
+    this.owner.act(() => socket.send(bytes))
+    if (socket.isBetweenNodes) machine.pass('after-send')
+    this.bytesWritten += bytes.length
+    streams.streamBaseState[streams.kBytesWritten] = bytes.length
+    streams.streamBaseState[streams.kLastWriteWasAsync] = 0
+    return 0
+  }
+
+  shutdown(request: Request): number {
+    this.owner.act(() => this.#socket?.end())
+    this.#post(() => request.oncomplete(0))
+    return 0
+  }
+
+  close(done?: () => void): void {
+    this.#isClosed = true
+    this.#isReading = false
+    this.#stopListening?.()
+    this.#stopListening = undefined
+    this.owner.act(() => {
+      this.release()
+      this.owner.resources.delete(this)
+    })
+    if (done) this.owner.immediate(() => this.#context.runInAsyncScope(done))
+  }
+
+  reset(done?: () => void): number {
+    this.owner.act(() => this.#socket?.close(true))
+    this.close(done)
+    return 0
+  }
+
+  release(): void {
+    this.#stopListening?.()
+    this.#socket?.close()
+  }
+
+  getsockname(out: object): number {
+    return describeAddress(this.#local, out)
+  }
+
+  getpeername(out: object): number {
+    return describeAddress(this.#socket?.remote, out)
+  }
+
+  hasRef(): boolean {
+    return this.#hasRef && (this.#isReading || this.#isConnecting || this.#stopListening !== undefined)
+  }
+
+  ref(): void {
+    this.#hasRef = true
+  }
+
+  unref(): void {
+    this.#hasRef = false
+  }
+
+  open(): never {
+    return refuse(this.owner, 'opens a socket from a file descriptor')
+  }
+
+  getAsyncId(): number {
+    return this.#context.asyncId()
+  }
+
+  #post(run: () => void): void {
+    this.owner.post(() => this.#context.runInAsyncScope(run))
+  }
+}
+
+const ignored = ['setNoDelay', 'setKeepAlive', 'setTypeOfService', 'getTypeOfService', 'setBlocking', 'fchmod']
+Object.assign(TcpHandle.prototype, Object.fromEntries(ignored.map((name) => [name, () => 0])), {
+  bind6: TcpHandle.prototype.bind,
+  connect6: TcpHandle.prototype.connect,
+})
+
+/** A Unix socket is a port whose number is a path. */
+class PipeHandle extends TcpHandle {
+  override bind(path: string): number {
+    return super.bind('', resolve(this.owner.cwd, path))
+  }
+
+  override connect(request: Request, path: string): number {
+    return super.connect(request, '', resolve(this.owner.cwd, path))
+  }
+}
+
+function describeAddress(given: Address | undefined, out: object): number {
+  if (given === undefined) return errno('ENOTCONN')
+  Object.assign(out, {
+    address: given.address,
+    family: given.address.includes(':') ? 'IPv6' : 'IPv4',
+    port: given.port,
+  })
+  return 0
+}

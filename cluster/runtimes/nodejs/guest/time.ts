@@ -1,0 +1,133 @@
+/** Virtual timers and clocks. Timers are caught where Node.js files them in its lists, which includes its own timeouts. */
+import { AsyncResource } from 'node:async_hooks'
+import { binding, builtin, type PriorityQueue } from './internals.ts'
+import { Process, type Task } from './process.ts'
+import { type Original, replace } from './replace.ts'
+
+const planned = Symbol('planned')
+const context = Symbol('context')
+
+interface Timeout extends NodeJS.Timeout {
+  readonly _idleStart: number
+  _idleTimeout: number
+  readonly _repeat: number | null
+  readonly _timerArgs: unknown[] | undefined
+  _destroyed: boolean
+  [planned]?: { readonly owner: Process; readonly task: Task } | undefined
+  [context]?: AsyncResource
+}
+
+interface Immediate extends NodeJS.Immediate {
+  readonly _argv: unknown[] | undefined
+  readonly _destroyed: boolean
+}
+
+interface TimerList {
+  readonly msecs: number
+  readonly priorityQueuePosition: number
+}
+
+interface Timers {
+  readonly timerListMap: Record<number, TimerList>
+  readonly timerListQueue: PriorityQueue<TimerList>
+  readonly immediateQueue: object
+  insert(timer: Timeout, ms: number): void
+  decRefCount(): void
+}
+
+/** Node.js remembers its earliest timer. Virtual ones lie far in the future, so that they never hide a real one. */
+const farMs = 2 ** 40
+/** The time for which a simulated machine has been up when the simulation begins. */
+const bootedUs = 1_000_000_000
+
+export function simulateTimers(): void {
+  const timers = builtin<Timers>('internal/timers')
+  const lists = builtin<{ isEmpty(list: TimerList): boolean }>('internal/linkedlist')
+  replace(binding('timers'), 'getLibuvNow', (self) => farMs + Math.floor(self.uptimeUs / 1000))
+  replace(binding('timers'), 'scheduleTimer', () => undefined)
+  replace(lists, 'append', (self, list: TimerList, timer: Timeout) => {
+    if (lists.isEmpty(list)) {
+      timers.timerListQueue.removeAt(list.priorityQueuePosition)
+      delete timers.timerListMap[list.msecs]
+    }
+    unplan(timer)
+    timer[context] ??= new AsyncResource('SimulatedTimer')
+    const task = self.at((timer._idleStart - farMs + list.msecs) * 1000, () => fire(timer, timers))
+    timer[planned] = { owner: self, task }
+    self.resources.add(timer)
+  })
+  const remove: Original = replace(lists, 'remove', (_self, timer: Timeout) =>
+    timer[context] ? unplan(timer) : remove(timer),
+  )
+  replace(timers.immediateQueue, 'append', (self, immediate: Immediate) => {
+    const scope = new AsyncResource('SimulatedImmediate')
+    self.immediate(() => {
+      const { _argv: given = [], _destroyed: isCleared, _onImmediate: run } = immediate
+      clearImmediate(immediate)
+      if (!isCleared) scope.runInAsyncScope(run, immediate, ...(given as []))
+    })
+  })
+  replace(timers.immediateQueue, 'remove', () => undefined)
+}
+
+function unplan(timer: Timeout): void {
+  const { owner, task } = timer[planned] ?? {}
+  if (task) owner?.cancel(task)
+  owner?.resources.delete(timer)
+  timer[planned] = undefined
+}
+
+function fire(timer: Timeout, timers: Timers): void {
+  unplan(timer)
+  try {
+    if (timer._onTimeout) timer[context]?.runInAsyncScope(timer._onTimeout, timer, ...(timer._timerArgs ?? []))
+  } finally {
+    if (timer._repeat && timer._idleTimeout !== -1) {
+      timer._idleTimeout = timer._repeat
+      timers.insert(timer, timer._repeat)
+    } else if (timer[planned] === undefined && !timer._destroyed) {
+      timer._destroyed = true
+      if (timer.hasRef()) timers.decRefCount()
+    }
+  }
+}
+
+export function wallUs(self: Process): number {
+  return self.readAheadUs() + self.machine.clock.wallUs()
+}
+
+function monotonicUs(self: Process): number {
+  return bootedUs + self.readAheadUs() + self.machine.clock.monotonicUs()
+}
+
+function uptimeUs(self: Process): number {
+  self.readAheadUs()
+  return self.uptimeUs
+}
+
+export function simulateClocks(): void {
+  replace(Date, 'now', (self) => Math.floor(wallUs(self) / 1000))
+  globalThis.Date = Date.prototype.constructor = new Proxy(Date, {
+    construct: (real, given, target) => Reflect.construct(real, given.length > 0 ? given : [real.now()], target),
+    apply: (real) => new real(real.now()).toString(),
+  })
+  const performances = Object.getPrototypeOf(performance)
+  const { timeOrigin } = performance
+  replace(performances, 'now', (self) => uptimeUs(self) / 1000)
+  Object.defineProperty(performances, 'timeOrigin', {
+    get: () => (Process.current ? (wallUs(Process.current) - Process.current.uptimeUs) / 1000 : timeOrigin),
+  })
+  replace(process, 'uptime', (self) => uptimeUs(self) / 1e6)
+  replace(binding('os'), 'getUptime', (self) => monotonicUs(self) / 1e6)
+  replace(process.hrtime, 'bigint', (self) => BigInt(monotonicUs(self)) * 1000n)
+  replace(process, 'hrtime', (self, [seconds, nanoseconds]: [number, number] = [0, 0]) => {
+    const ns = (monotonicUs(self) - seconds * 1e6) * 1000 - nanoseconds
+    return [Math.floor(ns / 1e9), ns % 1e9]
+  })
+  // All nodes would share the cached `Date` header, and the buffer with the timings of `fetch`.
+  replace(builtin('internal/http'), 'utcDate', () => new Date().toUTCString())
+  replace(performances, 'markResourceTiming', () => undefined)
+  // The HTTP parser times slow requests by the real clock.
+  const { ConnectionsList } = binding<{ ConnectionsList: { prototype: object } }>('http_parser')
+  replace(ConnectionsList.prototype, 'expired', () => [])
+}

@@ -1,0 +1,168 @@
+/**
+ * The file system of a simulation. It shows the real files, but keeps every change in memory. So each run starts from the
+ * same state, and no program changes the user's disk. All machines share it, as the nodes of a real run do.
+ */
+import { basename, dirname, join } from 'node:path'
+
+/** Read-only access to the real file system. It follows symbolic links. */
+export interface RealFiles {
+  kindOf(path: string): 'file' | 'directory' | undefined
+  read(path: string): Buffer
+  list(path: string): readonly string[]
+}
+
+/** A failed system call, with a code such as `ENOENT`. */
+export class FileError extends Error {
+  readonly code: string
+
+  constructor(code: string) {
+    super(code)
+    this.code = code
+  }
+}
+
+class Inode {
+  /** Set while the entry only mirrors a real one. */
+  realPath: string | undefined
+  /** 0 until the entry gets a name in the simulation. */
+  number = 0
+  modifiedUs = 0
+  permissions = 0o755
+}
+
+export class File extends Inode {
+  size = 0
+  /** All bytes after `size` are 0. */
+  #bytes: Buffer = Buffer.alloc(0)
+
+  /** Valid until the next change. */
+  get content(): Buffer {
+    return this.#bytes.subarray(0, this.size)
+  }
+
+  write(bytes: Uint8Array, at: number): void {
+    this.resize(Math.max(this.size, at + bytes.length))
+    this.#bytes.set(bytes, at)
+  }
+
+  resize(size: number): void {
+    if (size > this.#bytes.length) {
+      const larger = Buffer.alloc(Math.max(size, 2 * this.#bytes.length))
+      larger.set(this.content)
+      this.#bytes = larger
+    } else if (size < this.size) this.#bytes.fill(0, size, this.size)
+    this.size = size
+  }
+}
+
+export class Directory extends Inode {
+  /** `undefined` hides a real entry that was removed. */
+  readonly entries = new Map<string, Entry | undefined>()
+}
+
+export type Entry = File | Directory
+
+/** All paths are absolute and normalized. The methods throw a `FileError`. */
+export class FileTree {
+  readonly #real: RealFiles
+  readonly #root = Object.assign(new Directory(), { realPath: '/' })
+  #inodes = 0
+
+  constructor(real: RealFiles) {
+    this.#real = real
+  }
+
+  /** Whether the real file system knows best what is at this path. The entries of a directory may still differ. */
+  isReal(path: string): boolean {
+    let entry: Entry | undefined = this.#root
+    for (const name of namesIn(path)) {
+      if (!(entry instanceof Directory) || !entry.entries.has(name)) break
+      entry = entry.entries.get(name)
+    }
+    return entry?.realPath !== undefined
+  }
+
+  find(path: string): Entry | undefined {
+    let entry: Entry | undefined = this.#root
+    for (const name of namesIn(path)) entry = entry instanceof Directory ? this.#child(entry, name) : undefined
+    return entry
+  }
+
+  get(path: string): Entry {
+    const entry = this.find(path)
+    if (entry !== undefined) return entry
+    throw new FileError(this.find(dirname(path)) instanceof File ? 'ENOTDIR' : 'ENOENT')
+  }
+
+  /** The names in a directory, sorted. */
+  list(path: string): string[] {
+    const { entries, realPath } = this.#directory(path)
+    const names = new Set([...entries.keys(), ...(realPath === undefined ? [] : this.#real.list(realPath))])
+    return [...names].filter((name) => !entries.has(name) || entries.get(name) !== undefined).sort()
+  }
+
+  add<Added extends Entry>(path: string, entry: Added): Added {
+    if (this.find(path) !== undefined) throw new FileError('EEXIST')
+    this.#put(path, entry)
+    return entry
+  }
+
+  /** Also creates the parents. Returns the first directory that it created. */
+  addDirectories(path: string): string | undefined {
+    if (this.find(path) instanceof Directory) return undefined
+    const first = this.addDirectories(dirname(path))
+    this.add(path, new Directory())
+    return first ?? path
+  }
+
+  /** Removes a file, or a directory with all its entries. */
+  remove(path: string): void {
+    this.get(path)
+    const { entries, realPath } = this.#directory(dirname(path))
+    if (realPath === undefined) entries.delete(basename(path))
+    else entries.set(basename(path), undefined)
+  }
+
+  rename(from: string, to: string): void {
+    const [entry, replaced] = [this.get(from), this.find(to)]
+    if (entry === replaced) return
+    if (entry instanceof Directory && entry.realPath !== undefined) throw new FileError('EXDEV')
+    if (to.startsWith(`${from}/`)) throw new FileError('EINVAL')
+    if (entry instanceof File && replaced instanceof Directory) throw new FileError('EISDIR')
+    if (entry instanceof Directory && replaced && this.list(to).length > 0) throw new FileError('ENOTEMPTY')
+    this.#put(to, entry)
+    this.remove(from)
+  }
+
+  /** Makes a real file one of the simulation, so that it can be changed. */
+  adopt(entry: Entry): void {
+    entry.realPath = undefined
+    entry.number ||= ++this.#inodes
+  }
+
+  #put(path: string, entry: Entry): void {
+    this.#directory(dirname(path)).entries.set(basename(path), entry)
+    this.adopt(entry)
+  }
+
+  #directory(path: string): Directory {
+    const entry = this.get(path)
+    if (entry instanceof File) throw new FileError('ENOTDIR')
+    return entry
+  }
+
+  #child({ entries, realPath: parent }: Directory, name: string): Entry | undefined {
+    if (parent === undefined || entries.has(name)) return entries.get(name)
+    const realPath = join(parent, name)
+    const kind = this.#real.kindOf(realPath)
+    if (kind === undefined) return undefined
+    const entry = Object.assign(kind === 'file' ? new File() : new Directory(), { realPath })
+    if (entry instanceof File) entry.write(this.#real.read(realPath), 0)
+    entries.set(name, entry)
+    return entry
+  }
+}
+
+function namesIn(path: string): string[] {
+  return path === '/' ? [] : path.slice(1).split('/')
+}

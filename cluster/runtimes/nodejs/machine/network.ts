@@ -1,0 +1,280 @@
+/**
+ * TCP between simulated machines: ordered bytes with latency. A cut link holds its segments until it is healed. Between
+ * nodes, segments may be split and merged, and each connection may have its own delay.
+ */
+import type { Clock } from '../../../base/clock.ts'
+import type { Random } from '../../../base/random.ts'
+import type { EventWithoutTime } from '../../../system/events.ts'
+import type { World } from '../../../system/runtime.ts'
+import type { Endpoint, Link, LinkWeather } from '../../../system/system.ts'
+
+export interface Address {
+  readonly address: string
+  /** The path, for a Unix socket. */
+  readonly port: number | string
+}
+
+export type Segment = Buffer | 'end' | 'reset'
+
+export interface NetworkOptions {
+  readonly clock: Clock
+  readonly random: Random
+  readonly world: Pick<World, 'splitsSegments' | 'mergesSegments' | 'connectionDelayUs'>
+  emit(event: EventWithoutTime): void
+  /** Called when a segment arrives. */
+  readonly onSegment?: ((link: Link, segment: Segment) => void) | undefined
+}
+
+/** Node.js reads at most this much at once. */
+const maxReadBytes = 65_536
+/** The shortest retransmission timeout of Linux. */
+const retransmitUs = 200_000
+/** A segment can be merged with one that arrives this much later. */
+const mergeWindowUs = 1000
+const splitChance = 0.1
+const firstEphemeralPort = 32_768
+
+export class Network {
+  readonly options: NetworkOptions
+  readonly #paths = new Map<string, Path>()
+  readonly #addresses = new Map<Endpoint, string>()
+  /** The machines that have declared a port or listened on it. They stay, because a cut link also delays a refusal. */
+  readonly #owners = new Map<Address['port'], Set<Endpoint>>()
+  readonly #listeners = new Map<string, (socket: Socket) => void>()
+  #ports = 0
+
+  constructor(options: NetworkOptions) {
+    this.options = options
+  }
+
+  addMachine(machine: Endpoint, address: string, ports: readonly number[]): void {
+    this.#addresses.set(machine, address)
+    for (const port of ports) this.#own(machine, port)
+  }
+
+  ephemeralPort(): number {
+    return firstEphemeralPort + (this.#ports++ % 28_000)
+  }
+
+  /** Returns a function that stops listening, or `undefined` if the port is in use. */
+  listen(machine: Endpoint, port: Address['port'], accept: (socket: Socket) => void): (() => void) | undefined {
+    if (this.isListening(machine, port)) return undefined
+    this.#own(machine, port)
+    this.#listeners.set(`${machine} ${port}`, accept)
+    return () => void this.#listeners.delete(`${machine} ${port}`)
+  }
+
+  isListening(machine: Endpoint, port: Address['port']): boolean {
+    return this.#listeners.has(`${machine} ${port}`)
+  }
+
+  /**
+   * Returns the machine at an address, or `undefined` if that is outside the simulation. A port on localhost leads to the
+   * machine that has this port, because many stores expect all their nodes on one host.
+   */
+  route(from: Endpoint, { address, port }: Address): Endpoint | undefined {
+    if (!/^(::ffff:)?127\.|^(::1?|0\.0\.0\.0|)$/.test(address)) return undefined
+    const owners = [...(this.#owners.get(port) ?? [])]
+    const named = [...this.#addresses].flatMap(([machine, own]) => (own === address ? machine : []))
+    if (address !== '127.0.0.1' && named[0] !== undefined)
+      return named.find((machine) => owners.includes(machine)) ?? named[0]
+    return owners.includes(from) ? from : (owners[0] ?? from)
+  }
+
+  /** Returns the near end. `done` is called after a round trip. */
+  connect(link: Link, remote: Address, done: (isAccepted: boolean) => void): Socket {
+    const local = { address: this.#addresses.get(link.from) ?? '127.0.0.1', port: this.ephemeralPort() }
+    const path = this.#path(link)
+    const { random, world } = this.options
+    const delayUs = path.isBetweenNodes && random.chance(0.5) ? random.between(0, world.connectionDelayUs ?? 0) : 0
+    const near = new Socket(path, { local, remote, delayUs })
+    const far = new Socket(this.#path({ from: link.to, to: link.from }), { local: remote, remote: local, delayUs })
+    near.peer = far
+    far.peer = near
+    near.transmit(() => {
+      const accept = this.#listeners.get(`${link.to} ${remote.port}`)
+      far.transmit(() => done(accept !== undefined))
+      if (accept) accept(far)
+      else far.close()
+    })
+    return near
+  }
+
+  cut(links: readonly Link[]): void {
+    for (const link of links) {
+      const path = this.#path(link)
+      if (path.held) continue
+      path.held = []
+      this.options.emit({ type: 'link-cut', link })
+    }
+  }
+
+  heal(links: readonly Link[]): void {
+    for (const link of links) {
+      const path = this.#path(link)
+      const { held } = path
+      if (held === undefined) continue
+      path.held = undefined
+      for (const retransmit of held) retransmit()
+      this.options.emit({ type: 'link-healed', link, held: held.length, destroyed: 0 })
+    }
+  }
+
+  setWeather(links: readonly Link[], weather?: LinkWeather): void {
+    for (const link of links) {
+      const path = this.#path(link)
+      if (path.weather && !weather) {
+        this.options.emit({ type: 'link-weather', link, dropped: 0, duplicated: 0, delayed: path.delayed })
+        path.delayed = 0
+      }
+      path.weather = weather
+    }
+  }
+
+  #own(machine: Endpoint, port: Address['port']): void {
+    this.#owners.set(port, (this.#owners.get(port) ?? new Set<Endpoint>()).add(machine))
+  }
+
+  #path(link: Link): Path {
+    const name = `${link.from} ${link.to}`
+    const path = this.#paths.get(name) ?? new Path(link, { ...this.options, random: this.options.random.fork(name) })
+    this.#paths.set(name, path)
+    return path
+  }
+}
+
+/** The state of a directed link. */
+class Path {
+  readonly link: Link
+  readonly options: NetworkOptions
+  /** Only these links distort segments, so that a simple client in a definition causes no false alarm. */
+  readonly isBetweenNodes: boolean
+  /** Exists while the link is cut. */
+  held: (() => void)[] | undefined
+  weather: LinkWeather | undefined
+  /** The number of segments that the weather has delayed. */
+  delayed = 0
+  readonly #baseUs: number
+
+  constructor(link: Link, options: NetworkOptions) {
+    this.link = link
+    this.options = options
+    this.isBetweenNodes = link.from !== link.to && link.from !== 'clients' && link.to !== 'clients'
+    this.#baseUs = options.random.between(50, 400)
+  }
+
+  latencyUs(): number {
+    const { random } = this.options
+    const us = this.#baseUs + random.below(this.#baseUs)
+    if (this.weather === undefined) return us
+    const { delayMs, lossPercent } = this.weather
+    this.delayed++
+    const lostUs = random.chance(lossPercent / 100) ? retransmitUs : 0
+    return us + lostUs + random.between(delayMs[0] * 1000, delayMs[1] * 1000)
+  }
+}
+
+interface SocketOptions {
+  readonly local: Address
+  readonly remote: Address
+  /** The extra delay of this connection. */
+  readonly delayUs: number
+}
+
+/** One end of a connection, as the kernel holds it. */
+export class Socket {
+  readonly local: Address
+  readonly remote: Address
+  peer: Socket = this
+  /** Called when `read` has something to return. */
+  onReadable: (() => void) | undefined
+  readonly #path: Path
+  readonly #delayUs: number
+  readonly #received: Segment[] = []
+  /** When the last segment that was sent arrives. */
+  #arrivalUs = 0
+  #hasEnded = false
+  #isClosed = false
+
+  constructor(path: Path, { local, remote, delayUs }: SocketOptions) {
+    this.#path = path
+    this.local = local
+    this.remote = remote
+    this.#delayUs = delayUs
+  }
+
+  get isBetweenNodes(): boolean {
+    return this.#path.isBetweenNodes
+  }
+
+  get isReadable(): boolean {
+    return this.#received.length > 0
+  }
+
+  read(): Segment | undefined {
+    const first = this.#received.shift()
+    if (!Buffer.isBuffer(first) || !this.#merges) return first
+    const parts = [first]
+    let bytes = first.length
+    for (const next of this.#received) {
+      if (typeof next === 'string' || bytes + next.length > maxReadBytes) break
+      parts.push(next)
+      bytes += next.length
+    }
+    this.#received.splice(0, parts.length - 1)
+    return parts.length === 1 ? first : Buffer.concat(parts)
+  }
+
+  /** The caller must not change `bytes` afterwards. */
+  send(bytes: Buffer): void {
+    const { random, world } = this.#path.options
+    const splits = this.isBetweenNodes && world.splitsSegments === true
+    for (let at = 0; at < bytes.length; ) {
+      const left = Math.min(bytes.length - at, maxReadBytes)
+      const length = splits && random.chance(splitChance) ? random.between(1, left) : left
+      this.#sendSegment(length === bytes.length ? bytes : bytes.subarray(at, at + length))
+      at += length
+    }
+  }
+
+  end(): void {
+    if (!this.#hasEnded) this.#sendSegment('end')
+    this.#hasEnded = true
+  }
+
+  /** As in Linux, unread data turns the close into a reset. */
+  close(isReset = this.#received.some((segment) => typeof segment !== 'string')): void {
+    if (this.#isClosed) return
+    if (isReset) this.#sendSegment('reset')
+    else this.end()
+    this.#isClosed = true
+    this.#received.length = 0
+    this.onReadable = undefined
+  }
+
+  /** Calls `arrive` at the other end, after everything that was transmitted before. */
+  transmit(arrive: () => void, extraUs = 0): void {
+    const { held, options } = this.#path
+    if (held) return void held.push(() => this.transmit(arrive, options.random.below(retransmitUs)))
+    const nowUs = options.clock.monotonicUs()
+    this.#arrivalUs = Math.max(this.#arrivalUs, nowUs + extraUs + this.#delayUs + this.#path.latencyUs())
+    options.clock.after(this.#arrivalUs - nowUs, arrive)
+  }
+
+  get #merges(): boolean {
+    return this.isBetweenNodes && this.#path.options.world.mergesSegments === true
+  }
+
+  #sendSegment(segment: Segment): void {
+    this.transmit(() => {
+      const { clock, onSegment, random } = this.#path.options
+      const { peer } = this
+      if (peer.#isClosed) return typeof segment === 'string' ? undefined : peer.#sendSegment('reset')
+      onSegment?.(this.#path.link, segment)
+      peer.#received.push(segment)
+      const untilLastUs = this.#arrivalUs - clock.monotonicUs()
+      const waits = this.#merges && untilLastUs > 0 && untilLastUs < mergeWindowUs && random.chance(0.5)
+      if (!waits) peer.onReadable?.()
+    })
+  }
+}

@@ -1,0 +1,65 @@
+/** Simulates the nodes of a definition, if they are Node.js programs. See docs/node-simulation.md. */
+import module from 'node:module'
+import { commandsOf } from '../../definitions/check-definition.ts'
+import type { SystemDefinition } from '../../definitions/definition.ts'
+import { type Reasons, reasonIn, type SimulatedRuntime, SimulationRefused } from '../../system/runtime.ts'
+import type { SystemKind } from '../../system/system-kind.ts'
+import { fixedCluster, hiddenByTcp, noLinks } from '../unsupported-faults.ts'
+import { programOf } from './command.ts'
+import { guestFlags } from './guest/flags.ts'
+import { simulatedNodes } from './views.ts'
+
+/** The major versions of Node.js whose internals the guest is tested with. */
+export const supportedVersions = [22, 24, 26]
+
+const onlyReal = 'the simulation of Node.js programs does not have it'
+const noSnapshots = 'faultline does not see when a third-party program takes a snapshot'
+
+export const unsimulatedFaults: Reasons = {
+  ...fixedCluster,
+  ...{ membership: onlyReal, restart: onlyReal, upgrade: onlyReal, 'disk:flip': onlyReal, 'disk:truncate': onlyReal },
+  ...{ 'crash-point:before-snapshot': noSnapshots, 'crash-point:after-snapshot': noSnapshots },
+}
+
+/** Adds the simulation to the system of a definition. */
+export function withSimulation<Kind extends SystemKind & { readonly definition: SystemDefinition }>(kind: Kind): Kind {
+  const { definition } = kind
+  const sim: SimulatedRuntime = {
+    isolation: isolationOf(definition),
+    whyNot: (fault, { nodes }) =>
+      reasonIn(
+        { ...unsimulatedFaults, ...hiddenByTcp, ...(nodes === 1 && { partition: noLinks, weather: noLinks }) },
+        fault,
+      ),
+    drawWorld: (random) => ({
+      // Each is off in most runs, because a store that fails on one of them would otherwise show nothing else.
+      ...(random.chance(0.2) && { splitsSegments: true }),
+      ...(random.chance(0.3) && { mergesSegments: true }),
+      ...(random.chance(0.3) && { connectionDelayUs: random.pick([1000, 5000, 20_000]) }),
+    }),
+    create: async (setup) => (await import('./system.ts')).createSimulation(setup, () => ({ definition })),
+  }
+  return { ...kind, runtimes: { ...kind.runtimes, sim } }
+}
+
+export function isolationOf(
+  definition: Pick<SystemDefinition, 'hosts' | 'ports' | 'start'>,
+): NonNullable<SimulatedRuntime['isolation']> {
+  return {
+    flags: guestFlags,
+    check({ nodes: count, options }) {
+      const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
+      for (const node of simulatedNodes(definition, { nodes, options }))
+        for (const command of Object.values(commandsOf(definition.start(node)))) programOf(command, process.cwd())
+      requireSupportedNode()
+    },
+  }
+}
+
+function requireSupportedNode(): void {
+  const major = Number.parseInt(process.versions.node, 10)
+  if (supportedVersions.includes(major) && 'registerHooks' in module && process.platform !== 'win32') return
+  throw new SimulationRefused(
+    `the simulation needs Node.js 22.15 or later, 24 or 26, and this is ${process.version} on ${process.platform}`,
+  )
+}

@@ -1,0 +1,353 @@
+/**
+ * A system whose nodes are Node.js programs in virtual time. The tester is a simulated process too, so the client of the
+ * definition uses the simulated network and timers. This thread must have loaded `guest/install.ts`.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Clock } from '../../base/clock.ts'
+import { seededRandom } from '../../base/random.ts'
+import { ClientConnection } from '../../clients/client-connection.ts'
+import { NodeMonitor } from '../../clients/node-monitor.ts'
+import { prepareSystem } from '../../clients/trial.ts'
+import type { DefinedNode } from '../../definitions/definition.ts'
+import { servingNodes } from '../../definitions/nodes.ts'
+import { readable } from '../../processes/program-output.ts'
+import { CrashAtStart, type Death, isCrashAtStart } from '../../system/crashes.ts'
+import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
+import type { SimulatedSetup, Simulation } from '../../system/runtime.ts'
+import {
+  type Connection,
+  type Controls,
+  type Link,
+  type NodeId,
+  peerLinks,
+  replyToUnreachable,
+  type System,
+  type SystemEvent,
+} from '../../system/system.ts'
+import { describeThrown } from '../../system/user-code.ts'
+import { realFiles } from './guest/fs.ts'
+import { Loop } from './guest/loop.ts'
+import { Process } from './guest/process.ts'
+import { Log } from './log.ts'
+import { Disk } from './machine/disk.ts'
+import { FileTree } from './machine/files.ts'
+import { Network, type Segment } from './machine/network.ts'
+import { type Programs, SimulatedNode } from './node.ts'
+import { simulatedNodes } from './views.ts'
+
+/** What the tester offers to a router. */
+export interface Site {
+  readonly clock: Clock
+  emit(event: EventWithoutTime): void
+  log(node: NodeId, line: string): void
+}
+
+const defaultStartMs = 30_000
+/** The tester's modules outlive the run. This time lets them close their connections and finish their timers. */
+const windDownUs = 10_000_000
+
+export function createSimulation(setup: SimulatedSetup, programsAt: (site: Site) => Programs): Simulation {
+  const loop = new Loop()
+  const system = new NodeSystem(setup, loop, programsAt)
+  return {
+    system,
+    clock: system.clock,
+    runUntil: (isOver) => loop.runUntil(isOver),
+    logs: (startUs) => system.logTexts(startUs),
+    async close() {
+      let isOver = false
+      system.stop(() =>
+        system.clock.after(windDownUs, () => {
+          isOver = true
+        }),
+      )
+      await loop.runUntil(() => isOver)
+    },
+  }
+}
+
+class NodeSystem implements System {
+  readonly nodes: readonly NodeId[]
+  readonly servingNodes: readonly NodeId[]
+  readonly links: readonly Link[]
+  readonly controls: Partial<Controls>
+  /** Its timers run as the tester. */
+  readonly clock: Clock
+  readonly status?: NonNullable<System['status']>
+  readonly #setup: SimulatedSetup
+  readonly #loop: Loop
+  readonly #programs: Programs
+  readonly #tester: Process
+  readonly #events: SystemEvents
+  readonly #views: readonly DefinedNode[]
+  readonly #nodes = new Map<NodeId, SimulatedNode>()
+  readonly #logs = new Map<string, Log>()
+  readonly #monitor: NodeMonitor
+  readonly #connections = new Set<Connection>()
+  readonly #stopped = new AbortController()
+
+  constructor(setup: SimulatedSetup, loop: Loop, programsAt: (site: Site) => Programs) {
+    const random = seededRandom(setup.seed).fork('world')
+    const emit = (event: EventWithoutTime): void => this.#emit(event)
+    this.#setup = setup
+    this.#loop = loop
+    this.nodes = setup.nodes
+    this.links = peerLinks(setup.nodes)
+    this.clock = testerClock(loop.clock, (run) => this.#tester.post(run))
+    this.#events = new SystemEvents(loop.clock)
+    this.#programs = programsAt({ clock: this.clock, emit, log: (node, line) => this.#log(node).add(line) })
+    const { definition, router } = this.#programs
+    const files = new FileTree(realFiles)
+    const onSegment = setup.onTrace && ((link: Link, segment: Segment) => this.#trace(link, segment))
+    const network = new Network({
+      clock: loop.clock,
+      random: random.fork('network'),
+      world: setup.world,
+      emit,
+      onSegment,
+    })
+    const disk = new Disk(loop.clock, random.fork('clients disk'))
+    const write = this.#log('clients').writer()
+    this.#tester = loop.spawn({
+      machine: { id: 'clients', clock: loop.clock, disk, files, network, pass: () => undefined },
+      ...{ cwd: process.cwd(), pid: 1, random: random.fork('clients') },
+      onOutput: (_fd, bytes) => write(bytes),
+      onExit: (_code, error) =>
+        emit({ type: 'harness', what: readable(`an error was not caught: ${describeThrown(error)}`) }),
+    })
+    this.#views = simulatedNodes(definition, setup)
+    for (const view of this.#views) {
+      const own = { view, random: random.fork(view.id), log: this.#log(view.id) }
+      network.addMachine(view.id, view.host, Object.values(view.port))
+      this.#nodes.set(
+        view.id,
+        new SimulatedNode({ ...this.#programs, ...own, loop, tester: this.#tester, files, network, emit }),
+      )
+    }
+    this.servingNodes = servingNodes(definition, this.#views).map(({ id }) => id)
+    this.#monitor = new NodeMonitor(definition, this.#views, this.clock)
+    this.controls = deferred(loop.clock, this.#controls(router ?? network))
+    if (definition.applied) {
+      this.status = (id, timeoutMs, done) => this.#asTester(() => this.#monitor.status(this.#view(id), timeoutMs, done))
+    }
+  }
+
+  #controls(network: Pick<Network, 'cut' | 'heal' | 'setWeather'>): Partial<Controls> {
+    const node = (id: NodeId): SimulatedNode => this.#node(id)
+    return {
+      crash: {
+        kill: (id) => node(id).kill(),
+        restart: (id) => this.#stopped.signal.aborted || node(id).start(),
+        arm: (id, point) => node(id).arm(point),
+      },
+      pause: { pause: (id) => node(id).setPaused(true), resume: (id) => node(id).setPaused(false) },
+      power: { cut: (id) => node(id).cutPower() },
+      links: { cut: (links) => network.cut(links), heal: (links) => network.heal(links) },
+      weather: {
+        set: (links, weather) => network.setWeather(links, weather),
+        clear: (links) => network.setWeather(links),
+      },
+      disk: {
+        slow: (id, slowUs) => node(id).breakDisk({ slowUs }),
+        fail: (id, fails) => node(id).breakDisk({ fails }),
+        heal: (id) => node(id).healDisk(),
+      },
+      clock: {
+        set: (id, error) => {
+          node(id).clock.set(error)
+          this.#emit({ type: 'clock-set', node: id, ...error })
+        },
+        reset: (id) => this.#emit({ type: 'clock-reset', node: id, jumpedUs: node(id).clock.reset() }),
+      },
+    }
+  }
+
+  start(done: (error?: Error) => void): void {
+    this.clock.after(0, () => {
+      const { startsInOrder, startTimeoutMs = defaultStartMs } = this.#programs.definition
+      const ready = new Set<NodeId>()
+      const end = (error?: Error): void => {
+        if (unsubscribe === undefined) return
+        unsubscribe()
+        unsubscribe = undefined
+        cancel()
+        done(error)
+      }
+      let unsubscribe: (() => void) | undefined = this.subscribe((event) => {
+        if (event.type === 'node-ready') ready.add(event.node)
+        if (event.type === 'harness') end(new Error(event.what))
+        if (event.type === 'node-dead' && !event.wanted) end(deathAtStart(event, ready))
+      })
+      const limitUs = startTimeoutMs * 1000 * (startsInOrder ? this.nodes.length : 1)
+      const cancel = this.clock.after(limitUs, () => end(this.#whyNotReady()))
+      this.#begin().then(() => end(), end)
+    })
+  }
+
+  async #begin(): Promise<void> {
+    const { definition } = this.#programs
+    const { signal } = this.#stopped
+    const all = [...this.#nodes.values()]
+    for (const group of definition.startsInOrder ? all.map((node) => [node]) : [all]) {
+      for (const node of group) node.start()
+      while (!group.every((node) => node.isReady)) await sleep(10, undefined, { signal })
+    }
+    await prepareSystem({ definition, workload: this.#setup.workload, signal }, this.#views)
+  }
+
+  #whyNotReady(): Error {
+    const node = [...this.#nodes.values()].find(({ isReady }) => !isReady)
+    if (node === undefined)
+      return new Error('all nodes were ready, but the preparation of the run did not finish in time')
+    const tail = readable(this.#log(node.id).since(0, 30).join('\n'), 10_000)
+    return new Error(`${node.id} was not ready in time: ${node.problem}. Its log ends with:\n${tail}`)
+  }
+
+  stop(done: () => void): void {
+    this.clock.after(0, () => {
+      this.#stopped.abort()
+      this.#monitor.close()
+      for (const connection of this.#connections) connection.close()
+      for (const node of this.#nodes.values()) node.kill()
+      done()
+    })
+  }
+
+  connect(id: NodeId): Connection {
+    const { definition, router } = this.#programs
+    const who = router ? `${id} does not follow Maelstrom's protocol` : 'the system definition is wrong'
+    const connection = new ClientConnection({
+      ...{ definition, workload: this.#setup.workload, node: this.#view(id), clock: this.clock },
+      onMistake: (what) =>
+        this.#emit({ type: 'harness', what: `${who}: ${what}`, ...(!router && { isInDefinition: true }) }),
+    })
+    this.#connections.add(connection)
+    return {
+      call: (request, timeoutMs, done) => {
+        if (this.#node(id).isReady) this.#asTester(() => connection.call(request, timeoutMs, done))
+        else this.clock.after(100, () => done(replyToUnreachable('refused')))
+      },
+      closeStream: (f) => this.#asTester(() => connection.closeStream(f)),
+      close: () => {
+        this.#connections.delete(connection)
+        this.#asTester(() => connection.close())
+      },
+    }
+  }
+
+  subscribe(listener: (event: SystemEvent) => void): () => void {
+    return this.#events.subscribe(listener)
+  }
+
+  leader(draw?: number): NodeId | undefined {
+    return this.#events.actingLeader(draw)
+  }
+
+  steppedDown(): readonly NodeId[] {
+    return this.#events.steppedDown()
+  }
+
+  hasOneLeader(): boolean {
+    return this.#programs.definition.leads === undefined || this.#monitor.hasOneLeader()
+  }
+
+  absentNodes(): readonly NodeId[] {
+    return this.nodes.filter((id) => !this.#node(id).isReady)
+  }
+
+  messages(): ReturnType<NonNullable<System['messages']>> {
+    return this.#programs.router?.messages ?? []
+  }
+
+  messageCounts(): ReturnType<NonNullable<System['messageCounts']>> {
+    const counts = this.#programs.router?.messageCounts
+    return counts && { ...counts }
+  }
+
+  addresses(): Readonly<Record<NodeId, string>> {
+    return {}
+  }
+
+  logs(): Readonly<Record<NodeId, string>> {
+    return {}
+  }
+
+  logTexts(startUs: number): Record<string, string> {
+    return Object.fromEntries(
+      [...this.#logs].flatMap(([name, log]) => (log.count > 0 ? [[name, log.text(startUs)]] : [])),
+    )
+  }
+
+  /** Listeners run as the tester, also if a node has caused the event. */
+  #emit(event: EventWithoutTime): void {
+    this.clock.after(0, () => {
+      if (event.type === 'node-dead') this.#monitor.forget(this.#view(event.node))
+      if (event.type === 'node-ready') {
+        const { node } = event
+        this.#monitor.follow(this.#view(node), (reported) => this.#emit({ type: 'trace', node, event: reported }))
+      }
+      this.#events.emit(event)
+    })
+  }
+
+  #trace({ from, to }: Link, segment: Segment): void {
+    if (this.#stopped.signal.aborted) return
+    const what = typeof segment === 'string' ? `${segment} from ${from}` : `from ${from}: ${segment.toString('latin1')}`
+    this.#setup.onTrace?.(this.#loop.clock.monotonicUs(), to, what)
+  }
+
+  #asTester(run: () => void): void {
+    if (Process.current === this.#tester) run()
+    else this.clock.after(0, run)
+  }
+
+  #log(name: string): Log {
+    const log = this.#logs.get(name) ?? new Log(this.#loop.clock)
+    this.#logs.set(name, log)
+    return log
+  }
+
+  #node(id: NodeId): SimulatedNode {
+    const node = this.#nodes.get(id)
+    if (node === undefined) throw new Error(`there is no node ${id}`)
+    return node
+  }
+
+  #view(id: NodeId): DefinedNode {
+    const view = this.#views.find((each) => each.id === id)
+    if (view === undefined) throw new Error(`there is no node ${id}`)
+    return view
+  }
+}
+
+function testerClock(clock: Clock, post: (run: () => void) => void): Clock {
+  return {
+    monotonicUs: () => clock.monotonicUs(),
+    wallUs: () => clock.wallUs(),
+    after(us, run) {
+      let isCancelled = false
+      const cancel = clock.after(us, () => post(() => isCancelled || run()))
+      return () => {
+        isCancelled = true
+        cancel()
+      }
+    },
+  }
+}
+
+/** Controls return at once, and take effect in their own event. */
+function deferred(clock: Clock, controls: Partial<Controls>): Partial<Controls> {
+  const later = (control: object): object =>
+    Object.fromEntries(
+      Object.entries(control).map(([name, run]) => [
+        name,
+        (...given: unknown[]) => void clock.after(0, () => run(...given)),
+      ]),
+    )
+  return Object.fromEntries(Object.entries(controls).map(([name, control]) => [name, later(control)]))
+}
+
+function deathAtStart(death: Death, readyNodes: ReadonlySet<NodeId>): Error {
+  const what = `${death.node} exited during startup (${death.how}). Its log ends with:\n${death.logEnd ?? ''}`
+  return isCrashAtStart(death, readyNodes) ? new CrashAtStart(what) : new Error(what)
+}

@@ -1,0 +1,60 @@
+/** A process that simulates one plan at a time for `isolated.ts`. It has no other work, so its reads and writes block. */
+import { readSync, writeSync } from 'node:fs'
+import module from 'node:module'
+import { inspect } from 'node:util'
+import { UsageError } from '../../cluster/base/usage.ts'
+import { startWatchdog } from '../../cluster/runtimes/nodejs/guest/watchdog.ts'
+import { SimulationRefused } from '../../cluster/system/runtime.ts'
+import { frameOf, frameReader, type Job, type Observed, type Response } from './frames.ts'
+
+const channel = 3
+/** Programs leak memory into the objects that they share, and V8 returns little of it. */
+const maxBytes = 350e6
+const defaultLoopLimitS = 10
+
+const { simulateHere } = await import('./simulate-here.ts')
+startWatchdog(Number(process.env.FAULTLINE_LOOP_LIMIT ?? defaultLoopLimitS), (refusal) => {
+  send({ refusal })
+  process.kill(process.pid, 'SIGKILL')
+})
+for (let job = receive(); job !== undefined; job = receive()) {
+  const response = await simulate(job).catch(failure)
+  module.flushCompileCache()
+  send(response)
+  if (!('run' in response) || response.isLast) break
+}
+process.exit(0)
+
+async function simulate({ plan, failFast, isObserved }: Job): Promise<Response> {
+  const observed: Observed[] = []
+  const { responses, ...run } = await simulateHere(plan, {
+    failFast,
+    hashes: true,
+    ...(isObserved && {
+      onTrace: (...trace) => observed.push({ trace }),
+      onSystem: (event) => observed.push({ event }),
+    }),
+  })
+  return { run, observed, isLast: process.memoryUsage.rss() > maxBytes }
+}
+
+function failure(error: unknown): Response {
+  if (error instanceof SimulationRefused) return { refusal: error.message }
+  return error instanceof UsageError ? { usage: error.facts } : { crash: inspect(error) }
+}
+
+/** Returns `undefined` when the tester has closed the channel. */
+function receive(): Job | undefined {
+  const read = frameReader<Job>()
+  for (;;) {
+    const chunk = Buffer.alloc(65_536)
+    const bytes = readSync(channel, chunk)
+    const job = bytes === 0 ? undefined : read(chunk.subarray(0, bytes))
+    if (bytes === 0 || job !== undefined) return job
+  }
+}
+
+function send(response: Response): void {
+  const frame = frameOf(response)
+  for (let at = 0; at < frame.length; ) at += writeSync(channel, frame, at)
+}

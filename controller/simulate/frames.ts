@@ -1,0 +1,47 @@
+/** The messages between the tester and its simulating process. Each is a length, followed by a serialized value. */
+import { deserialize, serialize } from 'node:v8'
+import type { UsageFacts } from '../../cluster/base/usage.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import type { SimulatedRun } from './simulate-here.ts'
+
+export interface Job {
+  readonly plan: Plan
+  readonly failFast: boolean
+  /** Whether the response has `observed`. */
+  readonly isObserved: boolean
+}
+
+export type Observed =
+  | { readonly trace: readonly [timeUs: number, node: string, what: string] }
+  | { readonly event: SystemEvent }
+
+export type Response =
+  /** After the last run, the process exits to free its memory. */
+  | { readonly run: SimulatedRun; readonly observed: readonly Observed[]; readonly isLast: boolean }
+  | { readonly refusal: string }
+  | { readonly usage: UsageFacts }
+  | { readonly crash: string }
+
+const headerBytes = 4
+
+export function frameOf(message: Job | Response): Buffer {
+  const body = serialize(message)
+  const header = Buffer.alloc(headerBytes)
+  header.writeUInt32BE(body.length)
+  return Buffer.concat([header, body])
+}
+
+/** Returns a function that takes the chunks of a stream. The other side sends one message at a time. */
+export function frameReader<Message>(): (chunk: Buffer) => Message | undefined {
+  let chunks: Buffer[] = []
+  let bytes = 0
+  return (chunk) => {
+    chunks.push(chunk)
+    bytes += chunk.length
+    if (bytes < headerBytes || bytes < headerBytes + Buffer.concat(chunks, headerBytes).readUInt32BE()) return undefined
+    const frame = Buffer.concat(chunks)
+    ;[chunks, bytes] = [[], 0]
+    return deserialize(frame.subarray(headerBytes))
+  }
+}

@@ -1,0 +1,117 @@
+/** Simulates definitions whose nodes are Node.js programs, as the commands and the library do. */
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execa } from 'execa'
+import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
+import { run } from '../library/run.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { planOf } from '../planner/planner.ts'
+import { runSimulated } from './simulate.ts'
+
+const stores = join(import.meta.dirname, '../fixtures/stores')
+const root = mkdtempSync(join(tmpdir(), 'faultline-nodejs-'))
+afterAll(() => rmSync(root, { recursive: true, force: true }))
+afterEach(() => void vi.unstubAllEnvs())
+
+const short = { seed: 'v2-plain-1', clients: 3, durationMs: 10_000, workloadOptions: { rate: 10 } }
+
+function simulate(system: string, options: Partial<PlanOptions>, isTry = true) {
+  return runSimulated(planOf({ ...short, system, isSimulated: true, ...options }), { isTry })
+}
+
+/** Returns the definition of a copy of the store `primary`, whose code is changed. */
+function primaryWith(change: (code: string) => string): string {
+  const directory = mkdtempSync(join(root, 'store-'))
+  cpSync(join(stores, 'primary.yaml'), join(directory, 'primary.yaml'))
+  writeFileSync(join(directory, 'primary.mjs'), change(readFileSync(join(stores, 'primary.mjs'), 'utf8')))
+  return join(directory, 'primary.yaml')
+}
+
+const onRequest = (line: string) => (code: string) => code.replace(/^ {2}const answer/m, `${line}\n$&`)
+
+const faultline = (...words: string[]) =>
+  execa(process.execPath, [join(import.meta.dirname, '../launch.js'), ...words, '--root', root], {
+    all: true,
+    reject: false,
+  })
+
+describe('the verdict', () => {
+  test.each([
+    ['primary', {}, ['power:all', 'kill', 'pause', 'clock'], 'valid'],
+    ['primary', { quirk: 'unsynced' }, ['power:all'], 'illegal'],
+    ['primary', { quirk: 'unsynced' }, ['kill:n1'], 'valid'],
+    ['primary', { quirk: 'early-crash' }, [], 'node-crash'],
+    ['raft', {}, ['partition', 'pause', 'weather:slow'], 'valid'],
+    ['raft', { bugs: 'local-read' }, ['partition'], 'illegal'],
+  ])('of %s with %j and the faults %j is %s', async (store, systemOptions, faults, expected) => {
+    const { outcome } = await simulate(join(stores, `${store}.yaml`), { systemOptions, faults, faultLengthMs: 1200 })
+    expect(outcome.outcome, outcome.cause).toBe(expected)
+    expect(outcome.faults.tookEffect > 0).toBe(faults.length > 0)
+  })
+
+  test.each([
+    'disk:slow:n1',
+    'disk:full:n1',
+    'disk:error:n1',
+    'crash-point:before-sync:n1',
+    'crash-point:before-write:n1',
+  ])('of a correct store is valid after %s has taken effect', async (fault) => {
+    const { outcome } = await simulate(join(stores, 'primary.yaml'), { faults: [fault], faultLengthMs: 1200 })
+    expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
+  })
+})
+
+test('a failure replays byte for byte in a new process, also with more log lines', { tags: ['slow'] }, async () => {
+  const system = primaryWith((code) => code)
+  const options = { ...short, system, root, faults: ['power:all'], systemOptions: { quirk: 'unsynced' } }
+  const { dir, outcome } = await run({ ...options, isSimulated: true })
+  expect(outcome).toBe('illegal')
+  const file = system.replace(/yaml$/, 'mjs')
+  writeFileSync(file, onRequest('console.log(new Date(), request.method)')(readFileSync(file, 'utf8')))
+  const replayed = await faultline('replay', dir)
+  expect([replayed.exitCode, replayed.all]).toEqual([1, expect.stringContaining('identical')])
+  expect(readFileSync(join(dir, 'replay/n1.log'), 'utf8')).toMatch(/^ +1\.\d{6} 2023-\S+ PUT$/m)
+
+  writeFileSync(file, onRequest("response.setHeader('x', 'y')")(readFileSync(file, 'utf8')))
+  expect((await faultline('replay', dir)).all).toContain('the fingerprint of the sent bytes differs')
+})
+
+describe('a simulation is refused', () => {
+  test('for a program that is not Node.js', async () => {
+    const system = join(import.meta.dirname, '../../calibration/systems/disk-store.yaml')
+    await expect(simulate(system, {})).rejects.toThrow(/the command `python3 .*` is not a Node.js program/)
+  })
+
+  test('for a definition that is an object', async () => {
+    const system = {
+      ports: { http: 'both' as const },
+      start: () => ['node'],
+      connect: () => 0,
+      operations: { read: () => 0 },
+    }
+    await expect(run({ system, isSimulated: true, root })).rejects.toThrow('a name or a file')
+  })
+
+  test('with the line that leaves it, and without a finding', { tags: ['slow'] }, async () => {
+    const system = primaryWith((code) => `${code}setTimeout(() => process.getBuiltinModule('fs').watch('.'), 2000)\n`)
+    const line = readFileSync(system.replace(/yaml$/, 'mjs'), 'utf8').split('\n').length - 1
+    const { all, exitCode } = await faultline('simulate', '--system', system, '--runs', '1', '--jobs', '1')
+    expect([exitCode, all]).toEqual([254, expect.stringMatching(`watches a file at .*primary.mjs:${line}\n`)])
+    expect(all).not.toMatch(/^new /m)
+  })
+
+  test('for an endless loop', { tags: ['slow'] }, async () => {
+    vi.stubEnv('FAULTLINE_LOOP_LIMIT', '2')
+    const system = primaryWith((code) => `setTimeout(() => { for (;;); }, 2000)\n${code}`)
+    await expect(simulate(system, {})).rejects.toThrow(/n\d has run for 2 s .* at .*primary.mjs:1;/)
+  })
+
+  test('for a failure that does not repeat, with the first difference', { tags: ['slow'] }, async () => {
+    const leak = "response.setHeader('x-clock', process.getBuiltinModule('perf_hooks').performance.nodeTiming.duration)"
+    const failing = { faults: ['power:all'], systemOptions: { quirk: 'unsynced' } }
+    await expect(simulate(primaryWith(onRequest(leak)), failing, false)).rejects.toThrow(
+      /gives another run each time.*\n +first run: +at [\d.]+ s, clients received .*x-clock/,
+    )
+  })
+})
