@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs'
 import type { Plan } from '../../nemesis/plan.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
-import { type Sought, shows } from '../../results/findings/wanted.ts'
+import { reproduces, type Sought, shows } from '../../results/findings/wanted.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import {
   endingAtViolation,
@@ -22,19 +22,20 @@ export interface Tally {
   readonly tries: number
   /** The tries that showed the finding under any symptom. */
   readonly hits: number
-  /** The hits that can be its reproducer, and those of all hits that ended the main phase early. */
-  readonly reproductions: number
+  /** The hits with its cause or a deeper one, even if clients noticed nothing. */
+  readonly deepHits: number
+  /** The hits that ended the main phase early. */
   readonly earlyHits: number
   readonly passes: number
   /** The time of all tries, and that of their main phases. */
   readonly seconds: number
   readonly mainMs: number
   readonly last?: FinishedRun
-  /** The reproduction that shows the finding best. Its files exist until `finish`. */
+  /** Of the hits that can be the reproducer, the one that shows the finding best. Its files exist until `finish`. */
   readonly best?: FinishedRun | undefined
 }
 
-export const untried: Tally = { tries: 0, hits: 0, reproductions: 0, earlyHits: 0, passes: 0, seconds: 0, mainMs: 0 }
+export const untried: Tally = { tries: 0, hits: 0, deepHits: 0, earlyHits: 0, passes: 0, seconds: 0, mainMs: 0 }
 
 export interface Measured {
   readonly loop: Loop
@@ -137,13 +138,17 @@ export class Attempts {
   #counted(tally: Tally, finished: FinishedRun, isHit: boolean): Tally {
     const { plan, run, mainMs = plan.durationMs } = finished
     const isReproduction = reproducing(this.sought)(finished)
+    const { failure } = this.sought
+    const isDeep = failuresIn(run).some((each) =>
+      reproduces(each, { ...this.sought, failure: { ...failure, outcome: each.outcome } }),
+    )
     const isEarly = mainMs < plan.durationMs
-    if (isEarly && !this.#isSettled) this.#masked += isReproduction ? -1 : 1
+    if (isEarly && !this.#isSettled) this.#masked += isDeep ? -1 : 1
     this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
     return {
       tries: tally.tries + 1,
       hits: tally.hits + Number(isHit),
-      reproductions: tally.reproductions + Number(isReproduction),
+      deepHits: tally.deepHits + Number(isDeep),
       earlyHits: tally.earlyHits + Number(isHit && isEarly),
       passes: tally.passes + Number(run.outcome === 'valid'),
       seconds: tally.seconds + run.seconds,
@@ -171,9 +176,9 @@ export class Attempts {
   }
 }
 
-/** Whether most hits keep the depth of the sought failure. Otherwise they may come from a shallower bug. */
-export function isFaithful({ hits, reproductions }: Tally): boolean {
-  return reproductions > 0 && 2 * reproductions >= hits
+/** Whether a hit can be the reproducer, and most hits are deep. Otherwise they may come from a shallower bug. */
+export function isFaithful({ best, deepHits, hits }: Tally): boolean {
+  return best !== undefined && 2 * deepHits >= hits
 }
 
 /** The time of a tally. A simulated try counts with the start of real nodes, so both modes prefer the same plans. */

@@ -2,12 +2,12 @@
 import { faultsOf } from '../../nemesis/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import type { Experiment, Variation } from '../../results/store/experiments.ts'
-import { type Attempts, untried } from './attempts.ts'
+import { type Attempts, type Tally, untried } from './attempts.ts'
 import { canRun, changed, type Loop, withoutFaults, withoutSteps, withScenarios } from './loop.ts'
 
 /** A kill keeps the unsynced data that a power cut removes. A pause keeps the memory that a kill removes. */
 const milder: Readonly<Record<string, string>> = { power: 'kill', kill: 'pause' }
-/** A simulated experiment has time for this many tries. A real one ends as soon as it has an answer. */
+/** A simulated experiment has time for this many tries. A real one ends as soon as it has an answer, or a try without one. */
 const mostTries = 12
 
 /** `rate` is that of the loop. Experiments for which no time is left are omitted. */
@@ -17,8 +17,9 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
   const experiments: Experiment[] = []
   for (const { variation, varied } of variationsOf(loop)) {
     let tally = untried
-    const isAnswered = (): boolean => tally.hits > 0 || isBeyondChance(tally.passes, rate)
-    while (tally.tries < mostTries && !(attempts.mode === 'real' && isAnswered())) {
+    const needsMore = ({ hits, passes, tries }: Tally): boolean =>
+      attempts.mode === 'sim' || (hits === 0 && passes === tries && !isBeyondChance(passes, rate))
+    while (tally.tries < mostTries && needsMore(tally)) {
       const next = await attempts.add({ loop: varied, tally })
       if (next === undefined) break
       tally = next

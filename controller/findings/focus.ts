@@ -42,8 +42,7 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const firstMs = Math.min(...problems.flatMap(({ timesUs }) => timesUs.slice(0, 1))) / 1000
   const moments = momentsOf(problems, firstMs, plan.durationMs)
   const { sweep: _sweep, ...unswept } = plan
-  // A sweep can take longer than the main phase. Only a failure that showed after the first final reads may need it.
-  const base: Loop = { plan: firstMs < plan.durationMs + plan.opTimeoutMs + finalReadsMs ? unswept : plan }
+  const base: Loop = { plan: mayNeedSweep(plan, problems, firstMs) ? plan : unswept }
   const plays = playsOf(run)
   const weights = weightsOf(plays, moments)
   const singles = plays.map((play, at) => candidateOf(base, [play], weights[at] ?? 0))
@@ -100,6 +99,15 @@ function soughtProblems({ outcome, plan }: FailedRun, { finding }: Sought): read
   const isPart = ({ name, type }: Problem, { layer, symptoms }: RunFailure): boolean =>
     type === 'anomaly' ? symptoms.includes(name) : type === layer
   return problemsOf(outcome).filter((problem) => failures.some((failure) => isPart(problem, failure)))
+}
+
+/** A sweep can take longer than the main phase, so it stays only if the failure first showed after one of its kills. */
+function mayNeedSweep({ durationMs, opTimeoutMs }: Plan, problems: readonly Problem[], firstMs: number): boolean {
+  const outages = problems.flatMap(
+    ({ origin }) => origin?.facts.flatMap((fact) => (fact.type === 'loss' ? fact.outages : [])) ?? [],
+  )
+  const isAfterKill = outages.some(({ timeUs }) => timeUs / 1000 > durationMs && timeUs / 1000 < firstMs)
+  return isAfterKill || firstMs > durationMs + opTimeoutMs + finalReadsMs
 }
 
 interface Moment {

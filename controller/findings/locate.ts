@@ -59,10 +59,10 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
 }
 
 /** Each miss lowers the promise so far that the neighbours get their turn early. A broad try only gives new leads. */
-function promiseOf({ isBroad, tally: { hits, reproductions, tries }, weight }: Arm): number {
+function promiseOf({ isBroad, tally: { deepHits, hits, tries }, weight }: Arm): number {
   if (isBroad) return weight * 0.6 ** tries
-  const misses = tries - (hits + reproductions) / 2
-  return (weight + reproductions) * 0.35 ** (misses / (1 + reproductions))
+  const misses = tries - (hits + deepHits) / 2
+  return (weight + deepHits) * 0.35 ** (misses / (1 + deepHits))
 }
 
 /** Another failure of the whole plan has its own moment of damage. */
