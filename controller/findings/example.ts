@@ -7,7 +7,7 @@ import type { Example } from '../../results/findings/finding.ts'
 import { isOwn } from '../../results/findings/grouping.ts'
 import { sizeOf } from '../../results/findings/rows.ts'
 import { readFindings } from '../../results/findings/store.ts'
-import { reproduces, type Sought, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
+import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../results/store/run.ts'
@@ -81,7 +81,7 @@ export async function realExample(run: RunWithoutHistory, sought: Sought, search
 }
 
 function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {
-  return failuresOf(plan.system.name, outcome).some((failure, _at, all) => reproduces(failure, sought, all))
+  return failuresOf(plan.system.name, outcome).some((failure) => shows(failure, sought.finding))
 }
 
 function withFacts(outcome: Outcome, { experiments, rate }: Shrunk): Outcome {

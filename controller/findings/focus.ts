@@ -6,6 +6,7 @@ import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
 import { failuresOf, type RunFailure } from '../../results/findings/failures.ts'
 import { type Sought, shows } from '../../results/findings/wanted.ts'
+import type { Loss } from '../../results/store/origin.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { type Problem, problemsOf } from '../../results/store/problems.ts'
 import { endingAtViolation } from '../batch/try-plans.ts'
@@ -33,6 +34,14 @@ export interface Candidate {
 export function focusedPlans(run: FailedRun, sought: Sought): Plan[] {
   const focused = candidatesOf(run, sought).filter(({ isBroad }) => !isBroad)
   return [...focused.map(({ loop }) => unrolled(loop)), run.plan].map(endingAtViolation)
+}
+
+/** A missing write is named after any power cut since it was last seen. An election before that cut may have lost it too. */
+export function isAmbiguous(run: FailedRun, sought: Sought): boolean {
+  return lossesOf(soughtProblems(run, sought)).some(({ elections, outages }) => {
+    const cut = outages.find(({ hadUnsyncedData }) => hadUnsyncedData)
+    return cut !== undefined && elections.some(({ timeUs }) => timeUs < cut.timeUs)
+  })
 }
 
 /** The heaviest comes first. */
@@ -103,11 +112,13 @@ function soughtProblems({ outcome, plan }: FailedRun, { finding }: Sought): read
 
 /** A sweep can take longer than the main phase, so it stays only if the failure first showed after one of its kills. */
 function mayNeedSweep({ durationMs, opTimeoutMs }: Plan, problems: readonly Problem[], firstMs: number): boolean {
-  const outages = problems.flatMap(
-    ({ origin }) => origin?.facts.flatMap((fact) => (fact.type === 'loss' ? fact.outages : [])) ?? [],
-  )
+  const outages = lossesOf(problems).flatMap((loss) => loss.outages)
   const isAfterKill = outages.some(({ timeUs }) => timeUs / 1000 > durationMs && timeUs / 1000 < firstMs)
   return isAfterKill || firstMs > durationMs + opTimeoutMs + finalReadsMs
+}
+
+function lossesOf(problems: readonly Problem[]): Loss[] {
+  return problems.flatMap(({ origin }) => origin?.facts.filter((fact) => fact.type === 'loss') ?? [])
 }
 
 interface Moment {
@@ -119,9 +130,10 @@ interface Moment {
 function momentsOf(problems: readonly Problem[], firstMs: number, durationMs: number): Moment[] {
   const at = (weight: number, timeUs: number | undefined): Moment[] =>
     timeUs === undefined || timeUs > durationMs * 1000 ? [] : [{ atMs: timeUs / 1000, weight }]
-  const moments = problems.flatMap(({ anomaly, origin, timesUs }) => {
+  const moments = problems.flatMap((problem) => {
+    const { anomaly, timesUs } = problem
     const example = anomaly?.core.filter((_op, place) => anomaly.mentioned?.includes(place) ?? true) ?? []
-    const [loss] = origin?.facts.filter((fact) => fact.type === 'loss') ?? []
+    const [loss] = lossesOf([problem])
     // The damage came after the value was last seen.
     const lastGoodUs = loss?.had.timeUs ?? Math.min(...example.flatMap(({ returnUs }) => returnUs ?? []))
     return [...at(0.5, timesUs[0]), ...at(0.5, loss?.lacked.timeUs), ...at(0.65, lastGoodUs)]

@@ -143,6 +143,8 @@ test('only the reproducer and the runs of other findings keep their files', asyn
 test.each([
   ['leader-local-read', 'v2-4', 300],
   ['vote-length-only', 'v2-6', 100],
+  // A power cut came long after its write was lost.
+  ['commit-minority', 'v2-103', 100],
 ])(
   'a blind failure of %s shrinks to one scenario within the time of real runs',
   { tags: ['slow'] },

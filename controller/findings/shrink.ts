@@ -15,7 +15,7 @@ import type { FinishedRun } from '../batch/finished-run.ts'
 import type { Trials } from '../batch/try-plans.ts'
 import { Attempts, type Measured, type Tally, untried } from './attempts.ts'
 import { experimentsOn } from './experiments.ts'
-import type { FailedRun } from './focus.ts'
+import { type FailedRun, isAmbiguous } from './focus.ts'
 import { locate } from './locate.ts'
 import { changed, type Loop, roundedMs } from './loop.ts'
 import { reduce } from './reduce.ts'
@@ -68,7 +68,7 @@ export async function shrink(run: FailedRun, sought: Sought, { trials, forMs, on
     phase = next
     report()
   }
-  const attempts = new Attempts(sought, trials, { forMs, onTry: report })
+  const attempts = new Attempts({ ...sought, isAmbiguous: isAmbiguous(run, sought) }, trials, { forMs, onTry: report })
   const startMs = attempts.nowMs
   let hit: FinishedRun | undefined
   try {

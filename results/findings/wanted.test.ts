@@ -36,3 +36,8 @@ test('a broken rule reproduces an illegal run only beside an anomaly of the same
   expect(reproduces(alone, soughtOf(twoLeaders))).toBe(false)
   expect(reproduces(alone, soughtOf(twoLeaders), [missing, alone])).toBe(true)
 })
+
+test('a cause that is ambiguous may give way to another of its layer, but not to a symptom', () => {
+  const sought = { ...soughtOf(failure('missing-write-after-power-cut', 'write')), isAmbiguous: true }
+  expect([reproduces(missing, sought), reproduces(stale, sought)]).toEqual([true, false])
+})

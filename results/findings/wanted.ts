@@ -19,6 +19,8 @@ export interface Wanted extends Pick<Finding, 'signature' | 'sightings' | 'isByC
 export interface Sought {
   readonly failure: RunFailure
   readonly finding: Wanted
+  /** Its run allows other causes than the one in its name, so each failure of its layer can be the reproducer. */
+  readonly isAmbiguous?: boolean
 }
 
 export function soughtOf(failure: RunFailure, findings: readonly Finding[] = []): Sought {
@@ -49,7 +51,9 @@ export function reproduces(failure: RunFailure, sought: Sought, ofRun: readonly 
   const isSame = isOwn(failure, finding) || causeOf(failure.signature) === causeOf(sought.failure.signature)
   const isAsBad = (each: RunFailure): boolean =>
     (each === failure || shows(each, finding)) && !isWorse(sought.failure, each)
-  return (isSame || kinOf(failure, finding) === 'deeper') && ofRun.some(isAsBad)
+  const kin = kinOf(failure, finding)
+  const isPeer = sought.isAmbiguous === true && kin !== undefined && failure.layer === finding.layer
+  return (isSame || isPeer || kin === 'deeper') && ofRun.some(isAsBad)
 }
 
 /**
