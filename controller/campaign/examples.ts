@@ -44,6 +44,9 @@ export interface ReviewOptions {
   readonly onOther: (finished: FinishedRun) => string
 }
 
+/** The longest time between two lines of progress, if the output is no terminal. */
+const progressMs = 60_000
+
 export class Examples {
   /** Examples that could not be repeated or stored. */
   readonly problems: string[] = []
@@ -119,8 +122,14 @@ export class Examples {
     const { root, signal, nowMs, doTries, keepGoing = true } = this.#options
     const findings = this.#findingsIn(mode)
     let state = ''
+    const show = (text: string): void => {
+      state = text
+    }
     const startMs = performance.now()
-    const progress = showProgress(() => `${state}, after ${Math.round((performance.now() - startMs) / 1000)} s`)
+    const progress = showProgress(
+      () => `${state}, after ${Math.round((performance.now() - startMs) / 1000)} s`,
+      progressMs,
+    )
     const add = (finished: FinishedRun): void => {
       const before = this.#results.findings()
       const text = onOther(finished)
@@ -130,30 +139,31 @@ export class Examples {
     }
     const isKept = keepingOthers(this.#results.findings(), add)
     const trials = { mode, root, signal, isKept, ...(nowMs && { nowMs }), ...(doTries && { doRuns: doTries }) }
+    const retested = async (finding: Finding, forMs: number): Promise<Finding> => {
+      const onTry = (_tried: Try, standing: Standing): void =>
+        show(`retesting ${finding.signature}: ${passesText(standing)}`)
+      const { failure, problem, ...result } = await retest(finding, this.#options, { trials, forMs, onTry })
+      if (problem !== undefined) progress.print(visible(`${finding.signature} cannot be retested: ${problem}`))
+      if (failure !== undefined) add(failure)
+      return result.finding
+    }
+    const shrunk = async (finding: Finding, forMs: number): Promise<Finding> => {
+      const onProgress = (now: Progress): void => show(`shrinking ${finding.signature}: ${progressText(now)}`)
+      return { ...finding, example: await this.#exampleOf(finding, { trials, forMs, onProgress }) }
+    }
     const reviewed: Finding[] = []
     try {
       for (const listed of findings) {
         const finding = this.#current(listed)
-        const { signature } = finding
         const work = this.#workOn(finding)
-        const forMs = work && keepGoing ? budget.msFor(work, this.pending(mode)) : 0
-        if (work) this.#done.add(`${work} ${signature}`)
-        state = `${work === 'retests' ? 'retesting' : 'shrinking the reproducer of'} ${signature}`
-        if (work === 'retests') {
-          const onTry = (_tried: Try, standing: Standing): void => {
-            state = `retesting ${signature}: ${passesText(standing)}`
-          }
-          const { failure, problem, ...retested } = await retest(finding, this.#options, { trials, forMs, onTry })
-          if (problem !== undefined) progress.print(visible(`${signature} cannot be retested: ${problem}`))
-          if (failure !== undefined) add(failure)
-          reviewed.push(retested.finding)
-        } else {
-          const onProgress = (now: Progress): void => {
-            state = `shrinking ${signature}, ${progressText(now)}`
-          }
-          const search = { trials, forMs, onProgress }
-          reviewed.push(work ? { ...finding, example: await this.#exampleOf(finding, search) } : finding)
+        if (work === undefined) {
+          reviewed.push(finding)
+          continue
         }
+        const forMs = keepGoing ? budget.msFor(work, this.pending(mode)) : 0
+        this.#done.add(`${work} ${finding.signature}`)
+        show(`${work === 'retests' ? 'retesting' : 'shrinking'} ${finding.signature}`)
+        reviewed.push(await (work === 'retests' ? retested : shrunk)(finding, forMs))
       }
     } finally {
       progress.stop()

@@ -26,6 +26,8 @@ export interface Try {
   readonly finished: FinishedRun
   readonly purpose: StoredTry['purpose']
   readonly result: TryResult
+  /** It repeated a simulated run with its own seed. Only its failure counts. */
+  readonly isExact: boolean
   /** Why it is neither a failure nor a pass. */
   readonly reason?: string
 }
@@ -67,13 +69,18 @@ export class Series {
     return this.#proof !== undefined
   }
 
-  /** The plans of its next tries, without end. Throws a `UsageError` if they cannot run. */
-  *plans(nextSeed = (): string => `try ${randomUUID().slice(0, 13)}`): Generator<Plan> {
-    const { plan, mode, rate, keepsSeed, isFromFile } = this.reproducer
+  /** The plan with its own seed. Throws a `UsageError` if it cannot run. */
+  plan(): Plan {
+    const { plan, mode, rate, isFromFile } = this.reproducer
     const runnable = runnablePlan(plan, mode, this.changes)
     // The search lets a plan run to its end if another failure would hide this one.
-    const tried = rate === undefined || isFromFile ? endingAtViolation(runnable) : runnable
-    for (;;) yield keepsSeed ? tried : withSeed(tried, nextSeed())
+    return rate === undefined || isFromFile ? endingAtViolation(runnable) : runnable
+  }
+
+  /** The plans of its next tries, without end. */
+  *plans(nextSeed = (): string => `try ${randomUUID().slice(0, 13)}`): Generator<Plan> {
+    const plan = this.plan()
+    for (;;) yield this.reproducer.keepsSeed ? plan : withSeed(plan, nextSeed())
   }
 
   /** Judges and stores a try. Only a caller that reports the answer may complete a count. */
@@ -81,18 +88,20 @@ export class Series {
     const { finding } = this.reproducer
     const { run, plan } = finished
     const tried = { finished, purpose, ...judged(this.reproducer, finished) }
+    const isExact = this.reproducer.mode === 'sim' && plan.seed === this.reproducer.plan.seed
     const lastSeenIn = this.#lastSeenIn()
     const stored: StoredTry = {
       ...{ reproducer: this.#id, finding: finding.signature, ...(this.original && { set: this.changes }) },
       ...{ call: this.#call, purpose, ...(lastSeenIn !== undefined && { lastSeenIn }) },
       ...{ endedAt: new Date().toISOString(), seed: plan.seed, result: tried.result, outcome: run.outcome },
       seconds: Math.round(run.seconds * 10) / 10,
+      ...(isExact && { isExact }),
     }
     this.#tries.push(stored)
     const standing = this.standing()
-    if (mayProve && tried.result === 'passed' && standing.passes >= standing.needed) this.#proof = standing
+    if (mayProve && !isExact && tried.result === 'passed' && standing.passes >= standing.needed) this.#proof = standing
     storeTry(this.#root, this.isProved ? { ...stored, isProof: true } : stored)
-    return tried
+    return { ...tried, isExact }
   }
 
   standing(): Standing {

@@ -31,29 +31,14 @@ export function setFlags(options: Options): string {
 
 /** The first line begins with the answer. */
 export function verificationText(reproducer: Reproducer, verification: Verification): string {
-  const { answer, changes, failure, rate, tries, passes, needed } = verification
-  const of = (result: Try['result']): number => tries.filter((each) => each.result === result).length
-  const decided = of('failed') + of('passed')
-  const earlier = passes > of('passed') ? `, ${count(passes - of('passed'))} of them in earlier calls` : ''
-  const reasons = Map.groupBy(tries, ({ reason }) => reason)
-  const rows: (readonly [string, string])[] = [
+  const { answer, changes, failure, tries } = verification
+  const [failed, passed] = [countOf(tries, 'failed'), countOf(tries, 'passed')]
+  const useless = [...Map.groupBy(tries, ({ reason }) => reason)]
+  const rows: readonly Row[] = [
     ['options', setFlags(changes)],
-    ['now', decided === 0 ? '' : `failed in ${count(of('failed'))} of ${plural(decided, 'try', 'tries')}`],
-    [
-      failure ? 'so far' : 'before',
-      rate.hits > 0
-        ? `failed in ${rateText(rate)}`
-        : `failed once, and in 0 of ${plural(rate.tries, 'later try', 'later tries')}`,
-    ],
-    ...[...reasons].map(
-      ([reason, same]) => ['not counted', reason ? `${reason} (${count(same.length)})` : ''] as const,
-    ),
-    [
-      'passes',
-      failure
-        ? `a fix needs ${count(needed)} in a row`
-        : `${count(passes)} in a row${earlier}; ${count(needed)} are needed`,
-    ],
+    ['now', failed + passed === 0 ? '' : `failed in ${count(failed)} of ${plural(failed + passed, 'try', 'tries')}`],
+    ...useless.map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
+    ...(failure && reproducer.isFromFile ? [] : standingRows(verification)),
     ['failure', failure ? explanationOf(failure.outcome) : ''],
     ['run', failure?.run.dir ?? ''],
   ]
@@ -62,6 +47,25 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
     ...rows.flatMap(([label, text]) => (text === '' ? [] : `  ${label.padEnd(11)}  ${text}`)),
     ...adviceFor(reproducer, verification),
   ].join('\n')
+}
+
+/** A row without a text is left out. */
+type Row = readonly [label: string, text: string]
+
+function standingRows({ failure, rate, tries, passes, needed }: Verification): Row[] {
+  const later = rate.tries === 0 ? 'its rate was never measured' : `then in 0 of ${plural(rate.tries, 'try', 'tries')}`
+  const failed = rate.hits > 0 ? `failed in ${rateText(rate)}` : `failed once; ${later}`
+  const before = passes - countOf(tries, 'passed')
+  const earlier = before > 0 ? `, ${count(before)} of them in earlier calls` : ''
+  const counted = `${count(passes)} in a row${earlier}; ${count(needed)} are needed`
+  return [
+    [failure ? 'so far' : 'before', failed],
+    ['passes', failure ? `a fix needs ${count(needed)} in a row` : counted],
+  ]
+}
+
+function countOf(tries: readonly Try[], result: Try['result']): number {
+  return tries.filter((each) => each.result === result).length
 }
 
 function adviceFor({ plan, isFromFile }: Reproducer, { answer, changes, rate, tries }: Verification): string[] {

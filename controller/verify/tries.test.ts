@@ -74,6 +74,12 @@ test.each([
   expect(tallyOf(triesOf(calls))).toEqual({ rate, passes, attempt })
 })
 
+test('the exact repetition of a simulated run is no pass, and its failure is no part of the rate', () => {
+  const exact = (calls: string): StoredTry[] => triesOf(calls, { isExact: true, call: 'exact' })
+  expect(tallyOf([...triesOf('pp'), ...exact('p')])).toMatchObject({ passes: 2 })
+  expect(tallyOf([...triesOf('pp'), ...exact('F')])).toEqual({ rate: { hits: 0, tries: 2 }, passes: 0, attempt: 2 })
+})
+
 test('measuring a rate uses up no count', () => {
   expect(tallyOf(triesOf('FpF', { purpose: 'measure' }))).toMatchObject({ rate: { hits: 2, tries: 3 }, attempt: 1 })
 })

@@ -45,6 +45,8 @@ export interface StoredTry {
   readonly result: TryResult
   readonly outcome: OutcomeName
   readonly seconds: number
+  /** It repeated the simulated run that found the bug, so it says nothing about the rate. */
+  readonly isExact?: boolean
   /** This pass completed a count. The next call starts a new one, because the code may have changed again. */
   readonly isProof?: boolean
 }
@@ -88,10 +90,12 @@ export function tallyOf(tries: readonly StoredTry[], lastSeenIn?: string): Tally
   for (const call of [...Map.groupBy(tries.toReversed(), ({ call }) => call).values()].reverse()) {
     const [last] = call
     noteSighting(last?.lastSeenIn)
-    const hits = call.filter(({ result }) => result === 'failed').length
-    const passes = tally.passes + call.filter(({ result }) => result === 'passed').length
+    const countOf = (wanted: TryResult): number =>
+      call.filter(({ result, isExact }) => result === wanted && !isExact).length
+    const [hits, passes] = [countOf('failed'), tally.passes + countOf('passed')]
     const attempt = tally.attempt + Number(last?.purpose === 'test' || tally.passes > 0)
-    if (hits > 0) tally = { rate: sumOf(tally.rate, { hits, tries: hits + passes }), passes: 0, attempt }
+    if (call.some(({ result }) => result === 'failed'))
+      tally = { rate: sumOf(tally.rate, { hits, tries: hits + passes }), passes: 0, attempt }
     else tally = { ...tally, passes: last?.isProof ? 0 : passes }
   }
   noteSighting(lastSeenIn)

@@ -67,7 +67,7 @@ test.each<[string, FakeOutcome]>([
 ])('a try that %s is no pass', async (_title, outcome) => {
   const { answer, passes, plans, text } = await verified(() => outcome)
   expect([answer, passes, plans.length]).toEqual(['undecided', 0, 5])
-  expect(text).toMatch(/not counted +.+ \(5\)\n.*\nNo try tested the bug\.$/)
+  expect(text).toMatch(/not counted +.+ \(5\)\n.*\n.*\nNo try tested the bug\.$/)
 })
 
 test('a small reproducer passes with as few operations as it failed with, unless it is interrupted', async () => {

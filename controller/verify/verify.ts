@@ -1,6 +1,7 @@
 /** Repeats a reproducer until it fails, or has passed often enough. `verify`, campaigns and the library share this. */
 import type { Options } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
+import type { Plan } from '../../nemesis/plan.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { nowOf, type Trials, tryPlans } from '../batch/try-plans.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -35,6 +36,8 @@ export const usualVerifyMs = 300_000
 
 /** With so many failures, a rate is known well enough: more would save fewer passes than they cost. */
 const enoughHits = 4
+/** A call that has seen a failure ends after so many tries, even if the rate is not known well. */
+const mostMeasuring = 100
 /** The share of the time in which the rate may be measured. */
 const measuringShare = 1 / 3
 /** A call ends after so many tries in a row that were neither failures nor passes. */
@@ -46,11 +49,12 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
   const endMs = nowOf(trials) + forMs
   const series = new Series(reproducer, trials.root, set)
   const { original, changes } = series
+  const isMeasured = (): boolean => series.standing().rate.hits >= enoughHits
   if (original !== undefined && !reproducer.isFromFile) {
     // The reproducer's own options still have the bug, unless it now passes three times as often as expected.
     const isOver = (): boolean => {
       const { hits, tries } = original.earlierRate()
-      return series.standing().rate.hits >= enoughHits || original.tally().passes >= (3 * tries) / hits
+      return isMeasured() || original.tally().passes >= (3 * tries) / hits
     }
     const measuring = { ...options, trials: { ...trials, isKept: () => false }, forMs: forMs * measuringShare }
     await repeat(original, measuring, { purpose: 'measure', isOver }).catch((error: unknown) => {
@@ -60,7 +64,7 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
   }
   // After a failure, further tries measure the rate, so that a later fix needs few passes.
   const isOver = (tries: readonly Try[]): boolean =>
-    tries.some(isFailed) ? reproducer.isFromFile || series.standing().rate.hits >= enoughHits : series.isProved
+    tries.some(isFailed) ? reproducer.isFromFile || isMeasured() || tries.length >= mostMeasuring : series.isProved
   const tries = await repeat(series, { ...options, forMs: endMs - nowOf(trials) }, { purpose: 'test', isOver })
   const failure = await withDirectory(tries.find(isFailed)?.finished, trials.root)
   const answer = failure ? 'still failing' : series.isProved ? 'fixed' : 'undecided'
@@ -79,16 +83,23 @@ async function repeat(
   const { mode } = series.reproducer
   const tries: Try[] = []
   const isUseless = (): boolean => tries.length - tries.findLastIndex(({ reason }) => !reason) > mostUseless[mode]
+  const isHit = (finished: FinishedRun): boolean => judged(series.reproducer, finished).result === 'failed'
+  function* plans(): Generator<Plan> {
+    // A simulation repeats its failure for certain while the code behaves as before, however rare the failure is.
+    if (mode === 'sim' && purpose === 'test') yield series.plan()
+    yield* series.plans(nextSeed)
+  }
   await tryPlans(
-    series.plans(nextSeed),
-    { ...trials, mode },
+    plans(),
+    { ...trials, mode, isKept: (finished) => !isHit(finished) && trials.isKept?.(finished) === true },
     {
       forMs,
-      isHit: (finished) => judged(series.reproducer, finished).result === 'failed',
+      isHit,
       keepsHit: () => purpose === 'test',
       isOver: () => isOver(tries) || isUseless(),
       onTry(finished) {
         const tried = series.add(finished, purpose, { mayProve: purpose === 'test' })
+        if (tried.isExact && !isFailed(tried)) return
         tries.push(tried)
         onTry?.(tried, series.standing())
       },

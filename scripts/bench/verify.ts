@@ -4,16 +4,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
-import { endingAtViolation, showing, tryPlans } from '../../controller/batch/try-plans.ts'
+import { asIfReal } from '../../controller/batch/trials.fixture.ts'
+import { endingAtViolation, showing, type Tried, tryPlans, usualOverheadMs } from '../../controller/batch/try-plans.ts'
 import { focusedPlans } from '../../controller/findings/focus.ts'
 import { firstSeed } from '../../controller/plan/seed.ts'
-import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { runSimulated, type SimulatedRun } from '../../controller/simulate/simulate.ts'
 import { withChanges } from '../../controller/verify/options.ts'
 import { needsOf, type Reproducer } from '../../controller/verify/reproducer.ts'
 import { Series } from '../../controller/verify/series.ts'
-import { type Verification, verify } from '../../controller/verify/verify.ts'
+import { usualVerifyMs, type Verification, verify } from '../../controller/verify/verify.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
+import type { Rate } from '../../results/findings/finding.ts'
 import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { wholeNumber } from './contenders.ts'
 
@@ -29,23 +31,26 @@ const bugs = [
   ],
 ]
 const durationMs = 12_000
-/** As many tries as the search spends on the rate of a real reproducer, and about as many as fit into 5 minutes. */
+/** As many tries as the search spends on the rate of a real reproducer. */
 const rateTries = 6
-const fixTries = 15
+/** A plan becomes a reproducer if one of so many tries fails. */
+const searchTries = 30
 
-const kinds = {
-  'unshrunk, no rate': { isMeasured: false, planOf: ({ whole }: Found) => whole },
-  unshrunk: { isMeasured: true, planOf: ({ whole }: Found) => whole },
-  focused: { isMeasured: true, planOf: ({ focused }: Found) => focused },
-  'weak: focused, cut to 3 s': {
+/** The first of its plans that fails is the reproducer. */
+const kinds: Readonly<Record<string, { isMeasured: boolean; plansOf(found: Found): Plan[] }>> = {
+  'unshrunk, only the failed run': { isMeasured: false, plansOf: () => [] },
+  unshrunk: { isMeasured: true, plansOf: () => [] },
+  focused: { isMeasured: true, plansOf: ({ focused }) => [focused] },
+  'weak: focused and cut short': {
     isMeasured: true,
-    planOf: ({ focused }: Found) => ({ ...focused, durationMs: 3_000 }),
+    plansOf: ({ focused }) => [2_000, 4_000, 6_000].map((durationMs) => ({ ...focused, durationMs })),
   },
 }
 
 interface Found {
   readonly sought: Sought
   readonly whole: Plan
+  readonly run: SimulatedRun
   readonly focused: Plan
 }
 
@@ -68,8 +73,8 @@ try {
   const cases: Case[] = []
   for (const bug of bugs) {
     const found = await firstFailure(bug)
-    for (const [kind, { isMeasured, planOf }] of Object.entries(kinds)) {
-      const reproducer = await reproducerOf(planOf(found), found.sought)
+    for (const [kind, { isMeasured, plansOf }] of Object.entries(kinds)) {
+      const reproducer = await reproducerOf(plansOf(found), found)
       for (let at = 0; at < casesEach; at++) {
         const name = `${bug} ${kind} ${at}`
         const measured = isMeasured ? await withRate(reproducer, name) : reproducer
@@ -95,61 +100,53 @@ async function firstFailure(bug: string): Promise<Found> {
     const [failure] = failuresOf(system, run.outcome)
     if (failure === undefined) continue
     const sought = soughtOf(failure)
-    return { sought, whole: plan, focused: focusedPlans({ ...run, plan }, sought)[0] ?? plan }
+    return { sought, run, whole: plan, focused: focusedPlans({ ...run, plan }, sought)[0] ?? plan }
   }
 }
 
-/** A reproducer needs a failed run. If its plan has none within 50 seeds, the last run stands in. */
-async function reproducerOf(plan: Plan, { finding }: Sought): Promise<Reproducer> {
-  const base = { finding, title: '', mode: 'sim', plan: endingAtViolation(plan), keepsSeed: false, faults: [] } as const
-  let last = base.plan
-  await tryPlans(new Series(base, root).plans(seedsOf('first')), trialsIn(root), {
-    isHit: showing(finding),
-    isOver: ({ hits, tries }) => hits.length > 0 || tries >= 50,
-    onTry: (finished) => {
-      last = finished.plan
-    },
-  })
-  return { ...base, ...needsOf(await runSimulated(last)) }
+/** Without a plan that fails, the whole plan is the reproducer. */
+async function reproducerOf(plans: readonly Plan[], { sought, whole, run }: Found): Promise<Reproducer> {
+  const base = { finding: sought.finding, title: '', mode: 'real', keepsSeed: false } as const
+  for (const plan of plans) {
+    const [hit] = (await tried({ ...base, plan, faults: [] }, 'search', { tries: searchTries, hits: 1 })).hits
+    if (hit !== undefined) return { ...base, plan, ...needsOf({ evidence: hit.evidence ?? [], outcome: hit.outcome }) }
+  }
+  return { ...base, plan: endingAtViolation(whole), ...needsOf(run) }
 }
 
 async function withRate(reproducer: Reproducer, name: string): Promise<Reproducer> {
-  const { hits, tries } = await tryPlans(new Series(reproducer, root).plans(seedsOf(`rate ${name}`)), trialsIn(root), {
-    isHit: showing(reproducer.finding),
-    isOver: ({ tries }) => tries >= rateTries,
-  })
+  const { hits, tries } = await tried(reproducer, `rate ${name}`, { tries: rateTries, hits: rateTries })
   return { ...reproducer, rate: { hits: hits.length, tries } }
+}
+
+function tried(reproducer: Reproducer, name: string, most: Rate): Promise<Tried> {
+  return tryPlans(new Series(reproducer, root).plans(seedsOf(name)), asIfReal(), {
+    isHit: showing(reproducer.finding),
+    isOver: ({ hits, tries }) => hits.length >= most.hits || tries >= most.tries,
+  })
 }
 
 /** The unfixed code has no time limit, so that each case can end in a wrong answer. */
 async function verifiedTwice(reproducer: Reproducer, name: string): Promise<Omit<Case, 'kind'>> {
   const { needed } = new Series(reproducer, root).standing()
   const withoutBug = { ...reproducer, plan: withChanges(reproducer.plan, { bug: '' }) }
+  const mayFit = needed * (reproducer.plan.durationMs + usualOverheadMs) <= usualVerifyMs
   return {
     needed,
     unfixed: await verified(reproducer, `unfixed ${name}`, Number.POSITIVE_INFINITY),
-    fixed: await verified(withoutBug, `fixed ${name}`, needed > fixTries ? 0 : fixTries),
+    fixed: await verified(withoutBug, `fixed ${name}`, mayFit ? usualVerifyMs : 0),
   }
 }
 
-/** Each try takes 1 ms of the time limit. The first failure decides the answer, and ends the call. */
-async function verified(reproducer: Reproducer, name: string, mostTries: number): Promise<Verification> {
+/** The tries are simulated, on the clock of real ones. The first failure decides the answer, and ends the call. */
+async function verified(reproducer: Reproducer, name: string, forMs: number): Promise<Verification> {
   const decided = new AbortController()
-  const own = mkdtempSync(join(root, 'case-'))
-  let tries = 0
   return verify(reproducer, {
-    trials: { root: own, signal: decided.signal, nowMs: () => tries },
-    forMs: mostTries,
+    trials: { ...asIfReal(), root: mkdtempSync(join(root, 'case-')), signal: decided.signal },
+    forMs,
     nextSeed: seedsOf(name),
-    onTry({ result }) {
-      tries++
-      if (result === 'failed') decided.abort()
-    },
-  }).finally(() => rmSync(own, { recursive: true }))
-}
-
-function trialsIn(root: string) {
-  return { mode: 'sim', root, signal: new AbortController().signal } as const
+    onTry: ({ result }) => result === 'failed' && decided.abort(),
+  })
 }
 
 function seedsOf(name: string): () => string {
@@ -171,7 +168,7 @@ function tableOf(cases: readonly Case[]): string {
     return `| ${cells.join(' | ')} |`
   })
   return [
-    `| reproducer | cases | unfixed, called fixed | unfixed, undecided | median passes needed | true fix confirmed in ${fixTries} tries |`,
+    `| reproducer | cases | unfixed, called fixed | unfixed, undecided | median passes needed | true fix confirmed in 5 minutes |`,
     '|---|---|---|---|---|---|',
     ...rows,
   ].join('\n')

@@ -1,0 +1,53 @@
+import { rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { freshRoot, makeRun } from '../store/list/runs.fixture.ts'
+import { readSmallFiles } from '../store/load.ts'
+import type { Finding } from './finding.ts'
+import { isRunOrFinding, resolveRunOrFinding } from './resolve.ts'
+import { rowOf } from './rows.ts'
+import { storeFindings } from './store.ts'
+
+function findingOf(signature: string, run: string): Finding {
+  const sightings = [{ campaign: 'monday', status: 'new', hits: 1, runs: 1, groups: {}, bugs: {} } as const]
+  return { signature, outcome: 'illegal', sightings, example: { mode: 'real', cause: '', run, operations: 2 } }
+}
+
+let root = ''
+beforeEach(() => {
+  root = freshRoot()
+  makeRun(root, { name: 'found', outcome: 'illegal' })
+  storeFindings(root, [findingOf('store/illegal/stale-read', 'found'), findingOf('store/illegal/lost', 'removed')])
+})
+afterEach(() => rmSync(root, { recursive: true }))
+
+test.each([
+  ['store/illegal/stale-read', 'store/illegal/stale-read'],
+  ['store/invariant/stale-read', 'store/illegal/stale-read'],
+  ['fou', undefined],
+  ['latest', undefined],
+])('%s names the stored run', (given, signature) => {
+  const { dir, finding } = resolveRunOrFinding(root, given)
+  expect([isRunOrFinding(root, given), basename(dir), finding?.signature]).toEqual([true, 'found', signature])
+})
+
+test.each([
+  ['store/illegal/lost', 'whose reproducer is not in'],
+  ['store/illegal/other', 'one of store/illegal/lost, store/illegal/stale-read'],
+  ['other', 'the run "other"'],
+])('%s is refused', (given, message) => {
+  expect(() => resolveRunOrFinding(root, given)).toThrow(message)
+})
+
+test('a run opens although the findings are damaged', () => {
+  writeFileSync(join(root, 'findings.json'), '{')
+  expect(basename(resolveRunOrFinding(root, join(root, 'found')).dir)).toBe('found')
+})
+
+test('the size of a reproducer is that of its run, also if its finding has not stored it', () => {
+  const { dir } = resolveRunOrFinding(root, 'found')
+  const { counts, faults } = readSmallFiles(dir).outcome ?? expect.unreachable()
+  const size = { faults: faults.begun, operations: counts.ok + counts.fail + counts.info }
+  expect(rowOf(findingOf('store/illegal/stale-read', 'found'), root)).toMatchObject(size)
+  expect(rowOf(findingOf('store/illegal/lost', 'removed'), root)).not.toHaveProperty('operations')
+})
