@@ -136,8 +136,7 @@ function registerTrial(
   const [hasWrite, hasCas] = [operations.includes('write'), operations.includes('cas')]
   const otherwise = `a read returned ${first}, but \`cas\` did not replace it by ${second}. Does it compare with the value as it is stored?`
   const writes = [
-    // A store with appends may show an absent key as an empty string.
-    { request: read, expected: operations.includes('append') ? [null, ''] : [null] },
+    { request: read, expected: [null] },
     { request: { f: 'write', key, value: first } },
     { request: read, expected: [first] },
     ...(hasCas

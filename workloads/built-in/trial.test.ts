@@ -86,6 +86,11 @@ test.each<[string, Partial<Operations<unknown>>, RegExp]>([
     /read returned 0 for a key that was never written/,
   ],
   [
+    'an empty string for an absent key, in a store that also has appends',
+    { read: (_client, key) => values.get(key) ?? '', append: () => undefined },
+    /read returned "" for a key that was never written/,
+  ],
+  [
     'a compare-and-set that compares with another form of the value',
     { cas: () => false },
     /a read returned \d+, but `cas` did not replace it by \d+/,
