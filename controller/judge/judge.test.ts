@@ -344,11 +344,13 @@ test('an anomaly before any fault points to check-system, if the system has a de
   const result = left({ history: stale().map((event) => ({ ...event, node: 'n1' })), evidence: [], events })
   const notesFor = (name: string, given = result): string =>
     judge({ ...plan, system: { ...plan.system, name } }, workloads.register, given, calm).notes.join()
-  expect(notesFor('./store.yaml')).toContain('run: npx faultline check-system ./store.yaml')
+  expect(notesFor('./store.yaml')).toContain('run: npx faultline check-system ./store.yaml --workload register')
   expect(notesFor('etcd')).not.toContain('check-system')
   const planned = { id: 'f1', fault: 'pause', target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 1 } as const
   const evidence = [{ planned, beganUs: 0, effect: 'n1 was paused' }]
   expect(notesFor('./store.yaml', { ...result, evidence })).not.toContain('check-system')
+  // The example is on a key that failed after the fault, or its cause is unknown.
+  expect(notesFor('./store.yaml', { ...result, events: [] })).toContain('check-system')
 })
 
 test('the nodes of the operations are explained that the sentence is about', () => {

@@ -34,12 +34,11 @@ export function notesOf(plan: Plan, result: SessionResult): string[] {
 }
 
 /** A definition that takes a refusal for a success makes a correct system look illegal, and needs no fault for that. */
-export function misreadNotes({ system }: Plan, problems: readonly Problem[]): string[] {
-  const isEarly = ({ origin, type }: Problem): boolean =>
-    type === 'anomaly' && origin?.facts.some((fact) => fact.type === 'no-fault') === true
+export function misreadNotes({ system, workload }: Plan, problems: readonly Problem[]): string[] {
+  const isEarly = ({ isAfterFault, type }: Problem): boolean => type === 'anomaly' && isAfterFault === false
   if (!isDefinitionFile(system.name) || !problems.some(isEarly)) return []
   return [
-    `an anomaly showed before any fault, so the definition may misread a response. To test that, run: npx faultline check-system ${quoted(system.name)}`,
+    `an anomaly showed before any fault, so the definition may misread a response. To test that, run: npx faultline check-system ${quoted(system.name)} --workload ${quoted(workload.name)}`,
   ]
 }
 
