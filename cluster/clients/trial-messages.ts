@@ -51,7 +51,7 @@ export function changedValue(read: unknown, written: unknown, sent: Sent): strin
   const shown = (value: unknown): string => `${JSON.stringify(value)}${isOtherType ? ` (a ${typeof value})` : ''}`
   const path = (last && pathTo(last, read)?.replace('$body', '')) ?? 'value'
   const advice = isOtherType
-    ? `Store JSON.stringify(value) and return JSON.parse(text). ${yamlAdvice(field, `value: '${path}|unjson'`)}`
+    ? `${yamlAdvice(field, `value: '${path}|unjson'`)}\n  In TypeScript, write JSON.stringify(value) and return JSON.parse(text)`
     : 'A read must return exactly what was written, or the checker would report a false anomaly'
   return `read returned ${shown(read)} after ${shown(written)} was written.${quoted(sent)}\n  ${advice}`
 }

@@ -24,7 +24,18 @@ export function successCondition(success: Received, other: Received): string | u
   return added === undefined ? lacking && `{ ${lacking}: null }` : `{ ${added}: { not: null } }`
 }
 
-/** The same for a refusal. It prefers the reason, because other errors may share the status or `success: false`. */
+/** A condition that holds for all `successes` but not for `other`, on a field that says how a request has ended. */
+export function commonSuccessCondition(successes: readonly Received[], other: Received): string | undefined {
+  const [first = [], ...rest] = successes.map(fieldsOf).map((own) => {
+    const telling = tellingDifferences(own, fieldsOf(other))
+    return telling
+      .toSorted((a, b) => Number(own.has(b)) - Number(own.has(a)))
+      .map((path) => conditionText(path, own.get(path) ?? null))
+  })
+  return first.find((condition) => rest.every((conditions) => conditions.includes(condition)))
+}
+
+/** Like `successCondition`, for a refusal. It prefers the reason, because other errors may share the status or `success: false`. */
 export function refusalCondition(refusal: Received, other: Received): string | undefined {
   const [own, others] = [fieldsOf(refusal), fieldsOf(other)]
   const telling = tellingDifferences(own, others).filter((path) => (own.get(path) ?? null) !== null)

@@ -14,6 +14,8 @@ export type ConditionsFields = v.InferOutput<typeof conditions>
 export interface Condition {
   /** Whether it says which statuses it is about. */
   readonly hasStatus: boolean
+  /** Those in the body that it looks at, without filters. The whole body has the path `''`. */
+  readonly paths: readonly string[]
   /** `context` has the values of the placeholders. */
   holds(response: Received, context: object): boolean
 }
@@ -42,8 +44,16 @@ export function conditionsOf(field: string, given: ConditionsFields | undefined)
       const [find, fits] = [finderOf(field, path), testOf(`${field}.${path}`, expected)]
       return (response: Received, context: object) => fits(find(response), context)
     })
-    return { hasStatus: '$status' in fields, holds: (...given) => entries.every((holds) => holds(...given)) }
+    return {
+      hasStatus: '$status' in fields,
+      paths: Object.keys(fields).flatMap((path) => (path === '$status' ? [] : withoutFilters(pathInBody(path)))),
+      holds: (...given) => entries.every((holds) => holds(...given)),
+    }
   })
+}
+
+export function withoutFilters(path: string): string {
+  return path.replace(/\|.*/, '')
 }
 
 export function patternOf(field: string, text: string, flags?: string): RegExp {
@@ -56,9 +66,17 @@ export function patternOf(field: string, text: string, flags?: string): RegExp {
 
 function finderOf(field: string, path: string): (response: Received) => unknown {
   if (path === '$status') return ({ status }) => status
-  const inBody = path.replace(/^\$body(?=$|\|)/, '')
+  const inBody = pathInBody(path)
   if (inBody.startsWith('$')) throw new DefinitionError(`${field} has '${path}'; expected $status, $body or a path`)
+  // YAML reads `{ error: /a, b/ }` as the two fields `error` and `b/`.
+  if (/\/i?$/.test(path))
+    throw new DefinitionError(`${field} has '${path}'; put a regular expression with a comma in quotes: '/a, b/'`)
+  extract('', inBody.slice(withoutFilters(inBody).length)) // Reports an unknown filter now.
   return ({ body }) => extract(body, inBody)
+}
+
+function pathInBody(path: string): string {
+  return path.replace(/^\$body(?=$|\|)/, '')
 }
 
 function testOf(field: string, expected: unknown): (found: unknown, context: object) => boolean {
@@ -70,8 +88,13 @@ function testOf(field: string, expected: unknown): (found: unknown, context: obj
     const fits = testOf(field, expected.not)
     return (...given) => !fits(...given)
   }
-  const [, source, flags] = /^\/(.+)\/(i?)$/s.exec(String(expected)) ?? []
-  if (source === undefined) return (found, context) => textOf(found) === textOf(fillJson(expected, context))
+  const [, source, flags] = /^\/(.+)\/([gimsu]{0,3})$/s.exec(String(expected)) ?? []
+  if (source === undefined) {
+    if (field.endsWith('.$status') && !/^\d+$/.test(String(expected)))
+      throw new DefinitionError(`${field} is '${expected}'; expected a number, or a pattern such as /^2/`)
+    return (found, context) => textOf(found) === textOf(fillJson(expected, context))
+  }
+  if (flags !== '' && flags !== 'i') throw new DefinitionError(`${field} has the flags '${flags}'; expected only i`)
   const filled = (textFor: (placeholder: string) => string): RegExp =>
     patternOf(field, source.replace(/(?<!\\[pPu]?)\{[a-zA-Z][\w.|-]*\}/g, textFor), flags)
   filled(() => 'x') // Reports a wrong pattern now.

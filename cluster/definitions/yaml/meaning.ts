@@ -4,7 +4,7 @@
  */
 import { extract } from '../../base/placeholders.ts'
 import type { Received } from '../../system/operation.ts'
-import { type Condition, conditionsOf } from './conditions.ts'
+import { type Condition, conditionsOf, withoutFilters } from './conditions.ts'
 import type { FailureFields, OperationFields } from './schema.ts'
 
 export interface Answer extends Received {
@@ -33,12 +33,17 @@ export function meaningOf(
   const ok = conditionsOf(`${field}.ok`, fields.ok)
   const absent = conditionsOf(`${field}.absent`, fields.absent)
   const mismatch = conditionsOf(`${field}.mismatch`, fields.mismatch)
+  // A refusal may have an empty value too, so an empty value alone cannot overrule `ok`.
+  const valuePath = withoutFilters(fields.value ?? '')
+  const explicitlyAbsent = absent.filter(
+    ({ hasStatus, paths }) => ok.length === 0 || hasStatus || paths.some((path) => path === '' || path !== valuePath),
+  )
   const isSwapWithoutValue = field === 'operations.cas' && fields.value === undefined && ok.length > 0
 
   return (answer, context) => {
     const holds = (list: readonly Condition[]): boolean => holdsFor(list, answer, context)
     const isNotFound = answer.isNotFound === true && absent.length === 0
-    const other = holds(mismatch) ? 'mismatch' : holds(absent) ? 'absent' : undefined
+    const other = holds(mismatch) ? 'mismatch' : holds(holds(ok) ? absent : explicitlyAbsent) ? 'absent' : undefined
     const isListed = !answer.isSuccess && !isNotFound && statuses.some((status) => status === answer.status)
     if (isListed || refusals.some((refusal) => refusal.holds(answer, context))) {
       if (holds(ok)) return { type: 'unknown', remark: 'it matches both ok and surelyFailed' }
