@@ -32,6 +32,7 @@ import { cutLinks, restart, tryFaults } from './faults.ts'
 import { tryMembers } from './members.ts'
 import { tryResponses } from './responses.ts'
 import { say, untilRecovered } from './steps.ts'
+import { judgeIsolated } from './verdicts.ts'
 
 export function checkSystemCommand(): Command {
   const command = new Command('check-system')
@@ -92,6 +93,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     // Some systems send nothing between nodes until a client changes something.
     const { change, read } = scratch(1)
     const known = change ? [change] : []
+    const reads = read?.f === 'read' ? [read, { ...read, key: 'faultline-unused' }] : []
     if (workload.trial) say(true, `${plural(count, 'node')} started, and ${tried.join(', ')} worked, after ${took}`)
     else say(true, `${plural(count, 'node')} started after ${took}; ${tried.join(', ')} will be tried by the first run`)
     for (const note of misspellingNotes(workload, kind.operations)) say(false, note)
@@ -100,16 +102,21 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     const baseline = await new Promise<Baseline>((done) => measureBaseline({ ...probes, done }))
     if (!tellBaseline(baseline)) return outcomes.harness.exitCode
     if (!baseline.hasOneLeader) await quoteRoles(system)
-    if (!(await tryResponses(system, { workload, operations: kind.operations, timeoutMs: probes.timeoutMs }))) {
-      console.log(
-        `\nFix the definition. If it is right, a run shows the bug: ${repeatCommand({ ...given, faults: [] })}`,
-      )
+    const misread = (faults: readonly string[]): number => {
+      console.log(`\nFix the definition. If it is right, a run shows the bug: ${repeatCommand({ ...given, faults })}`)
       return outcomes.harness.exitCode
     }
+    if (!(await tryResponses(system, { workload, operations: kind.operations, timeoutMs: probes.timeoutMs })))
+      return misread([])
     if (!runtime.startsNodes && (read ?? change)) await askEach(system, read ? [read, ...known] : known)
     let isNodeLost = false
     if (system.commands === undefined) {
-      const areCut = await cutLinks(system, events, known)
+      const { areCut, ...calls } = await cutLinks(system, events, [...known, ...reads])
+      const refusal = judgeIsolated(calls)
+      if (refusal !== undefined) {
+        say(false, refusal.text)
+        return misread(['partition'])
+      }
       const isBack = await restart(system, events, nodes[0] ?? '')
       isNodeLost = !isBack && system.controls.crash !== undefined
       works = isBack && areCut

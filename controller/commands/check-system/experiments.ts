@@ -89,6 +89,9 @@ export async function observe<Kind>(
   }
 }
 
+/** The calls of the same requests before and while all nodes were isolated. */
+export type CutCalls = Readonly<Record<'healthy' | 'isolated', readonly Call[]>>
+
 export function resultIn({ reply }: Sent): Json | undefined {
   return reply.type === 'ok' ? resultOf(reply.output) : undefined
 }

@@ -55,6 +55,21 @@ test('a system that does not fail over is tried once', async () => {
   expect(lines).toEqual([expect.stringContaining('no failover: while n2 was paused')])
 })
 
+test('if elections wait for a paused node, the failover is measured with kills', async () => {
+  const { options, paused } = cluster({ electionMs: 0, forwards: false })
+  const { connect, controls, nodes } = options.system
+  const system: Pick<System, 'absentNodes' | 'connect' | 'controls' | 'nodes'> = {
+    ...{ nodes, connect, absentNodes: () => [] },
+    controls: {
+      pause: { pause: () => undefined, resume: () => undefined },
+      crash: { kill: (node) => controls.pause?.pause(node), restart: () => undefined },
+    },
+  }
+  expect(await measureFailover({ ...options, system: system as System, limitMs: 300 })).toBeDefined()
+  expect(paused).toEqual(['n2', 'n3', 'n2', 'n3'])
+  expect(lines).toEqual([expect.stringContaining('One did once n2 was killed'), expect.stringContaining('3 tries')])
+})
+
 const slow = { ms: 7200, hasOneWriter: true }
 const fitting = { faultLengthMs: 16_000, calmMs: 8000, recoveryMs: 48_000, timeLimitS: 96, prefersLeader: true }
 

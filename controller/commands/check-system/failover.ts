@@ -5,7 +5,7 @@ import type { RunSettings } from '../../../cluster/base/settings.ts'
 import type { Reply, Request } from '../../../cluster/system/operation.ts'
 import { type NodeId, type System, type SystemEvent, servingNodesOf } from '../../../cluster/system/system.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'
-import { say } from './steps.ts'
+import { say, untilRecovered } from './steps.ts'
 
 export interface FailoverOptions {
   readonly system: System
@@ -21,6 +21,13 @@ export interface Failover {
   readonly ms: number
   /** Whether the healthy cluster accepted changes at only one node. */
   readonly hasOneWriter: boolean
+}
+
+/** A way to take a node out of its cluster. */
+interface Outage {
+  begin(node: NodeId): void
+  end(node: NodeId): void | Promise<void>
+  readonly state: string
 }
 
 /** Election timeouts are random, so one measurement says little. */
@@ -40,12 +47,28 @@ export function failoverLimitMs(startMs: number, { faultLengthMs = 0 }: RunSetti
 
 /**
  * Pauses the leader, and waits until another node accepts a change. A pause closes no connection, so the other nodes have
- * to wait for their timeouts. If the leader is unknown, each node is paused in turn. Returns `undefined` without a failover.
+ * to wait for their timeouts. If the leader is unknown, each node is paused in turn. If the election waits for the paused
+ * node, the leader is killed instead. Returns `undefined` without a failover.
  */
 export async function measureFailover(options: FailoverOptions): Promise<Failover | undefined> {
-  const { limitMs, system } = options
-  const { pause } = system.controls
+  const { system } = options
+  const { crash, pause } = system.controls
   if (pause === undefined) return undefined
+  const pausing: Outage = { state: 'paused', begin: (node) => pause.pause(node), end: (node) => pause.resume(node) }
+  const killing: Outage | undefined = crash && {
+    state: 'down',
+    begin: (node) => crash.kill(node),
+    end(node) {
+      crash.restart(node)
+      return untilRecovered(system)
+    },
+  }
+  return measureWith(options, pausing, killing)
+}
+
+/** `fallback` takes the place of `outage` if it brings about the failover that `outage` has not. */
+async function measureWith(options: FailoverOptions, outage: Outage, fallback?: Outage): Promise<Failover | undefined> {
+  const { limitMs, system } = options
   const serving = servingNodesOf(system)
   const limit = `${Math.round(limitMs / 1000)} s`
   const timesMs: number[] = []
@@ -64,13 +87,22 @@ export async function measureFailover(options: FailoverOptions): Promise<Failove
     const others = serving.filter((each) => each !== node)
     if (others.length === 0) return undefined
     const startMs = performance.now()
-    pause.pause(node)
-    const hasFailedOver = await isServed(options, others)
-    timesMs.push(performance.now() - startMs)
-    pause.resume(node)
-    if (hasFailedOver) continue
+    outage.begin(node)
+    if (await isServed(options, others)) {
+      timesMs.push(performance.now() - startMs)
+      await outage.end(node)
+      continue
+    }
+    fallback?.begin(node)
+    const helps = fallback && (await isServed({ ...options, limitMs: limitMs / 2 }, others))
+    await (fallback ?? outage).end(node)
+    const what = `while ${node} was ${outage.state} for ${limit}, no other node accepted a change`
+    if (helps) {
+      say(false, `${what}. One did once ${node} was killed. Elections may wait for every node, without a timeout`)
+      return measureWith(options, fallback)
+    }
     const advice = `If a failover takes longer, write \`defaults: { faultLengthMs: ${2 * Math.round(limitMs / 1000) * 1000} }\` and check again`
-    say(false, `no failover: while ${node} was paused for ${limit}, no other node accepted a change. ${advice}`)
+    say(false, `no failover: ${what}. ${advice}`)
     return undefined
   }
   const ms = Math.max(...timesMs)

@@ -7,38 +7,60 @@ import type { Fault } from '../../../cluster/system/fault.ts'
 import type { Request } from '../../../cluster/system/operation.ts'
 import { type System, type SystemEvent, servingNodesOf } from '../../../cluster/system/system.ts'
 import { tryFault } from '../../../nemesis/trial.ts'
+import type { Call, CutCalls } from './experiments.ts'
 import { cutMs, restartMs, say, until, untilRecovered } from './steps.ts'
 
 /** Client programs need a while to start. */
 const clientStartMs = 10_000
 const healMs = 10_000
+const repeatMs = 100
 
 export const noCutCommands = 'cannot partition the nodes: the definition has no `cut` and `heal` commands'
 export const noKillCommands = 'cannot kill a node: the definition has no `kill` and `restart` commands'
 
-/** Cuts all connections between nodes while clients send `requests`, and reports which of them carried data. */
+/**
+ * Cuts all connections between nodes while clients repeat `requests`, and reports which of them carried data. Returns the
+ * responses too.
+ */
 export async function cutLinks(
   system: System,
   events: readonly SystemEvent[],
   requests: readonly Request[],
-): Promise<boolean> {
+): Promise<CutCalls & { readonly areCut: boolean }> {
   const { links } = system.controls
-  if (system.nodes.length === 1) return true
-  if (links === undefined) return say(false, noCutCommands)
+  if (system.nodes.length === 1) return { areCut: true, healthy: [], isolated: [] }
+  if (links === undefined) return { areCut: say(false, noCutCommands), healthy: [], isolated: [] }
   const clients = servingNodesOf(system).flatMap((node) =>
-    requests.map((request) => ({ connection: system.connect(node), request })),
+    requests.map((request) => {
+      const connection = system.connect(node)
+      const ask = (timeoutMs: number): Promise<Call> =>
+        new Promise((resolve) =>
+          connection.call(request, timeoutMs, (reply, response) => resolve({ node, request, reply, response })),
+        )
+      return { connection, ask }
+    }),
   )
-  const ask = (timeoutMs: number) =>
-    clients.map(({ connection, request }) => {
-      return new Promise((resolve) => connection.call(request, timeoutMs, resolve))
-    })
-  await Promise.all(ask(clientStartMs))
+  const healthy = await Promise.all(clients.map(({ ask }) => ask(clientStartMs)))
+  const served = clients.filter((_client, at) => healthy[at]?.reply.type === 'ok')
+  healthy.push(...(await Promise.all(served.map(({ ask }) => ask(cutMs)))))
   links.cut(system.links)
-  ask(cutMs)
+  const isolated: Call[] = []
+  let isCut = true
+  // Closing the connections ends the calls that still wait.
+  void Promise.all(
+    clients.map(async ({ ask }) => {
+      for (; isCut; await sleep(repeatMs)) isolated.push(await ask(cutMs))
+    }),
+  )
   await sleep(cutMs)
+  isCut = false
   for (const { connection } of clients) connection.close()
   links.heal(system.links)
   await until(() => events.filter(({ type }) => type === 'link-healed').length === system.links.length, healMs)
+  return { areCut: tellUsedLinks(events), healthy, isolated }
+}
+
+function tellUsedLinks(events: readonly SystemEvent[]): boolean {
   const used = events
     .filter((event) => event.type === 'link-healed')
     .filter(({ held, destroyed }) => held + destroyed > 0)

@@ -83,7 +83,7 @@ test('an acknowledged write without an effect is quoted, with the line that fixe
   one that took effect at n1: status 200 {"success":true}
   In YAML, give operations.write this line:
     ok: { success: true }
-  The store may also be at fault. If the definition is right, this is a bug that needs no fault to show`)
+  The store may also be at fault. If the definition is right, this is a bug in the store`)
 })
 
 const withoutAbsent: Quirk = (op, apply) => apply(op.from === null ? { ...op, from: 'nothing' } : op)

@@ -51,7 +51,7 @@ export async function checkResponses(options: ResponsesOptions): Promise<Finding
   const isRegister = isKeyValue && experiments[0]?.change.f === 'write' && 'write' in workload.operations
   const findings = [
     ...judgeWrites(writes, { hasOwnKeys: isKeyValue }),
-    ...(isKeyValue ? judgeReads(writes, isRegister ? absentResults(operations) : undefined) : []),
+    ...(isKeyValue ? judgeReads(writes, { isRegister }) : []),
   ]
   const served = writes.find((write) => write.reply.type === 'ok' && hasEffect(write))
   if (!isRegister || served === undefined || findings.some(isMisread)) return untilMisread(findings)
@@ -73,11 +73,6 @@ function isMisread({ type }: Finding): boolean {
 function untilMisread(findings: readonly Finding[]): Finding[] {
   const misread = findings.find(isMisread)
   return misread ? [misread] : [...findings]
-}
-
-/** A store with appends may show an absent key as an empty string. */
-function absentResults(operations: readonly string[]): Json[] {
-  return operations.includes('append') ? [null, ''] : [null]
 }
 
 /** `served` is a write that took effect. */

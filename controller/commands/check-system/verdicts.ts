@@ -1,6 +1,7 @@
 /** Judges the experiments of `responses.ts`, and words what a definition lacks. */
 
 import {
+  commonSuccessCondition,
   conditionOn,
   differsFromAbsent,
   refusalCondition,
@@ -8,11 +9,11 @@ import {
   yamlAdvice,
 } from '../../../cluster/definitions/yaml/advice.ts'
 import { readable } from '../../../cluster/processes/program-output.ts'
-import type { Json, Received } from '../../../cluster/system/operation.ts'
-import { type Call, claimsChange, hasEffect, isNew, type Observed, resultIn } from './experiments.ts'
+import type { Received } from '../../../cluster/system/operation.ts'
+import { type Call, type CutCalls, claimsChange, hasEffect, isNew, type Observed, resultIn } from './experiments.ts'
 
 export interface Finding {
-  /** After `misread`, a run would be illegal without any fault. A `warning` does not prevent a true verdict. */
+  /** After `misread`, a run would be illegal even if the store is correct. A `warning` does not prevent a true verdict. */
   readonly type: 'passed' | 'warning' | 'misread'
   readonly text: string
 }
@@ -52,11 +53,9 @@ export function judgeWrites(writes: readonly Observed[], { hasOwnKeys }: { reado
   ]
 }
 
-/** `absent` lists the results that a read may have before the write. Default: any. */
-export function judgeReads(writes: readonly Observed[], absent?: readonly Json[]): Finding[] {
-  const present = writes
-    .flatMap(({ before }) => before)
-    .find((read) => absent?.includes(resultIn(read) ?? null) === false)
+/** A register must be absent before its first write. In other workloads, a read may have any result then. */
+export function judgeReads(writes: readonly Observed[], { isRegister }: { readonly isRegister: boolean }): Finding[] {
+  const present = writes.flatMap(({ before }) => before).find((read) => isRegister && (resultIn(read) ?? null) !== null)
   if (present) {
     const last = present.response?.last
     const condition = last && conditionOn(last, resultIn(present))
@@ -83,7 +82,7 @@ export function judgeReads(writes: readonly Observed[], absent?: readonly Json[]
   const readers = namesOf(visible.flatMap(({ after }) => after))
   return readers === ''
     ? []
-    : [{ type: 'passed', text: `${readers} read it back${absent ? ', and found an unused key absent' : ''}` }]
+    : [{ type: 'passed', text: `${readers} read it back${isRegister ? ', and found an unused key absent' : ''}` }]
 }
 
 /** `write` is one that took effect. */
@@ -104,6 +103,31 @@ export function judgeRegister(observed: readonly Observed<RegisterKind>[], write
     condition && `If no other error has this response, the checker can learn from it. ${swapAdvice(swap, mismatch)}`
   const what = `${registerKinds.mismatch} ended with an error instead of false: ${mismatch.reply.error}`
   return [{ type: 'warning', text: paragraph(what, [], advice) }]
+}
+
+/** Nodes that forward requests refuse none while they are healthy. The calls are reads, and repetitions of one change. */
+export function judgeIsolated({ healthy, isolated }: CutCalls): Finding | undefined {
+  const isRead = ({ reply, request }: Call): boolean => request.f === 'read' && reply.type === 'ok'
+  const isAbsent = (call: Call): boolean => isRead(call) && (resultIn(call) ?? null) === null
+  const isChange = (call: Call): boolean => call.request.f !== 'read' && claimsChange(call)
+  const [served, unwritten] = [healthy.filter(isChange), healthy.filter(isAbsent)]
+  const successes = served.flatMap(({ response }) => response?.last ?? [])
+  // One success does not show which of its fields vary.
+  for (const call of successes.length > 1 ? isolated.filter(isChange) : []) {
+    const success = call.response?.last && commonSuccessCondition(successes, call.response.last)
+    if (success === undefined) continue
+    const what = `${call.node} seems to refuse changes while it is isolated, but the definition takes its response for a success`
+    const quotes = [
+      ['its response', call],
+      [`one of ${served[0]?.node} without a fault`, served[0]],
+    ] as const
+    return misread(what, quotes, yamlAdvice(`operations.${call.request.f}`, `ok: ${success}`))
+  }
+  const refused = isolated
+    .filter(isAbsent)
+    .find((read) => unwritten.length > 0 && unwritten.every((each) => between(differsFromAbsent, read, each)))
+  const shown = healthy.find((call) => isRead(call) && !isAbsent(call))
+  return refused && refusedRead(refused, { shown, unwritten: unwritten[0] })
 }
 
 /** `shown` and `unwritten` are the reads of a serving node after and before the write. */
@@ -209,7 +233,7 @@ function unclearRefusal(write: Observed, served: Call | undefined): Finding {
 type Quote = readonly [label: string, call: Call | undefined]
 
 function misread(what: string, quotes: readonly Quote[], advice: string | undefined): Finding {
-  const doubt = 'The store may also be at fault. If the definition is right, this is a bug that needs no fault to show'
+  const doubt = 'The store may also be at fault. If the definition is right, this is a bug in the store'
   return { type: 'misread', text: `${paragraph(what, quotes, advice)}\n  ${doubt}` }
 }
 
