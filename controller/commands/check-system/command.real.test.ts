@@ -41,6 +41,7 @@ test('a system of one node passes, although it has no connections to cut', { tag
     `nodes: 1
 ports: { http: both }
 start: "'${process.execPath}' '${store}' {listen.http}"
+defaults: { calmMs: 30000 } # No restart is slow enough for a recommendation.
 operations:
   read: { request: 'GET /{key}' }
   write: { request: 'PUT /{key}', body: '{value}' }
