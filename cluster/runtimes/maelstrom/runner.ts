@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { seededRandom } from '../../base/random.ts'
 import { noteResponse } from '../../clients/raw-responses.ts'
-import type { DefinedNode, MaelstromDefinition } from '../../definitions/definition.ts'
+import type { DefinedNode, MaelstromDefinition, SystemDefinition } from '../../definitions/definition.ts'
 import type { NodeId } from '../../system/system.ts'
 import type { WorkloadSpec } from '../../system/workload-spec.ts'
 import type { NodeRunner, RunnerSite } from '../local/node-runner.ts'
@@ -25,20 +25,41 @@ export interface MaelstromOptions {
   readonly requests: ServedRequests
 }
 
-export function maelstromRunner(
-  given: MaelstromOptions,
-  { clock, emit, harness, nodes, ...site }: RunnerSite,
-): NodeRunner {
-  const { definition, latencyMs, options, requests, seed, topology, workload } = given
-  const operations = operationsByWorkload[workload.name]
-  if (operations === undefined) throw new Error(`Maelstrom has no workload like ${workload.name}`)
-  const log = (node: NodeId, text: string): void => {
+export function maelstromRunner(given: MaelstromOptions, site: RunnerSite): NodeRunner {
+  const { harness, nodes } = site
+  const log = (node: NodeId, line: string): void => {
     try {
-      appendFileSync(site.log(node), `faultline: ${text}\n`)
+      appendFileSync(site.log(node), `${line}\n`)
     } catch (error) {
       harness(`the log of ${node} could not be written: ${String(error)}`)
     }
   }
+  return new ThirdPartyRunner(
+    {
+      ...routedPrograms(given, { ...site, log }),
+      workload: given.workload,
+      options: given.options,
+      ports: Object.fromEntries(nodes.map((node) => [node, {}])),
+      areHosts: false,
+      disks: undefined,
+    },
+    site,
+  )
+}
+
+interface RouterSite extends Pick<RunnerSite, 'clock' | 'emit' | 'nodes'> {
+  log(node: NodeId, line: string): void
+}
+
+/** A definition whose clients and nodes talk through a router. Real processes and the simulation both run it. */
+export function routedPrograms(
+  { definition, latencyMs, requests, seed, topology, workload }: MaelstromOptions,
+  { clock, emit, nodes, ...site }: RouterSite,
+): { readonly definition: SystemDefinition; readonly router: Router; readonly workingDirectory: string } {
+  const operations = operationsByWorkload[workload.name]
+  if (operations === undefined) throw new Error(`Maelstrom has no workload like ${workload.name}`)
+  const log = (node: NodeId, text: string): void => site.log(node, `faultline: ${text}`)
+  const harness = (what: string): void => emit({ type: 'harness', what })
   const observe: typeof emit = (event) => {
     if (event.type === 'protocol-error') requests.observe(event)
     emit(event)
@@ -69,24 +90,9 @@ export function maelstromRunner(
     return true
   }
 
-  return new ThirdPartyRunner(
-    {
-      definition: {
-        ports: {},
-        start: definition.start,
-        ready: greet,
-        connect,
-        operations: operations(),
-        retries: true,
-      },
-      workload,
-      options,
-      router,
-      ports: Object.fromEntries(nodes.map((node) => [node, {}])),
-      workingDirectory: definition.directory ?? process.cwd(),
-      areHosts: false,
-      disks: undefined,
-    },
-    { clock, emit, harness, nodes, ...site },
-  )
+  return {
+    definition: { ports: {}, start: definition.start, ready: greet, connect, operations: operations(), retries: true },
+    router,
+    workingDirectory: definition.directory ?? process.cwd(),
+  }
 }

@@ -5,11 +5,13 @@ import { type Options, usualSizes } from '../../base/settings.ts'
 import { checkCommands, definitionWarnings } from '../../definitions/check-definition.ts'
 import { words } from '../../definitions/command-words.ts'
 import type { MaelstromDefinition } from '../../definitions/definition.ts'
-import { type RealRuntime, type Reasons, reasonIn } from '../../system/runtime.ts'
+import { type RealRuntime, type Reasons, reasonIn, type Setup, type SimulatedRuntime } from '../../system/runtime.ts'
 import type { SystemKind } from '../../system/system-kind.ts'
 import { processSystem } from '../local/system.ts'
-import { fixedCluster, tracedProgram, whyNoUpgrade } from '../unsupported-faults.ts'
+import { isolationOf, unsimulatedFaults } from '../nodejs/runtime.ts'
+import { fixedCluster, noLinks, tracedProgram, whyNoUpgrade } from '../unsupported-faults.ts'
 import { operationsByWorkload } from './operations.ts'
+import type { MaelstromOptions } from './runner.ts'
 import { ServedRequests } from './served-requests.ts'
 import { neighbours } from './topology.ts'
 
@@ -31,6 +33,8 @@ const forgets =
   'a killed node would forget its data, as most programs for Maelstrom keep nothing on disk; if these do, add --set amnesia=false'
 
 const withAmnesia = { kill: forgets, restart: forgets, upgrade: forgets, disk: forgets, 'crash-point': forgets }
+
+const notTcp = 'only messages over TCP pass this crash point'
 
 const noFiles = 'most of these programs keep nothing on disk'
 
@@ -57,7 +61,7 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
   }
   return {
     summary,
-    runtimes: { real: maelstromRuntime(definition, specs) },
+    runtimes: { real: maelstromRuntime(definition, specs), sim: simulatedRuntime(definition) },
     nodes: { default: nodes, min: 1, max: maxNodes },
     options: specs,
     firstNumber: (given) => (given.maelstromNames === true ? 0 : 1),
@@ -76,10 +80,52 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
   }
 }
 
+/** An option of the definition with the same name means something else. */
+function networkOption({ options = {} }: MaelstromDefinition, name: keyof typeof networkOptions, given: Options) {
+  return (name in options ? undefined : given[name]) ?? networkOptions[name].default
+}
+
+function optionsOf(definition: MaelstromDefinition, { nodes, options, seed, workload }: Setup): MaelstromOptions {
+  return {
+    ...{ definition, options, seed, workload },
+    requests: new ServedRequests({ workload: workload.name, workloads, nodes }),
+    latencyMs: Number(networkOption(definition, 'latencyMs', options)),
+    topology: neighbours(String(networkOption(definition, 'topology', options)), nodes),
+  }
+}
+
+function simulatedRuntime(definition: MaelstromDefinition): SimulatedRuntime {
+  const always: Reasons = {
+    ...unsimulatedFaults,
+    'weather:duplicating': unsupported['weather:duplicating'],
+    ...{ 'crash-point:before-send': notTcp, 'crash-point:after-send': notTcp },
+  }
+  return {
+    isolation: isolationOf({ ports: {}, start: definition.start }, definition.directory),
+    whyNot: (fault, { nodes, options }) =>
+      reasonIn(
+        {
+          ...always,
+          ...(options.amnesia === true && { ...withAmnesia, power: forgets }),
+          ...(nodes === 1 && { partition: noLinks, weather: noLinks }),
+        },
+        fault,
+      ),
+    async create(setup) {
+      const [{ routedPrograms }, { createSimulation }] = await Promise.all([
+        import('./runner.ts'),
+        import('../nodejs/system.ts'),
+      ])
+      const options = optionsOf(definition, setup)
+      return createSimulation(setup, (site) => ({
+        ...routedPrograms(options, { ...site, nodes: setup.nodes }),
+        explainStart: (error) => options.requests.explain(error),
+      }))
+    },
+  }
+}
+
 function maelstromRuntime(definition: MaelstromDefinition, specs: SystemKind['options']): RealRuntime {
-  /** An option of the definition with the same name means something else. */
-  const network = (name: keyof typeof networkOptions, given: Options) =>
-    (name in (definition.options ?? {}) ? undefined : given[name]) ?? networkOptions[name].default
   return {
     startsNodes: true,
     whyNot: (fault, { options }) =>
@@ -89,22 +135,18 @@ function maelstromRuntime(definition: MaelstromDefinition, specs: SystemKind['op
       ),
     prepare({ nodes, options }) {
       checkCommands({ ...definition, ports: {} }, options, nodes)
-      neighbours(String(network('topology', options)), [])
+      neighbours(String(networkOption(definition, 'topology', options)), [])
       return undefined
     },
-    async create({ options: given, ...setup }) {
+    async create(setup) {
       const { maelstromRunner } = await import('./runner.ts')
-      const { nodes: names } = setup
-      const requests = new ServedRequests({ workload: setup.workload.name, workloads, nodes: names })
-      const latencyMs = Number(network('latencyMs', given))
-      const topology = neighbours(String(network('topology', given)), names)
+      const options = optionsOf(definition, setup)
       return processSystem({
         ...setup,
         links: setup.nodes.length > 1 ? 'peers' : 'clients',
         startTimeoutMs,
-        explainStart: (error) => requests.explain(error),
-        createRunner: (site) =>
-          maelstromRunner({ definition, options: given, latencyMs, topology, requests, ...setup }, site),
+        explainStart: (error) => options.requests.explain(error),
+        createRunner: (site) => maelstromRunner(options, site),
       })
     },
   }
