@@ -14,7 +14,7 @@ import { withRetries } from './raft-kv-retries.ts'
 
 const entry = fileURLToPath(new URL('../raft-kv/node/standalone.ts', import.meta.url))
 
-const definition = defineSystem({
+export const blindDefinition = defineSystem({
   summary: 'raft-kv as a black box: default options, no traces, and no settings for its bugs',
   options: { bug: { summary: 'the name of a known bug', default: '' } },
   ports: { client: 'clients', peer: 'peers' },
@@ -40,16 +40,16 @@ const definition = defineSystem({
   },
 })
 
-const processes = processRuntime(definition)
+const processes = processRuntime(blindDefinition)
 
 export const raftKvBlindSystem: SystemKind = {
-  ...thirdPartySystem(definition),
+  ...thirdPartySystem(blindDefinition),
   sessions: { attempts: attemptsPerTimeout },
   runtimes: {
     real: {
       ...processes,
       create: (setup) =>
-        (setup.sessions ? processRuntime(withRetries(definition, setup.sessions)) : processes).create(setup),
+        (setup.sessions ? processRuntime(withRetries(blindDefinition, setup.sessions)) : processes).create(setup),
     },
     sim: blackBoxRuntime,
   },
