@@ -1,6 +1,6 @@
 /**
- * The long form of the calibration suite: `npm run calibrate -- [--rounds N] [--first-seed N] [--jobs N] [WORD…]`. Runs
- * all cases whose options contain the words. A third of the runs share the machine with a busy loop on each core.
+ * The long form of the calibration suite: `npm run calibrate -- [--rounds N] [--first-seed N] [--jobs N] [--simulate]
+ * [WORD…]`. Runs all cases whose options contain the words. A third of the runs share the machine with a busy loop on each core.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
@@ -21,12 +21,17 @@ const { positionals: words, values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '2' },
     'first-seed': { type: 'string', default: '1' },
+    simulate: { type: 'boolean', default: false },
     jobs: { type: 'string', default: '2' },
   },
 })
 const chosen = cases.filter(({ options }) => words.every((word) => options.includes(word)))
 const runs: Run[] = Array.from({ length: Number(values.rounds) }, (_none, round) =>
-  chosen.map((each, at) => ({ ...each, seed: Number(values['first-seed']) + round, isBusy: (at + round) % 3 === 2 })),
+  chosen.map((each, at) => ({
+    ...each,
+    seed: Number(values['first-seed']) + round,
+    isBusy: !values.simulate && (at + round) % 3 === 2,
+  })),
 ).flat()
 const directory = mkdtempSync(join(tmpdir(), 'faultline-calibration-'))
 const results: (Run & CaseResult)[] = []
@@ -45,7 +50,7 @@ process.exitCode = ran.length === 0 || ran.some(({ mistake }) => mistake !== und
 async function runAll(queue: Run[]): Promise<void> {
   const work = async (): Promise<void> => {
     for (let run = queue.shift(); run !== undefined; run = queue.shift()) {
-      const result = await runCase(run, run.seed, directory)
+      const result = await runCase(run, run.seed, directory, values.simulate)
       const { cause, mistake, outcome, root } = result
       results.push({ ...run, ...result })
       const kind = `${run.isCorrect ? 'correct' : 'broken'}${run.isBusy ? ', busy' : ''}`

@@ -26,13 +26,15 @@ export async function runCase(
   { isCorrect, knownCrash, options, rule }: Case,
   seed: number,
   directory: string,
+  isSimulated = false,
 ): Promise<CaseResult> {
   const root = mkdtempSync(join(directory, 'case-'))
   const faultline = (...words: readonly string[]) =>
     execa(process.execPath, ['controller/launch.js', ...words, '--root', root], { cwd: project, reject: false })
   const seeded = options.startsWith('--plan ') ? [] : ['--seed', String(seed)]
-  const { exitCode, stderr } = await faultline('run', ...options.split(' '), ...seeded, '--quiet')
-  if (exitCode === 254 && /is not installed|does not support|need Linux namespaces/.test(stderr)) {
+  const command = isSimulated ? ['simulate', ...(seeded.length > 0 ? ['--plain'] : [])] : ['run', '--quiet']
+  const { exitCode, stderr } = await faultline(...command, ...options.split(' '), ...seeded)
+  if (exitCode === 254 && /is not installed|does not support|need Linux namespaces|a simulation of /.test(stderr)) {
     return { outcome: 'skipped', cause: stderr.split('\n', 1)[0] ?? '', root }
   }
   const stored = exitCode !== undefined && exitCode <= 3 ? readSmallFiles(join(root, latest)).outcome : undefined

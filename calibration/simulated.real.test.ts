@@ -1,0 +1,16 @@
+/** The short cases whose nodes are Node.js programs, in simulation. The seed fixes each outcome. */
+import { expect, test } from 'vitest'
+import { plansOfCommand } from '../controller/planner/commands.fixture.ts'
+import { runSimulated } from '../controller/simulate/simulate.ts'
+import { cases } from './cases.ts'
+
+const simulated = cases.filter(
+  ({ isShort, options }) =>
+    isShort && /systems\/(store.ts|txn-store.ts|maelstrom.yaml)/.test(options) && !/restart|upgrade/.test(options),
+)
+
+test.each(simulated)('in simulation: $options', { tags: ['slow'] }, async ({ isCorrect, options }) => {
+  const [plan] = plansOfCommand(['simulate', ...options.split(' '), '--seed', 'v2-plain-1'])
+  const { outcome } = await runSimulated(plan!, { repeats: 'never' })
+  expect(outcome.outcome, outcome.cause).toBe(isCorrect ? 'valid' : 'illegal')
+})
