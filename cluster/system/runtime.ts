@@ -51,6 +51,8 @@ export interface SimulatedRuntime extends Runtime {
   readonly isImitation?: boolean
   /** What campaigns draw instead of the system's `defaults` and `vary`. Simulated runs can afford extreme settings. */
   readonly search?: Search
+  /** The rates per client that varied runs draw, if there is no `search`. Default: those of real processes. */
+  readonly rates?: readonly number[]
   /** Draws the world of a varied run, if there is no `search`. */
   drawWorld?(random: Random): World
   /** Present if the runtime changes Node.js itself. `create` then works only in a process that was started for it. */
@@ -107,8 +109,17 @@ export interface Observers {
   readonly onTrace?: ((timeUs: number, node: NodeId, what: string) => void) | undefined
   /** Receives a message between nodes when it is lost, or right before the trace shows its arrival. */
   readonly onMessage?: ((message: NodeMessage) => void) | undefined
+  readonly inspect?: Inspection | undefined
   /** Selects the messages that `System.messages` returns. Default: none. */
   readonly keepsMessage?: ((times: Pick<NodeMessage, 'sentUs' | 'receivedUs'>) => boolean) | undefined
+}
+
+/** Where a simulation of the user's programs stops for a debugger. */
+export interface Inspection {
+  readonly atUs: number
+  /** Default: the next node that runs. */
+  readonly node?: NodeId
+  readonly port: number
 }
 
 export interface Simulation {

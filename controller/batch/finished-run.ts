@@ -25,8 +25,8 @@ export interface FinishedRun {
 }
 
 export async function simulate(planned: PlannedRun): Promise<FinishedRun> {
-  const { plan, isTry = false } = planned
-  const run = await runSimulated(plan, { isTry })
+  const { plan, isTry } = planned
+  const run = await runSimulated(plan, isTry ? { repeats: 'never' } : {})
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   const finished = finishedRun(planned, run.outcome, { seconds: run.seconds, situations })
   return withFaults(finished, run)

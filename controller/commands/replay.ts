@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path'
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import pc from 'picocolors'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import type { Options } from '../../cluster/base/settings.ts'
@@ -44,10 +44,11 @@ import { type Assignments, changesOf, runnablePlan, withChanges } from '../verif
 import { reproducerOfRun } from '../verify/reproducer.ts'
 import { Series } from '../verify/series.ts'
 import { setFlags } from '../verify/text.ts'
-import { jobCount, setOption, whole } from './options.ts'
+import { finite, jobCount, setOption, whole } from './options.ts'
+import { type InspectOptions, inspectionOf } from './replay-inspect.ts'
 import { OtherFindings } from './store-findings.ts'
 
-interface ReplayOptions {
+interface ReplayOptions extends InspectOptions {
   readonly times: number
   readonly simulate: boolean
   readonly runs: number
@@ -73,7 +74,22 @@ export function replayCommand(): Command {
     )
     .option('--runs <n>', 'maximum number of runs for --simulate', whole(1), 1000)
     .option('--jobs <n>', 'worker threads for --simulate (default: one per core)', jobCount)
-    .addOption(setOption())
+    .option(
+      '--inspect [port]',
+      'stop a simulated run of your Node.js store shortly before its failure, and wait for a debugger (default: off; port 9229)',
+      whole(0, 65_535),
+    )
+    .addOption(
+      new Option('--at <s>', 'the second at which --inspect stops (default: before the failure)')
+        .argParser(finite)
+        .implies({ inspect: true }),
+    )
+    .addOption(
+      new Option('--node <id>', 'the node in which --inspect stops (default: that of the failure)').implies({
+        inspect: true,
+      }),
+    )
+    .addOption(setOption().conflicts('inspect'))
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action(async (given: string, options: ReplayOptions, command: Command) => {
       const { dir, finding } = resolveRunOrFinding(options.root, given)
@@ -99,6 +115,7 @@ interface Replayed {
 
 function replay(replayed: Replayed, options: ReplayOptions): Promise<number> {
   const { run, changes } = replayed
+  if (options.inspect !== undefined) return replaySimulated(readRun(run.dir), options)
   if (run.environment.mode !== 'sim') return (options.simulate ? searchSimulation : replayReal)(replayed, options)
   return Object.keys(changes).length > 0 ? simulateChanged(replayed, options) : replaySimulated(readRun(run.dir))
 }
@@ -124,8 +141,9 @@ function refuseUnusedOptions(
 }
 
 /** Repeats a simulated run and prints any difference: a bug in the simulation, or the run is of another version. */
-async function replaySimulated(run: LoadedRun): Promise<number> {
-  const again = await runSimulated(run.plan, { isTry: true })
+async function replaySimulated(run: LoadedRun, debugging?: InspectOptions): Promise<number> {
+  const inspect = debugging && (await inspectionOf(run, debugging))
+  const again = await runSimulated(run.plan, { inspect, repeats: 'never' })
   const { faultline, fingerprint, git, node } = run.environment
   const bytes = fingerprint && differing('the fingerprint of the sent bytes', fingerprint, again.digest)
   const different = [...differences(run, again), ...(bytes ? [bytes] : [])]

@@ -168,11 +168,12 @@ function variedSettings(
   given: PlanOptions,
   { preset, vary }: { readonly preset: RunSettings; readonly vary: Variations },
 ): VariedSettings {
-  const { kind } = subject
+  const { kind, mode } = subject
+  const { rates = [20, 50] } = (mode === 'sim' && kind.runtimes.sim) || {}
   refuseUnknownOptions(subject, given, vary)
   const nodes = vary.nodes?.length ? vary.nodes : [preset.nodes ?? kind.nodes.default]
   const isSizeOpen = vary.nodes === undefined && preset.nodes === undefined
-  const open = Object.entries({ keys: [4, 16, 64], rate: [20, 50] }).filter(
+  const open = Object.entries({ keys: [4, 16, 64], rate: rates }).filter(
     ([name]) => !(name in (preset.workloadOptions ?? {})),
   )
   return {

@@ -1,7 +1,7 @@
 /** A process that simulates one plan at a time for `isolated.ts`. It has no other work, so its reads and writes block. */
 import { readSync, writeSync } from 'node:fs'
 import module from 'node:module'
-import { inspect } from 'node:util'
+import { format } from 'node:util'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { startWatchdog } from '../../cluster/runtimes/nodejs/guest/watchdog.ts'
 import { SimulationRefused } from '../../cluster/system/runtime.ts'
@@ -25,10 +25,11 @@ for (let job = receive(); job !== undefined; job = receive()) {
 }
 process.exit(0)
 
-async function simulate({ plan, failFast, isObserved }: Job): Promise<Response> {
+async function simulate({ plan, failFast, inspect, isObserved }: Job): Promise<Response> {
   const observed: Observed[] = []
   const { responses, ...run } = await simulateHere(plan, {
     failFast,
+    inspect,
     hashes: true,
     ...(isObserved && {
       onTrace: (...trace) => observed.push({ trace }),
@@ -40,7 +41,7 @@ async function simulate({ plan, failFast, isObserved }: Job): Promise<Response> 
 
 function failure(error: unknown): Response {
   if (error instanceof SimulationRefused) return { refusal: error.message }
-  return error instanceof UsageError ? { usage: error.facts } : { crash: inspect(error) }
+  return error instanceof UsageError ? { usage: error.facts } : { crash: format(error) }
 }
 
 /** Returns `undefined` when the tester has closed the channel. */

@@ -1,6 +1,7 @@
 /** The messages between the tester and its simulating process. Each is a length, followed by a serialized value. */
 import { deserialize, serialize } from 'node:v8'
 import type { UsageFacts } from '../../cluster/base/usage.ts'
+import type { Inspection } from '../../cluster/system/runtime.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { SimulatedRun } from './simulate-here.ts'
@@ -10,6 +11,7 @@ export interface Job {
   readonly failFast: boolean
   /** Whether the response has `observed`. */
   readonly isObserved: boolean
+  readonly inspect: Inspection | undefined
 }
 
 export type Observed =

@@ -25,10 +25,12 @@ type Simulated = Extract<Response, { run: unknown }>
 
 /** Rejects with `SimulationRefused` if a program leaves the simulation, or if a failure does not repeat. */
 export async function simulateIsolated({ plan, flags }: Isolated, options: SimulateOptions): Promise<SimulatedRun> {
-  const { onTrace, onSystem, failFast = false, isTry = false } = options
-  const job = { plan, failFast, isObserved: onTrace !== undefined || onSystem !== undefined }
+  const { onTrace, onSystem, failFast = false, inspect, repeats } = options
+  const job = { plan, failFast, inspect, isObserved: onTrace !== undefined || onSystem !== undefined }
+  if (inspect) return (await inNewProcess(job, flags)).run
   const first = await inUsedProcess(job, flags)
-  const { run, observed } = isTry || !isFailure(first.run.outcome.outcome) ? first : await confirmed(first, job, flags)
+  const isRepeated = repeats === undefined ? isFailure(first.run.outcome.outcome) : repeats === 'always'
+  const { run, observed } = isRepeated ? await confirmed(first, job, flags) : first
   for (const each of observed) {
     if ('trace' in each) onTrace?.(...each.trace)
     else onSystem?.(each.event)
@@ -96,6 +98,7 @@ class Simulator {
   readonly #child: ChildProcess
   readonly #channel: Socket
   #errors = ''
+  #showsErrors = false
   #respond: (response: Response) => void = () => undefined
   #end: Response | undefined
 
@@ -117,6 +120,7 @@ class Simulator {
     })
     channel.on('error', () => undefined) // The exit of the process is reported.
     errors.on('data', (chunk) => {
+      if (this.#showsErrors) process.stderr.write(chunk)
       this.#errors = (this.#errors + chunk).slice(-3000)
     })
     this.#child.on('error', (error) => this.#respond({ crash: String(error) }))
@@ -130,6 +134,7 @@ class Simulator {
   }
 
   async simulate(job: Job): Promise<Simulated> {
+    this.#showsErrors = job.inspect !== undefined // Node.js prints the address for the debugger there.
     for (const handle of [this.#channel, this.#child]) handle.ref()
     const response = await new Promise<Response>((resolve) => {
       if (this.#end) return resolve(this.#end)

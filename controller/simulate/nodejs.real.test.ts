@@ -1,13 +1,16 @@
 /** Simulates definitions whose nodes are Node.js programs, as the commands and the library do. */
+import { on, once } from 'node:events'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { execa } from 'execa'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
 import { run } from '../library/run.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
 import { runSimulated } from './simulate.ts'
+import { whyNotSimulated } from './trial.ts'
 
 const stores = join(import.meta.dirname, '../fixtures/stores')
 const root = mkdtempSync(join(tmpdir(), 'faultline-nodejs-'))
@@ -16,8 +19,11 @@ afterEach(() => void vi.unstubAllEnvs())
 
 const short = { seed: 'v2-plain-1', clients: 3, durationMs: 10_000, workloadOptions: { rate: 10 } }
 
-function simulate(system: string, options: Partial<PlanOptions>, isTry = true) {
-  return runSimulated(planOf({ ...short, system, isSimulated: true, ...options }), { isTry })
+function simulate(system: string, options: Partial<PlanOptions>, isRepeated = false) {
+  return runSimulated(
+    planOf({ ...short, system, isSimulated: true, ...options }),
+    isRepeated ? {} : { repeats: 'never' },
+  )
 }
 
 /** Returns the definition of a copy of the store `primary`, whose code is changed. */
@@ -62,6 +68,15 @@ describe('the verdict', () => {
   })
 })
 
+test.each([
+  ['none', 'valid'],
+  ['cached-reads', 'illegal'],
+])('a store with gRPC and the bug %s is %s, and repeats', { tags: ['slow'] }, async (bug, expected) => {
+  const options = { ...short, system: join(stores, 'grpc.ts'), isSimulated: true, durationMs: 5000 }
+  const plan = planOf({ ...options, faults: ['partition'], systemOptions: { bug } })
+  expect((await runSimulated(plan, { repeats: 'always' })).outcome.outcome).toBe(expected)
+})
+
 test('a failure replays byte for byte in a new process, also with more log lines', { tags: ['slow'] }, async () => {
   const system = primaryWith((code) => code)
   const options = { ...short, system, root, faults: ['power:all'], systemOptions: { quirk: 'unsynced' } }
@@ -75,6 +90,44 @@ test('a failure replays byte for byte in a new process, also with more log lines
 
   writeFileSync(file, onRequest("response.setHeader('x', 'y')")(readFileSync(file, 'utf8')))
   expect((await faultline('replay', dir)).all).toContain('the fingerprint of the sent bytes differs')
+})
+
+test('a debugger stops in the callback that crashes, and the replay stays exact', { tags: ['slow'] }, async () => {
+  const system = primaryWith((code) => `setTimeout(function doomed() { if (leads) null.x }, 2000)\n${code}`)
+  const { dir } = await run({ ...short, system, root, faults: [], durationMs: 3000, isSimulated: true })
+  const replay = faultline('replay', dir, '--inspect', '0')
+  const address = await new Promise<string>((resolve) =>
+    replay.stderr.on('data', (text) => {
+      const [url] = /ws:\/\/127\.0\.0\.1\S+/.exec(String(text)) ?? []
+      if (url) resolve(url)
+    }),
+  )
+  const socket = new WebSocket(address)
+  const messages = on(socket, 'message')
+  async function send(method: string, params = {}, awaited?: string) {
+    socket.send(JSON.stringify({ id: 1, method, params }))
+    for (;;) {
+      const message = JSON.parse((await messages.next()).value[0].data)
+      if (awaited ? message.method === awaited : message.result?.result) return message.params ?? message.result.result
+    }
+  }
+  await once(socket, 'open')
+  socket.send(JSON.stringify({ id: 1, method: 'Debugger.enable' }))
+  const [frame] = (await send('Runtime.runIfWaitingForDebugger', {}, 'Debugger.paused')).callFrames
+  const evaluate = async (expression: string) =>
+    (await send('Debugger.evaluateOnCallFrame', { callFrameId: frame.callFrameId, expression })).value
+  expect([frame.functionName, await evaluate('process.argv[3]')]).toEqual(['doomed', '0'])
+  const before = await evaluate('performance.now()')
+  await sleep(20)
+  expect(await evaluate('performance.now()')).toBe(before)
+  socket.close()
+  expect((await replay).stdout).toMatch(/stops in n1 at .* right before it crashes.*identical/s)
+})
+
+test('the trial of check-system names what stands in the way', { tags: ['slow'] }, async () => {
+  const why = (system: string) => whyNotSimulated(planOf({ ...short, system }))
+  expect(await why(join(stores, 'primary.yaml'))).toBeUndefined()
+  expect(await why(primaryWith((code) => `import 'node:wasi'\n${code}`))).toMatch(/loads node:wasi/)
 })
 
 describe('a simulation is refused', () => {
@@ -110,7 +163,7 @@ describe('a simulation is refused', () => {
   test('for a failure that does not repeat, with the first difference', { tags: ['slow'] }, async () => {
     const leak = "response.setHeader('x-clock', process.getBuiltinModule('perf_hooks').performance.nodeTiming.duration)"
     const failing = { faults: ['power:all'], systemOptions: { quirk: 'unsynced' } }
-    await expect(simulate(primaryWith(onRequest(leak)), failing, false)).rejects.toThrow(
+    await expect(simulate(primaryWith(onRequest(leak)), failing, true)).rejects.toThrow(
       /gives another run each time.*\n +first run: +at [\d.]+ s, clients received .*x-clock/,
     )
   })

@@ -39,12 +39,12 @@ export interface SimulateOptions extends Observers {
   readonly hashes?: boolean
   /** Freeze the nodes and end the run as soon as the history is illegal. */
   readonly failFast?: boolean
-  /** The run only guides a search, so a failure need not be repeated in a new process. */
-  readonly isTry?: boolean
+  /** When a run of the user's programs is repeated in a new process, and compared. Default: if it fails. */
+  readonly repeats?: 'always' | 'never'
 }
 
 export async function simulateHere(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
-  const { onTrace, onSystem, hashes = false, failFast = false, isTry, ...observers } = options
+  const { onTrace, onSystem, hashes = false, failFast = false, repeats, ...observers } = options
   const parts = partsOf(plan)
   const { system: kind, workload } = parts
   const hash = hashes ? createHash('sha256') : undefined

@@ -1,6 +1,6 @@
 /** Simulates a plan: in this thread, or in a child process if its runtime changes Node.js itself. */
 import type { Plan } from '../../nemesis/plan.ts'
-import { asSimulationUsage, runtimeOf, systemNamed } from '../plan/parts.ts'
+import { asSimulationUsage, asUsage, runtimeOf, systemNamed } from '../plan/parts.ts'
 import { simulateIsolated } from './isolated.ts'
 import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
 
@@ -12,7 +12,7 @@ export async function runSimulated(plan: Plan, options: SimulateOptions = {}): P
   const { isolation } = runtimeOf(name, systemNamed(name), 'sim')
   if (isolation === undefined) return simulateHere(plan, options)
   try {
-    isolation.check(plan.system)
+    asUsage(name, () => isolation.check(plan.system))
     return await simulateIsolated({ plan, flags: isolation.flags }, options)
   } catch (error) {
     throw asSimulationUsage(name, error)

@@ -29,7 +29,7 @@ const maxLines = 200_000
 
 /** Returns a header and one line for each event. */
 export async function traceTable(plan: Plan, { fromS, untilS }: TraceWindow): Promise<string> {
-  const { startUs } = await runSimulated(plan, { isTry: true }) // The run repeats exactly, so time 0 is the same below.
+  const { startUs } = await runSimulated(plan, { repeats: 'never' }) // The run repeats exactly, so time 0 is the same below.
   const rows: Row[] = []
   let left = 0
   const put = (row: Row): void => {
@@ -47,7 +47,7 @@ export async function traceTable(plan: Plan, { fromS, untilS }: TraceWindow): Pr
   /** The message that the next event of the trace is about. */
   let message: NodeMessage | undefined
   await runSimulated(plan, {
-    isTry: true,
+    repeats: 'never',
     onTrace(us, node, what) {
       const timeUs = us - startUs
       if (message !== undefined) add(messageRow(message, timeUs, startUs))

@@ -10,6 +10,7 @@ import { MachineClock } from '../../faults/clock.ts'
 import { lineSplitter } from '../../processes/program-output.ts'
 import { type Death, isListed } from '../../system/crashes.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
+import type { Observers } from '../../system/runtime.ts'
 import type { CrashPoint } from '../../system/system.ts'
 import { lastWordsIn } from '../local/last-words.ts'
 import { isReady, type LineRouter } from '../third-party/process.ts'
@@ -28,6 +29,8 @@ export interface Programs {
   readonly router?: LineRouter
   /** The working directory of all nodes. Default: each has its own. */
   readonly workingDirectory?: string
+  /** May replace the error of a failed start. */
+  explainStart?(error: Error): Error
 }
 
 export interface NodeOptions extends Programs, Pick<Machine, 'files' | 'network'> {
@@ -37,6 +40,7 @@ export interface NodeOptions extends Programs, Pick<Machine, 'files' | 'network'
   readonly tester: Process
   readonly random: Random
   readonly log: Log
+  readonly onTrace: Observers['onTrace']
   emit(event: EventWithoutTime): void
 }
 
@@ -195,6 +199,7 @@ export class SimulatedNode implements Machine {
     if (life.isPaused) self.pause()
     life.processes.push(self)
     router?.attach(this.id, (line, done) => {
+      this.#options.onTrace?.(this.#trueClock.monotonicUs(), this.id, line)
       self.post(() => standardInput(self).write(`${line}\n`))
       done()
     })

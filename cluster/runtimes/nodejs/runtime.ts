@@ -31,6 +31,8 @@ export function withSimulation<Kind extends SystemKind & { readonly definition: 
         { ...unsimulatedFaults, ...hiddenByTcp, ...(nodes === 1 && { partition: noLinks, weather: noLinks }) },
         fault,
       ),
+    // Requests take most of the processor time, and most bugs need only a few of them during each fault.
+    rates: [3, 6, 12],
     drawWorld: (random) => ({
       // Each is off in most runs, because a store that fails on one of them would otherwise show nothing else.
       ...(random.chance(0.2) && { splitsSegments: true }),
@@ -44,13 +46,14 @@ export function withSimulation<Kind extends SystemKind & { readonly definition: 
 
 export function isolationOf(
   definition: Pick<SystemDefinition, 'hosts' | 'ports' | 'start'>,
+  workingDirectory = process.cwd(),
 ): NonNullable<SimulatedRuntime['isolation']> {
   return {
     flags: guestFlags,
     check({ nodes: count, options }) {
       const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
       for (const node of simulatedNodes(definition, { nodes, options }))
-        for (const command of Object.values(commandsOf(definition.start(node)))) programOf(command, process.cwd())
+        for (const command of Object.values(commandsOf(definition.start(node)))) programOf(command, workingDirectory)
       requireSupportedNode()
     },
   }

@@ -26,6 +26,7 @@ import {
 } from '../../system/system.ts'
 import { describeThrown } from '../../system/user-code.ts'
 import { realFiles } from './guest/fs.ts'
+import { inspectAt } from './guest/inspect.ts'
 import { Loop } from './guest/loop.ts'
 import { Process } from './guest/process.ts'
 import { Log } from './log.ts'
@@ -49,12 +50,14 @@ const windDownUs = 10_000_000
 export function createSimulation(setup: SimulatedSetup, programsAt: (site: Site) => Programs): Simulation {
   const loop = new Loop()
   const system = new NodeSystem(setup, loop, programsAt)
+  const detach = setup.inspect && inspectAt(loop.clock, setup.inspect)
   return {
     system,
     clock: system.clock,
     runUntil: (isOver) => loop.runUntil(isOver),
     logs: (startUs) => system.logTexts(startUs),
     async close() {
+      detach?.()
       let isOver = false
       system.stop(() =>
         system.clock.after(windDownUs, () => {
@@ -117,7 +120,7 @@ class NodeSystem implements System {
     })
     this.#views = simulatedNodes(definition, setup)
     for (const view of this.#views) {
-      const own = { view, random: random.fork(view.id), log: this.#log(view.id) }
+      const own = { view, random: random.fork(view.id), log: this.#log(view.id), onTrace: setup.onTrace }
       network.addMachine(view.id, view.host, Object.values(view.port))
       this.#nodes.set(
         view.id,
@@ -171,7 +174,7 @@ class NodeSystem implements System {
         unsubscribe()
         unsubscribe = undefined
         cancel()
-        done(error)
+        done(error && !(error instanceof CrashAtStart) ? (this.#programs.explainStart?.(error) ?? error) : error)
       }
       let unsubscribe: (() => void) | undefined = this.subscribe((event) => {
         if (event.type === 'node-ready') ready.add(event.node)

@@ -31,6 +31,7 @@ import { tryCommands } from './fault-commands.ts'
 import { cutLinks, restart, tryFaults } from './faults.ts'
 import { tryMembers } from './members.ts'
 import { tryResponses } from './responses.ts'
+import { trySimulation } from './simulation.ts'
 import { say, untilRecovered } from './steps.ts'
 import { judgeIsolated } from './verdicts.ts'
 
@@ -147,6 +148,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
             limitMs: failoverLimitMs(tookMs, subject.preset),
           })
         : undefined
+    if (kind.runtimes.sim?.isolation) await trySimulation(plan)
     const pace = recommend(fittingPace(failover, restartMs, subject.preset))
     console.log(
       `\n${works ? 'Run a test' : 'Everything else works. Run a test'}: ${repeatCommand({ ...given, ...pace })}`,

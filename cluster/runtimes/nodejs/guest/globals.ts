@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { PassThrough, Writable } from 'node:stream'
 import { parseEnv } from 'node:util'
 import { Directory } from '../machine/files.ts'
-import { binding, builtin, builtinModule, newUndici } from './internals.ts'
+import { binding, builtin, builtinModule, newUndici, resetAsyncContext } from './internals.ts'
 import { exited, Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { isPerProgram, type Original, outside, ownedByProcess, perProgram, replace } from './replace.ts'
@@ -50,6 +50,7 @@ export function separateProcessObjects(): void {
   // Node.js calls this for errors in promise jobs, and for rejections that no listener has handled.
   replace(process, '_fatalException', (self, error: unknown, isRejection: boolean) => {
     self.fail(error, isRejection ? 'unhandledRejection' : 'uncaughtException')
+    resetAsyncContext()
     return true
   })
   // Libraries sleep in this way.

@@ -185,23 +185,6 @@ const programs: Record<string, Main> = {
     server.closeAllConnections()
   },
 
-  async 'HTTP/2 carries streams with trailers'(require) {
-    const http2 = require('node:http2')
-    const { once } = require('node:events')
-    const server = http2.createServer((request, response) => {
-      response.addTrailers({ status: '0' })
-      request.pipe(response)
-    })
-    await once(server.listen(0), 'listening')
-    const client = http2.connect(`http://127.0.0.1:${(server.address() as { port: number }).port}`)
-    for (const size of [1, 200_000]) {
-      const stream = client.request({ ':method': 'POST' }).on('trailers', ({ status }) => console.log(status))
-      console.log((await require('node:stream/consumers').text(stream.end('a'.repeat(size)))).length)
-    }
-    client.close()
-    server.close()
-  },
-
   async 'hashes and derived keys have their usual values'(require) {
     const crypto = require('node:crypto')
     const key = await require('node:util').promisify(crypto.pbkdf2)('a', 'b', 2, 4, 'sha1')

@@ -8,6 +8,7 @@ import type { Cancel } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { Machine } from '../machine/machine.ts'
 import { drain, priorityQueue, resetAsyncContext } from './internals.ts'
+import { withoutOwnFrames } from './own-code.ts'
 
 /** What a command asks Node.js to run. */
 export interface Program {
@@ -77,6 +78,8 @@ const phases = ['timers', 'events', 'immediates'] as const
 export class Process {
   /** The process whose code runs now. */
   static current: Process | undefined
+  /** Set while a debugger waits for its moment. */
+  static beforeStep: ((process: Process) => void) | undefined
 
   readonly options: ProcessOptions
   readonly machine: Machine
@@ -229,7 +232,7 @@ export class Process {
       last = second
     }
     if (this.isDead) return
-    this.options.onOutput(2, Buffer.from(`${inspect(last)}\n\nNode.js ${process.version}\n`))
+    this.options.onOutput(2, Buffer.from(`${withoutOwnFrames(inspect(last))}\n\nNode.js ${process.version}\n`))
     this.exit(1, last)
   }
 
@@ -238,6 +241,7 @@ export class Process {
     if (this.#isPaused || this.isDead) return
     const { host, program } = this.options
     Process.current = this
+    Process.beforeStep?.(this)
     this.#clockReads = 0
     while (!this.isDead && this.#blockedUntilUs <= this.#machineUs) {
       const task = this.#nextTask()

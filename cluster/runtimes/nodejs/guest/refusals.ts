@@ -2,6 +2,7 @@
 import { createHook } from 'node:async_hooks'
 import { fileURLToPath } from 'node:url'
 import { binding, builtin, builtinModule } from './internals.ts'
+import { ownCode } from './own-code.ts'
 import { exited, Process } from './process.ts'
 import { type Original, replace } from './replace.ts'
 
@@ -35,7 +36,7 @@ function callers(): string[] {
   const [callback = ''] = stack.split(/^ +at (?:Process\.)?#run /m)
   return Array.from(callback.matchAll(/^ +at (?:.*? \()?((?:file:\/\/)?\/.*?):(\d+):\d+\)?$/gm))
     .map(([, file = '', line]) => `${file.startsWith('file:') ? fileURLToPath(file) : file}:${line}`)
-    .filter((place) => !place.startsWith(`${import.meta.dirname}/`))
+    .filter((place) => !ownCode.test(place))
 }
 
 export function refuseTheRealWorld(): void {
