@@ -22,12 +22,16 @@ const packages = {
   '/usr/share/zookeeper/bin/zkServer.sh': 'zookeeper',
 }
 
+/** The simulation uses internals of Node.js, so its tests also run on the other versions that it supports. */
+const otherNodes = ['22.24.0', '24.24.0']
+
 const sh = $({ nothrow: true, stdio: 'inherit' })
 
 await installPackages()
 await installMongodb()
 rmSync('.cache', { recursive: true, force: true })
 const checked = await sh`npm run check`
+const guests = await Promise.all(otherNodes.map(testSimulationOn))
 const example = await sh`npm run example`
 // The correct nodes under all faults, and three known bugs, three runs of each. A run needs about a third of a core.
 const zoo = await Promise.all(
@@ -37,7 +41,7 @@ const zoo = await Promise.all(
 )
 const asUser = await sh`node scripts/ci-user.ts`
 const summary = await sh`npm run --silent summary`
-const steps = [checked, example, ...zoo, asUser, summary]
+const steps = [checked, ...guests, example, ...zoo, asUser, summary]
 process.exitCode = steps.every(({ ok }) => ok) ? 0 : 1
 
 async function installPackages(): Promise<void> {
@@ -56,6 +60,14 @@ async function installMongodb(): Promise<void> {
   if (!existsSync(server)) return
   await sh`ln -sf ${server} ${folder}/mongod`
   process.env.PATH += delimiter + folder
+}
+
+async function testSimulationOn(version: string): Promise<{ readonly ok: boolean }> {
+  const [folder, name] = [join(tmpdir(), `faultline-node-${version}`), `node-${process.platform}-${process.arch}`]
+  const installed = await sh`npm install --silent --prefix ${folder} ${name}@${version}`
+  const node = join(folder, 'node_modules', name, 'bin/node')
+  // Another reporter keeps the summary of the whole suite.
+  return installed.ok ? sh`${node} node_modules/vitest/vitest.mjs run --project guests --reporter dot` : installed
 }
 
 function isInstalled(program: string): boolean {

@@ -39,13 +39,16 @@ const maxMegabytes = 350
 
 if (values.simulate !== undefined) await simulateSeeds(positionals[0] ?? '', values.simulate.split(','))
 for (const system of positionals.length > 0 ? positionals : ['antietcd', join(import.meta.dirname, 'own-store.ts')]) {
-  const seeds = (count: string) => Array.from({ length: Number(count) }, (_none, at) => `v2-${Number(values['first-seed']) + at}`)
+  const seeds = (count: string) =>
+    Array.from({ length: Number(count) }, (_none, at) => `v2-${Number(values['first-seed']) + at}`)
   console.log(system)
   const first = await simulated(system, seeds(values.seeds))
   print('simulated', first)
   const again = await simulated(system, seeds(values.seeds).reverse())
   const differing = first.filter(({ digest, seed }) => again.find((each) => each.seed === seed)?.digest !== digest)
-  console.log(`  repeated   ${first.length - differing.length} of ${first.length} ${differing.map(({ seed }) => seed).join(' ')}`)
+  console.log(
+    `  repeated   ${first.length - differing.length} of ${first.length} ${differing.map(({ seed }) => seed).join(' ')}`,
+  )
   if (differing.length > 0) process.exitCode = 1
   if (values.real !== '0') print('real', await real(system, seeds(values.real)))
 }
@@ -59,7 +62,14 @@ async function simulateSeeds(system: string, seeds: readonly string[]): Promise<
     const { digest, outcome, seconds } = await simulateHere(plan, { hashes: true })
     const { maxRSS, systemCPUTime, userCPUTime } = process.resourceUsage()
     const nowS = (systemCPUTime + userCPUTime) / 1e6
-    const measured = { seed, digest, outcome: outcome.outcome, testedS: seconds, cpuS: nowS - beforeS, megabytes: maxRSS / 1000 }
+    const measured = {
+      seed,
+      digest,
+      outcome: outcome.outcome,
+      testedS: seconds,
+      cpuS: nowS - beforeS,
+      megabytes: maxRSS / 1000,
+    }
     console.log(JSON.stringify(measured satisfies Measured))
     beforeS = nowS
     if (process.memoryUsage.rss() > maxMegabytes * 1e6) break
@@ -82,7 +92,10 @@ async function simulated(system: string, seeds: readonly string[]): Promise<Meas
 async function real(system: string, seeds: readonly string[]): Promise<Measured[]> {
   const root = mkdtempSync(join(tmpdir(), 'faultline-bench-'))
   const launcher = join(import.meta.dirname, '../../controller/launch.js')
-  const options = [...values.set.flatMap((each) => ['--set', each]), ...(values.rate ? ['--with', `rate=${values.rate}`] : [])]
+  const options = [
+    ...values.set.flatMap((each) => ['--set', each]),
+    ...(values.rate ? ['--with', `rate=${values.rate}`] : []),
+  ]
   const all: Measured[] = []
   for (const seed of seeds) {
     const [beforeS, startMs] = [childrenCpuS(), performance.now()]
@@ -105,8 +118,12 @@ function print(runtime: string, runs: readonly Measured[]): void {
   const sum = (field: 'testedS' | 'cpuS'): number => runs.reduce((total, run) => total + run[field], 0)
   const megabytes = Math.max(...runs.map((run) => run.megabytes ?? 0))
   const outcomes = [...Map.groupBy(runs, ({ outcome }) => outcome)].map(([outcome, same]) =>
-    outcome === 'valid' || same.length > 5 ? `${same.length} ${outcome}` : `${outcome} in ${same.map(({ seed }) => seed)}`,
+    outcome === 'valid' || same.length > 5
+      ? `${same.length} ${outcome}`
+      : `${outcome} in ${same.map(({ seed }) => seed)}`,
   )
   const speed = `${(sum('testedS') / sum('cpuS')).toFixed(1)} s per CPU s, ${(sum('cpuS') / runs.length).toFixed(1)} CPU s per run`
-  console.log(`  ${runtime.padEnd(10)} ${speed}${megabytes > 0 ? `, ${megabytes.toFixed(0)} MB` : ''}; ${outcomes.join(', ')}`)
+  console.log(
+    `  ${runtime.padEnd(10)} ${speed}${megabytes > 0 ? `, ${megabytes.toFixed(0)} MB` : ''}; ${outcomes.join(', ')}`,
+  )
 }
