@@ -23,7 +23,8 @@ export function inspectAt(clock: Clock, { atUs, node, port }: Inspection): () =>
     if (!isWanted(Process.current)) return session.post('Debugger.resume')
     if (foreign?.test(urls.get(callFrames[0]?.location.scriptId ?? '') ?? '')) return session.post('Debugger.stepInto')
     Process.beforeStep = undefined
-    outside(() => inspector.open(port, '127.0.0.1', true))
+    outside(() => inspector.open(port, '127.0.0.1'))
+    inspector.waitForDebugger()
   })
   Process.beforeStep = (self) => {
     if (clock.monotonicUs() < atUs || !isWanted(self)) return
