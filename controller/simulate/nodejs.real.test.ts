@@ -79,7 +79,14 @@ test.each([
 
 test('a failure replays byte for byte in a new process, also with more log lines', { tags: ['slow'] }, async () => {
   const system = primaryWith((code) => code)
-  const options = { ...short, system, root, faults: ['power:all'], systemOptions: { quirk: 'unsynced' } }
+  const options = {
+    ...short,
+    system,
+    root,
+    faults: ['power:all'],
+    faultLengthMs: 1200,
+    systemOptions: { quirk: 'unsynced' },
+  }
   const { dir, outcome } = await run({ ...options, isSimulated: true })
   expect(outcome).toBe('illegal')
   const file = system.replace(/yaml$/, 'mjs')
@@ -107,7 +114,7 @@ test('a debugger stops in the callback that crashes, and the replay stays exact'
   async function send(method: string, params = {}, awaited?: string) {
     socket.send(JSON.stringify({ id: 1, method, params }))
     for (;;) {
-      const message = JSON.parse((await messages.next()).value[0].data)
+      const message = JSON.parse((await messages.next()).value![0].data)
       if (awaited ? message.method === awaited : message.result?.result) return message.params ?? message.result.result
     }
   }
