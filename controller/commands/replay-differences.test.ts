@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { planOf } from '../planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
-import { differences, inOtherWorld } from './replay.ts'
+import { inOtherWorld } from './replay.ts'
+import { differences } from './replay-differences.ts'
 
 const run = await runSimulated(planOf({ seed: '3', faults: ['kill'], durationMs: 6000, workloadOptions: { rate: 5 } }))
 

@@ -9,7 +9,6 @@ import pc from 'picocolors'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import type { Options } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Finding } from '../../results/findings/finding.ts'
 import { rateText } from '../../results/findings/findings.ts'
@@ -33,7 +32,6 @@ import { showing, type Trials, type TryOptions, tryPlans } from '../batch/try-pl
 import { exitCodeOfRuns } from '../campaign/results.ts'
 import { soughtIn } from '../findings/example.ts'
 import { focusedPlans } from '../findings/focus.ts'
-import { checkRules } from '../judge/rules/rules.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
 import { repeatPlan } from '../run/environment.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -45,6 +43,7 @@ import { reproducerOfRun } from '../verify/reproducer.ts'
 import { Series } from '../verify/series.ts'
 import { setFlags } from '../verify/text.ts'
 import { finite, jobCount, setOption, whole } from './options.ts'
+import { differences, differing } from './replay-differences.ts'
 import { type InspectOptions, inspectionOf } from './replay-inspect.ts'
 import { OtherFindings } from './store-findings.ts'
 
@@ -222,8 +221,8 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     `${wanted}: ${rateText({ hits: hits.length, tries })}${isCutShort ? `, interrupted before all ${times} had run` : ''}`,
   )
   if (sought && hits.length === 0 && !isCutShort) {
-    // A reproducer with a rate is focused already.
-    const plans = series?.reproducer.rate ? [] : focusedPlans({ ...run, plan }, sought).slice(0, -1)
+    // A reproducer that the search has seen fail is focused already.
+    const plans = series?.reproducer.rate?.hits ? [] : focusedPlans({ ...run, plan }, sought).slice(0, -1)
     await tryFocused(plans.slice(0, Math.min(times, mostFocused)), trials, { isHit: isSame, onTry })
     if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes)
   }
@@ -329,73 +328,4 @@ function outcomeOf(run: RunWithoutHistory): Outcome {
 /** Returns the plan with another world seed: the same ops and faults, but for example other latencies. */
 export function inOtherWorld(plan: Plan, roll: string): Plan {
   return { ...plan, world: { ...plan.world, seed: `${plan.seed}/${roll}` } }
-}
-
-/** The first difference of one kind. */
-interface Difference {
-  /** `op 17`, `evidence of fault 3`, `outcome`. */
-  readonly what: string
-  readonly recorded: string
-  readonly now: string
-}
-
-type Simulated = Pick<LoadedRun, 'history' | 'events' | 'evidence' | 'outcome'>
-
-/**
- * Compares a repeated simulated run with the recorded one. Returns the first difference of each kind, or an empty list if both runs are the same. Sentences do not count, as
- * versions word them differently. For a recorded run without an outcome, only events are compared.
- */
-export function differences(recorded: Simulated, again: Simulated): Difference[] {
-  const { outcome } = recorded
-  // Earlier versions did not record odd member lists.
-  const isOddList = ({ type }: SystemEvent): boolean => type === 'member-list'
-  const events = recorded.events.some(isOddList) ? again.events : again.events.filter((event) => !isOddList(event))
-  const judged =
-    outcome === undefined
-      ? []
-      : [
-          firstOf('evidence of fault', recorded.evidence, again.evidence),
-          breaksNewRule(recorded, again) ? undefined : differing('outcome', outcome.outcome, again.outcome?.outcome),
-        ]
-  return [
-    firstOf('op', recorded.history, again.history),
-    firstOf('system event', recorded.events, events),
-    ...judged,
-  ].filter((difference) => difference !== undefined)
-}
-
-/** Whether the run is now `invariant` by a rule for events, which the version that recorded it did not check. */
-function breaksNewRule(recorded: Simulated, { events, outcome }: Simulated): boolean {
-  if (recorded.outcome?.invariant !== undefined || outcome?.outcome !== 'invariant') return false
-  return checkRules(events, 'raft').broken.some(({ name }) => name === outcome.invariant?.name)
-}
-
-function firstOf(kind: string, recorded: readonly unknown[], now: readonly unknown[]): Difference | undefined {
-  const length = Math.max(recorded.length, now.length)
-  for (let at = 0; at < length; at++) {
-    const difference = differing(`${kind} ${at}`, recorded[at], now[at])
-    if (difference) return difference
-  }
-  return undefined
-}
-
-function differing(what: string, recorded: unknown = 'nothing', now: unknown = 'nothing'): Difference | undefined {
-  if (JSON.stringify(recorded, withoutWording) === JSON.stringify(now, withoutWording)) return undefined
-  return { what, recorded: textOf(recorded), now: textOf(now) }
-}
-
-/** Fields of evidence and events that hold sentences. */
-const sentences = new Set(['text', 'effect', 'skipped', 'error', 'how', 'where'])
-
-/** Facts about a death that earlier releases did not record, or only in its sentence. */
-const laterFacts = new Set(['hadUnsyncedData', 'cause', 'crashPoint', 'exitCode', 'signal'])
-
-/** For `JSON.stringify`: of a sentence, only its presence counts. */
-function withoutWording(field: string, value: unknown): unknown {
-  if (laterFacts.has(field)) return undefined
-  return sentences.has(field) && typeof value === 'string' ? '' : value
-}
-
-function textOf(value: unknown): string {
-  return typeof value === 'string' ? value : JSON.stringify(value)
 }

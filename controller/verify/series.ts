@@ -51,8 +51,7 @@ export class Series {
   readonly #id: string
   readonly #call = randomUUID().slice(0, 13)
   readonly #tries: StoredTry[]
-  /** The standing with which this call completed its count. */
-  #proof: Standing | undefined
+  #isProved = false
 
   /** Throws a `UsageError` for a wrong option. */
   constructor(reproducer: Reproducer, root: string, set: Assignments = {}) {
@@ -65,8 +64,9 @@ export class Series {
     this.#tries = isFromFile ? [] : readTries(root, this.#id)
   }
 
+  /** Whether this call has completed a count. */
   get isProved(): boolean {
-    return this.#proof !== undefined
+    return this.#isProved
   }
 
   /** The plan with its own seed. Throws a `UsageError` if it cannot run. */
@@ -98,8 +98,8 @@ export class Series {
       ...(isExact && { isExact }),
     }
     this.#tries.push(stored)
-    const standing = this.standing()
-    if (mayProve && !isExact && tried.result === 'passed' && standing.passes >= standing.needed) this.#proof = standing
+    const { passes, needed } = this.standing()
+    this.#isProved = mayProve && !isExact && tried.result === 'passed' && passes >= needed
     storeTry(this.#root, this.isProved ? { ...stored, isProof: true } : stored)
     return { ...tried, isExact }
   }
@@ -116,11 +116,11 @@ export class Series {
   /** The rate that the passes must exclude. */
   earlierRate(): Rate {
     const measured = this.#measured()
-    const seen = this.reproducer.finding.sightings.reduce(
-      (sum, { hits, runs }) => sumOf(sum, { hits, tries: hits && runs }),
-      none,
-    )
-    return measured.hits > 0 ? measured : assumedRate(seen.hits && seen.tries / seen.hits, measured.tries)
+    if (measured.hits > 0) return measured
+    const seen = this.reproducer.finding.sightings
+      .filter(({ hits }) => hits > 0)
+      .reduce((sum, { hits, runs }) => sumOf(sum, { hits, tries: runs }), none)
+    return assumedRate(seen.tries / Math.max(1, seen.hits), measured.tries)
   }
 
   /** Changed options that have failed have their own rate, because they may have made the bug rarer. */
