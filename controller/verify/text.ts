@@ -84,7 +84,9 @@ function adviceFor({ plan, isFromFile }: Reproducer, { answer, changes, rate, tr
   return [
     isFromFile ? 'It needs more time.' : 'Repeat the command, or give it more time with --for. The passes add up.',
     ...(rate.hits < 2
-      ? ['The reproducer has hardly ever failed. To need fewer passes, run shrink or verify on the code that has the bug.']
+      ? [
+          'The reproducer has hardly ever failed. To need fewer passes, run shrink or verify on the code that has the bug.',
+        ]
       : []),
   ]
 }
