@@ -47,6 +47,9 @@ export interface ReviewOptions {
 /** The longest time between two lines of progress, if the output is no terminal. */
 const progressMs = 60_000
 
+/** A reproducer that has passed so many tries was measured, and rarely fails. */
+const tellingTries = 20
+
 export class Examples {
   /** Examples that could not be repeated or stored. */
   readonly problems: string[] = []
@@ -188,8 +191,7 @@ export class Examples {
 
   #workOn(finding: Finding): keyof Pending | undefined {
     const { hits, status } = finding.sightings.at(-1) ?? {}
-    // The reproducer of a campaign that was killed or had no time left has no rate yet.
-    const isShrunk = status === 'known' && Boolean(finding.example.rate?.tries)
+    const isShrunk = status === 'known' && wasSearched(finding.example)
     const before = findingNamed(this.#results.known, finding.signature)
     const isReviewed =
       before?.signature === finding.signature &&
@@ -258,6 +260,11 @@ export class Examples {
     const problem = `a result could not be stored: ${reasonOf(error)}`
     if (!this.problems.includes(problem)) this.problems.push(problem)
   }
+}
+
+/** False if the campaign was killed or had too little time. A later one that sees the finding then searches again. */
+export function wasSearched({ rate }: Pick<Example, 'rate'>): boolean {
+  return rate !== undefined && (rate.hits > 0 || rate.tries >= tellingTries)
 }
 
 /** The failures of a run that can become the reproducer of this finding. */

@@ -10,6 +10,7 @@ import { planOf } from '../planner/planner.ts'
 import { type FakeOutcome, fakeSystem } from '../verify/fake-system.fixture.ts'
 import { Budget } from './budget.ts'
 import { Campaign } from './campaign.ts'
+import { wasSearched } from './examples.ts'
 
 let root = ''
 let nights = 0
@@ -80,6 +81,11 @@ test('the finding of an interrupted campaign, which has no rate, is retested too
 test('a reproducer that cannot run does not end the campaign', async () => {
   storeFinding({ plan: { ...plan, workload: { name: './removed.ts', options: {}, isOwn: true } } })
   expect(await night(45, rarely)).toMatchObject({ exitCode: 0, last: { status: 'not seen' } })
+})
+
+test('a known finding is shrunk again only if its search was cut short', () => {
+  const rates = [{}, { rate: { hits: 0, tries: 1 } }, { rate: { hits: 0, tries: 20 } }, { rate: { hits: 2, tries: 3 } }]
+  expect(rates.map(wasSearched)).toEqual([false, false, true, true])
 })
 
 test('a new finding reserves time for shrinking, but at most half of it', () => {
