@@ -20,7 +20,7 @@ import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import type { Verdict } from './key-value.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
-import { lagNotes, misreadNotes, notesOf, shortenedNotes } from './notes.ts'
+import { lagNotes, misreadNotes, notesOf, segmentNotes, shortenedNotes } from './notes.ts'
 import {
   absenceReasons,
   harnessReasons,
@@ -124,6 +124,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ...misreadNotes(plan, problems),
       ...notes,
       ...shortenedNotes(result, plan),
+      ...(worst === undefined ? [] : segmentNotes(plan)),
       ...reasons
         .slice(1)
         .filter((each) => !isProblem(each))

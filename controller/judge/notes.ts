@@ -13,6 +13,15 @@ import type { SessionResult } from '../session/result.ts'
 import { expectedCrashNotes } from './crashes.ts'
 import { needlessFaults } from './reasons.ts'
 
+/** Loopback rarely splits or merges segments, so such a failure may look impossible. */
+export function segmentNotes({ world }: Plan): string[] {
+  const how = [...(world?.splitsSegments ? ['split'] : []), ...(world?.mergesSegments ? ['merged'] : [])]
+  if (how.length === 0) return []
+  return [
+    `the simulated network ${how.join(' and ')} TCP segments between the nodes, so a \`data\` event need not be one whole message`,
+  ]
+}
+
 export function notesOf(plan: Plan, result: SessionResult): string[] {
   const { baseline, events, evidence, onlyLeader } = result
   const hadFaults = plan.system.nodes > 1 && evidence.some(({ effect }) => effect !== undefined)

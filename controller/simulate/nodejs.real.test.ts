@@ -77,6 +77,21 @@ test.each([
   expect((await runSimulated(plan, { repeats: 'always' })).outcome.outcome).toBe(expected)
 })
 
+test('a store that takes each chunk for one message fails only if segments are split, and a note says so', async () => {
+  const system = primaryWith(
+    (code) => `${code}const net = process.getBuiltinModule('net')
+      if (leads) net.createServer((socket) => socket.on('data', (chunk) => JSON.parse(chunk))).listen(7000)
+      else setTimeout(() => setInterval((peer) => peer.write('{"term":1}'), 50, net.connect(7000).on('error', () => 0)), 1000)`,
+  )
+  const plan = planOf({ ...short, system, isSimulated: true, faults: [], durationMs: 4000 })
+  expect((await runSimulated(plan)).outcome.outcome).toBe('valid')
+  const { outcome } = await runSimulated({ ...plan, world: { splitsSegments: true } }, { repeats: 'never' })
+  expect([outcome.outcome, outcome.notes]).toEqual([
+    'node-crash',
+    expect.arrayContaining([expect.stringContaining('split TCP segments')]),
+  ])
+})
+
 test('a failure replays byte for byte in a new process, also with more log lines', { tags: ['slow'] }, async () => {
   const system = primaryWith((code) => code)
   const options = {
