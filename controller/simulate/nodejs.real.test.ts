@@ -77,6 +77,11 @@ test.each([
   expect((await runSimulated(plan, { repeats: 'always' })).outcome.outcome).toBe(expected)
 })
 
+test('earlier runs in the same process do not change a run', async () => {
+  const digest = async () => (await simulate(join(stores, 'raft.yaml'), { faults: [], durationMs: 2000 })).digest
+  expect(await digest()).toBe(await digest())
+})
+
 test('a store that takes each chunk for one message fails only if segments are split, and a note says so', async () => {
   const system = primaryWith(
     (code) => `${code}const net = process.getBuiltinModule('net')

@@ -7,7 +7,7 @@ import { Directory } from '../machine/files.ts'
 import { binding, builtin, builtinModule, newUndici, resetAsyncContext } from './internals.ts'
 import { exited, Process } from './process.ts'
 import { refuse } from './refusals.ts'
-import { isPerProgram, type Original, outside, ownedByProcess, perProgram, replace } from './replace.ts'
+import { isPerProgram, outside, ownedByProcess, perProgram, replace } from './replace.ts'
 
 export function separateProcessObjects(): void {
   // The tester must not create these streams from simulated handles.
@@ -93,13 +93,15 @@ function output(self: Process, fd: number): Writable {
 const webGlobals = ['fetch', 'FormData', 'Headers', 'Request', 'Response', 'WebSocket']
 
 export function separateGlobals(): void {
+  // These come first. A look at `Response` loads `undici`, which then defines its dispatcher for good.
+  for (const version of [1, 2])
+    perProgram(globalThis, Symbol.for(`undici.globalDispatcher.${version}`), () => undefined)
+  catchNewGlobals()
   const { Console } = console
   const consoleOf = ownedByProcess(() => Object.assign(new Console(process.stdout, process.stderr), { Console }))
   const undiciOf = ownedByProcess(newUndici)
   perProgram(globalThis, 'console', consoleOf)
   for (const name of webGlobals) perProgram(globalThis, name, (self) => undiciOf(self)[name])
-  for (const version of [1, 2])
-    perProgram(globalThis, Symbol.for(`undici.globalDispatcher.${version}`), () => undefined)
   const { Agent } = builtin<typeof Http>('node:http')
   perProgram(
     builtin('_http_agent'),
@@ -110,7 +112,6 @@ export function separateGlobals(): void {
   perProgram(builtinModule('console'), 'exports', consoleOf)
   // An ES module gets a copy of the properties: `import { argv } from 'node:process'`.
   for (const name of ['process', 'console', 'http']) perProgram(builtinModule(name), 'module', () => undefined)
-  catchNewGlobals()
 }
 
 function catchNewGlobals(): void {
@@ -126,14 +127,13 @@ function catchNewGlobals(): void {
         : Reflect.set(target, key, value, receiver),
   })
   Object.setPrototypeOf(globalThis, trap)
-  const define: Original = replace(
-    Object,
-    'defineProperty',
-    (self, owner: object, key: PropertyKey, given: PropertyDescriptor) => {
-      const isOwn = owner === globalThis && 'value' in given && (self.options.program || isPerProgram(owner, key))
-      return isOwn && setOwn(key, given.value) ? owner : define(owner, key, given)
-    },
-  )
+  // Also outside of a simulation, where loading `undici` would otherwise give all programs one pool of connections.
+  const { defineProperty } = Object
+  Object.defineProperty = (owner, key, given) => {
+    const isOwn =
+      owner === globalThis && 'value' in given && (Process.current?.options.program || isPerProgram(globalThis, key))
+    return isOwn && setOwn(key, given.value) ? owner : defineProperty(owner, key, given)
+  }
 }
 
 /**
@@ -160,7 +160,7 @@ export class SharedObjects {
   /** Makes each change a private one of the current program. */
   separate(): void {
     for (const { owner, key, before, value } of this.#changes()) {
-      if (!Reflect.defineProperty(owner, key, { value: before })) continue
+      if (!Reflect.defineProperty(owner, key, { value: before, configurable: true })) continue
       perProgram(owner, key)
       Reflect.set(owner, key, value)
     }

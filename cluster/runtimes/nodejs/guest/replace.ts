@@ -77,7 +77,7 @@ export function perProgram(owner: object, key: PropertyKey, create?: (self: Proc
     enumerable,
     configurable: true,
   }
-  Reflect.defineProperty(owner, key, accessor)
+  Object.defineProperty(owner, key, accessor)
   accessors.add(accessor.get)
 }
 
