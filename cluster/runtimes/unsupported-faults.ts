@@ -13,6 +13,8 @@ export const hiddenByTcp: Reasons = {
 
 export const noLinks = 'a single node has no links to other nodes'
 
+export const noPeerPort = "the definition has no port for 'peers' or 'both', so there is no connection to cut"
+
 /** For systems that cannot change their members or their leader on request. */
 export const fixedCluster = {
   membership: 'it cannot add and remove nodes without `members` in its definition',

@@ -124,7 +124,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ...misreadNotes(plan, problems),
       ...notes,
       ...shortenedNotes(result, plan),
-      ...(worst === undefined ? [] : segmentNotes(plan)),
+      ...(problems.length > 0 ? segmentNotes(plan) : []),
       ...reasons
         .slice(1)
         .filter((each) => !isProblem(each))

@@ -4,7 +4,7 @@ import { commandsOf } from '../../definitions/check-definition.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
 import { type Reasons, reasonIn, type SimulatedRuntime, SimulationRefused } from '../../system/runtime.ts'
 import type { SystemKind } from '../../system/system-kind.ts'
-import { fixedCluster, hiddenByTcp, noLinks } from '../unsupported-faults.ts'
+import { fixedCluster, hiddenByTcp, noLinks, noPeerPort } from '../unsupported-faults.ts'
 import { programOf } from './command.ts'
 import { guestFlags } from './guest/flags.ts'
 import { simulatedNodes } from './views.ts'
@@ -24,11 +24,17 @@ export const unsimulatedFaults: Reasons = {
 /** Adds the simulation to the system of a definition. */
 export function withSimulation<Kind extends SystemKind & { readonly definition: SystemDefinition }>(kind: Kind): Kind {
   const { definition } = kind
+  const noPeers = Object.values(definition.ports).every((use) => use === 'clients') ? noPeerPort : undefined
   const sim: SimulatedRuntime = {
     isolation: isolationOf(definition),
     whyNot: (fault, { nodes }) =>
       reasonIn(
-        { ...unsimulatedFaults, ...hiddenByTcp, ...(nodes === 1 && { partition: noLinks, weather: noLinks }) },
+        {
+          ...unsimulatedFaults,
+          ...hiddenByTcp,
+          ...{ partition: noPeers, weather: noPeers },
+          ...(nodes === 1 && { partition: noLinks, weather: noLinks }),
+        },
         fault,
       ),
     // Requests take most of the processor time, and most bugs need only a few of them during each fault.
