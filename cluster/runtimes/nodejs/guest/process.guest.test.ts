@@ -114,11 +114,17 @@ describe('programs in one thread', () => {
     expect(await onTwo(files)).toEqual(['n1 /faultline/n1 1 1 true', 'n2 /faultline/n2 1 1 true'])
   })
 
-  test('have their own connections for fetch, also after the tester has loaded its own', async () => {
+  test.each([
+    ['fetch', "(await fetch('http://127.0.0.1:80')).text()"],
+    [
+      'node:http',
+      "require('stream/consumers').text(await new Promise((done) => require('http').get('http://127.0.0.1:80', done)))",
+    ],
+  ])('have their own connections for %s', async (_name, request) => {
     expect(new Response().ok).toBe(true)
     const main = `const [, , id] = process.argv, server = require('http').createServer((request, response) => response.end(String(request.socket.remotePort)))
       if (id === 'n1') server.listen(80)
-      setTimeout(async () => console.log(await (await fetch('http://127.0.0.1:80')).text()), id === 'n1' ? 100 : 200)
+      setTimeout(async () => console.log(await ${request}), id === 'n1' ? 100 : 200)
       setTimeout(() => process.exit(), 300)`
     const [first, second] = await onTwo({ 'main.cjs': main })
     expect([first, second]).toEqual([expect.stringMatching(/^\d+$/), expect.stringMatching(/^\d+$/)])
