@@ -48,11 +48,14 @@ describe.each(workloadNames)('%s', (workload) => {
   })
 })
 
-/** Third-party systems run only as real processes. */
+/** Most third-party systems run only as real processes. */
 const simulated = Object.entries<SystemKind>(systems).flatMap(([name, { runtimes }]) => (runtimes.sim ? [name] : []))
 
 test.each(simulated)('%s: the same seed gives the same history, and another seed another one', async (system) => {
-  const run = async (seed: string) => await runSimulated(planOf({ isSimulated: true, seed, system, durationMs: 5_000 }))
+  // The system `maelstrom` has no program of its own.
+  const program = system === 'maelstrom' && { system: 'calibration/systems/maelstrom.yaml', workload: 'g-counter' }
+  const run = async (seed: string) =>
+    await runSimulated(planOf({ isSimulated: true, seed, system, durationMs: 5_000, ...program }), { repeats: 'never' })
   const [first, second, other] = [await run('7'), await run('7'), await run('8')]
   expect(second.history).toEqual(first.history)
   expect(second.events).toEqual(first.events)
