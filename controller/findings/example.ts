@@ -11,7 +11,7 @@ import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../res
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import type { RunWithoutHistory } from '../../results/store/run.ts'
-import { writeOutcome } from '../../results/store/store.ts'
+import { linkLatest, writeOutcome } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { nowOf } from '../batch/try-plans.ts'
 import { repeatPlan } from '../run/environment.ts'
@@ -77,6 +77,7 @@ export async function realExample(run: RunWithoutHistory, sought: Sought, search
     return exampleOf({ ...run, mode: 'real', repeat: run.environment.repeat }, sought, shrunk)
   writeOutcome(dir, withFacts(hit.outcome, shrunk))
   writeReport(dir)
+  linkLatest(search.trials.root, basename(dir)) // It points to the last try, which is removed.
   return exampleOf({ ...hit, mode: 'real', dir }, sought, shrunk)
 }
 

@@ -1,4 +1,5 @@
 /** The second phase of a search: makes a loop smaller, as long as it fails about as quickly and as often. */
+import { withSeed } from '../batch/try-plans.ts'
 import { type Attempts, costOf, fitted, isFaithful, type Measured, type Tally, untried } from './attempts.ts'
 import { canRun, type Loop } from './loop.ts'
 import { finePasses, mainPasses, type Pass, shorter } from './smaller.ts'
@@ -16,29 +17,52 @@ const slack = 1.35
 /** A simulated loop that fails more rarely is reduced with its failing seed, as its rate would take too long to measure. */
 const leastRate = 0.2
 
+/** Returns the tally of a smaller loop if that can replace the present one. */
+type Trial = (loop: Loop, untilMs: number) => Promise<Tally | undefined>
+
 export async function reduce(found: Measured, attempts: Attempts, options: ReduceOptions): Promise<Measured> {
   const { mode } = attempts
-  const wanted = enoughHits[mode]
-  const { hits, tries, best } = found.tally
+  const { hits, tries } = found.tally
   const isRare = hits < 2 || hits < leastRate * tries
   if (isRare && mode === 'real') return { ...found, loop: fitted(found, mode) }
-  // Most proposals pass, and a real pass is expensive. So they get less time than the result.
-  const proposing = (measured: Measured): Loop =>
-    isRare ? measured.loop : fitted(measured, mode, mode === 'real' ? 1.75 : undefined)
-  const allowedMisses = Math.round((wanted * (tries - hits)) / hits)
-  let quickest = costOf(found.tally, mode) / hits
-  const { seed, world } = best?.plan ?? found.loop.plan
-  const failing = { ...found.loop, plan: { ...found.loop.plan, seed, ...(world && { world }) } }
-  let smallest: Measured = isRare ? { ...found, loop: failing } : found
+  const trial = isRare ? withFailingSeed(found, attempts) : withNewSeeds(found, attempts)
+  let smallest = found
   const result = (): Measured => (isRare ? smallest : { ...smallest, loop: fitted(smallest, mode) })
-
-  /** Gives up as soon as the loop could not make up for its misses. */
-  const confirmed = async (loop: Loop): Promise<Measured | undefined> => {
-    const untilMs = options.untilMs(result())
-    if (isRare) {
-      const tally = await attempts.add({ loop, tally: untried }, { untilMs, keepsSeed: true })
-      return tally?.best && { loop, tally }
+  // Most proposals pass, and a real pass is expensive. So they get less time than the result.
+  const proposing = (): Loop => (mode === 'real' ? fitted(smallest, mode, 1.75) : result().loop)
+  const inTime: Pass = (loop) => (isRare || 2 * smallest.tally.earlyHits < smallest.tally.hits ? shorter(loop) : [])
+  const seen = new Set<string>()
+  for (let before: Measured | undefined; before !== smallest; ) {
+    before = smallest
+    for (const pass of [inTime, ...mainPasses, ...(mode === 'sim' ? finePasses : [])]) {
+      // After a success the list is shorter, and the next proposal is at the same place.
+      for (let at = 0, proposals = pass(proposing()); ; ) {
+        const loop = proposals[at]
+        if (loop === undefined) break
+        const untilMs = options.untilMs(result())
+        if (attempts.isOver(untilMs)) return result()
+        const key = JSON.stringify(loop)
+        const tally = seen.has(key) || !canRun(loop) ? undefined : await trial(loop, untilMs)
+        seen.add(key)
+        if (tally === undefined) at++
+        else {
+          smallest = { loop, tally }
+          options.onSmaller(smallest)
+          proposals = pass(proposing())
+        }
+      }
     }
+  }
+  return result()
+}
+
+/** A loop must fail as often as the one that was found. It is given up as soon as it could not make up for its time. */
+function withNewSeeds({ tally: first }: Measured, attempts: Attempts): Trial {
+  const { mode } = attempts
+  const wanted = enoughHits[mode]
+  const allowedMisses = Math.round((wanted * (first.tries - first.hits)) / first.hits)
+  let quickest = costOf(first, mode) / first.hits
+  return async (loop, untilMs) => {
     let tally: Tally | undefined = untried
     while (tally.hits < wanted) {
       tally = await attempts.add({ loop, tally }, { untilMs })
@@ -47,30 +71,16 @@ export async function reduce(found: Measured, attempts: Attempts, options: Reduc
     }
     if (!isFaithful(tally)) return undefined
     quickest = Math.min(quickest, costOf(tally, mode) / wanted)
-    return { loop, tally }
+    return tally
   }
+}
 
-  const inTime: Pass = (loop) => (isRare || 2 * smallest.tally.earlyHits < smallest.tally.hits ? shorter(loop) : [])
-  const seen = new Set<string>()
-  for (let before: Measured | undefined; before !== smallest; ) {
-    before = smallest
-    for (const pass of [inTime, ...mainPasses, ...(mode === 'sim' ? finePasses : [])]) {
-      // After a success the list is shorter, and the next proposal is at the same place.
-      for (let at = 0, proposals = pass(proposing(smallest)); ; ) {
-        const loop = proposals[at]
-        if (loop === undefined) break
-        if (attempts.isOver(options.untilMs(result()))) return result()
-        const key = JSON.stringify(loop)
-        const smaller = seen.has(key) || !canRun(loop) ? undefined : await confirmed(loop)
-        seen.add(key)
-        if (smaller === undefined) at++
-        else {
-          smallest = smaller
-          options.onSmaller(smaller)
-          proposals = pass(proposing(smaller))
-        }
-      }
-    }
+function withFailingSeed(found: Measured, attempts: Attempts): Trial {
+  const { seed, world } = found.tally.best?.plan ?? found.loop.plan
+  return async (loop, untilMs) => {
+    const plan = withSeed(loop.plan, seed)
+    const seeded = world?.seed === undefined ? plan : { ...plan, world: { ...plan.world, seed: world.seed } }
+    const tally = await attempts.add({ loop: { ...loop, plan: seeded }, tally: untried }, { untilMs, keepsSeed: true })
+    return tally?.best && tally
   }
-  return result()
 }

@@ -129,7 +129,7 @@ export function createUniqueDirectory(root: string, name: string): string {
 }
 
 /** Replaces the link by a rename, which is atomic, so that `latest` always exists. */
-function linkLatest(root: string, name: string): void {
+export function linkLatest(root: string, name: string): void {
   const fresh = join(root, `.${latest}-${process.pid}-${name}`)
   wrapStoreError(join(root, latest), () => {
     symlinkSync(name, fresh)
