@@ -1,7 +1,7 @@
 /** Divides the time of one part of a campaign between its runs and the work on its findings. */
 import type { Mode } from '../../cluster/system/runtime.ts'
 
-/** The most time for shrinking or retesting one finding. */
+/** The most time for shrinking, retesting or confirming one finding. */
 const mostMs = { sim: 20_000, real: 300_000 }
 /** Enough for a few short real runs. */
 const leastMs = { sim: 0, real: 60_000 }
@@ -14,6 +14,8 @@ const runsShare = 0.5
 export interface Pending {
   readonly shrinks: number
   readonly retests: number
+  /** Simulated findings that wait for tries on real processes. Default: 0. */
+  readonly confirmations?: number
 }
 
 export class Budget {
@@ -45,14 +47,14 @@ export class Budget {
   }
 
   /** Whether another run would end before the time that is reserved for the pending work. */
-  hasTimeForRun({ shrinks, retests }: Pending): boolean {
-    const neededMs = shrinks * this.#usualMs('shrinks') + retests * this.#usualMs('retests')
+  hasTimeForRun({ shrinks, retests, confirmations = 0 }: Pending): boolean {
+    const neededMs = (shrinks + confirmations) * this.#usualMs('shrinks') + retests * this.#usualMs('retests')
     return this.leftMs > this.#longestRunMs + Math.min(neededMs, this.#forMs * (1 - runsShare))
   }
 
   /** The time for the next finding. If the time is too short for all, the first ones get enough for a few runs. */
-  msFor(work: keyof Pending, { shrinks, retests }: Pending): number {
-    const shareMs = Math.max(this.leftMs / Math.max(1, shrinks + retests), leastMs[this.#mode])
+  msFor(work: keyof Pending, { shrinks, retests, confirmations = 0 }: Pending): number {
+    const shareMs = Math.max(this.leftMs / Math.max(1, shrinks + retests + confirmations), leastMs[this.#mode])
     return Math.min(this.#usualMs(work), shareMs, this.leftMs)
   }
 

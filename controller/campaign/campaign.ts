@@ -1,10 +1,12 @@
 /**
  * A campaign: plans in, results out, whether they are simulated or run on real processes. At the end of each part, new
- * findings get a small example, and known ones that were not seen are retested.
+ * findings get a small example, and known ones that were not seen are retested. If it has both parts, the findings of
+ * the simulation are also tried on real processes.
  */
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
+import type { Mode } from '../../cluster/system/runtime.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { isExplained } from '../../results/findings/findings.ts'
 import { type FindingRow, findingsText, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
@@ -16,14 +18,16 @@ import { StoreError } from '../../results/store/disk.ts'
 import { removeRun } from '../../results/store/list/prune.ts'
 import { readRow } from '../../results/store/list/run-list.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
-import type { CampaignSummary, Canary } from '../../results/summaries/of-campaign.ts'
+import { type CampaignSummary, type Canary, notSimulatedText } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { doRuns, type RunsOptions } from '../batch/do-runs.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import type { PlannedRuns } from '../batch/planned-runs.ts'
 import { nowOf } from '../batch/try-plans.ts'
+import { NotSimulated } from '../plan/parts.ts'
 import { annotate, showProgress, wrapped } from '../terminal/display.ts'
-import { Budget } from './budget.ts'
+import { Budget, type Pending } from './budget.ts'
+import { Confirmations } from './confirm.ts'
 import { Examples, type ExamplesOptions } from './examples.ts'
 import { CampaignResults, type ResultsOptions } from './results.ts'
 
@@ -53,6 +57,8 @@ export class Campaign {
   readonly results: CampaignResults
   readonly #options: CampaignOptions
   readonly #examples: Examples
+  /** Present if the campaign has a simulated part and a real one. */
+  readonly #confirmations: Confirmations | undefined
   #crash: unknown
   #writtenMs = 0
   #failed = 0
@@ -62,6 +68,7 @@ export class Campaign {
     this.results = new CampaignResults({ ...options, known: readFindings(options.root) })
     this.results.canary = options.canary
     this.#examples = new Examples(this.results, options)
+    this.#confirmations = options.modes.length > 1 ? new Confirmations(this.results, options) : undefined
     // Also checks early that the summaries can be written. A continued campaign already has them, and needs what they say.
     if (!existsSync(join(options.dir, summaryFiles.json))) this.results.write({ isCutShort: true })
   }
@@ -78,15 +85,26 @@ export class Campaign {
     console.log(`${what}; the campaign is in ${this.#options.dir}`)
     this.#write()
     const onOther = (finished: FinishedRun): string => this.#add(finished) ?? ''
+    const review = async (): Promise<void> => {
+      if (mode === 'real')
+        await this.#confirmations?.review(() => budget.msFor('confirmations', this.#pending(mode)), onOther)
+      await this.#examples.review(mode, { budget, onOther })
+    }
     // The findings may need less than the time that was reserved for them. Further runs then get the rest.
     for (let isFirst = true, mayGoOn = true; mayGoOn; isFirst = false) {
       mayGoOn = await this.#doRuns(planned, budget, { jobs, isFirst })
-      await this.#examples.review(mode, { budget, onOther }).catch((error: unknown) => {
+      await review().catch((error: unknown) => {
         mayGoOn = false
         this.fail(error)
       })
-      mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(this.#examples.pending(mode))
+      mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(this.#pending(mode))
+      mayGoOn &&= mode === 'real' || this.results.notSimulated === undefined
     }
+  }
+
+  #pending(mode: Mode): Pending {
+    const confirmations = (mode === 'real' && this.#confirmations?.pending) || 0
+    return { ...this.#examples.pending(mode), confirmations }
   }
 
   /** Returns whether only the time has ended the runs. */
@@ -108,7 +126,7 @@ export class Campaign {
     const state = (): string => `${plural(this.results.finished, 'run')}, ${count(this.#failed)} failed`
     const progress = mode === 'sim' ? showProgress(state) : undefined
     const print = progress?.print ?? console.log
-    let pending = this.#examples.pending(mode)
+    let pending = this.#pending(mode)
     let [given, ended, broken] = [0, 0, 0]
     let isOver = false
     const hasTime = (): boolean => !signal.aborted && budget.hasTimeForRun(pending)
@@ -132,7 +150,7 @@ export class Campaign {
           const text = this.#add(finished)
           if (text !== undefined) print(text)
           // Only a run that gets a line can change the findings that are pending.
-          if (text !== undefined) pending = this.#examples.pending(mode)
+          if (text !== undefined) pending = this.#pending(mode)
           broken = run.outcome === 'harness' ? broken + 1 : 0
           isOver ||= broken >= mostBrokenRuns && !Number.isFinite(planned.count)
           isOver ||= !keepGoing && isFailure(run.outcome) && !isExplained(run, this.results.findings())
@@ -152,7 +170,15 @@ export class Campaign {
   /** Keeps an error for `end`, so that the results of earlier runs are still reported. */
   fail(error: unknown): void {
     if (error instanceof StoreError) this.#examples.report(error)
+    else if (error instanceof NotSimulated && this.#options.modes.includes('real')) this.giveUpSimulation(error.why)
     else this.#crash ??= error
+  }
+
+  /** Says why the system cannot be simulated. This changes no exit code. */
+  giveUpSimulation(why: string): void {
+    if (this.results.notSimulated !== undefined) return
+    this.results.notSimulated = why
+    printNotSimulated(why)
   }
 
   /** Returns the line to print: one for each real run, and one for the first simulated failure of each kind. */
@@ -186,6 +212,7 @@ export class Campaign {
     const summary = this.#write({ isOver: true })
     const counts = Object.entries(summary.outcomes).map(([outcome, times]) => `${times} ${outcome}`)
     console.log(`${plural(summary.finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}`)
+    if (summary.notSimulated !== undefined) printNotSimulated(summary.notSimulated)
     printSituations(this.results.situations())
     printFindings(this.results.findings().map((finding) => rowOf(finding, root)))
     for (const problem of this.#examples.problems) console.log(pc.red(problem))
@@ -226,6 +253,10 @@ export class Campaign {
 
 /** The exit code of the command line for a crash of faultline. */
 const crashExitCode = 255
+
+function printNotSimulated(why: string): void {
+  console.log(pc.yellow(notSimulatedText(why).split('\n').map(visible).join('\n')))
+}
 
 function printSituations(rows: readonly SituationRow[]): void {
   if (rows.length > 0) console.log(wrapped(['situations reached', ...situationLines(rows)].map(visible).join('\n')))

@@ -8,7 +8,7 @@ import { findingNamed } from '../../results/findings/causes.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import type { CampaignRun, Example, Finding } from '../../results/findings/finding.ts'
 import { failuresIn, isNamedAfter } from '../../results/findings/grouping.ts'
-import { removeJoined, storeFindings } from '../../results/findings/store.ts'
+import { readFindings, removeJoined, storeFindings } from '../../results/findings/store.ts'
 import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { visible } from '../../results/report/html.ts'
 import { reasonOf } from '../../results/store/disk.ts'
@@ -19,6 +19,7 @@ import type { FinishedRun } from '../batch/finished-run.ts'
 import { keepingOthers, type Trials } from '../batch/try-plans.ts'
 import { realExample, simulatedExample } from '../findings/example.ts'
 import { type Progress, progressText, type Search } from '../findings/shrink.ts'
+import { NotSimulated } from '../plan/parts.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { showProgress } from '../terminal/display.ts'
@@ -150,9 +151,17 @@ export class Examples {
       if (failure !== undefined) add(failure)
       return result.finding
     }
+    let refusal: NotSimulated | undefined
     const shrunk = async (finding: Finding, forMs: number): Promise<Finding> => {
       const onProgress = (now: Progress): void => show(`shrinking ${finding.signature}: ${progressText(now)}`)
-      return { ...finding, example: await this.#exampleOf(finding, { trials, forMs, onProgress }) }
+      try {
+        return { ...finding, example: await this.#exampleOf(finding, { trials, forMs, onProgress }) }
+      } catch (error) {
+        if (!(error instanceof NotSimulated)) throw error
+        // The finding keeps its first run, and the others are still reviewed.
+        refusal ??= error
+        return { ...finding, example: (findingNamed(readFindings(root), finding.signature) ?? finding).example }
+      }
     }
     const reviewed: Finding[] = []
     try {
@@ -172,6 +181,7 @@ export class Examples {
       progress.stop()
       this.#store(reviewed)
     }
+    if (refusal !== undefined) throw refusal
   }
 
   /** The tries of a review may have shown the finding since it was listed. */
@@ -213,7 +223,9 @@ export class Examples {
     const { plan, run, sought } = shortest
     const repeat = run.repeat ?? ''
     try {
-      const found = await simulatedExample({ plan, repeat }, sought, search)
+      // Real runs can regroup the simulated failures into a new finding, so this may be the review of the real part.
+      const trials: Trials = { ...search.trials, mode: 'sim' }
+      const found = await simulatedExample({ plan, repeat }, sought, { ...search, trials })
       if (found !== undefined) return found
       this.problems.push(`a second run did not reproduce ${signature}; to repeat it, run ${repeat}`)
     } catch (error) {

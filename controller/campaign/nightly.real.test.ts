@@ -1,7 +1,8 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { appendFileSync, cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { readCampaign } from '../../results/summaries/of-campaign.ts'
 import { killAll, launch, processesOf } from '../fixtures/launch.ts'
 
 const timeout = 600_000
@@ -21,6 +22,26 @@ test('a night leaves one summary, with its canaries', { tags: ['slow'], timeout 
     const resumed = await launch(['campaign', '--resume', join('campaigns', 'tiny'), '--root', 'runs'], { cwd })
     expect([resumed.exitCode, resumed.stderr]).toEqual([254, expect.stringContaining('which is a night')])
     expect(processesOf(cwd)).toEqual([])
+  } finally {
+    killAll(cwd)
+    rmSync(cwd, { recursive: true })
+  }
+})
+
+test('a night goes on with real processes if the store leaves the simulation', {
+  tags: ['slow'],
+  timeout,
+}, async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'faultline-night-'))
+  try {
+    cpSync(join(import.meta.dirname, '../fixtures/stores'), cwd, { recursive: true })
+    appendFileSync(join(cwd, 'primary.mjs'), "process.getBuiltinModule('fs').watch('.')\n")
+    const args = ['--for', '1s', '--name', 'tiny', '--system', './primary.yaml', '--time', '2', '--root', 'runs']
+    const { exitCode, stdout, stderr } = await launch(['nightly', ...args], { cwd })
+    expect({ exitCode, stderr }).toEqual({ exitCode: expect.toBeOneOf([0, 2]), stderr: '' })
+    expect(stdout).toMatch(/cannot be simulated: .*watches a file at .*primary.mjs:\d+/)
+    const summary = readCampaign(join(cwd, 'campaigns', 'tiny'))
+    expect(summary).toMatchObject({ mode: 'real', finished: 1, findings: [] })
   } finally {
     killAll(cwd)
     rmSync(cwd, { recursive: true })

@@ -55,6 +55,8 @@ export class CampaignResults {
   /** The findings of earlier campaigns, and those that this one has reviewed. */
   known: readonly Finding[]
   canary: Canary | undefined
+  /** Why the simulation was given up. Its failures until then still count. */
+  notSimulated: string | undefined
   readonly #options: ResultsOptions
   /** The present part of the campaign. */
   #planned: PlannedRuns | undefined
@@ -166,13 +168,19 @@ export class CampaignResults {
   }
 
   #facts({ isCutShort, codes = [] }: SummaryOptions): CampaignFacts {
-    const { dir, root, modes } = this.#options
-    const [mode, other] = modes
+    const { dir, root } = this.#options
+    const { notSimulated } = this
     const runs = this.runs()
+    const modes = this.#options.modes.filter(
+      (each) => each === 'real' || notSimulated === undefined || runs.some(({ mode }) => mode === 'sim'),
+    )
+    const [mode, other] = modes
     const findings = this.findings()
     const codeOf = (each: Mode): number => {
       const ofMode = runs.filter((run) => run.mode === each)
       const seen = ofMode.map((run) => outcomeBeside(run, findings))
+      // The few runs before a refusal may be vacuous by chance.
+      if (each === 'sim' && notSimulated !== undefined) return exitCodeOf(['valid', ...seen.filter(isFailure)])
       const isDrawn = each === 'sim' || this.#isEndless
       return exitCodeOfRuns(isDrawn ? 'drawn' : 'named', seen, each === 'sim' ? this.#onlyCounted : 0)
     }
@@ -190,6 +198,7 @@ export class CampaignResults {
         ...(isCutShort && this.left > 0 ? [outcomes.vacuous.exitCode] : []),
       ]),
       ...(this.canary === undefined ? {} : { canary: this.canary }),
+      ...(notSimulated === undefined ? {} : { notSimulated }),
       findings: findings.map((finding) => rowOf(finding, root)),
       situations: this.situations(),
       runs: runs.map((run) => withNamesOfFindings(run, findings)),

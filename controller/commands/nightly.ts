@@ -1,17 +1,19 @@
 /** `faultline nightly`: the one command of a night: known findings, simulation, real runs, canaries and retention. */
 import { Command, Option } from 'commander'
+import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { canaryFor } from '../../cluster/systems/index.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Canary } from '../../results/summaries/of-campaign.ts'
-import { realRuns, seedOfNow, simulatedRuns, writeDefinition } from '../batch/planned-runs.ts'
+import { type PlannedRuns, realRuns, seedOfNow, simulatedRuns, writeDefinition } from '../batch/planned-runs.ts'
 import { endingAtViolation, type Trials, tryPlans } from '../batch/try-plans.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
 import { defaults } from '../plan/options.ts'
-import { systemNamed } from '../plan/parts.ts'
+import { NotSimulated, systemNamed } from '../plan/parts.ts'
 import { seedText } from '../plan/seed.ts'
 import { planOf } from '../planner/planner.ts'
+import { whyNotSimulated } from '../simulate/trial.ts'
 import { campaignFrom } from './campaign.ts'
 import {
   addChanges,
@@ -37,7 +39,7 @@ const realOverheadMs = 15_000
 export function nightlyCommand(): Command {
   const command = new Command('nightly')
     .description(
-      'Run a nightly campaign from cron or CI. It runs new seeds in simulation and on real processes, shrinks new findings, and retests known ones with its own options. The exit code is that of the worst outcome.',
+      'Run a nightly campaign from cron or CI. It runs new seeds in simulation and on real processes, shrinks new findings, tries simulated ones on real processes, and retests known ones with its own options. The exit code is that of the worst outcome.',
     )
     .addOption(
       new Option('--for <duration>', 'time limit, such as 10m or 8h; the canaries and the first run always finish')
@@ -56,7 +58,6 @@ export function nightlyCommand(): Command {
 async function nightly(options: NightlyOptions): Promise<number> {
   const { root, limit, system = defaults.system, bug } = options
   const { sim } = systemNamed(system).runtimes
-  const isSimulated = sim !== undefined && !sim.isImitation && !sim.isolation
   // Reports invalid options now, and not after the simulation.
   const definition = campaignFrom({ ...options, firstSeed: seedOfNow() })
   return inCampaign(options, async (place) => {
@@ -65,8 +66,12 @@ async function nightly(options: NightlyOptions): Promise<number> {
     const leftMs = (): number => timeLeft(options.for)
     const real = realRuns(definition)
     const { systemOptions } = real
+    const seeds = sim === undefined || sim.isImitation ? undefined : seedsOf(options)
+    const obstacle = seeds && sim?.isolation && (await obstacleTo(seeds))
+    const isSimulated = seeds !== undefined && obstacle === undefined
     const modes: Mode[] = isSimulated ? ['sim', 'real'] : ['real']
     const night = new Campaign({ ...place, system, bug, systemOptions, modes, keepsValid: false, canary: untried })
+    if (obstacle !== undefined) night.giveUpSimulation(obstacle)
     const tried: Canary[] = []
     for (const mode of modes) tried.push(await tryCanaries(system, { mode, root, signal }))
     night.results.canary = {
@@ -74,8 +79,6 @@ async function nightly(options: NightlyOptions): Promise<number> {
       text: tried.map(({ text }) => text).join('; '),
     }
     if (isSimulated && !signal.aborted) {
-      const first = planOptionsFrom({ ...options, seed: seedOfToday() })
-      const seeds = simulatedRuns(first, Number.POSITIVE_INFINITY, options.workloads)
       const firstRealMs = real.planned(real.idAt(0)).plan.durationMs + realOverheadMs
       await night.run(seeds, { forMs: Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs)) })
     }
@@ -90,6 +93,33 @@ async function nightly(options: NightlyOptions): Promise<number> {
     }
     return night.end()
   })
+}
+
+/** The options are valid for real processes, so only the simulation can be the reason if a plan is refused. */
+function seedsOf(options: NightlyOptions): PlannedRuns {
+  const first = planOptionsFrom({ ...options, seed: seedOfToday() })
+  const seeds = simulatedRuns(first, Number.POSITIVE_INFINITY, options.workloads)
+  return {
+    ...seeds,
+    planned(id) {
+      try {
+        return seeds.planned(id)
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error
+        throw new NotSimulated(seeds.system, `the simulation refuses ${error.usage.given}`)
+      }
+    },
+  }
+}
+
+/** A store that does not even work without faults would otherwise fail each simulated run. */
+async function obstacleTo(seeds: PlannedRuns): Promise<string | undefined> {
+  try {
+    return await whyNotSimulated(seeds.planned(seeds.idAt(0)).plan)
+  } catch (error) {
+    if (error instanceof NotSimulated) return error.why
+    throw error
+  }
 }
 
 /** `v2-20260131000000` on 31 January 2026 (UTC). The simulated seeds of a night follow it, so that they can be repeated. */

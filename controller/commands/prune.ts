@@ -35,9 +35,11 @@ export function limitOption(): Option {
     .default(defaultLimit, size(defaultLimit))
 }
 
-/** Keeps the examples of all findings. */
+/** Keeps the reproducers of all findings, and the real runs that confirm them. */
 export function pruneRoot(root: string, maxBytes: number, isDryRun = false): Pruned {
-  const keep = new Set(readFindings(root).flatMap(({ example }) => example.run ?? []))
+  const keep = new Set(
+    readFindings(root).flatMap(({ example, confirmation }) => [example.run ?? [], confirmation?.run ?? []].flat()),
+  )
   return prune(root, { maxBytes, keep, isDryRun })
 }
 

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type PgBoss from 'pg-boss'
 import { RunError, type RunsOptions } from '../batch/do-runs.ts'
 import type { PlannedRun } from '../batch/planned-runs.ts'
+import { NotSimulated } from '../plan/parts.ts'
 import { type JobData, type Packed, pack, type Queue, receiveRun, unpack } from './queue.ts'
 import { type Result, work } from './work.ts'
 
@@ -41,6 +42,7 @@ export async function distribute(queue: Queue, options: RunsOptions): Promise<vo
   let atOnce = mode === 'real' ? 1 : firstRuns
   const onResult = async (result: Result): Promise<void> => {
     if ('crashed' in result) throw new RunError(result.crashed, result.crashed.cause)
+    if ('refused' in result) throw new NotSimulated(result.refused.system, result.refused.why)
     if (mode === 'sim') atOnce = (jobMs * result.finished.length) / result.ms
     for (const { run, ...others } of result.finished) {
       await onFinished({

@@ -8,6 +8,7 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import { doRuns, RunError, Threads } from '../batch/do-runs.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import type { PlannedRun } from '../batch/planned-runs.ts'
+import { NotSimulated } from '../plan/parts.ts'
 import { type JobData, type PackedRun, pack, packRun, type Queue, unpack } from './queue.ts'
 
 export type Result =
@@ -19,6 +20,7 @@ export type Result =
       readonly packed?: PackedRun
     }
   | { readonly crashed: Pick<PlannedRun, 'id' | 'repeat'> & { readonly cause: string } }
+  | { readonly refused: { readonly system: string; readonly why: string } }
 
 export interface WorkOptions {
   /** Ends the work. A job that is not done is given to another worker. */
@@ -107,6 +109,7 @@ async function resultOf(
     if (finished.length < runs.length || run === undefined) return undefined
     return { finished, ms, ...(run.dir === undefined ? {} : { packed: packRun(run.dir) }) }
   } catch (error) {
+    if (error instanceof NotSimulated) return { refused: { system: runs[0]?.plan.system.name ?? '', why: error.why } }
     if (!(error instanceof RunError)) throw error
     return { crashed: { ...error.planned, cause: String(error.cause) } }
   } finally {

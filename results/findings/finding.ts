@@ -23,6 +23,20 @@ export interface Finding {
   readonly example: Example
   /** The issue that tracks this finding, from `issue --known`. Removed if the finding returns after it was gone. */
   readonly issue?: KnownIssue
+  /** Present if its reproducer was simulated, and a campaign has looked for it on real processes. Removed like `issue`. */
+  readonly confirmation?: Confirmation
+}
+
+export interface Confirmation {
+  /** The last campaign that has looked for it. */
+  readonly campaign: string
+  readonly isConfirmed: boolean
+  /** Name of the real run that shows the finding. */
+  readonly run?: string
+  /** The tries of all campaigns, without those that tested nothing. Planned runs do not count. */
+  readonly tries: number
+  /** Why the reproducer cannot run on real processes. */
+  readonly problem?: string
 }
 
 /**

@@ -146,9 +146,10 @@ function seenFinding(
   const found = isRenamed ? { ...before, ...own } : (before ?? (own && { ...own, isByCause: true, sightings: [] }))
   if (found === undefined) return undefined
   // A bug that comes back was closed, so its old issue no longer explains it.
-  const { issue, ...finding }: Finding = found
+  const { issue, confirmation, ...finding }: Finding = found
+  const isCurrent = confirmation !== undefined && (last !== 'gone' || confirmation.campaign === name)
   return withSighting(
-    { ...finding, ...(issue === undefined || last === 'gone' ? {} : { issue }) },
+    { ...finding, ...(issue === undefined || last === 'gone' ? {} : { issue }), ...(isCurrent && { confirmation }) },
     {
       campaign: name,
       status: last === undefined ? 'new' : last === 'gone' ? 'back' : 'known',

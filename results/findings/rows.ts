@@ -7,7 +7,7 @@ import { outcomeTitles } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
-import type { Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
+import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
 import { shownTrait, unexplainedBy } from './findings.ts'
 
 /** A finding as its last campaign saw it. */
@@ -26,6 +26,7 @@ export interface FindingRow extends Sighting {
   readonly faults?: number
   readonly operations?: number
   readonly rate?: Rate
+  readonly confirmation?: Confirmation
   /** The issue that explains it, and the workloads, bugs and causes of this campaign that it does not. */
   readonly issue?: string
   readonly unexplained?: readonly string[]
@@ -36,7 +37,10 @@ export function isOpen({ hits, issue, unexplained = [] }: FindingRow): boolean {
   return hits > 0 && (issue === undefined || unexplained.length > 0)
 }
 
-export function rowOf({ signature, outcome, sightings, example, issue }: Finding, root: string): FindingRow {
+export function rowOf(
+  { signature, outcome, sightings, example, issue, confirmation }: Finding,
+  root: string,
+): FindingRow {
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
   const { title, cause, repeat, run, rate } = example
@@ -53,6 +57,7 @@ export function rowOf({ signature, outcome, sightings, example, issue }: Finding
     ...(run === undefined ? {} : { dir: join(root, run) }),
     ...(size && { faults: size.faults, operations: size.operations }),
     ...(rate === undefined ? {} : { rate }),
+    ...(confirmation && { confirmation }),
     ...(issue === undefined ? {} : { issue: issue.name }),
     ...(unexplained.length === 0 ? {} : { unexplained }),
   }
@@ -130,6 +135,15 @@ export function exampleText({ faults, operations, rate }: FindingRow): string {
   ].join(', ')
 }
 
+/** `confirmed on real processes by the run NAME`, `not confirmed on real processes in 12 tries`. */
+export function confirmationText({ isConfirmed, run, tries, problem }: Confirmation): string {
+  if (isConfirmed) return `confirmed on real processes${run === undefined ? '' : ` by the run ${run}`}`
+  if (tries > 0) return `not confirmed on real processes in ${plural(tries, 'try', 'tries')}`
+  return problem === undefined
+    ? 'not tested on real processes yet'
+    : `not tested on real processes, because of ${problem}`
+}
+
 const statusWidth = Math.max(
   ...(['new', 'back', 'known', 'not seen', 'gone'] satisfies FindingStatus[]).map((word) => word.length),
 )
@@ -146,6 +160,7 @@ export function findingsText(rows: readonly FindingRow[]): string {
           .map((line) => `  ${line}`),
         ...(row.symptoms === undefined ? [] : [`  symptoms    ${symptomsText(row)}`]),
         ...(row.dir === undefined ? [] : [`  reproducer  ${row.dir}: ${exampleText(row)}`]),
+        ...(row.confirmation === undefined ? [] : [`  simulated   ${confirmationText(row.confirmation)}`]),
         ...(row.repeat === undefined ? [] : [`  repeat      ${row.repeat}`]),
       ]
         .map(visible)

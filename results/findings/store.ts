@@ -102,6 +102,7 @@ function merged(root: string, stored: Finding | undefined, changed: Finding): Fi
   const isOld = changed.sightings.at(-1)?.hits === 0 || run === undefined || !existsSync(join(root, run))
   const { signature, outcome, example } = isOld || (isWorse(stored, changed) && !isBack) ? stored : changed
   return {
+    ...(stored.confirmation && !isBack && { confirmation: stored.confirmation }),
     ...others,
     ...{ signature, outcome, example },
     // Someone may have named the issue while the campaign was running.

@@ -1,12 +1,12 @@
 /** The pages of the campaigns: their list, and one page for each. */
 import { existsSync, lstatSync, readdirSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { exampleText, seenText, statusText, symptomsText, titleOf } from '../findings/rows.ts'
+import { confirmationText, exampleText, seenText, statusText, symptomsText, titleOf } from '../findings/rows.ts'
 import { count, plural } from '../report/figures.ts'
 import { type Html, html, type Part } from '../report/html.ts'
 import { type SituationRow, situationCells, situationHeads } from '../situations/rows.ts'
 import { isLocked } from '../store/disk.ts'
-import { type CampaignSummary, originText, readCampaign, timeText } from '../summaries/of-campaign.ts'
+import { type CampaignSummary, notSimulatedText, originText, readCampaign, timeText } from '../summaries/of-campaign.ts'
 import { summaryFiles } from '../summaries/of-run.ts'
 import { badge, framed, runLink, tableOf } from './frame.ts'
 
@@ -95,7 +95,7 @@ function resultOf({ isRunning, summary }: Campaign): Html {
 /** What a campaign found, and its runs that prove little. The valid ones are in the list of runs. */
 function panels(campaign: Campaign, campaigns: string, root: string): Html {
   const { name, summary } = campaign
-  const { canary, findings = [], situations = [], runs = [], planned = 0, finished = 0 } = summary ?? {}
+  const { canary, notSimulated, findings = [], situations = [], runs = [], planned = 0, finished = 0 } = summary ?? {}
   /** Links to a run if it is one of those that are served. */
   const linkTo = (dir: string | undefined, text: string): Part => {
     const path = resolve(campaigns, name, dir ?? '')
@@ -107,6 +107,7 @@ function panels(campaign: Campaign, campaigns: string, root: string): Html {
   return html`<section class="panel">
 <h1>Campaign ${cellsOf(campaign)[0]}: ${resultOf(campaign)}</h1>
 <p>${plural(finished, 'run')} of ${count(planned)} finished. ${canary && `${canary.isCaught ? '✓' : '✕'} Canary: ${canary.text}`}</p>
+${notSimulated && html`<p>${notSimulatedText(notSimulated)}</p>`}
 ${summary && html`<p class="hint">${originText(summary)}</p><p class="chips">${Object.values(summaryFiles).map((file) => html`<a href="/campaigns/${encodeURIComponent(name)}/${file}">${file}</a>`)}</p>`}
 ${
   findings.length === 0
@@ -118,7 +119,7 @@ ${
           row.hits > 0 ? badge(row.outcome) : undefined,
           row.signature,
           seenText(row),
-          html`<b>${titleOf(row)}</b><br>${row.symptoms && html`symptoms: ${symptomsText(row)}<br>`}${linkTo(row.dir, exampleText(row) || 'report')} <code>${row.repeat}</code>`,
+          html`<b>${titleOf(row)}</b><br>${row.symptoms && html`symptoms: ${symptomsText(row)}<br>`}${linkTo(row.dir, exampleText(row) || 'report')} <code>${row.repeat}</code>${row.confirmation && html`<br>${confirmationText(row.confirmation)}`}`,
         ]),
       )
 }

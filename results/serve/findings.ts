@@ -2,7 +2,16 @@
 import { join } from 'node:path'
 import type { Finding, Sighting } from '../findings/finding.ts'
 import { byImportance } from '../findings/findings.ts'
-import { exampleText, type FindingRow, rowOf, seenText, statusText, symptomsText, titleOf } from '../findings/rows.ts'
+import {
+  confirmationText,
+  exampleText,
+  type FindingRow,
+  rowOf,
+  seenText,
+  statusText,
+  symptomsText,
+  titleOf,
+} from '../findings/rows.ts'
 import { readFindings } from '../findings/store.ts'
 import { count, plural } from '../report/figures.ts'
 import { type Html, html } from '../report/html.ts'
@@ -51,7 +60,7 @@ function cellsOf(finding: Finding, row: FindingRow, root: string, dateOf: Return
     html`<b>${signature}</b>${row.status === 'gone' ? undefined : html`<br>${badge(row.outcome)}`}`,
     html`<span class="nights">${nights}</span><br>${statusText({ ...row, since: row.campaign })}`,
     html`<time>first ${dateOf(first)}<br>last ${dateOf(last)}${last && html`<br>in ${count(last.hits)} of ${plural(last.runs, 'run')}`}</time>`,
-    html`<b>${titleOf(row)}</b><br>${last?.symptoms && html`symptoms: ${symptomsText(last)}<br>`}${run && html`${runLink(run, files.page, 'report')}, `}${exampleText(row)}<br><code>${issueCommand(signature, root)}</code>`,
+    html`<b>${titleOf(row)}</b><br>${last?.symptoms && html`symptoms: ${symptomsText(last)}<br>`}${run && html`${runLink(run, files.page, 'report')}, `}${exampleText(row)}<br>${row.confirmation && html`${confirmationText(row.confirmation)}<br>`}<code>${issueCommand(signature, root)}</code>`,
   ]
 }
 

@@ -10,7 +10,7 @@ import { maskedDefinition } from '../../cluster/base/secrets.ts'
 import { changedOptions, type OptionSpec } from '../../cluster/base/settings.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { Finding } from '../findings/finding.ts'
-import { sizeOf, symptomsText } from '../findings/rows.ts'
+import { confirmationText, sizeOf, symptomsText } from '../findings/rows.ts'
 import { experimentSentences } from '../report/experiments.ts'
 import { count, moment, plural, share } from '../report/figures.ts'
 import { headlineOf } from '../report/headline.ts'
@@ -247,7 +247,7 @@ function logsAround(run: LoadedRun, timeUs: number): string[] {
   })
 }
 
-function seenLines({ sightings, example: { rate } }: Finding): string[] {
+function seenLines({ sightings, example: { rate }, confirmation }: Finding): string[] {
   const hits = sightings.reduce((sum, sighting) => sum + sighting.hits, 0)
   const runs = sightings.reduce((sum, sighting) => sum + sighting.runs, 0)
   const { symptoms } = sightings.findLast((sighting) => sighting.hits > 0) ?? {}
@@ -257,6 +257,7 @@ function seenLines({ sightings, example: { rate } }: Finding): string[] {
     ...(!rate?.tries
       ? []
       : [`- When its timing varies, this plan fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}.`]),
+    ...(confirmation ? [`- Found in simulation, and ${escapeMarkdown(confirmationText(confirmation))}.`] : []),
   ]
 }
 

@@ -5,6 +5,7 @@ import { basename, dirname, join, relative, sep } from 'node:path'
 import type { CampaignRun } from '../findings/finding.ts'
 import { translatedCampaignRun, translatedFindingRow } from '../findings/older-releases.ts'
 import {
+  confirmationText,
   detailsOf,
   exampleText,
   type FindingRow,
@@ -58,6 +59,8 @@ export interface CampaignSummary extends CampaignOrigin {
   /** The versions of a third-party system that the runs have tested. Machines of one campaign may have different ones. */
   readonly systemVersions?: readonly string[]
   readonly canary?: Canary
+  /** Why a nightly campaign did not simulate its system, or stopped doing so. A clause. */
+  readonly notSimulated?: string
   /** The most important first. Absent in summaries of older versions. */
   readonly findings?: readonly FindingRow[]
   /** What the runs have reached. Empty if no run has finished, and absent in summaries of older versions. */
@@ -100,6 +103,10 @@ export function timeText(time = ''): string {
 export function originText({ startedAt, endedAt, version = 'an older version', command = '' }: CampaignOrigin): string {
   if (startedAt === undefined) return ''
   return `${timeText(startedAt)} to ${timeText(endedAt)} (UTC), by faultline ${version}: ${command}`
+}
+
+export function notSimulatedText(why: string): string {
+  return `The campaign went on with real processes only. The system cannot be simulated: ${why}`
 }
 
 /** Writes the three files into `dir`, with the paths of runs relative to it. Throws a `StoreError` if that fails. */
@@ -151,6 +158,7 @@ export function campaignJunit(summary: CampaignSummary): string {
       ...detailsOf(row).split('\n'),
       `${statusText(row)}: ${seenText(row)}`,
       ...(row.symptoms === undefined ? [] : [`symptoms: ${symptomsText(row)}`]),
+      ...(row.confirmation === undefined ? [] : [confirmationText(row.confirmation)]),
       ...(row.repeat === undefined ? [] : [`repeat: ${row.repeat}`]),
       ...(row.dir === undefined ? [] : [`run: ${row.dir}`]),
     ],
@@ -211,6 +219,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(summary.startedAt === undefined ? [] : ['', escapeMarkdown(originText(summary))]),
     ...(planned === finished ? [] : ['', `${plural(planned - finished, 'planned run')} without a result.`]),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
+    ...(summary.notSimulated === undefined ? [] : ['', escapeMarkdown(notSimulatedText(summary.notSimulated))]),
     ...(findings.length === 0
       ? []
       : [
@@ -295,7 +304,7 @@ function findingCells(row: FindingRow, artifacts?: string): string[] {
     escapeMarkdown(statusText(row)),
     `${isOpen(row) ? `${outcomes[outcome].sign} ` : ''}**${escapeMarkdown(titleOf(row))}** (${escapeMarkdown(signature)})`,
     escapeMarkdown(seenText(row)),
-    example,
+    [example, ...(row.confirmation ? [escapeMarkdown(confirmationText(row.confirmation))] : [])].join('; '),
   ]
 }
 

@@ -1,0 +1,132 @@
+/** Campaigns with a simulated part and a real one. The first is simulated in earnest, and the second is made up. */
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import type { Plan } from '../../nemesis/plan.ts'
+import type { Finding } from '../../results/findings/finding.ts'
+import { readFindings, storeFindings } from '../../results/findings/store.ts'
+import { freshRoot } from '../../results/store/list/runs.fixture.ts'
+import { readRun } from '../../results/store/load.ts'
+import { issueText } from '../../results/summaries/issue.ts'
+import { readCampaign } from '../../results/summaries/of-campaign.ts'
+import type { RunsOptions } from '../batch/do-runs.ts'
+import { simulate } from '../batch/finished-run.ts'
+import { realRuns, simulatedRuns } from '../batch/planned-runs.ts'
+import { NotSimulated } from '../plan/parts.ts'
+import { fakeSystem } from '../verify/fake-system.fixture.ts'
+import { Campaign } from './campaign.ts'
+
+let root = ''
+let nights = 0
+beforeEach(() => {
+  root = freshRoot()
+})
+afterEach(() => rmSync(root, { recursive: true }))
+
+const system = 'stale-replica'
+const seeds = simulatedRuns({ system, seed: 'v2-plain-1', isVaried: false, durationMs: 1_000, faults: [] }, 1)
+const { outcome: failure } = await simulate(seeds.planned(seeds.idAt(0)))
+const isTry = ({ seed }: Plan): boolean => seed.startsWith('try')
+const refuse = (): Promise<void> => Promise.reject(new NotSimulated(system, 'n1 starts a thread at store.js:7'))
+
+async function simulateAll({ next, onFinished }: RunsOptions): Promise<void> {
+  for (let run = next(); run !== undefined; run = next()) await onFinished(await simulate(run))
+}
+
+interface Night {
+  /** Of the real part, in which each run and each try takes 10 s. */
+  readonly seconds?: number
+  readonly simMs?: number
+  readonly outcomeOf?: Parameters<typeof fakeSystem>[0]
+  readonly simulation?: typeof simulateAll
+  readonly simulatedTries?: typeof simulateAll
+}
+
+async function night(options: Night) {
+  const { seconds = 65, simMs = 0, outcomeOf = () => ({}), simulation = simulateAll, simulatedTries } = options
+  const real = fakeSystem(outcomeOf)
+  const dir = join(root, `night-${++nights}`)
+  mkdirSync(dir)
+  const campaign = new Campaign({
+    ...{ dir, root, system, bug: undefined, signal: new AbortController().signal, nowMs: real.nowMs },
+    modes: ['sim', 'real'],
+    doRuns: (runs) => (runs.mode === 'sim' ? simulation : real.doRuns)(runs),
+    doTries: (runs) => (runs.mode === 'sim' ? (simulatedTries ?? simulateAll) : real.doRuns)(runs),
+  })
+  await campaign.run(seeds, { forMs: simMs })
+  const open = { firstSeed: 'v2-1', common: { system } }
+  await campaign.run(realRuns({ campaign: 1, runs: [], open }), { forMs: seconds * 1000 })
+  return {
+    exitCode: campaign.end(),
+    order: real.plans.map((plan) => (isTry(plan) ? 't' : 'r')).join(''),
+    summary: readCampaign(dir),
+    markdown: readFileSync(join(dir, 'summary.md'), 'utf8'),
+  }
+}
+
+const stored = (): Finding => readFindings(root)[0] ?? expect.unreachable()
+
+describe('a simulated finding', () => {
+  test('is confirmed by the first real try that shows it, and is not tried again', async () => {
+    const { order, summary, markdown } = await night({ outcomeOf: (plan) => (isTry(plan) ? failure : {}) })
+    expect(order).toBe('rrrtrr')
+    expect(stored()).toMatchObject({ example: { mode: 'sim' }, confirmation: { isConfirmed: true, tries: 1 } })
+    expect(summary?.findings?.[0]?.confirmation).toEqual(stored().confirmation)
+    expect(markdown).toContain('; confirmed on real processes')
+    expect(issueText(stored(), readRun(join(root, stored().example.run ?? '')))).toContain('and confirmed on real')
+    expect((await night({})).order).toBe('rrrrrr')
+    expect(stored().confirmation?.isConfirmed).toBe(true)
+  })
+
+  test('needs no try if a planned real run shows it', async () => {
+    expect((await night({ outcomeOf: () => failure })).order).toBe('rrrrrr')
+    expect(stored().confirmation).toMatchObject({ isConfirmed: true, tries: 0 })
+  })
+
+  test('fails the campaign without a confirmation, and its tries add up within the time of each night', async () => {
+    expect(await night({})).toMatchObject({ order: 'rrrttr', exitCode: 1 })
+    expect((await night({})).markdown).toContain('not confirmed on real processes in 4 tries')
+  })
+
+  test.each([
+    ['without time', { seconds: 0 }],
+    ['by vacuous tries', { outcomeOf: () => ({ outcome: 'vacuous' }) }],
+  ] satisfies [string, Night][])('is not tested %s', async (_how, options) => {
+    expect((await night(options)).markdown).toContain('not tested on real processes yet')
+  })
+
+  test('is not confirmed by another failure', async () => {
+    await night({ outcomeOf: (plan) => (isTry(plan) ? { outcome: 'stuck' } : {}) })
+    const confirmations = readFindings(root).map(({ outcome, confirmation }) => [outcome, confirmation?.isConfirmed])
+    expect(Object.fromEntries(confirmations)).toEqual({ illegal: false, stuck: undefined })
+  })
+
+  test('loses its confirmation when it is back, as it may be another bug', async () => {
+    await night({ outcomeOf: () => failure })
+    const gone = { campaign: 'between', status: 'gone', hits: 0, runs: 1, groups: {}, bugs: {} } as const
+    storeFindings(root, [{ ...stored(), sightings: [gone] }])
+    await night({})
+    expect(stored().confirmation).toMatchObject({ isConfirmed: false, tries: 2 })
+  })
+})
+
+describe('a refusal of the simulation', () => {
+  test('is reported, is no finding, and leaves the exit code to the real runs', async () => {
+    const { exitCode, order, summary, markdown } = await night({ simulation: refuse })
+    expect({ exitCode, order, findings: readFindings(root) }).toEqual({ exitCode: 0, order: 'rrrrrr', findings: [] })
+    expect(summary).toMatchObject({ mode: 'real', passed: true, notSimulated: 'n1 starts a thread at store.js:7' })
+    expect(markdown).toContain('cannot be simulated: n1 starts a thread at store.js:7')
+  })
+
+  test.each([
+    ['a later seed', { simulation: (runs) => simulateAll(runs).then(refuse) }],
+    ['a smaller plan', { simMs: 1000, simulatedTries: refuse }],
+  ] satisfies [string, Night][])('with %s keeps the finding and its reproducer', async (_what, options) => {
+    const { exitCode, summary } = await night(options)
+    expect(exitCode).toBe(1)
+    expect(summary).toMatchObject({
+      notSimulated: expect.any(String),
+      findings: [{ dir: expect.any(String), confirmation: { tries: 2 } }],
+    })
+  })
+})
