@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { run, verify } from 'faultline'
 import { test } from 'vitest'
 import { compact } from './compact.ts'
@@ -18,6 +19,17 @@ test.concurrent(
       calmMs: 1_000,
       signal,
     })
+    expect(result.outcome, result.text).toBe('valid')
+  },
+  timeoutMs,
+)
+
+test.concurrent(
+  'the stock survives power cuts in simulation',
+  async ({ expect, signal }) => {
+    // The simulation runs in another process, so it takes the path of the definition.
+    const system = join(import.meta.dirname, 'warehouse.ts')
+    const result = await run({ system, isSimulated: true, seed: 'v2-plain-1', faults: ['power'], signal })
     expect(result.outcome, result.text).toBe('valid')
   },
   timeoutMs,

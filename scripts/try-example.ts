@@ -1,4 +1,4 @@
-/** `npm run example`: installs the packed package into a copy of `examples/`, checks its types, and runs its tests. */
+/** `npm run example`: installs the packed package into a copy of `examples/`, checks its types, and runs its tests and a simulation. */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -17,6 +17,7 @@ try {
   await sh`npm run types`
   await sh`npm test`
   await sh`npm test -- --pool threads`
+  await sh`npx --no faultline simulate --system ./warehouse.ts --runs 1 --time 5 --faults kill`
 } finally {
   rmSync(project, { recursive: true, force: true })
 }
