@@ -10,6 +10,7 @@ import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { builtInFaults as faults } from '../../nemesis/registry.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { files } from '../../results/store/run.ts'
+import { shellCommands } from '../../scripts/shell-commands.ts'
 import { workloads } from '../../workloads/index.ts'
 import { check } from './check.ts'
 import { examplesOf, optionsByTopic } from './help.ts'
@@ -73,6 +74,20 @@ test.each(Object.entries(commands))('the examples in the help of %s use only its
   for (const example of entry.examples ?? []) {
     expect((await entry.load()).parseOptions(example.split(' ')).unknown, example).toEqual([])
   }
+})
+
+test.each(['../README.md', 'reproducing.md'])('the commands in docs/%s exist, and so do their options', async (name) => {
+  const typed = shellCommands(page(name)).filter(({ command }) => command.startsWith('npx faultline '))
+  expect(typed.length).toBeGreaterThan(5)
+  for (const { command } of typed) {
+    const [, , first = '', ...words] = command.split(' ')
+    expect((await commands[first]!.load()).parseOptions(words).unknown, command).toEqual([])
+  }
+})
+
+test('the fix in docs/reproducing.md deletes one line of its store', () => {
+  const [, pattern = ''] = /sed -i "\/(.*)\/d"/.exec(page('reproducing.md')) ?? []
+  expect(page('example/raft.mjs').match(new RegExp(pattern, 'g'))).toHaveLength(1)
 })
 
 test('each definition in docs/running-cluster.md is valid', () => {

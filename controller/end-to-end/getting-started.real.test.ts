@@ -8,6 +8,7 @@ import { execa } from 'execa'
 import { afterAll, expect, test } from 'vitest'
 import { isInstalled } from '../../cluster/definitions/check-definition.ts'
 import { type OutcomeName, outcomes } from '../../results/store/outcome.ts'
+import { shellCommands } from '../../scripts/shell-commands.ts'
 import { version } from '../run/environment.ts'
 
 const root = join(import.meta.dirname, '..', '..')
@@ -18,7 +19,10 @@ const timeout = 300_000
 /** On a busy machine, a fault may have no effect. */
 const passes: readonly OutcomeName[] = ['valid', 'vacuous']
 
-const [install, start = '', withBug = '', ownTests, ...moreInReadme] = commandsOf('README.md')
+// The loop on the user's own store cannot run here. `npm run guide` runs it on an example.
+const [install, start = '', withBug = '', ownTests, ...moreInReadme] = commandsOf('README.md').filter(
+  (command) => !/ my-store\/| \.\/my-store\.yaml| serve$/.test(command),
+)
 const [check = '', broken = '', fixed = '', init = '', ...moreInTutorial] = commandsOf('docs/your-system.md')
 
 test('the pages have no other commands than those below, and the two that CI runs itself', () => {
@@ -51,11 +55,8 @@ test.concurrent('the first npx faultline in a clone builds nothing', async () =>
   expect(stdout.split('\n').filter((line) => line !== '' && !line.startsWith('> '))).toEqual([version])
 })
 
-/** The lines of all shell blocks, without comments. */
 function commandsOf(page: string): string[] {
-  return [...readFileSync(join(root, page), 'utf8').matchAll(/```sh\n(.*?)\n```/gs)]
-    .flatMap(([, block = '']) => block.split('\n'))
-    .map((line) => line.replace(/ +#.*/, ''))
+  return shellCommands(readFileSync(join(root, page), 'utf8')).map(({ command }) => command)
 }
 
 async function expectRun(command: string, allowed: readonly OutcomeName[]): Promise<void> {
