@@ -1,8 +1,8 @@
 /** The messages of the trial before a run. They quote the response, and show the line of YAML that would read it rightly. */
 import { isObject } from '../base/schema.ts'
-import { absentCondition, conditionOn, pathTo, yamlAdvice } from '../definitions/yaml/advice.ts'
 import { readable } from '../processes/program-output.ts'
 import type { Received, Reply, Request, Response } from '../system/operation.ts'
+import { absentCondition, conditionOn, pathTo, yamlAdvice } from './yaml-advice.ts'
 
 /** A request, its reply, and what the node has responded. */
 export interface Sent {

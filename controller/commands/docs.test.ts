@@ -76,14 +76,17 @@ test.each(Object.entries(commands))('the examples in the help of %s use only its
   }
 })
 
-test.each(['../README.md', 'reproducing.md'])('the commands in docs/%s exist, and so do their options', async (name) => {
-  const typed = shellCommands(page(name)).filter(({ command }) => command.startsWith('npx faultline '))
-  expect(typed.length).toBeGreaterThan(5)
-  for (const { command } of typed) {
-    const [, , first = '', ...words] = command.split(' ')
-    expect((await commands[first]!.load()).parseOptions(words).unknown, command).toEqual([])
-  }
-})
+test.each(['../README.md', 'reproducing.md'])(
+  'the commands in docs/%s exist, and so do their options',
+  async (name) => {
+    const typed = shellCommands(page(name)).filter(({ command }) => command.startsWith('npx faultline '))
+    expect(typed.length).toBeGreaterThan(5)
+    for (const { command } of typed) {
+      const [, , first = '', ...words] = command.split(' ')
+      expect((await commands[first]!.load()).parseOptions(words).unknown, command).toEqual([])
+    }
+  },
+)
 
 test('the fix in docs/reproducing.md deletes one line of its store', () => {
   const [, pattern = ''] = /sed -i "\/(.*)\/d"/.exec(page('reproducing.md')) ?? []

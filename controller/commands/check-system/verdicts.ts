@@ -7,7 +7,7 @@ import {
   refusalCondition,
   successCondition,
   yamlAdvice,
-} from '../../../cluster/definitions/yaml/advice.ts'
+} from '../../../cluster/clients/yaml-advice.ts'
 import { readable } from '../../../cluster/processes/program-output.ts'
 import type { Received } from '../../../cluster/system/operation.ts'
 import { type Call, type CutCalls, claimsChange, hasEffect, isNew, type Observed, resultIn } from './experiments.ts'

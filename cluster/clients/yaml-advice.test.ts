@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import type { Received } from '../../system/operation.ts'
-import { absentCondition, refusalCondition, successCondition } from './advice.ts'
-import { conditionsOf } from './conditions.ts'
+import { conditionsOf } from '../definitions/yaml/conditions.ts'
+import type { Received } from '../system/operation.ts'
+import { absentCondition, refusalCondition, successCondition } from './yaml-advice.ts'
 
 function holds(condition: string | undefined, response: Received): boolean {
   return conditionsOf('ok', parse(condition ?? '')).some((each) => each.holds(response, {}))
