@@ -1,15 +1,21 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { beforeEach, expect, test, vi } from 'vitest'
 import { type Interrupt, interruptSignal } from './interrupt.ts'
 
 /** The signals are emitted as events and not sent, because a real signal could end the process that runs the tests. */
 let interrupt: Interrupt
 beforeEach(() => {
+  // Commands that earlier test files have run in this process still listen, and would count these signals too.
+  const earlier = (['SIGINT', 'SIGTERM'] as const).map((signal) => ({ signal, listeners: process.listeners(signal) }))
+  for (const { signal } of earlier) process.removeAllListeners(signal)
   vi.useFakeTimers({ toFake: ['performance'] })
   interrupt = interruptSignal()
-})
-afterEach(() => {
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.removeListener(signal, process.listeners(signal).at(-1)!)
-  vi.useRealTimers()
+  return () => {
+    vi.useRealTimers()
+    for (const { signal, listeners } of earlier) {
+      process.removeAllListeners(signal)
+      for (const listener of listeners) process.on(signal, listener)
+    }
+  }
 })
 
 const ctrlC = (): void => {
