@@ -1,6 +1,6 @@
 /**
  * Runs the commands of docs/reproducing.md on real processes, exactly as the page has them: `npm run guide`. It takes about
- * ten minutes. A command must exit with 0, unless its comment names another code.
+ * 15 minutes. A command must exit with 0, unless its comment names another code.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
