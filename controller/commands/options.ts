@@ -260,7 +260,7 @@ export const settings = [
 /** Writing the summaries and exiting take about this long. */
 const exitMs = 500
 
-/** What is left of `--for`, which counts from the start of the process. */
+/** The remaining time of `--for`, which counts from the start of the process. */
 export function timeLeft(forMs: number): number {
   return Math.max(0, forMs - performance.now() - exitMs)
 }

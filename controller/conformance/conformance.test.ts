@@ -52,7 +52,7 @@ describe.each(workloadNames)('%s', (workload) => {
 const simulated = Object.entries<SystemKind>(systems).flatMap(([name, { runtimes }]) => (runtimes.sim ? [name] : []))
 
 test.each(simulated)('%s: the same seed gives the same history, and another seed another one', async (system) => {
-  // The system `maelstrom` has no program of its own.
+  // The system `maelstrom` needs a program from the user, so this test supplies one.
   const program = system === 'maelstrom' && { system: 'calibration/systems/maelstrom.yaml', workload: 'g-counter' }
   const run = async (seed: string) =>
     await runSimulated(planOf({ isSimulated: true, seed, system, durationMs: 5_000, ...program }), { repeats: 'never' })

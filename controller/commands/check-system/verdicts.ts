@@ -18,7 +18,7 @@ export interface Finding {
   readonly text: string
 }
 
-/** The experiments on a register, each with what its key holds and what is sent. */
+/** Describes each experiment on a register by its request and the state of its key. */
 const registerKinds = {
   repeat: 'a write of a value that another key holds',
   overwrite: 'a write to a key that has a value',

@@ -1,7 +1,7 @@
 /** Access to the internals of Node.js, with the types of the parts that the guest uses. It needs `--expose-internals`. */
 import { createRequire } from 'node:module'
 
-/** The record that Node.js keeps for each of its own modules. */
+/** An entry in the internal table of the built-in modules of Node.js. */
 interface BuiltinModule {
   readonly constructor: { readonly map: ReadonlyMap<string, BuiltinModule> }
   compileForInternalLoader(): unknown

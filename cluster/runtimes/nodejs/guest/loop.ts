@@ -84,7 +84,7 @@ export class Loop implements Host {
   }
 }
 
-/** Whatever native code does during these turns, it does as this process. */
+/** Runs turns of the real event loop. Callbacks from native code then belong to this simulated process. */
 function turnAs(self: Process, turns: number, done: () => void): void {
   outside(() =>
     setImmediate(() => {

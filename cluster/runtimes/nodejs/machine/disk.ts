@@ -62,7 +62,7 @@ export class Disk {
     this.#unsynced.set(file, baseline)
   }
 
-  /** Begins a sync, and returns the function that completes it. It does not cover what is appended in between. */
+  /** Begins a sync, and returns the function that completes it. Bytes appended in between stay unsynced. */
   beginSync(file: File): () => void {
     const { size } = file
     return () => {

@@ -72,7 +72,7 @@ export class FileTree {
     this.#real = real
   }
 
-  /** Whether the real file system knows best what is at this path. The entries of a directory may still differ. */
+  /** Whether this path is read from the real file system. A directory may still have simulated entries. */
   isReal(path: string): boolean {
     let entry: Entry | undefined = this.#root
     for (const name of namesIn(path)) {
