@@ -1,0 +1,57 @@
+/**
+ * The two interfaces on the way from the bytes between nodes to the report and the audit:
+ *
+ *   runtime -> `Tap` -> decoder -> `WireListener`
+ */
+import type { NodeId } from '../system/operation.ts'
+
+/** Receives the bytes of all connections between nodes. It must not change the run, and it never throws. */
+export interface Tap {
+  /** `from` has connected to `to`. */
+  open(from: NodeId, to: NodeId, timeUs: number): TappedConnection
+}
+
+/** `sender` is one of the two nodes of the connection. */
+export interface TappedConnection {
+  /** The next bytes of the stream. The tap copies what it keeps. */
+  sent(sender: NodeId, bytes: Uint8Array, timeUs: number): void
+  /** The next `count` bytes of the stream may have reached the other node. */
+  delivered(sender: NodeId, count: number, timeUs: number): void
+  close(timeUs: number): void
+}
+
+/** A whole message between two nodes, decoded but not interpreted. */
+export interface WireMessage {
+  /** Counts the messages of a run in the order in which they were seen. */
+  readonly id: number
+  readonly from: NodeId
+  readonly to: NodeId
+  /** When it was seen. The sender made it earlier. */
+  readonly sentUs: number
+  /** When its connection was opened. It belongs to the process that ran then, as bytes can outlive their sender. */
+  readonly openedUs: number
+  /** The path of an HTTP request, or the method of a gRPC call. */
+  readonly path?: string
+  /** The status of an HTTP response. */
+  readonly status?: number
+  /** A value as `JSON.parse` returns it. `undefined` if the message has no body, or one that cannot be decoded. */
+  readonly body: unknown
+  /** The request that it responds to, if the transport or an id proves that. */
+  readonly request?: WireMessage
+}
+
+/** From `timeUs` on, messages between these nodes may be missing. */
+export interface Gap {
+  readonly from: NodeId
+  readonly to: NodeId
+  readonly timeUs: number
+  readonly why: 'undecodable' | 'encrypted' | 'too-large' | 'not-captured'
+}
+
+/** Is called in the order of time. A message is reported as delivered before anything that its receiver then sends. */
+export interface WireListener {
+  sent(message: WireMessage): void
+  /** The message may have reached its receiver. A duplicated message is delivered more than once. */
+  delivered(message: WireMessage, timeUs: number): void
+  gap(gap: Gap): void
+}
