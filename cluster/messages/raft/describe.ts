@@ -1,0 +1,61 @@
+/** Describes a message of Raft in one line, for diagrams. `11/3` is index 11, term 3. */
+import type { RaftMessage } from './reader.ts'
+
+export interface RaftDescription {
+  /** `vote-request`, `append-reply` … */
+  readonly type: string
+  /** `append 12..14 prev 11/3 commit 10` */
+  readonly text: string
+  readonly term?: number
+  /** An append without entries, or a reply that is known to accept one. */
+  readonly isHeartbeat?: boolean
+}
+
+/** `undefined` for a message that is not one of Raft. */
+export function describeRaft(message: RaftMessage): RaftDescription | undefined {
+  const { kind, fields, request, isYes } = message
+  if (kind === 'other') return undefined
+  const type = `${kind.replace('pre-', '')}${kind.endsWith('-reply') ? '' : '-request'}`
+  const term = fields.term ?? request?.fields.term
+  const isHeartbeat = isBeat(message) || (isYes !== false && request !== undefined && isBeat(request))
+  return { type, text: textOf(message), ...(term !== undefined && { term }), ...(isHeartbeat && { isHeartbeat }) }
+}
+
+function isBeat({ kind, entryTerms, isYes }: RaftMessage): boolean {
+  return (
+    kind === 'heartbeat' ||
+    (kind === 'heartbeat-reply' && isYes !== false) ||
+    (kind === 'append' && entryTerms.length === 0)
+  )
+}
+
+function textOf({ kind, fields, isYes, entryTerms }: RaftMessage): string {
+  const answer = (yes: string): string => (isYes === undefined ? 'reply' : isYes ? yes : 'refused')
+  switch (kind) {
+    case 'pre-vote':
+    case 'vote':
+      return `${kind} for me?${position('last', fields.lastIndex, fields.lastTerm)}`
+    case 'pre-vote-reply':
+      return `pre-vote ${answer('granted')}`
+    case 'vote-reply':
+      return `vote ${answer('granted')}`
+    case 'append':
+    case 'heartbeat': {
+      const [first, count] = [(fields.prevIndex ?? 0) + 1, entryTerms.length]
+      const what = count === 0 ? 'heartbeat' : `append ${first}${count > 1 ? `..${first + count - 1}` : ''}`
+      return `${what}${position('prev', fields.prevIndex, fields.prevTerm)}${position('commit', fields.commit)}`
+    }
+    case 'append-reply':
+      return `append ${answer('ok')}${isYes ? position('match', fields.match) : position('at', fields.refusedIndex)}`
+    case 'snapshot':
+      return `snapshot${position('up to', fields.snapshotIndex, fields.snapshotTerm)}`
+    case 'snapshot-reply':
+      return `snapshot reply${position('match', fields.match)}`
+    default:
+      return `heartbeat ${answer('ok')}`
+  }
+}
+
+function position(name: string, index: number | undefined, term?: number): string {
+  return index === undefined ? '' : ` ${name} ${index}${term === undefined ? '' : `/${term}`}`
+}
