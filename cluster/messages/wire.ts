@@ -5,6 +5,13 @@
  */
 import type { NodeId } from '../system/operation.ts'
 
+/** Where a runtime reports the traffic between nodes. One that has whole messages skips the tap, and numbers them itself. */
+export interface Wire {
+  /** Decodes bytes for `listener`. */
+  readonly tap: Tap
+  readonly listener: WireListener
+}
+
 /** Receives the bytes of all connections between nodes. It must not change the run, and it never throws. */
 export interface Tap {
   /** `from` has connected to `to`. */
@@ -17,6 +24,9 @@ export interface TappedConnection {
   sent(sender: NodeId, bytes: Uint8Array, timeUs: number): void
   /** The next `count` bytes of the stream may have reached the other node. */
   delivered(sender: NodeId, count: number, timeUs: number): void
+  /** The stream has no more bytes. Those that were sent may still be delivered. */
+  ended?(sender: NodeId, timeUs: number): void
+  /** Nothing more is sent or delivered. */
   close(timeUs: number): void
 }
 
@@ -28,7 +38,7 @@ export interface WireMessage {
   readonly to: NodeId
   /** When it was seen. The sender made it earlier. */
   readonly sentUs: number
-  /** When its connection was opened. It belongs to the process that ran then, as bytes can outlive their sender. */
+  /** When its connection was opened. It belongs to the last process started before then, as bytes can outlive their sender. */
   readonly openedUs: number
   /** The path of an HTTP request, or the method of a gRPC call. */
   readonly path?: string
@@ -40,7 +50,7 @@ export interface WireMessage {
   readonly request?: WireMessage
 }
 
-/** From `timeUs` on, messages between these nodes may be missing. */
+/** From `timeUs` on, messages between these nodes may be missing. `not-captured` may be reported after later messages. */
 export interface Gap {
   readonly from: NodeId
   readonly to: NodeId

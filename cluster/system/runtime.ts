@@ -6,6 +6,7 @@
 import type { Clock } from '../base/clock.ts'
 import type { Random } from '../base/random.ts'
 import type { Options, Scalar } from '../base/settings.ts'
+import type { Wire } from '../messages/wire.ts'
 import type { Fault } from './fault.ts'
 import type { NodeId, NodeMessage, System } from './system.ts'
 import type { WorkloadSpec } from './workload-spec.ts'
@@ -95,6 +96,8 @@ export interface RealSetup extends Setup {
   readonly directory: string
   readonly logDirectory: string
   readonly clock: Clock
+  /** Receives the traffic between the nodes, if the runtime records it. The last call comes before the system has stopped. */
+  readonly wire?: Wire | undefined
 }
 
 export interface SimulatedSetup extends Setup, Observers {
@@ -109,6 +112,8 @@ export interface Observers {
   readonly onTrace?: ((timeUs: number, node: NodeId, what: string) => void) | undefined
   /** Receives a message between nodes when it is lost, or right before the trace shows its arrival. */
   readonly onMessage?: ((message: NodeMessage) => void) | undefined
+  /** Receives the traffic between the nodes. */
+  readonly wire?: Wire | undefined
   readonly inspect?: Inspection | undefined
   /** Selects the messages that `System.messages` returns. Default: none. */
   readonly keepsMessage?: ((times: Pick<NodeMessage, 'sentUs' | 'receivedUs'>) => boolean) | undefined

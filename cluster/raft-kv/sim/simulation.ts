@@ -30,6 +30,7 @@ export function simulation(setup: SimulationOptions): Simulation {
   }
   const nodesInSimulation = new SimSystem({
     ...{ program, links, nodes, options, sessions, scheduler, random },
+    listener: setup.wire?.listener,
     encodesMessages: world.encodesMessages ?? false,
     ...(world.crashPoints !== undefined && {
       crashPoints: { probability: world.crashPoints, untilUs: setup.durationMs * 1000 },

@@ -2,6 +2,7 @@
 
 import type { Cancel } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
+import type { WireListener, WireMessage } from '../../messages/wire.ts'
 import { MemberApi } from '../../program/member-api.ts'
 import type { NodeProgram } from '../../program/program.ts'
 import { parseStatus } from '../../program/program-api.ts'
@@ -44,6 +45,8 @@ export interface SimSystemOptions {
   readonly onTrace?: (timeUs: number, node: NodeId, what: string) => void
   /** Called for every message between nodes when it is lost, or right before its receiver gets it. */
   readonly onMessage?: (delivery: Delivery) => void
+  /** Receives the same objects that real nodes send as lines of JSON. */
+  readonly listener?: WireListener | undefined
   /** Kills nodes at random in the middle of their work, and restarts them. */
   readonly crashPoints?: CrashPointOptions
   /** Whether messages are copied as text, as in a real network, instead of being shared objects. */
@@ -72,6 +75,10 @@ export class SimSystem implements System {
   #encodesMessages: boolean
   #sessions: SessionSettings | undefined
   #onMessage: ((delivery: Delivery) => void) | undefined
+  #listener: WireListener | undefined
+  #messageCount = 0
+  /** When the current process of each node began to run. */
+  #runningSinceUs = new Map<NodeId, number>()
 
   constructor(setup: SimSystemOptions) {
     const { program, nodes, options, scheduler, random, links } = setup
@@ -79,6 +86,7 @@ export class SimSystem implements System {
     this.#scheduler = scheduler
     this.#events = new SystemEvents(scheduler)
     this.#onMessage = setup.onMessage
+    this.#listener = setup.listener
     this.#encodesMessages = setup.encodesMessages ?? false
     this.#sessions = setup.sessions
     this.#restartRandom = random.fork('restarts')
@@ -206,10 +214,12 @@ export class SimSystem implements System {
     // Nodes must not change messages, as they may share them.
     const received: Message = this.#encodesMessages ? JSON.parse(JSON.stringify(message)) : message
     const sent = { sentUs: this.#scheduler.monotonicUs(), from: from.id, to, message }
+    const seen = this.#listener && this.#reportSent(sent)
     link.send({
       deliver: () => {
         // A dead node refuses the message. A moment later `lose` is called.
         if (receiver.isAlive) this.#onMessage?.({ ...sent, receivedUs: this.#scheduler.monotonicUs() })
+        if (seen && receiver.isAlive) this.#listener?.delivered(seen, this.#scheduler.monotonicUs())
         return receiver.deliver(from.id, received)
       },
       lose: (cause) => {
@@ -220,6 +230,13 @@ export class SimSystem implements System {
     })
   }
 
+  #reportSent({ from, to, sentUs, message: body }: Delivery): WireMessage {
+    const openedUs = this.#runningSinceUs.get(from) ?? sentUs
+    const message = { id: this.#messageCount++, from, to, sentUs, openedUs, body }
+    this.#listener?.sent(message)
+    return message
+  }
+
   #startNode(id: NodeId, afterUs = 0): void {
     const node = this.#nodes.get(id)
     if (!node || node.isAlive || node.isWiped || this.#isStopped || this.#starting.get(id)?.hasBegun) return
@@ -228,6 +245,7 @@ export class SimSystem implements System {
       // A real child process takes some time to start, too.
       const cancel = this.#scheduler.after(20_000, () => {
         this.#starting.delete(id)
+        this.#runningSinceUs.set(id, this.#scheduler.monotonicUs())
         node.start()
       })
       this.#starting.set(id, { cancel, hasBegun: true })

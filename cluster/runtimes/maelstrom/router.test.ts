@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
+import { WireLog } from '../../network/fixtures/wire-log.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
 import { Scheduler } from '../sim/scheduler.ts'
 import { operationsByWorkload } from './operations.ts'
@@ -12,8 +13,10 @@ function network(latencyMs = 0) {
   const lines = { n1: [] as string[], n2: [] as string[] }
   const events: EventWithoutTime[] = []
   const outputs = { log: () => undefined, emit: (event: EventWithoutTime) => events.push(event) }
+  const wire = new WireLog()
   const router = new Router({
     ...outputs,
+    listener: wire.listener,
     nodes: ['n1', 'n2'],
     clock,
     random: seededRandom('1'),
@@ -27,8 +30,24 @@ function network(latencyMs = 0) {
     })
   }
   const print = (dest: string, body: string) => router.receive('n1', `{"src":"n1","dest":"${dest}","body":${body}}`)
-  return { clock, events, lines, print, router }
+  return { clock, events, lines, print, router, wire }
 }
+
+test('a listener sees lost messages as sent but not as delivered, and no message to a client', () => {
+  const { print, router, wire } = network()
+  print('n2', '{"type":"a"}')
+  print('c1', '{"type":"b"}')
+  router.cut([{ from: 'n1', to: 'n2' }])
+  print('n2', '{"type":"c"}')
+  expect([wire.messages.map(({ body }) => body), wire.deliveries]).toEqual([[{ type: 'a' }, { type: 'c' }], 1])
+})
+
+test('a reply is paired with its request, unless two waiting requests have its id', () => {
+  const { print, router, wire } = network()
+  for (const id of [1, 2, 2]) print('n2', `{"msg_id":${id}}`)
+  for (const id of [2, 1, 3]) router.receive('n2', `{"src":"n2","dest":"n1","body":{"in_reply_to":${id}}}`)
+  expect(wire.messages.slice(3).map(({ request }) => request?.id)).toEqual([undefined, 0, undefined])
+})
 
 // A double cannot tell these two apart.
 const [even, odd] = ['9223372036854775808', '9223372036854775809']

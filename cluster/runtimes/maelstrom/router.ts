@@ -6,6 +6,7 @@
 import type { Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import { drawAction, type WeatherCounts } from '../../faults/weather.ts'
+import type { WireListener } from '../../messages/wire.ts'
 import { readable } from '../../processes/program-output.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
 import type { Link, LinkWeather, MessageCounts, NodeId, NodeMessage, ProtocolError } from '../../system/system.ts'
@@ -14,6 +15,7 @@ import { Backlog } from './backlog.ts'
 import { parseExact, stringifyExact } from './exact-json.ts'
 import { extraField, protocolErrorText } from './protocol-errors.ts'
 import { type Body, createServices, type Service } from './services.ts'
+import { RoutedWire } from './wire.ts'
 
 /** A client with its own id, which sends all its requests to one node. */
 export interface MaelstromClient {
@@ -34,6 +36,7 @@ export interface RouterOptions {
   readonly latencyMs: number
   /** How many messages may wait for delivery. Default: that of `Backlog`. */
   readonly maxBacklog?: number
+  readonly listener?: WireListener | undefined
 }
 
 /** If there are more messages, the older half of them is forgotten. */
@@ -53,6 +56,7 @@ export class Router implements LineRouter {
   /** Writes a line to the standard input of a node that runs. */
   readonly #inputs = new Map<NodeId, LineInput>()
   readonly #backlog: Backlog
+  readonly #wire: RoutedWire | undefined
   /** Receives the replies to each client. */
   readonly #clients = new Map<string, (reply: Body) => void>()
   #clientCount = 0
@@ -64,6 +68,7 @@ export class Router implements LineRouter {
 
   constructor(options: RouterOptions) {
     this.#options = options
+    this.#wire = options.listener && new RoutedWire(options.listener, options.clock)
     this.#services = createServices(options.random.fork('services'))
     this.#backlog = new Backlog((what) => options.emit({ type: 'harness', what }), options.maxBacklog)
   }
@@ -117,9 +122,11 @@ export class Router implements LineRouter {
       })
     } else if (this.#options.nodes.includes(dest)) {
       const record = this.#record(from, dest, body)
+      const reportDelivery = this.#wire?.sent({ from, to: dest }, line)
       const release = this.#backlog.hold(line)
       const deliver = (): void => {
         record.receivedUs = this.#options.clock.monotonicUs()
+        if (this.#inputs.has(dest)) reportDelivery?.()
         this.#write(dest, line, release)
       }
       this.messageCounts.betweenNodes++

@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { seededRandom } from '../../base/random.ts'
 import { noteResponse } from '../../clients/raw-responses.ts'
 import type { DefinedNode, MaelstromDefinition, SystemDefinition } from '../../definitions/definition.ts'
+import type { Wire } from '../../messages/wire.ts'
 import type { NodeId } from '../../system/system.ts'
 import type { WorkloadSpec } from '../../system/workload-spec.ts'
 import type { NodeRunner, RunnerSite } from '../local/node-runner.ts'
@@ -23,6 +24,7 @@ export interface MaelstromOptions {
   /** The neighbours of each node, for the workload `broadcast`. */
   readonly topology: Readonly<Record<NodeId, readonly NodeId[]>>
   readonly requests: ServedRequests
+  readonly wire?: Wire | undefined
 }
 
 export function maelstromRunner(given: MaelstromOptions, site: RunnerSite): NodeRunner {
@@ -53,7 +55,7 @@ interface RouterSite extends Pick<RunnerSite, 'clock' | 'emit' | 'nodes'> {
 
 /** A definition whose clients and nodes talk through a router. Real processes and the simulation both run it. */
 export function routedPrograms(
-  { definition, latencyMs, requests, seed, topology, workload }: MaelstromOptions,
+  { definition, latencyMs, requests, seed, topology, wire, workload }: MaelstromOptions,
   { clock, emit, nodes, ...site }: RouterSite,
 ): { readonly definition: SystemDefinition; readonly router: Router; readonly workingDirectory: string } {
   const operations = operationsByWorkload[workload.name]
@@ -64,7 +66,8 @@ export function routedPrograms(
     if (event.type === 'protocol-error') requests.observe(event)
     emit(event)
   }
-  const router = new Router({ nodes, clock, emit: observe, log, latencyMs, random: seededRandom(seed).fork('weather') })
+  const random = seededRandom(seed).fork('weather')
+  const router = new Router({ nodes, clock, emit: observe, log, latencyMs, random, listener: wire?.listener })
   const connect = ({ id }: DefinedNode): MaelstromClient => {
     const client = requests.watch(router.client(id), id, harness)
     return {

@@ -5,7 +5,14 @@ import { type Options, usualSizes } from '../../base/settings.ts'
 import { checkCommands, definitionWarnings } from '../../definitions/check-definition.ts'
 import { words } from '../../definitions/command-words.ts'
 import type { MaelstromDefinition } from '../../definitions/definition.ts'
-import { type RealRuntime, type Reasons, reasonIn, type Setup, type SimulatedRuntime } from '../../system/runtime.ts'
+import {
+  type RealRuntime,
+  type RealSetup,
+  type Reasons,
+  reasonIn,
+  type SimulatedRuntime,
+  type SimulatedSetup,
+} from '../../system/runtime.ts'
 import type { SystemKind } from '../../system/system-kind.ts'
 import { processSystem } from '../local/system.ts'
 import { isolationOf, unsimulatedFaults } from '../nodejs/runtime.ts'
@@ -85,9 +92,10 @@ function networkOption({ options = {} }: MaelstromDefinition, name: keyof typeof
   return (name in options ? undefined : given[name]) ?? networkOptions[name].default
 }
 
-function optionsOf(definition: MaelstromDefinition, { nodes, options, seed, workload }: Setup): MaelstromOptions {
+function optionsOf(definition: MaelstromDefinition, setup: RealSetup | SimulatedSetup): MaelstromOptions {
+  const { nodes, options, seed, wire, workload } = setup
   return {
-    ...{ definition, options, seed, workload },
+    ...{ definition, options, seed, wire, workload },
     requests: new ServedRequests({ workload: workload.name, workloads, nodes }),
     latencyMs: Number(networkOption(definition, 'latencyMs', options)),
     topology: neighbours(String(networkOption(definition, 'topology', options)), nodes),

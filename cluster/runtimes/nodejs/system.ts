@@ -108,6 +108,7 @@ class NodeSystem implements System {
       world: setup.world,
       emit,
       onSegment,
+      tap: setup.wire?.tap,
     })
     const disk = new Disk(loop.clock, random.fork('clients disk'))
     const write = this.#log('clients').writer()

@@ -4,6 +4,7 @@
  */
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
+import type { Tap, TappedConnection } from '../../../messages/wire.ts'
 import type { EventWithoutTime } from '../../../system/events.ts'
 import type { World } from '../../../system/runtime.ts'
 import type { Endpoint, Link, LinkWeather } from '../../../system/system.ts'
@@ -23,6 +24,7 @@ export interface NetworkOptions {
   emit(event: EventWithoutTime): void
   /** Called when a segment arrives. */
   readonly onSegment?: ((link: Link, segment: Segment) => void) | undefined
+  readonly tap?: Tap | undefined
 }
 
 /** Node.js reads at most this much at once. */
@@ -85,7 +87,7 @@ export class Network {
   connect(link: Link, remote: Address, done: (isAccepted: boolean) => void): Socket {
     const local = { address: this.#addresses.get(link.from) ?? '127.0.0.1', port: this.ephemeralPort() }
     const path = this.#path(link)
-    const { random, world } = this.options
+    const { clock, random, tap, world } = this.options
     const delayUs = path.isBetweenNodes && random.chance(0.5) ? random.between(0, world.connectionDelayUs ?? 0) : 0
     const near = new Socket(path, { local, remote, delayUs })
     const far = new Socket(this.#path({ from: link.to, to: link.from }), { local: remote, remote: local, delayUs })
@@ -94,8 +96,10 @@ export class Network {
     near.transmit(() => {
       const accept = this.#listeners.get(`${link.to} ${remote.port}`)
       far.transmit(() => done(accept !== undefined))
-      if (accept) accept(far)
-      else far.close()
+      if (accept === undefined) return far.close()
+      // Only now is it clear which process of the other node has this connection.
+      if (path.isBetweenNodes) near.tapped = far.tapped = tap?.open(link.from, link.to, clock.monotonicUs())
+      accept(far)
     })
     return near
   }
@@ -186,6 +190,8 @@ export class Socket {
   readonly local: Address
   readonly remote: Address
   peer: Socket = this
+  /** Shared by both ends. */
+  tapped: TappedConnection | undefined
   /** Called when `read` has something to return. */
   onReadable: (() => void) | undefined
   readonly #path: Path
@@ -228,6 +234,7 @@ export class Socket {
   /** The caller must not change `bytes` afterwards. */
   send(bytes: Buffer): void {
     const { random, world } = this.#path.options
+    this.tapped?.sent(this.#path.link.from, bytes, this.#nowUs)
     const splits = this.isBetweenNodes && world.splitsSegments === true
     for (let at = 0; at < bytes.length; ) {
       const left = Math.min(bytes.length - at, maxReadBytes)
@@ -238,7 +245,9 @@ export class Socket {
   }
 
   end(): void {
-    if (!this.#hasEnded) this.#sendSegment('end')
+    if (this.#hasEnded) return
+    this.tapped?.ended?.(this.#path.link.from, this.#nowUs)
+    this.#sendSegment('end')
     this.#hasEnded = true
   }
 
@@ -250,6 +259,7 @@ export class Socket {
     this.#isClosed = true
     this.#received.length = 0
     this.onReadable = undefined
+    if (this.peer.#isClosed) this.tapped?.close(this.#nowUs)
   }
 
   /** Calls `arrive` at the other end, after everything that was transmitted before. */
@@ -259,6 +269,10 @@ export class Socket {
     const nowUs = options.clock.monotonicUs()
     this.#arrivalUs = Math.max(this.#arrivalUs, nowUs + extraUs + this.#delayUs + this.#path.latencyUs())
     options.clock.after(this.#arrivalUs - nowUs, arrive)
+  }
+
+  get #nowUs(): number {
+    return this.#path.options.clock.monotonicUs()
   }
 
   get #merges(): boolean {
@@ -271,6 +285,7 @@ export class Socket {
       const { peer } = this
       if (peer.#isClosed) return typeof segment === 'string' ? undefined : peer.#sendSegment('reset')
       onSegment?.(this.#path.link, segment)
+      if (typeof segment !== 'string') this.tapped?.delivered(this.#path.link.from, segment.length, this.#nowUs)
       peer.#received.push(segment)
       const untilLastUs = this.#arrivalUs - clock.monotonicUs()
       const waits = this.#merges && untilLastUs > 0 && untilLastUs < mergeWindowUs && random.chance(0.5)
