@@ -11,7 +11,7 @@ import { usageOf } from './commands/parse-error.ts'
 import { allowUserModules } from './plan/user-modules.ts'
 import { version } from './run/environment.ts'
 import { handleUncaught } from './terminal/uncaught.ts'
-import './commands/safe-output.ts'
+import './terminal/safe-output.ts'
 
 const exitUsage = 254
 const exitCrash = 255

@@ -153,6 +153,11 @@ export interface SystemDefinition<Client = unknown> {
    * they cannot reach from there: one on another machine or, if the ports have numbers, on this one.
    */
   readonly hosts?: boolean
+  /**
+   * Whether several clusters may run at once without `--jobs`. Write true if the nodes keep all their state in memory or
+   * in their own directories, and use no other server. Default: false.
+   */
+  readonly parallel?: boolean
   /** For a node of several processes: one check for each name. */
   readonly ready?: ReadyCheck | Readonly<Record<string, ReadyCheck>>
   /** Called once when all nodes are ready for the first time, for example to create a table for the run's workload. */

@@ -144,6 +144,7 @@ const clientFields = {
   ),
   startTimeoutMs: v.optional(v.number()),
   hosts: v.optional(v.boolean()),
+  parallel: v.optional(v.boolean()),
 }
 
 export const stopFields = {

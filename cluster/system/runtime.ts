@@ -31,6 +31,8 @@ export interface ClusterSettings {
 export interface RealRuntime extends Runtime {
   /** False for a cluster that already runs. Its faults outlive the tester, so they must be commands that can be undone. */
   readonly startsNodes: boolean
+  /** Its clusters are known to share no state, so several run at once without `--jobs`. Default: false. */
+  readonly isParallel?: boolean
   /** A path at which each node reports its state over HTTP. */
   readonly statusPath?: string
   /** Describes what a run will do to the nodes. The user must agree to it first. Default faults: those of the definition. */

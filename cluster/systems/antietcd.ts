@@ -29,6 +29,7 @@ export const antietcdSystem = withSimulation(
         },
       },
       ports: { http: 'both' },
+      parallel: true,
       start: ({ all, id, options, port }) => [
         ...[process.execPath, resolve('antietcd/antietcd-app.js')],
         ...['--ip', '127.0.0.1', '--port', port.http ?? 0, '--data', 'data.gz', '--logs', 'cluster'],

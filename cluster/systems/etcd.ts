@@ -18,6 +18,7 @@ export const etcd = defineSystem({
     program: { summary: 'the name or absolute path of the server', default: 'etcd' },
   },
   ports: { client: 'clients', peer: 'peers' },
+  parallel: true,
   start: ({ all, id, joins, listen, members = all, options, shown }) => [
     String(options.program ?? 'etcd'), // A definition that extends this one may have replaced the options.
     ...['--name', id, '--data-dir', 'data', '--pre-vote'],

@@ -35,6 +35,7 @@ export const mongodb = defineSystem<Client>({
     arbiter: { summary: 'the last node only votes', default: false },
   },
   ports: { mongo: 27017 },
+  parallel: true,
   start(node) {
     checkOptions(node)
     return [

@@ -30,6 +30,7 @@ export const natsSystem = thirdPartySystem(
       },
     },
     ports: { client: 'clients', monitor: 'clients', peer: 'peers' },
+    parallel: true,
     files: ({ id, listen, options, others, shown }) => ({
       'node.conf': `
         server_name: ${id}

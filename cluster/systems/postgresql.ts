@@ -23,6 +23,7 @@ export const postgresql = defineSystem({
     fsync: { summary: 'on, or off: a power cut may lose commits and corrupt the data', default: 'on' },
   },
   ports: { sql: 'both' },
+  parallel: true,
   files: ({ all, index, port }) => ({
     'start.sh': `
       PATH="$1:$PATH"

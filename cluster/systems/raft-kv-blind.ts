@@ -18,6 +18,7 @@ export const blindDefinition = defineSystem({
   summary: 'raft-kv as a black box: default options, no traces, and no settings for its bugs',
   options: { bug: { summary: 'the name of a known bug', default: '' } },
   ports: { client: 'clients', peer: 'peers' },
+  parallel: true,
   start: (node) => [process.execPath, entry, JSON.stringify(placeOf(node))],
   connect: ({ address }) => http(address),
   operations: {

@@ -131,6 +131,7 @@ function builtInSystem({ program, links, unsupported, search, ...kind }: BuiltIn
     runtimes: {
       real: {
         startsNodes: true,
+        isParallel: true,
         statusPath: '/status',
         whyNot: (fault, cluster) => whyNot(fault, cluster, { upgrade: whyNoUpgrade(kind.options, cluster.options) }),
         async create(setup) {

@@ -17,6 +17,7 @@ export const redisSentinelSystem = thirdPartySystem(
       'min-replicas-max-lag': { summary: 'seconds of silence after which a replica does not count', default: 10 },
     },
     ports: { redis: 'both', sentinel: 'peers' },
+    parallel: true,
     files: ({ all, index, options, port, shownPort }) => ({
       'redis.conf': lines(
         `port ${port.redis}`,

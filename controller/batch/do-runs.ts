@@ -1,36 +1,24 @@
 /** Does runs on this machine. */
 import { once } from 'node:events'
-import { rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import type { Mode } from '../../cluster/system/runtime.ts'
-import { outcomes } from '../../results/store/outcome.ts'
 import { NotSimulated } from '../plan/parts.ts'
-import type { RunOptions } from '../run/prepare.ts'
-import { runReal } from '../run/run.ts'
-import { type FinishedRun, finishedRun, simulate, storedSituations, withFaults } from './finished-run.ts'
+import { type FinishedRun, simulate } from './finished-run.ts'
+import { keepBusy } from './keep-busy.ts'
 import type { PlannedRun } from './planned-runs.ts'
+import { clustersAtOnce, doReal, type RealOptions } from './real-runs.ts'
 
-export interface RunsOptions {
+export interface RunsOptions extends RealOptions {
   /** All runs are of this kind. */
   readonly mode: Mode
-  /** Returns the next run, or `undefined` if there is none. */
+  /** Returns the next run, or `undefined` if there is none. It may be asked again while real runs are in progress. */
   readonly next: () => PlannedRun | undefined
   /** Runs that another machine has not begun by then are dropped. Default: never. */
   readonly isTimeOver?: () => boolean
   /** May return a promise, for which the next run waits. */
   readonly onFinished: (finished: FinishedRun) => unknown
-  /** The directory of the runs. */
-  readonly root: string
-  /** Ends a real run early. */
-  readonly signal: AbortSignal
-  /** Removes the files of a real run that was interrupted. Default: they stay. */
-  readonly removesInterrupted?: boolean
-  /** For a cluster that already runs. Default: the user is asked in the terminal. */
-  readonly consent?: Pick<RunOptions, 'isLibrary' | 'mayTouch'>
-  /** Threads for simulated runs. Default: one for each core. */
-  readonly jobs?: number | undefined
 }
 
 /** Thrown if the simulation or the checker crashed, which is a bug in faultline. */
@@ -74,22 +62,24 @@ export class Threads {
 }
 
 /**
- * Simulates on all cores, and does real runs one after another. Resolves when all runs have ended that were begun, so
- * that the failure with the lowest seed is always found, even if another one ended first.
+ * Does runs side by side. Resolves when all runs have ended that were begun, so that the failure with the lowest seed is
+ * always found, even if another one ended first.
  */
-export async function doRuns(options: RunsOptions, given?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
-  const { mode, next, onFinished, jobs = availableParallelism() } = options
+export function doRuns(options: RunsOptions, threads?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
+  return options.mode === 'sim' ? doSimulated(options, threads) : doRealRuns(options)
+}
+
+async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
+  const { next, onFinished, jobs } = options
   const threads = given ?? new Threads()
   let isOver = false
   const doOneByOne = async (at: number): Promise<void> => {
-    for (let planned = next(); planned !== undefined; planned = isOver ? undefined : next()) {
-      const finished = mode === 'sim' ? await threads.simulate(at, planned) : await doReal(planned, options)
-      if (finished === undefined) return
-      await onFinished(finished)
-    }
+    for (let planned = next(); planned !== undefined; planned = isOver ? undefined : next())
+      await onFinished(await threads.simulate(at, planned))
   }
   try {
-    await Promise.all(Array.from({ length: mode === 'sim' ? jobs : 1 }, (_none, at) => doOneByOne(at)))
+    const length = typeof jobs === 'number' ? jobs : availableParallelism()
+    await Promise.all(Array.from({ length }, (_none, at) => doOneByOne(at)))
   } catch (error) {
     isOver = true
     await threads.stop() // The others are still simulating.
@@ -99,7 +89,31 @@ export async function doRuns(options: RunsOptions, given?: Pick<Threads, 'simula
   }
 }
 
-/** Simulates one run after another in this thread: for searches, which often need only a few short runs. */
+function doRealRuns(options: RunsOptions): Promise<void> {
+  const { next, onFinished, jobs } = options
+  const broken = new AbortController()
+  const signal = AbortSignal.any([options.signal, broken.signal])
+  let system = ''
+  let isInterrupted = false
+  const doOne = async (planned: PlannedRun): Promise<void> => {
+    system = planned.plan.system.name
+    clustersAtOnce(system, jobs) // Refuses a wrong number before the first run.
+    const finished = await doReal(planned, { ...options, signal })
+    if (finished === undefined) isInterrupted = true
+    else await onFinished(finished)
+  }
+  const start = (): Promise<void> | undefined => {
+    const planned = isInterrupted ? undefined : next()
+    return planned && doOne(planned)
+  }
+  return keepBusy(
+    () => clustersAtOnce(system, jobs),
+    start,
+    () => broken.abort(),
+  )
+}
+
+/** Like `doRuns`, but simulates one run after another in this thread. Searches often need only a few short runs. */
 export function doRunsHere(options: RunsOptions): Promise<void> {
   const thisThread = {
     async simulate(_at: number, planned: PlannedRun) {
@@ -108,26 +122,5 @@ export function doRunsHere(options: RunsOptions): Promise<void> {
     },
     stop: () => Promise.resolve(),
   }
-  return doRuns({ ...options, jobs: 1 }, thisThread)
-}
-
-/** Returns `undefined` if the run was interrupted and has not found a failure. It is then repeated later. */
-async function doReal(planned: PlannedRun, options: RunsOptions): Promise<FinishedRun | undefined> {
-  const { root, signal, removesInterrupted, consent } = options
-  const startMs = performance.now()
-  const { outcome, dir, systemVersion, evidence, shortened } = await runReal(planned.plan, {
-    ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
-    ...{ root, signal, ...consent },
-  })
-  if (!signal.aborted || outcomes[outcome.outcome].exitCode === 1) {
-    const finished = finishedRun(planned, outcome, {
-      seconds: (performance.now() - startMs) / 1000,
-      dir,
-      ...(systemVersion && { systemVersion }),
-      ...storedSituations(dir),
-    })
-    return withFaults(finished, { evidence, shortened })
-  }
-  if (removesInterrupted) rmSync(dir, { recursive: true, force: true })
-  return undefined
+  return options.mode === 'sim' ? doSimulated({ ...options, jobs: 1 }, thisThread) : doRealRuns(options)
 }

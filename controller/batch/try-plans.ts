@@ -10,10 +10,10 @@ import { doRunsHere, type RunsOptions } from './do-runs.ts'
 import type { FinishedRun } from './finished-run.ts'
 
 /** Where and how plans are tried. */
-export interface Trials extends Pick<RunsOptions, 'mode' | 'root' | 'signal'> {
+export interface Trials extends Pick<RunsOptions, 'mode' | 'root' | 'signal' | 'jobs'> {
   /** Whether the files of a real run stay. Default: they are removed. */
   readonly isKept?: (finished: FinishedRun) => boolean
-  /** Default: one run after another. */
+  /** Default: `doRunsHere`. */
   readonly doRuns?: (options: RunsOptions) => Promise<void>
   /** The clock of all time limits. Default: `performance.now`. */
   readonly nowMs?: () => number
@@ -28,8 +28,8 @@ export interface Tried {
 
 export interface TryOptions {
   readonly isHit: (finished: FinishedRun) => boolean
-  /** Asked before each run. Default: all plans are run. */
-  readonly isOver?: (tried: Tried) => boolean
+  /** Asked before each run, with the number of runs in progress. Default: all plans are run. */
+  readonly isOver?: (tried: Tried, running: number) => boolean
   /**
    * A hard limit. No real run begins that could not pass within it, as counting only the quick failures would overstate
    * a rate. A real run that is still in progress is stopped. Default: no limit.
@@ -51,7 +51,7 @@ const longestTimerMs = 2 ** 31 - 1
 
 export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: TryOptions): Promise<Tried> {
   const { isHit, isOver = () => false, forMs = Number.POSITIVE_INFINITY, keepsHit = () => false, onTry } = options
-  const { mode, root, isKept = () => false } = trials
+  const { mode, root, jobs, isKept = () => false } = trials
   const left = plans[Symbol.iterator]()
   const hits: FinishedRun[] = []
   let tries = 0
@@ -64,9 +64,9 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
   const timer = isTimed ? setTimeout(() => timeUp.abort(), Math.max(0, forMs - stopMs)) : undefined
   const signal = AbortSignal.any([trials.signal, timeUp.signal])
   await (trials.doRuns ?? doRunsHere)({
-    ...{ mode, root, signal, removesInterrupted: true },
+    ...{ mode, root, signal, jobs, removesInterrupted: true },
     next() {
-      if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries })) return undefined
+      if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries }, given - tries)) return undefined
       const { value: plan } = left.next()
       return plan && fits(plan) ? { id: String(++given), mode, group: whileShrinking, plan, isTry: true } : undefined
     },

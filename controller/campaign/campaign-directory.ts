@@ -17,13 +17,14 @@ interface PlaceOptions {
   /** The directory of an earlier campaign that is continued. */
   readonly resume?: string
   readonly database?: string
+  readonly jobs?: number
 }
 
-type Place = Pick<CampaignOptions, 'dir' | 'root' | 'signal' | 'doRuns'>
+type Place = Pick<CampaignOptions, 'dir' | 'root' | 'signal' | 'doRuns' | 'jobs'>
 
 /** Calls `run` with the locked directory of a campaign, and with the workers of its database if there is one. */
 export async function inCampaign(
-  { root, name, resume, database }: PlaceOptions,
+  { root, name, resume, database, jobs }: PlaceOptions,
   run: (place: Place) => Promise<number>,
 ): Promise<number> {
   campaignDirectory(root, name) // Reports an invalid name before anything is created.
@@ -42,7 +43,7 @@ export async function inCampaign(
   const { signal } = interruptSignal()
   const workers = queue === undefined ? {} : { doRuns: distribute.bind(undefined, queue) }
   try {
-    return await run({ dir, root, signal, ...workers })
+    return await run({ dir, root, signal, jobs: jobs ?? 'auto', ...workers })
   } finally {
     await queue?.close()
     unlock()

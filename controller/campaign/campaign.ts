@@ -42,7 +42,6 @@ export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, Examples
 export interface PartOptions {
   /** Limits the runs and the work on their findings together. Only the first run may end later. */
   readonly forMs?: number | undefined
-  readonly jobs?: number | undefined
 }
 
 /** An interrupted real run needs this time to stop its nodes. */
@@ -74,7 +73,7 @@ export class Campaign {
   }
 
   /** Does a part of the campaign. An error ends this part only; `end` reports it. */
-  async run(planned: PlannedRuns, { forMs = Number.POSITIVE_INFINITY, jobs }: PartOptions = {}): Promise<void> {
+  async run(planned: PlannedRuns, { forMs = Number.POSITIVE_INFINITY }: PartOptions = {}): Promise<void> {
     const { mode } = planned
     const budget = new Budget(mode, forMs, () => nowOf(this.#options))
     this.results.begin(planned, { isTimed: Number.isFinite(forMs) })
@@ -92,7 +91,7 @@ export class Campaign {
     }
     // The findings may need less than the time that was reserved for them. Further runs then get the rest.
     for (let isFirst = true, mayGoOn = true; mayGoOn; isFirst = false) {
-      mayGoOn = await this.#doRuns(planned, budget, { jobs, isFirst })
+      mayGoOn = await this.#doRuns(planned, budget, { isFirst })
       await review().catch((error: unknown) => {
         mayGoOn = false
         this.fail(error)
@@ -108,11 +107,7 @@ export class Campaign {
   }
 
   /** Returns whether only the time has ended the runs. */
-  async #doRuns(
-    planned: PlannedRuns,
-    budget: Budget,
-    round: { jobs: number | undefined; isFirst: boolean },
-  ): Promise<boolean> {
+  async #doRuns(planned: PlannedRuns, budget: Budget, round: { isFirst: boolean }): Promise<boolean> {
     const { root, keepGoing = true } = this.#options
     const { mode } = planned
     const timeUp = new AbortController()
@@ -132,7 +127,7 @@ export class Campaign {
     const hasTime = (): boolean => !signal.aborted && budget.hasTimeForRun(pending)
     try {
       await (this.#options.doRuns ?? doRuns)({
-        ...{ mode, root, signal, jobs: round.jobs },
+        ...{ mode, root, signal, jobs: this.#options.jobs },
         // The first run always begins and finishes, so that a short campaign has a result.
         next: () => {
           const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))

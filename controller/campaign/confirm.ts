@@ -43,7 +43,7 @@ export class Confirmations {
 
   /** `forMs` returns the time for the next finding. Throws a `StoreError` if a result cannot be stored. */
   async review(forMs: () => number, onOther: ReviewOptions['onOther']): Promise<void> {
-    const { root, signal, nowMs, doTries } = this.#options
+    const { root, signal, jobs, nowMs, doTries } = this.#options
     for (const finding of this.#open()) {
       let tries = finding.confirmation?.tries ?? 0
       const run = this.#realRunOf(finding)
@@ -54,7 +54,7 @@ export class Confirmations {
       )
       const isKept = keepingOthers(this.#results.findings(), (other) => progress.print(onOther(other)))
       const trials: Trials = {
-        ...{ mode: 'real', root, signal, isKept },
+        ...{ mode: 'real', root, signal, jobs, isKept },
         ...{ ...(nowMs && { nowMs }), ...(doTries && { doRuns: doTries }) },
       }
       const onTry = (finished: FinishedRun): void => {

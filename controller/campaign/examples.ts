@@ -30,7 +30,7 @@ import type { Budget, Pending } from './budget.ts'
 import type { CampaignResults } from './results.ts'
 import { needsRetest, retest } from './retest.ts'
 
-export interface ExamplesOptions extends CampaignSettings, Pick<Trials, 'root' | 'signal' | 'nowMs'> {
+export interface ExamplesOptions extends CampaignSettings, Pick<Trials, 'root' | 'signal' | 'nowMs' | 'jobs'> {
   /** The directory of the campaign. */
   readonly dir: string
   /** Otherwise the campaign ends with the first failure, whose run is stored as it is. Default: true. */
@@ -123,7 +123,7 @@ export class Examples {
 
   /** Shrinks the reproducers of new findings, and retests the known findings that were not seen. */
   async review(mode: Mode, { budget, onOther }: ReviewOptions): Promise<void> {
-    const { root, signal, nowMs, doTries, keepGoing = true } = this.#options
+    const { root, signal, jobs, nowMs, doTries, keepGoing = true } = this.#options
     const findings = this.#findingsIn(mode)
     let state = ''
     const show = (text: string): void => {
@@ -142,7 +142,7 @@ export class Examples {
       findings.push(...this.#results.findings().filter(({ signature }) => !findingNamed(before, signature)))
     }
     const isKept = keepingOthers(this.#results.findings(), add)
-    const trials = { mode, root, signal, isKept, ...(nowMs && { nowMs }), ...(doTries && { doRuns: doTries }) }
+    const trials = { mode, root, signal, jobs, isKept, ...(nowMs && { nowMs }), ...(doTries && { doRuns: doTries }) }
     const retested = async (finding: Finding, forMs: number): Promise<Finding> => {
       const onTry = (_tried: Try, standing: Standing): void =>
         show(`retesting ${finding.signature}: ${passesText(standing)}`)
@@ -172,7 +172,9 @@ export class Examples {
           reviewed.push(finding)
           continue
         }
-        const forMs = keepGoing ? budget.msFor(work, this.pending(mode)) : 0
+        // A real run that could not be carried out is stored as it is. Its faults are rarely the reason.
+        const isBroken = work === 'shrinks' && mode === 'real' && finding.outcome === 'harness'
+        const forMs = keepGoing && !isBroken ? budget.msFor(work, this.pending(mode)) : 0
         this.#done.add(`${work} ${finding.signature}`)
         show(`${work === 'retests' ? 'retesting' : 'shrinking'} ${finding.signature}`)
         reviewed.push(await (work === 'retests' ? retested : shrunk)(finding, forMs))

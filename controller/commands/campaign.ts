@@ -1,4 +1,4 @@
-/** `faultline campaign`: runs on real processes, one after another: varied ones for a time, or all combinations. */
+/** `faultline campaign`: runs on real processes: varied ones for a time, or all combinations. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
@@ -24,6 +24,7 @@ import {
   addCampaign,
   addChanges,
   type CampaignOptions,
+  jobsOption,
   nameList,
   planOptionsFrom,
   timeLeft,
@@ -60,6 +61,7 @@ export function campaignCommand(): Command {
       whole(1, 10_000),
     )
     .option('--bug <name>', 'enable a known bug (default: none)')
+    .addOption(jobsOption())
     .option('--resume <dir>', 'resume a campaign with its stored settings (default: a new campaign)')
   return addCampaign(addChanges(command, 'with --for, in a third of the runs')).action(
     async (options: CampaignCommandOptions) => {

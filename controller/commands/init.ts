@@ -55,6 +55,9 @@ export default defineSystem({
   // For fixed ports on localhost, list the number of each node: { http: [8001, 8002, 8003] }
   ports: { http: 'both' },
 
+  // Several clusters may run at once. Remove this if the nodes use a file outside their directories, or another server.
+  parallel: true,
+
   // The command that starts one node. It must stay in the foreground. Its directory survives restarts.
   // Each node has \`id\`, \`index\`, \`dir\`, \`port\`, \`listen\` and \`shown\`. \`all\` and \`others\` are lists of nodes.
   // A node listens on \`port\` or \`listen\`. Give the others its \`shown\` address, so that partitions work.
@@ -89,6 +92,9 @@ nodes: 3
 # The ports of each node, and who connects to them: clients, peers (the other nodes) or both.
 # For fixed ports on localhost, list the number of each node: { http: [8001, 8002, 8003] }
 ports: { http: both }
+
+# Several clusters may run at once. Remove this if the nodes use a file outside their directories, or another server.
+parallel: true
 
 # The command that starts one node. It must stay in the foreground. Its directory survives restarts.
 # A node listens on {port.http} or {listen.http}. Give the others its {shown.http}, so that partitions work.

@@ -15,7 +15,7 @@ import { defaultRoot, readRun } from '../../results/store/store.ts'
 import { issueText } from '../../results/summaries/issue.ts'
 import { readJudged } from '../judge/judge-interrupted.ts'
 import { systemNamed } from '../plan/parts.ts'
-import { safeJson } from './safe-output.ts'
+import { safeJson } from '../terminal/safe-output.ts'
 
 export function issueCommand(): Command {
   return new Command('issue')

@@ -21,6 +21,7 @@ import {
   addSetup,
   type CampaignOptions,
   duration,
+  jobsOption,
   planOptionsFrom,
   timeLeft,
   workloadsOption,
@@ -50,6 +51,7 @@ export function nightlyCommand(): Command {
     .option('--bug <name>', 'enable a known bug (default: none)')
     .addOption(workloadsOption())
     .addOption(limitOption())
+    .addOption(jobsOption(', and of threads that simulate'))
   return addSetup(addDatabase(addChanges(command, 'in some of the runs'))).action(async (options: NightlyOptions) => {
     process.exitCode = await nightly(options)
   })

@@ -119,6 +119,7 @@ export interface CampaignOptions extends SetupOptions {
   readonly for?: number
   readonly name?: string
   readonly database?: string
+  readonly jobs?: number
 }
 
 /** Adds the options of many runs, real or simulated, and those of each run. */
@@ -183,8 +184,14 @@ export function countedSeed(text: string): string {
   )
 }
 
-/** Number of worker threads. */
+/** The number of runs at once. */
 export const jobCount = whole(1, 1_024)
+
+/** For commands that do real runs. `simulated` says what the number means for their simulated runs. */
+export function jobsOption(simulated = ''): Option {
+  const text = `number of clusters that run at once${simulated} (default: as many as the load allows, or 1 for a definition without \`parallel: true\`)`
+  return new Option('--jobs <n>', text).argParser(jobCount)
+}
 
 /** `a, b` → `['a', 'b']`; `none` → `[]`. */
 export function nameList(text: string): string[] {

@@ -8,8 +8,8 @@ import { systemNamed } from '../plan/parts.ts'
 import type { EndedRun } from '../run/run.ts'
 import { annotateRun, coloured } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
+import { safeJson } from '../terminal/safe-output.ts'
 import { addChanges, addSetup, addYes, nameList, planOptionsFrom, type SetupOptions, settings } from './options.ts'
-import { safeJson } from './safe-output.ts'
 
 interface RunCommandOptions extends SetupOptions {
   readonly plan?: string

@@ -15,8 +15,8 @@ import {
 import { outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/store.ts'
 import { readJudgedRows } from '../judge/judge-interrupted.ts'
+import { safeJson } from '../terminal/safe-output.ts'
 import { duration, someNames, whole } from './options.ts'
-import { safeJson } from './safe-output.ts'
 
 interface RunsOptions extends Omit<RunFilter, 'outcomes' | 'text' | 'isAscending' | 'offset'> {
   readonly outcome?: readonly string[]

@@ -23,12 +23,13 @@ import { progressText, type Search } from '../findings/shrink.ts'
 import { requireObjects } from '../plan/parts.ts'
 import { showProgress } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
-import { duration } from './options.ts'
+import { duration, jobsOption } from './options.ts'
 import { OtherFindings, storeExample } from './store-findings.ts'
 
 interface ShrinkOptions {
   readonly finding?: string
   readonly for?: number
+  readonly jobs?: number
   readonly root: string
 }
 
@@ -48,13 +49,14 @@ export function shrinkCommand(): Command {
       `time limit, such as 90s, 10m or 2h (default: ${defaultMs.sim / 1000}s for a simulated run, ${defaultMs.real / 60_000}m for a real run)`,
       duration,
     )
+    .addOption(jobsOption())
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, options: ShrinkOptions) => shrinkRun(given, options))
 }
 
 async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const startMs = performance.now()
-  const { root } = options
+  const { root, jobs = 'auto' } = options
   const { dir, finding: named } = resolveRunOrFinding(root, given)
   const run = readWithoutHistory(dir)
   const { plan, outcome, environment } = run
@@ -72,7 +74,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   let work = 'starting'
   const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
   const others = new OtherFindings(root, sought.finding, progress.print)
-  const trials: Trials = { mode, root, signal: interruptSignal().signal, isKept: others.isKept }
+  const trials: Trials = { mode, root, jobs, signal: interruptSignal().signal, isKept: others.isKept }
   const search: Search = {
     trials,
     forMs: (options.for ?? defaultMs[mode]) - (performance.now() - startMs),

@@ -122,14 +122,14 @@ function needsOne(given: string, flag = given): UsageError {
 }
 
 async function simulateSeeds(options: SimulateOptions): Promise<number> {
-  const { for: forMs, runs = forMs === undefined ? defaultRuns : Number.POSITIVE_INFINITY, jobs, keepGoing } = options
+  const { for: forMs, runs = forMs === undefined ? defaultRuns : Number.POSITIVE_INFINITY, keepGoing } = options
   const first = simulatedOptionsFrom(options)
   planOf(first) // Reports invalid options now, and not after hours.
   const planned = simulatedRuns(first, runs)
   return inCampaign(options, async (place) => {
     const { system, bug, systemOptions } = planned
     const campaign = new Campaign({ ...place, system, bug, systemOptions, modes: ['sim'], keepGoing })
-    await campaign.run(planned, { forMs: forMs && timeLeft(forMs), jobs })
+    await campaign.run(planned, { forMs: forMs && timeLeft(forMs) })
     // Workers on other machines drop seeds that they have not simulated yet, so no seed separates old from new.
     const next = seedAfter(first.seed, campaign.results.finished)
     return campaign.end(options.database === undefined ? `--first-seed ${next}` : undefined)

@@ -14,12 +14,13 @@ import type { Assignments } from '../verify/options.ts'
 import { reproducerNamed } from '../verify/reproducer-file.ts'
 import { passesText, tryText, verificationText } from '../verify/text.ts'
 import { type Answer, usualVerifyMs, verify } from '../verify/verify.ts'
-import { addYes, duration, setOption, timeLeft } from './options.ts'
+import { addYes, duration, jobsOption, setOption, timeLeft } from './options.ts'
 import { OtherFindings } from './store-findings.ts'
 
 interface VerifyCommandOptions {
   readonly set: Assignments
   readonly for: number
+  readonly jobs?: number
   readonly yes: boolean
   readonly root: string
 }
@@ -45,6 +46,7 @@ export function verifyCommand(): Command {
         .argParser(duration)
         .default(usualVerifyMs, `${usualVerifyMs / 60_000}m`),
     )
+    .addOption(jobsOption())
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
   return addYes(command).action(async (given: string, options: VerifyCommandOptions) => {
     process.exitCode = await verifyInTerminal(given, options)
@@ -52,7 +54,7 @@ export function verifyCommand(): Command {
 }
 
 async function verifyInTerminal(given: string, options: VerifyCommandOptions): Promise<number> {
-  const { root, yes } = options
+  const { root, yes, jobs = 'auto' as const } = options
   const reproducer = reproducerNamed(root, given)
   const { finding, mode, title } = reproducer
   console.log(visible(`${finding.signature}: ${title}`))
@@ -66,7 +68,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   const print = progress?.print ?? console.log
   const others = reproducer.isFromFile ? undefined : new OtherFindings(root, finding, print)
   const trials = {
-    ...{ root, signal: interruptSignal().signal },
+    ...{ root, jobs, signal: interruptSignal().signal },
     ...(others && { isKept: others.isKept }),
     doRuns: (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } }),
   }

@@ -1,9 +1,11 @@
-/** Runs the tries of one search, one at a time and each with a new seed. Owns its time and the files of its best runs. */
+/** Runs the tries of one search, each with a new seed. Owns its time and the files of its best runs. */
 import { rmSync } from 'node:fs'
 import type { Plan } from '../../nemesis/plan.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
 import { reproduces, type Sought, shows } from '../../results/findings/wanted.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
+import { keepBusy } from '../batch/keep-busy.ts'
+import { clustersAtOnce } from '../batch/real-runs.ts'
 import {
   endingAtViolation,
   nowOf,
@@ -42,6 +44,12 @@ export interface Measured {
   readonly tally: Tally
 }
 
+/** A loop whose tally grows with each try that ends. */
+export interface Counting {
+  readonly loop: Loop
+  tally: Tally
+}
+
 export interface AttemptOptions {
   /** The try begins only if it can end by then. Default: the end of the search. */
   readonly untilMs?: number
@@ -58,6 +66,7 @@ export class Attempts {
   readonly #onTry: () => void
   /** The directories that are kept only for this search. */
   readonly #dirs = new Set<string>()
+  #begun = 0
   #overheadMs = usualOverheadMs
   /** The time that the last simulated try took for each millisecond of its plan. */
   #pace = 0
@@ -96,31 +105,41 @@ export class Attempts {
     this.#isSettled = true
   }
 
-  /** Adds one try to the tally. Returns `undefined` if there is no time for it, or after a Ctrl-C. */
-  async add({ loop, tally }: Measured, options: AttemptOptions = {}): Promise<Tally | undefined> {
+  /** How many tries may run at once now. A simulated search must take the same steps on every machine. */
+  jobs({ plan }: Loop): number {
+    return this.mode === 'real' ? clustersAtOnce(plan.system.name, this.#trials.jobs) : 1
+  }
+
+  /** Keeps as many tasks running as tries may run at once. */
+  sideBySide(loop: Loop, next: (running: number) => Promise<unknown> | undefined): Promise<void> {
+    return keepBusy(() => this.jobs(loop), next)
+  }
+
+  /** Adds one try to the tally. Returns false if there is no time for it, or after a Ctrl-C. */
+  async add(counting: Counting, options: AttemptOptions = {}): Promise<boolean> {
     const { untilMs = this.endMs, keepsSeed = false } = options
     const startMs = this.nowMs
-    if (startMs + this.passMs(loop) >= untilMs) return undefined
-    const plan = this.#planOf(loop)
-    let next: Tally | undefined
-    const isKept = (finished: FinishedRun): boolean => this.#isKept(finished, next?.best === finished)
-    await tryPlans(
-      [keepsSeed ? plan : withSeed(plan, `try-${this.count + 1}`)],
+    if (startMs + this.passMs(counting.loop) >= untilMs) return false
+    const plan = this.#planOf(counting.loop)
+    const seed = `try-${++this.#begun}`
+    const isKept = (finished: FinishedRun): boolean => this.#isKept(finished, counting.tally.best === finished)
+    const { tries } = await tryPlans(
+      [keepsSeed ? plan : withSeed(plan, seed)],
       { ...this.#trials, isKept },
       {
         isHit: showing(this.sought.finding),
         forMs: this.endMs - startMs,
         overheadMs: this.#overheadMs,
         onTry: (finished, isHit) => {
-          next = this.#counted(tally, finished, isHit)
+          counting.tally = this.#counted(counting.tally, finished, isHit)
         },
       },
     )
-    if (next === undefined) return undefined
+    if (tries === 0) return false
     this.count++
     this.#pace = (this.nowMs - startMs) / plan.durationMs
     this.#onTry()
-    return next
+    return true
   }
 
   /** Removes the files of all tries except this one. */

@@ -2,7 +2,7 @@
 import { faultsOf } from '../../nemesis/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import type { Experiment, Variation } from '../../results/store/experiments.ts'
-import { type Attempts, type Tally, untried } from './attempts.ts'
+import { type Attempts, type Counting, type Tally, untried } from './attempts.ts'
 import { canRun, changed, type Loop, withoutFaults, withoutSteps, withScenarios } from './loop.ts'
 
 /** A kill keeps the unsynced data that a power cut removes. A pause keeps the memory that a kill removes. */
@@ -14,22 +14,22 @@ const mostTries = 12
 export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts): Promise<Experiment[]> {
   if (rate.hits === 0) return []
   if (faultsOf(loop.plan).length === 0) return [{ type: 'no-faults', ...rate }]
-  const experiments: Experiment[] = []
-  for (const { variation, varied } of variationsOf(loop)) {
-    let tally = untried
-    const needsMore = ({ hits, passes, tries }: Tally): boolean =>
-      attempts.mode === 'sim' || (hits === 0 && passes === tries && !isBeyondChance(passes, rate))
-    while (tally.tries < mostTries && needsMore(tally)) {
-      const next = await attempts.add({ loop: varied, tally })
-      if (next === undefined) break
-      tally = next
-    }
-    // A vacuous try, or one with another failure, says nothing about this one.
-    const { hits, passes } = tally
-    const isNeeded = hits === 0 && isBeyondChance(passes, rate)
-    if (hits + passes > 0) experiments.push({ ...variation, hits, tries: hits + passes, ...(isNeeded && { isNeeded }) })
+  const needsMore = ({ hits, passes, tries }: Tally): boolean =>
+    tries < mostTries && (attempts.mode === 'sim' || (hits === 0 && passes === tries && !isBeyondChance(passes, rate)))
+  const all = variationsOf(loop).map(({ variation, varied }) => ({ variation, loop: varied, tally: untried }))
+  const measure = async (counting: Counting): Promise<void> => {
+    for (let hasTime = true; hasTime && needsMore(counting.tally); ) hasTime = await attempts.add(counting)
   }
-  return experiments
+  const left = [...all]
+  await attempts.sideBySide(loop, () => {
+    const next = left.shift()
+    return next && measure(next)
+  })
+  // A vacuous try, or one with another failure, says nothing about this one.
+  return all.flatMap(({ variation, tally: { hits, passes } }) => {
+    const isNeeded = hits === 0 && isBeyondChance(passes, rate)
+    return hits + passes > 0 ? [{ ...variation, hits, tries: hits + passes, ...(isNeeded && { isNeeded }) }] : []
+  })
 }
 
 /** Whether so many passes in a row differ from the rate, by Fisher's exact test (one-sided, p < 0.05). */

@@ -94,3 +94,12 @@ test('a removed fault takes its end and the choice of its nodes with it', () => 
   ]
   expect(withoutSteps({ id: 's1', name: 'own', steps }, ['second']).steps).toEqual(steps.slice(0, 2))
 })
+
+test('a short timeout gives a second loop, whose clients wait for longer than its faults last', () => {
+  const timeoutsOf = (opTimeoutMs: number) =>
+    candidatesOf(...crashed({ ...timed, opTimeoutMs }, timed.faults, 10_000))
+      .filter(({ key }) => key.startsWith('f3'))
+      .map(({ loop }) => loop.plan.opTimeoutMs)
+  expect([...new Set(timeoutsOf(150))]).toEqual([150, 3_000])
+  expect([...new Set(timeoutsOf(2_000))]).toEqual([2_000])
+})

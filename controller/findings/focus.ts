@@ -78,6 +78,7 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
     ...windows,
     ...singles,
     ...pairs,
+    ...[...windows, ...singles].flatMap(withPatientClients),
     ...(firstMs + 5_000 < plan.durationMs
       ? [{ key: 'start', loop: until(firstMs + 5_000), weight: 0.45, isBroad: true }]
       : []),
@@ -90,6 +91,8 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
 const finalReadsMs = 2_000
 /** The weight of a pair, relative to those of its two parts. */
 const pairShare = 0.5
+/** The weight of a loop with longer timeouts, relative to the same one without. */
+const patientShare = 0.45
 /** The windows of timed faults that end at a moment of damage. */
 const windowShares = [
   { ms: 1_000, share: 1 },
@@ -193,6 +196,17 @@ function weightsOf(plays: readonly Play[], moments: readonly Moment[]): number[]
 const leadMs = 1_000
 /** A first try lasts for about three rounds, within these bounds. It has at least one whole round. */
 const tryMs = { least: 8_000, most: 15_000 }
+
+/**
+ * A request that times out hides what the system then does with it, so some failures need a lucky moment. Clients that
+ * wait for longer than the faults last see each response.
+ */
+function withPatientClients({ key, loop, weight }: Candidate): Candidate[] {
+  const { faults, opTimeoutMs } = loop.plan
+  const patientMs = roundedMs(leadMs + Math.max(0, ...faults.map(({ forMs }) => forMs)))
+  if (patientMs < 2 * opTimeoutMs) return []
+  return [{ key: `${key}, patient`, loop: changed(loop, { opTimeoutMs: patientMs }), weight: weight * patientShare }]
+}
 
 /** The plays are all scenarios, or all timed faults. */
 function candidateOf(base: Loop, plays: readonly Play[], weight: number): Candidate {

@@ -13,6 +13,8 @@ interface Arm extends Omit<Candidate, 'loop' | 'weight'> {
   loop: Loop
   weight: number
   tally: Tally
+  /** Its tries in progress. */
+  running: number
 }
 
 /** The hits that confirm a loop. */
@@ -28,7 +30,7 @@ const fewFaults = 6
  */
 export async function locate(run: FailedRun, attempts: Attempts, limits: LocateLimits): Promise<Measured | undefined> {
   const { mode, sought } = attempts
-  const arms: Arm[] = candidatesOf(run, sought).map((candidate) => ({ ...candidate, tally: untried }))
+  const arms: Arm[] = candidatesOf(run, sought).map((candidate) => ({ ...candidate, tally: untried, running: 0 }))
   const isConfirmed = ({ tally }: Arm): boolean => tally.hits >= enoughHits[mode] && isFaithful(tally)
   const isGood = (arm: Arm): boolean =>
     !arm.isBroad &&
@@ -36,30 +38,36 @@ export async function locate(run: FailedRun, attempts: Attempts, limits: LocateL
     costOf(arm.tally, mode) / arm.tally.hits <= quickMs / 1000 &&
     (arm.tally.best?.outcome.faults.begun ?? 0) <= fewFaults
   const tooLong = new Set<Arm>()
-  while (!arms.some(isGood)) {
-    const hasOne = arms.some((arm) => !arm.isBroad && isConfirmed(arm))
-    const open = arms.filter((arm) => !isConfirmed(arm) && !tooLong.has(arm))
-    const [arm] = open.sort((a, b) => promiseOf(b) - promiseOf(a))
-    if (arm === undefined || attempts.count >= mostTries[hasOne ? 'confirmed' : 'unconfirmed']) break
+  const tryOnce = async (arm: Arm, untilMs: number): Promise<void> => {
     // If the nodes take long to start and stop, a longer try uses the time better.
     const durationMs = Math.min(run.plan.durationMs, roundedMs(1.25 * attempts.overheadMs))
     if (!arm.isBroad && durationMs > arm.loop.plan.durationMs) arm.loop = changed(arm.loop, { durationMs })
-    const tally = await attempts.add(arm, { untilMs: hasOne ? limits.betterUntilMs : limits.untilMs })
-    if (tally === undefined) {
-      tooLong.add(arm)
-      continue
-    }
-    const isNewLead = arm.isBroad && tally.hits > arm.tally.hits
-    arm.tally = tally
-    if (isNewLead && tally.last) addLeads(arms, candidatesOf(tally.last, sought))
+    const { hits } = arm.tally
+    arm.running++
+    if (!(await attempts.add(arm, { untilMs }))) tooLong.add(arm)
+    arm.running--
+    const { last } = arm.tally
+    if (arm.isBroad && arm.tally.hits > hits && last) addLeads(arms, candidatesOf(last, sought))
   }
+  await attempts.sideBySide({ plan: run.plan }, () => {
+    const hasOne = arms.some((arm) => !arm.isBroad && isConfirmed(arm))
+    const open = arms.filter((arm) => !isConfirmed(arm) && !tooLong.has(arm))
+    const [arm] = open.sort((a, b) => promiseOf(b) - promiseOf(a))
+    const isOver = arms.some(isGood) || attempts.count >= mostTries[hasOne ? 'confirmed' : 'unconfirmed']
+    return arm === undefined || isOver ? undefined : tryOnce(arm, hasOne ? limits.betterUntilMs : limits.untilMs)
+  })
   // A loop of few faults is worth twice the time of the whole plan.
   const cost = ({ isBroad, tally }: Arm): number => ((isBroad ? 2 : 1) * costOf(tally, mode)) / (tally.hits - 0.75)
   return arms.find(isGood) ?? arms.filter(({ tally }) => isFaithful(tally)).sort((a, b) => cost(a) - cost(b))[0]
 }
 
-/** Each miss lowers the promise so far that the neighbours get their turn early. A broad try only gives new leads. */
-function promiseOf({ isBroad, tally: { deepHits, hits, tries }, weight }: Arm): number {
+/**
+ * Each miss lowers the promise so far that the neighbours get their turn early, and so does a try in progress. A broad try
+ * only gives new leads.
+ */
+function promiseOf({ isBroad, running, tally, weight }: Arm): number {
+  const { deepHits, hits } = tally
+  const tries = tally.tries + running
   if (isBroad) return weight * 0.6 ** tries
   const misses = tries - (hits + deepHits) / 2
   return (weight + deepHits) * 0.35 ** (misses / (1 + deepHits))
@@ -69,7 +77,7 @@ function promiseOf({ isBroad, tally: { deepHits, hits, tries }, weight }: Arm): 
 function addLeads(arms: Arm[], leads: readonly Candidate[]): void {
   for (const lead of leads.filter(({ isBroad }) => !isBroad)) {
     const known = arms.find(({ key }) => key === lead.key)
-    if (known === undefined) arms.push({ ...lead, tally: untried })
+    if (known === undefined) arms.push({ ...lead, tally: untried, running: 0 })
     else known.weight += lead.weight
   }
 }

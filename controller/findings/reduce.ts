@@ -32,20 +32,21 @@ export async function reduce(found: Measured, attempts: Attempts, options: Reduc
   const proposing = (): Loop => (mode === 'real' ? fitted(smallest, mode, 1.75) : result().loop)
   const inTime: Pass = (loop) => (isRare || 2 * smallest.tally.earlyHits < smallest.tally.hits ? shorter(loop) : [])
   const seen = new Set<string>()
+  const isNew = (loop: Loop): boolean => seen.size < seen.add(JSON.stringify(loop)).size && canRun(loop)
   for (let before: Measured | undefined; before !== smallest; ) {
     before = smallest
     for (const pass of [inTime, ...mainPasses, ...(mode === 'sim' ? finePasses : [])]) {
       // After a success the list is shorter, and the next proposal is at the same place.
-      for (let at = 0, proposals = pass(proposing()); ; ) {
-        const loop = proposals[at]
-        if (loop === undefined) break
+      for (let at = 0, proposals = pass(proposing()); at < proposals.length; ) {
         const untilMs = options.untilMs(result())
         if (attempts.isOver(untilMs)) return result()
-        const key = JSON.stringify(loop)
-        const tally = seen.has(key) || !canRun(loop) ? undefined : await trial(loop, untilMs)
-        seen.add(key)
-        if (tally === undefined) at++
+        const loops = proposals.slice(at, at + attempts.jobs(smallest.loop))
+        const tallies = await Promise.all(loops.map((loop) => (isNew(loop) ? trial(loop, untilMs) : undefined)))
+        const first = tallies.findIndex((tally) => tally !== undefined)
+        const [loop, tally] = [loops[first], tallies[first]]
+        if (loop === undefined || tally === undefined) at += loops.length
         else {
+          at += first
           smallest = { loop, tally }
           options.onSmaller(smallest)
           proposals = pass(proposing())
@@ -63,12 +64,14 @@ function withNewSeeds({ tally: first }: Measured, attempts: Attempts): Trial {
   const allowedMisses = Math.round((wanted * (first.tries - first.hits)) / first.hits)
   let quickest = costOf(first, mode) / first.hits
   return async (loop, untilMs) => {
-    let tally: Tally | undefined = untried
-    while (tally.hits < wanted) {
-      tally = await attempts.add({ loop, tally }, { untilMs })
-      if (tally === undefined || tally.tries - tally.hits > allowedMisses) return undefined
+    const counting = { loop, tally: untried }
+    while (counting.tally.hits < wanted) {
+      if (!(await attempts.add(counting, { untilMs }))) return undefined
+      const { tally } = counting
+      if (tally.tries - tally.hits > allowedMisses) return undefined
       if (costOf(tally, mode) + quickest * (wanted - tally.hits) > slack * quickest * wanted) return undefined
     }
+    const { tally } = counting
     if (!isFaithful(tally)) return undefined
     quickest = Math.min(quickest, costOf(tally, mode) / wanted)
     return tally
@@ -80,7 +83,8 @@ function withFailingSeed(found: Measured, attempts: Attempts): Trial {
   return async (loop, untilMs) => {
     const plan = withSeed(loop.plan, seed)
     const seeded = world?.seed === undefined ? plan : { ...plan, world: { ...plan.world, seed: world.seed } }
-    const tally = await attempts.add({ loop: { ...loop, plan: seeded }, tally: untried }, { untilMs, keepsSeed: true })
-    return tally?.best && tally
+    const counting = { loop: { ...loop, plan: seeded }, tally: untried }
+    await attempts.add(counting, { untilMs, keepsSeed: true })
+    return counting.tally.best && counting.tally
   }
 }

@@ -160,3 +160,28 @@ test.each([
     expect(rate?.hits).toBeGreaterThanOrEqual(0.8 * (rate?.tries ?? Number.NaN))
   },
 )
+
+test('a search on real processes keeps as many tries running as it has jobs', async () => {
+  const { doRuns: atOnce, ...trials } = trialsWith((tried) => (has(tried, 'kill') ? 'stuck' : 'valid'))
+  let running = 0
+  const most: Record<string, number> = {}
+  let phase = ''
+  const doRuns: Trials['doRuns'] = async (options) => {
+    most[phase] = Math.max(most[phase] ?? 0, ++running)
+    await new Promise(setImmediate)
+    await atOnce(options)
+    running--
+  }
+  const onProgress = (progress: Progress) => {
+    phase = progress.phase
+  }
+  const search = { forMs: 1e9, onProgress, trials: { ...trials, mode: 'real', jobs: 3, doRuns } } as const
+  const { hit, rate, experiments } = await shrink({ plan }, stuck, search)
+  expect(hit?.plan.faults.map(({ fault }) => fault)).toEqual(['kill'])
+  expect(rate).toEqual({ hits: 5, tries: 5 })
+  expect(experiments).toMatchObject([
+    { fault: 'kill', isNeeded: true },
+    { type: 'no-faults', isNeeded: true },
+  ])
+  expect(most).toMatchObject({ reduce: 3, rate: 3, experiments: 2 })
+})

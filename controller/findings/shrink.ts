@@ -109,11 +109,12 @@ export function progressText({ loop, phase, tries }: Progress): string {
   return `${phases[phase]}: ${plural(tries, 'try', 'tries')}, ${plural(faultsOf(loop.plan).length, 'fault')} in the plan`
 }
 
-/** The share of the time that the rate and three passes of experiments will take. */
+/** The share of the time that the rate and a few passes of experiments will take. */
 function lateShare({ loop, tally }: Measured, attempts: Attempts, forMs: number): number {
   if (attempts.mode === 'sim') return lateShares.simulated
-  const rateMs = (rateTries.real * tally.seconds * 1000) / Math.max(1, tally.tries)
-  const experimentsMs = 3 * attempts.passMs(loop)
+  const jobs = attempts.jobs(loop)
+  const rateMs = (Math.ceil(rateTries.real / jobs) * tally.seconds * 1000) / Math.max(1, tally.tries)
+  const experimentsMs = (jobs === 1 ? 3 : 2) * attempts.passMs(loop)
   return Math.min(lateShares.rate, rateMs / forMs) + Math.min(lateShares.experiments, experimentsMs / forMs)
 }
 
@@ -127,13 +128,15 @@ function withinTime({ loop, tally }: Measured, attempts: Attempts): Measured {
 
 async function measureRate(loop: Loop, attempts: Attempts): Promise<Tally> {
   const { mode } = attempts
-  const isOver = ({ hits, tries }: Tally): boolean =>
-    tries >= rateTries[mode] && (mode === 'real' || hits >= rare.hits || tries >= rare.tries)
-  let tally = untried
-  while (!isOver(tally)) {
-    const next = await attempts.add({ loop, tally })
-    if (next === undefined) break
-    tally = next
+  const counting = { loop, tally: untried }
+  let hasTime = true
+  const add = async (): Promise<void> => {
+    if (!(await attempts.add(counting))) hasTime = false
   }
-  return tally
+  await attempts.sideBySide(loop, (running) => {
+    const { hits, tries } = counting.tally
+    const isOver = tries + running >= rateTries[mode] && (mode === 'real' || hits >= rare.hits || tries >= rare.tries)
+    return hasTime && !isOver ? add() : undefined
+  })
+  return counting.tally
 }

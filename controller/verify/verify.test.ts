@@ -153,3 +153,22 @@ test.each([
   const set = campaignOptions(found, 'real', { system: 'raft-kv', bug: undefined, systemOptions })
   expect(Object.keys(changesOf(found, 'real', set))).toEqual(changed)
 })
+
+test.for([
+  ['fixed', {}],
+  ['still failing', stuck],
+] as const)('side by side, the answer waits for the slowest try: %s', async ([answer, first]) => {
+  const { doRuns: oneByOne, nowMs, plans } = fakeSystem(() => (plans.length === 1 ? first : {}))
+  // The first try ends last, as a cluster that is stuck does.
+  const doRuns: typeof oneByOne = async (options) => {
+    const held: Parameters<typeof options.onFinished>[0][] = []
+    const onFinished: typeof options.onFinished = (finished) =>
+      held.length === 0 ? held.push(finished) : options.onFinished(finished)
+    await oneByOne({ ...options, onFinished })
+    for (const finished of held) options.onFinished(finished)
+  }
+  const trials = { root, signal: new AbortController().signal, doRuns, nowMs }
+  const verification = await verify(measured, { trials, forMs: 300_000 })
+  expect(verification.answer).toBe(answer)
+  expect(plans).toHaveLength(5)
+})

@@ -63,8 +63,12 @@ export async function verify(reproducer: Reproducer, options: VerifyOptions): Pr
     })
   }
   // After a failure, further tries measure the rate, so that a later fix needs few passes.
-  const isOver = (tries: readonly Try[]): boolean =>
-    tries.some(isFailed) ? reproducer.isFromFile || isMeasured() || tries.length >= mostMeasuring : series.isProved
+  const isOver = (tries: readonly Try[], running: number): boolean => {
+    if (tries.some(isFailed)) return reproducer.isFromFile || isMeasured() || tries.length >= mostMeasuring
+    // The pass that completes the count must be the last try to end, because a failure may take longer than a pass.
+    const { passes, needed } = series.standing()
+    return series.isProved || (running > 0 && passes + running >= needed)
+  }
   const tries = await repeat(series, { ...options, forMs: endMs - nowOf(trials) }, { purpose: 'test', isOver })
   const failure = await withDirectory(tries.find(isFailed)?.finished, trials.root)
   const answer = failure ? 'still failing' : series.isProved ? 'fixed' : 'undecided'
@@ -78,7 +82,7 @@ function isFailed({ result }: Try): boolean {
 async function repeat(
   series: Series,
   { trials, forMs, onTry, nextSeed }: VerifyOptions,
-  { purpose, isOver }: { readonly purpose: Try['purpose']; isOver(tries: readonly Try[]): boolean },
+  { purpose, isOver }: { readonly purpose: Try['purpose']; isOver(tries: readonly Try[], running: number): boolean },
 ): Promise<Try[]> {
   const { mode } = series.reproducer
   const tries: Try[] = []
@@ -96,7 +100,7 @@ async function repeat(
       forMs,
       isHit,
       keepsHit: () => purpose === 'test',
-      isOver: () => isOver(tries) || isUseless(),
+      isOver: (_tried, running) => isOver(tries, running) || isUseless(),
       onTry(finished) {
         const tried = series.add(finished, purpose, { mayProve: purpose === 'test' })
         if (tried.isExact && !isFailed(tried)) return

@@ -1,14 +1,16 @@
 /** Writes to disk: errors, locks, and files that grow line by line. */
 import { appendFileSync, closeSync, openSync, readSync, statSync } from 'node:fs'
-import { createServer } from 'node:net'
+import { tryLock } from '../../cluster/base/lock.ts'
 
 /** A run's directory could not be written. This is a failure of the environment, not of the system under test. */
 export class StoreError extends Error {
   override readonly name = 'StoreError'
+  readonly path: string
 
   /** `cause` is the error of the operating system. */
   constructor(path: string, cause: unknown) {
     super(`could not write ${path}`, { cause })
+    this.path = path
   }
 }
 
@@ -28,21 +30,15 @@ export function reasonOf(error: unknown): string {
 }
 
 /**
- * A lock on a directory: an abstract Unix socket named after the directory's inode. Only one process can listen on it,
- * it needs no file, and the kernel frees it when the process ends, even if that is killed. It does not work between
- * machines or network namespaces that share a disk. Only Linux has such sockets; elsewhere every process gets the lock.
- * Returns a function that releases the lock, or `undefined` if another process still has it after `waitMs`.
+ * A lock on a directory, named after its inode. Returns a function that releases the lock, or `undefined` if another
+ * process still has it after `waitMs`.
  */
 export function lockDirectory(dir: string, waitMs = shortMs): (() => void) | undefined {
   const { dev, ino } = wrapStoreError(dir, () => statSync(dir, { bigint: true }))
-  if (process.platform !== 'linux') return () => undefined
   const endMs = performance.now() + waitMs
   for (;;) {
-    const server = createServer((socket) => socket.destroy())
-    server.on('error', () => undefined).unref() // The lock does not keep the process running.
-    // A local socket listens at once or never; the event comes later.
-    if (server.listen({ path: `\0faultline-${dev}-${ino}` }).listening) return () => server.close()
-    if (performance.now() >= endMs) return undefined
+    const unlock = tryLock(`${dev}-${ino}`)
+    if (unlock !== undefined || performance.now() >= endMs) return unlock
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs)
   }
 }

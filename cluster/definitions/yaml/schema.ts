@@ -307,6 +307,10 @@ export const systemFile = object({
     "Your own placeholders. With peers: '{id}={shown.http}', {all.peers} lists that string for all nodes.",
     v.nullish(record(v.string())),
   ),
+  parallel: described(
+    'Whether several clusters may run at once, because the nodes keep all state in their own directories. Default: false.',
+    v.optional(v.boolean()),
+  ),
   hosts: described('Whether each node may get its own host, in namespaces. Default: true.', v.nullish(v.boolean())),
   logEvents: described('Regular expressions for the log lines that report events.', v.nullish(logEvents)),
   members: described('How to list, add and remove members, for the fault membership.', v.optional(members)),

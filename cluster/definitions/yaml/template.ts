@@ -73,6 +73,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     }),
     startsInOrder: fields.startsInOrder ?? false,
     ...(hosts !== undefined && { hosts: hosts ?? false }),
+    ...(fields.parallel && { parallel: true }),
     ...(ready && { ready: readyOf(ready, ports, httpAccess(fields, directory)) }),
     ...clientFields(fields, directory, file),
     ...(members && { members: membersOf(members, fields) }),
