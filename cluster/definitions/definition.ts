@@ -4,6 +4,7 @@
  */
 
 import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
+import type { MessageFormats } from '../messages/decode/formats.ts'
 import type { StopSignal } from '../processes/process-tree.ts'
 import type { DefinedNode } from '../system/defined-node.ts'
 import type { Fault } from '../system/fault.ts'
@@ -208,6 +209,8 @@ export interface SystemDefinition<Client = unknown> {
   isolation?(options: DefinedNode['options'], nodes: number): PromisedIsolation | undefined
   /** The levels that `isolation` returns for any options, so that `check-system` can verify all their names. */
   readonly isolationLevels?: readonly string[]
+  /** How to decode the messages between nodes, if they are not JSON. */
+  readonly messages?: MessageFormats
   /** How to list, add and remove members, for the fault `membership`. `start` must then heed `joins` of its node. */
   readonly members?: Members<Client>
   /** Your own faults, made by `defineFault`. `--faults NAME` finds them, and campaigns draw them. */

@@ -2,6 +2,7 @@
 import * as v from 'valibot'
 import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from '../base/schema.ts'
 import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
+import type { MessageFormats } from '../messages/decode/formats.ts'
 import { stopSignals } from '../processes/process-tree.ts'
 import type { LogEventName, MaelstromDefinition, Members, SystemDefinition } from './definition.ts'
 
@@ -99,6 +100,16 @@ const members = object({
   promote: v.optional(v.function()),
 } satisfies FieldsOf<Members<unknown>>)
 
+export const protoFiles = v.union(
+  [v.string(), v.pipe(v.array(v.string()), v.minLength(1, 'at least one path'))],
+  'the path of a .proto file, or a list of them',
+)
+
+const messages = object({
+  proto: v.optional(protoFiles),
+  decode: v.optional(v.function()),
+} satisfies FieldsOf<MessageFormats>)
+
 const aFault = 'a fault created with defineFault'
 
 const generalFields = {
@@ -184,6 +195,7 @@ export const systemSchema = object({
   startsInOrder: v.nullish(v.boolean()),
   logEvents: v.nullish(v.pipe(record(v.unknown()), v.record(oneOf(logEventNames), regularExpression))),
   members: v.optional(members),
+  messages: v.optional(messages),
   ...stopFields,
   upgrade: v.optional(upgradeField(v.function(), clientFields.version)),
   needs: v.nullish(names),

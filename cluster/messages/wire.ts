@@ -56,6 +56,8 @@ export interface Gap {
   readonly to: NodeId
   readonly timeUs: number
   readonly why: 'undecodable' | 'encrypted' | 'too-large' | 'not-captured'
+  /** The reason, as a clause about the messages: `they are encrypted with TLS`. */
+  readonly detail?: string
 }
 
 /** Is called in the order of time. A message is reported as delivered before anything that its receiver then sends. */

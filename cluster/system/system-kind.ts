@@ -1,6 +1,7 @@
 /** A kind of system under test: its options, what its nodes report, and the runtimes that can run them. */
 
 import type { KnownBug, OptionSpec, Options, RunSettings, Variations } from '../base/settings.ts'
+import type { MessageFormats } from '../messages/decode/formats.ts'
 import type { Fault } from './fault.ts'
 import type { RealRuntime, SimulatedRuntime } from './runtime.ts'
 import type { NodeId } from './system.ts'
@@ -29,6 +30,8 @@ export interface SystemKind {
   readonly isBlackBox: boolean
   /** The protocol whose rules its nodes promise to keep. Default: none, so only their responses are checked. */
   readonly protocol?: Protocol
+  /** How to decode the messages between its nodes. Default: as JSON. */
+  readonly messageFormats?: MessageFormats
   /** The events that the tester learns of. */
   readonly reports: readonly Report[]
   /** The fields that would let its definition report more. Default: none. */

@@ -1,6 +1,5 @@
 /** Loads a system definition from a file: TypeScript or JavaScript with a default export, YAML or JSON. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { dirname, extname, resolve } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
 import { storedOption, storedOptions } from '../base/secrets.ts'
@@ -8,7 +7,10 @@ import { type Options, optionsToUse } from '../base/settings.ts'
 import { warn } from '../base/warnings.ts'
 import { checkDefinition, commandsOf, definitionWarnings, withoutStrayFields } from '../definitions/check-definition.ts'
 import type { MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
+import { loadModule } from '../definitions/modules.ts'
 import { maelstromTemplate, templateDefinition } from '../definitions/yaml/template.ts'
+import type { MessageFormats } from '../messages/decode/formats.ts'
+import { protobufDecoder } from '../messages/decode/protobuf.ts'
 import {
   type ClusterDefinition,
   checkCluster,
@@ -98,10 +100,11 @@ export function withSecrets(kind: SystemKind): SystemKind {
  * makes `python3 store.py` work, although each node runs in its own directory. So does `sh -c 'exec python3 store.py'`.
  */
 function withFilesOf(directory: string, definition: SystemDefinition): SystemDefinition {
-  const { upgrade } = definition
+  const { upgrade, messages } = definition
   const second = upgrade?.start && withFilesOf(directory, { ...definition, start: upgrade.start, upgrade: {} })
   return {
     ...definition,
+    ...(messages && { messages: withProtoFilesOf(directory, messages) }),
     ...(second && { upgrade: { ...upgrade, start: second.start } }),
     start(node) {
       const written = definition.files?.(node) ?? {}
@@ -124,15 +127,15 @@ function withFilesOf(directory: string, definition: SystemDefinition): SystemDef
   }
 }
 
+function withProtoFilesOf(directory: string, formats: MessageFormats): MessageFormats {
+  if (formats.proto === undefined) return formats
+  const proto = [formats.proto].flat().map((file) => resolve(directory, file))
+  protobufDecoder(proto) // Reports their mistakes before a run starts.
+  return { ...formats, proto }
+}
+
 export function defaultExportOf(path: string, define = 'defineSystem'): unknown {
-  let loaded: unknown
-  try {
-    // Unlike `import`, this returns at once, so a system can be looked up like a built-in one.
-    loaded = createRequire(import.meta.url)(path)
-  } catch (error) {
-    const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    throw new DefinitionError(`it cannot be loaded: ${text.split('\n').slice(0, 6).join('\n')}`, { cause: error })
-  }
+  const loaded = loadModule(path)
   if (typeof loaded === 'object' && loaded !== null && 'default' in loaded) return loaded.default
   throw new DefinitionError(`it has no default export: write \`export default ${define}({ … })\``)
 }

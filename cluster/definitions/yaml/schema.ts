@@ -11,6 +11,7 @@ import {
   maelstromProtocol,
   names,
   ports,
+  protoFiles,
   raftProtocol,
   stopFields,
   upgradeField,
@@ -176,6 +177,14 @@ const logEvents = object({
   'snapshot-installed': text('The node received a snapshot from another node.'),
 } satisfies Record<LogEventName, v.GenericSchema>)
 
+const messages = object({
+  proto: described(
+    'The .proto files of the gRPC services between the nodes, relative to this file.',
+    v.optional(protoFiles),
+  ),
+  decode: text('A JavaScript or TypeScript file whose default export decodes another format, relative to this file.'),
+})
+
 const isolation = v.union(
   [
     v.string(),
@@ -313,6 +322,7 @@ export const systemFile = object({
   ),
   hosts: described('Whether each node may get its own host, in namespaces. Default: true.', v.nullish(v.boolean())),
   logEvents: described('Regular expressions for the log lines that report events.', v.nullish(logEvents)),
+  messages: described('How to decode the messages between nodes, if they are not JSON.', v.optional(messages)),
   members: described('How to list, add and remove members, for the fault membership.', v.optional(members)),
   ...clientFields,
   ...generalFields,

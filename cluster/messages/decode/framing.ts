@@ -1,0 +1,145 @@
+/** Recognizes the transport of a stream by its first bytes, and finds the messages in it. */
+import type { Decoded } from './formats.ts'
+import type { Direction, Exchange, Frame } from './frame.ts'
+import { readRequests, readResponses } from './http.ts'
+import { preface, readHttp2 } from './http2.ts'
+import { checkSize, Input, type Reading, Undecodable } from './input.ts'
+import { type LengthPrefix, lengthPrefixes, readJson, readLengthPrefixed } from './json.ts'
+import { readWebSocket } from './websocket.ts'
+
+/** `custom` is the format of the definition's `decode`. */
+export type Transport = 'http' | 'websocket' | 'http2' | 'json' | 'length-prefixed' | 'custom'
+
+export interface FramingOptions {
+  /** Whether the sender has opened the connection. */
+  readonly isFromOpener: boolean
+  /** The other direction of the connection, if it was created first. Responses need it to find their requests. */
+  readonly opposite?: Framing
+  /** Finds the first message in a stream that is not HTTP. */
+  readonly decode?: ((bytes: Buffer) => Decoded | undefined) | undefined
+  readonly onFrame?: (frame: Frame) => void
+  /** The first `offset` bytes of the stream are whole requests, responses or messages. HTTP/2 has no such boundaries. */
+  readonly onBoundary?: (offset: number) => void
+  /** The rest of the stream is ignored. */
+  readonly onFailure?: (error: Undecodable) => void
+}
+
+/** One direction of a connection. */
+export class Framing {
+  /** Undefined until the first bytes have shown it, and after a failure. */
+  transport: Transport | undefined
+  readonly #options: FramingOptions
+  readonly #input = new Input()
+  readonly #exchanges: Map<number, Exchange>
+  #reader: Reading | undefined
+
+  constructor(options: FramingOptions) {
+    const { isFromOpener, opposite, decode, onFrame = () => {}, onBoundary } = options
+    this.#options = options
+    this.#exchanges = opposite ? opposite.#exchanges : new Map()
+    this.#reader = this.#read({
+      input: this.#input,
+      isFromOpener,
+      exchanges: this.#exchanges,
+      needsWholeBodies: decode !== undefined,
+      emit: onFrame,
+      boundary: () => onBoundary?.(this.#input.offset),
+    })
+  }
+
+  /** Takes the next bytes of the stream, and calls the callbacks before it returns. */
+  push(bytes: Uint8Array): void {
+    if (this.#reader === undefined) return
+    this.#input.add(bytes)
+    try {
+      this.#reader.next()
+    } catch (error) {
+      if (!(error instanceof Undecodable)) throw error
+      this.#reader = undefined
+      this.transport = undefined
+      this.#input.skip(this.#input.length)
+      this.#options.onFailure?.(error)
+    }
+    this.#input.keep()
+  }
+
+  /** Ends a body that lasts until the connection is closed. */
+  close(): void {
+    this.#input.isClosed = true
+    this.push(new Uint8Array())
+  }
+
+  *#read(direction: Direction): Reading {
+    const { input, isFromOpener } = direction
+    const { decode } = this.#options
+    const http = yield* recognize(input, (start) => httpVersionOf(start, isFromOpener))
+    if (http === 'http2') {
+      this.transport = 'http2'
+      yield* readHttp2(direction)
+    } else if (http === 'http') {
+      this.transport = 'http'
+      yield* isFromOpener ? readRequests(direction) : readResponses(direction)
+      this.transport = 'websocket'
+      yield* readWebSocket(direction)
+    } else if (decode) {
+      this.transport = 'custom'
+      yield* readCustom(direction, decode)
+    } else {
+      const format = yield* recognize(input, jsonFormatOf)
+      this.transport = format === 'json' ? 'json' : 'length-prefixed'
+      yield* format === 'json' ? readJson(direction) : readLengthPrefixed(direction, format)
+    }
+  }
+}
+
+/** No format needs more bytes to be recognized. */
+const startLength = 13
+
+/** Shows `formatOf` one more byte each time, so that its answer does not depend on how the stream was split. */
+function* recognize<Format>(input: Input, formatOf: (start: string) => Format | undefined): Reading<Format> {
+  for (let length = 1; length <= startLength; length++) {
+    while (input.length < length) yield
+    const format = formatOf(input.peek(length).toString('latin1'))
+    if (format !== undefined) return format
+  }
+  throw new Undecodable('their format is unknown')
+}
+
+const requestStarts = ['GET', 'POST', 'PUT', 'DELETE', 'PATCH', 'HEAD', 'OPTIONS'].flatMap((method) => [
+  `${method} /`,
+  `${method} http`,
+])
+
+function httpVersionOf(start: string, isFromOpener: boolean): 'http' | 'http2' | 'none' | undefined {
+  // A server of HTTP/2 begins with a frame of settings, of 6 bytes each, on stream 0.
+  const settings = `\0\0${start.charCodeAt(2) % 6 === 0 ? start[2] : '\0'}\x04\0\0\0\0\0`
+  const http2 = isFromOpener ? preface.slice(0, 10) : settings
+  const http = isFromOpener ? requestStarts : ['HTTP/1.']
+  const tls = ['\x16\x03\x01', '\x16\x03\x03']
+  if (tls.includes(start)) throw new Undecodable('they are encrypted with TLS', 'encrypted')
+  if (start === http2) return 'http2'
+  if (http.includes(start)) return 'http'
+  return [...http, http2, ...tls].some((each) => each.startsWith(start)) ? undefined : 'none'
+}
+
+/** A length may begin with the byte of a brace, so JSON needs four bytes without a zero, or a whole value. */
+function jsonFormatOf(start: string): LengthPrefix | 'json' | undefined {
+  const isJson = start.length >= 4 ? /^\s*(?:\{\s*["}]|\[)[^\0]*$/.test(start) : start === '{}' || start === '[]'
+  return isJson ? 'json' : lengthPrefixes.find((prefix) => prefix.start.test(start))
+}
+
+function* readCustom({ input, emit, boundary }: Direction, decode: (bytes: Buffer) => Decoded | undefined): Reading {
+  for (;;) {
+    const decoded = input.length === 0 ? undefined : decode(input.peek())
+    const length = decoded?.length ?? 0
+    if (decoded !== undefined && !(Number.isInteger(length) && length > 0))
+      throw new Undecodable('`decode` returned no `length`, which must be the number of bytes of the message')
+    if (decoded === undefined || length > input.length) {
+      checkSize(input.length)
+      yield
+      continue
+    }
+    emit({ transport: 'tcp', payload: yield* input.take(length), readableAt: input.offset, decoded })
+    boundary()
+  }
+}

@@ -1,0 +1,108 @@
+/** Reads HTTP/2 without TLS (RFC 9113), and the messages of gRPC in it. The id of a stream pairs request and response. */
+import { addExchange, type Direction, type Frame } from './frame.ts'
+import { HeaderDecoder } from './hpack.ts'
+import { checkSize, Input, type Reading, Undecodable } from './input.ts'
+
+export const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
+
+const types = { data: 0, headers: 1, reset: 3, pushPromise: 5, continuation: 9 }
+const flagBits = { endStream: 1, endHeaders: 4, padded: 8, priority: 0x20 }
+const openStreamsAtMost = 4096
+
+interface Http2Frame {
+  readonly type: number
+  readonly flags: number
+  readonly id: number
+  readonly payload: Buffer
+}
+
+interface Stream extends Pick<Frame, 'exchange' | 'status' | 'encoding' | 'contentType'> {
+  readonly isGrpc: boolean
+  readonly body: Input
+}
+
+export function* readHttp2(direction: Direction): Reading {
+  const { input, isFromOpener, exchanges } = direction
+  const headerDecoder = new HeaderDecoder()
+  const streams = new Map<number, Stream>()
+  if (isFromOpener) yield* input.take(preface.length)
+  for (;;) {
+    const frame = yield* readFrame(input)
+    const { type, flags, id } = frame
+    if (type === types.pushPromise) throw new Undecodable('a server of HTTP/2 pushes responses')
+    if (type === types.headers) {
+      const headers = headerDecoder.decode(yield* headerBlock(input, frame))
+      const isInterim = headers.get(':status')?.startsWith('1')
+      if (!streams.has(id) && !isInterim) streams.set(id, openStream(direction, id, headers))
+      if (streams.size > openStreamsAtMost) streams.delete(streams.keys().next().value ?? id)
+    }
+    const stream = streams.get(id)
+    if (stream === undefined) continue
+    if (type === types.data) addData(direction, stream, withoutPadding(frame))
+    const hasEnded = (type === types.data || type === types.headers) && (flags & flagBits.endStream) !== 0
+    if (hasEnded && !stream.isGrpc) emit(direction, stream, stream.body.peek())
+    if (hasEnded || type === types.reset) {
+      streams.delete(id)
+      if (!isFromOpener) exchanges.delete(id)
+    }
+  }
+}
+
+function* readFrame(input: Input): Reading<Http2Frame> {
+  const head = yield* input.take(9)
+  const [type, flags, id] = [head.readUInt8(3), head.readUInt8(4), head.readUInt32BE(5) & 0x7fffffff]
+  return { type, flags, id, payload: yield* input.take(head.readUIntBE(0, 3)) }
+}
+
+function withoutPadding({ flags, payload }: Http2Frame): Buffer {
+  return flags & flagBits.padded ? payload.subarray(1, payload.length - (payload[0] ?? 0)) : payload
+}
+
+function* headerBlock(input: Input, first: Http2Frame): Reading<Buffer> {
+  let block = Buffer.from(withoutPadding(first).subarray(first.flags & flagBits.priority ? 5 : 0))
+  for (let frame = first; !(frame.flags & flagBits.endHeaders); ) {
+    frame = yield* readFrame(input)
+    if (frame.type !== types.continuation) throw new Undecodable('the headers of an HTTP/2 stream are incomplete')
+    block = Buffer.concat([block, frame.payload])
+    checkSize(block.length)
+  }
+  return block
+}
+
+function openStream(direction: Direction, id: number, headers: ReadonlyMap<string, string>): Stream {
+  const [method = '', path = '', contentType] = [':method', ':path', 'content-type'].map((name) => headers.get(name))
+  if (direction.isFromOpener) addExchange(direction, id, { method, path, requestCount: 0 })
+  const isGrpc = contentType?.startsWith('application/grpc') ?? false
+  return {
+    isGrpc,
+    contentType,
+    body: new Input(),
+    exchange: direction.exchanges.get(id),
+    encoding: headers.get(isGrpc ? 'grpc-encoding' : 'content-encoding'),
+    status: isGrpc || direction.isFromOpener ? undefined : Number(headers.get(':status')),
+  }
+}
+
+/** A message of gRPC is a byte that says whether it is compressed, four bytes of length, and its payload. */
+function addData(direction: Direction, stream: Stream, bytes: Buffer): void {
+  const { body, isGrpc } = stream
+  body.add(bytes)
+  while (isGrpc && body.length >= 5) {
+    const unread = body.peek()
+    const end = 5 + unread.readUInt32BE(1)
+    if (unread.length < end) break
+    body.skip(end)
+    emit(direction, unread[0] === 0 ? { ...stream, encoding: undefined } : stream, unread.subarray(5, end))
+  }
+  body.keep()
+  checkSize(body.length)
+}
+
+function emit(
+  direction: Direction,
+  { isGrpc, exchange, status, encoding, contentType }: Stream,
+  payload: Buffer,
+): void {
+  const readableAt = direction.input.offset
+  direction.emit({ transport: isGrpc ? 'grpc' : 'http', payload, readableAt, exchange, status, encoding, contentType })
+}

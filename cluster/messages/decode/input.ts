@@ -1,0 +1,102 @@
+/**
+ * The unread bytes of one direction of a connection. The readers of the formats are generators that yield when they need
+ * more bytes, so their results cannot depend on how the stream was split.
+ */
+import type { Gap } from '../wire.ts'
+
+/** Yields until enough bytes have arrived. */
+export type Reading<Result = void> = Generator<void, Result, void>
+
+/** The largest message, also after decompression. */
+export const messageBytesAtMost = 32 * 2 ** 20
+
+/** The message of this error completes the sentence "The messages were not decoded, because …". */
+export class Undecodable extends Error {
+  readonly why: Gap['why']
+
+  constructor(message: string, why: Gap['why'] = 'undecodable') {
+    super(message)
+    this.why = why
+  }
+}
+
+export function checkSize(bytes: number): void {
+  if (bytes > messageBytesAtMost)
+    throw new Undecodable(`a message has more than ${messageBytesAtMost / 2 ** 20} MB`, 'too-large')
+}
+
+const noBytes: Buffer = Buffer.alloc(0)
+
+export class Input {
+  /** The position of the first unread byte in the stream. */
+  offset = 0
+  isClosed = false
+  /** The unread bytes are those from `#start` to `#end`. The buffer is the caller's between `add` and `keep`. */
+  #buffer = noBytes
+  #start = 0
+  #end = 0
+  #isBorrowed = false
+
+  get length(): number {
+    return this.#end - this.#start
+  }
+
+  /** Most writes are whole messages, so they are read in place. Call `keep` before the caller reuses its bytes. */
+  add(bytes: Uint8Array): void {
+    if (this.length === 0) {
+      this.#buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+      this.#start = 0
+      this.#end = bytes.length
+      this.#isBorrowed = true
+      return
+    }
+    if (this.#end + bytes.length > this.#buffer.length) this.#moveTo(2 * this.length + bytes.length)
+    this.#buffer.set(bytes, this.#end)
+    this.#end += bytes.length
+  }
+
+  keep(): void {
+    if (this.length === 0) this.#buffer = noBytes
+    else if (this.#isBorrowed) this.#moveTo(this.length)
+  }
+
+  /** The unread bytes, or the first of them. Like all results, they are valid only until the reader yields. */
+  peek(count: number = this.length): Buffer {
+    return this.#buffer.subarray(this.#start, Math.min(this.#end, this.#start + count))
+  }
+
+  skip(count: number): void {
+    this.#start += count
+    this.offset += count
+  }
+
+  *take(count: number): Reading<Buffer> {
+    checkSize(count)
+    while (this.length < count) yield
+    const bytes = this.peek(count)
+    this.skip(count)
+    return bytes
+  }
+
+  /** Reads the text before `delimiter`, and skips the delimiter. */
+  *textUntil(delimiter: string, bytesAtMost: number): Reading<string> {
+    for (let searched = 0; ; yield) {
+      const bytes = this.peek(bytesAtMost)
+      const at = bytes.indexOf(delimiter, searched, 'latin1')
+      if (at >= 0) {
+        this.skip(at + delimiter.length)
+        return bytes.toString('latin1', 0, at)
+      }
+      if (bytes.length === bytesAtMost) throw new Undecodable('a header does not end')
+      searched = Math.max(0, bytes.length - delimiter.length)
+    }
+  }
+
+  #moveTo(capacity: number): void {
+    const buffer = Buffer.allocUnsafe(capacity)
+    this.#end = this.#buffer.copy(buffer, 0, this.#start, this.#end)
+    this.#start = 0
+    this.#buffer = buffer
+    this.#isBorrowed = false
+  }
+}

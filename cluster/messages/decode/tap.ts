@@ -1,0 +1,153 @@
+/** Turns the bytes of the connections between nodes into whole messages, and tells when each was delivered. */
+import type { NodeId } from '../../system/operation.ts'
+import type { Tap, TappedConnection, WireListener, WireMessage } from '../wire.ts'
+import { callDecode, type Decoders, messagesIn, type Side } from './bodies.ts'
+import type { Decoded, MessageFormats } from './formats.ts'
+import type { Frame } from './frame.ts'
+import { Framing } from './framing.ts'
+import { messageBytesAtMost, Undecodable } from './input.ts'
+import { protobufDecoder } from './protobuf.ts'
+import { idsIn, OpenRequests } from './replies.ts'
+
+/** The listener gets at most one gap of each kind for each link. */
+export function decodingTap(listener: WireListener, { decode, proto }: MessageFormats = {}): Tap {
+  const decoders = { decode, protobuf: proto === undefined ? undefined : protobufDecoder([proto].flat()) }
+  const run: Run = { listener, decoders, requests: new OpenRequests(), gaps: new Set(), nextId: 0 }
+  return { open: (from, to, timeUs) => openConnection(run, from, to, timeUs) }
+}
+
+/** What all connections share. */
+interface Run {
+  readonly listener: WireListener
+  readonly decoders: Decoders
+  readonly requests: OpenRequests
+  readonly gaps: Set<string>
+  nextId: number
+}
+
+interface Connection {
+  readonly run: Run
+  readonly openedUs: number
+  /** For the definition's `decode`. It also identifies the connection. */
+  readonly state: Record<string, unknown>
+}
+
+function openConnection(run: Run, from: NodeId, to: NodeId, openedUs: number): TappedConnection {
+  const connection = { run, openedUs, state: {} }
+  const forward = new Stream(connection, { from, to })
+  const backward = new Stream(connection, { from: to, to: from }, forward)
+  return {
+    sent: (sender, bytes, timeUs) => (sender === from ? forward : backward).sent(bytes, timeUs),
+    delivered: (sender, count, timeUs) => (sender === from ? forward : backward).delivered(count, timeUs),
+    ended: (sender, timeUs) => (sender === from ? forward : backward).close(timeUs),
+    close(timeUs) {
+      forward.close(timeUs)
+      backward.close(timeUs)
+    },
+  }
+}
+
+interface InFlight {
+  readonly message: WireMessage
+  readonly readableAt: number
+  readonly bytes: number
+  /** Present if a reply may name it. */
+  readonly id: string | number | undefined
+}
+
+/** One direction of a connection. */
+class Stream {
+  readonly #connection: Connection
+  readonly #link: Pick<WireMessage, 'from' | 'to'>
+  readonly #side: Side
+  readonly #framing: Framing
+  readonly #inFlight: InFlight[] = []
+  #deliveredBytes = 0
+  #timeUs = 0
+
+  constructor(connection: Connection, link: Pick<WireMessage, 'from' | 'to'>, opposite?: Stream) {
+    const { decode } = connection.run.decoders
+    this.#connection = connection
+    this.#link = link
+    this.#side = { isFromOpener: opposite === undefined, state: connection.state }
+    this.#framing = new Framing({
+      isFromOpener: opposite === undefined,
+      ...(opposite && { opposite: opposite.#framing }),
+      decode: decode && ((bytes) => callDecode(decode, bytes, { ...this.#side, transport: 'tcp' })),
+      onFrame: (frame) => this.#onFrame(frame),
+      onFailure: (error) => this.#gap(error),
+    })
+  }
+
+  sent(bytes: Uint8Array, timeUs: number): void {
+    this.#timeUs = timeUs
+    this.#framing.push(bytes)
+  }
+
+  delivered(count: number, timeUs: number): void {
+    const { run, state } = this.#connection
+    this.#deliveredBytes += count
+    for (let next = this.#inFlight[0]; next && next.readableAt <= this.#deliveredBytes; next = this.#inFlight[0]) {
+      const { message, id, bytes } = next
+      this.#inFlight.shift()
+      if (id !== undefined) run.requests.delivered(id, { message, bytes, connection: state })
+      run.listener.delivered(message, timeUs)
+    }
+  }
+
+  close(timeUs: number): void {
+    this.#timeUs = timeUs
+    this.#framing.close()
+  }
+
+  #onFrame(frame: Frame): void {
+    let contents: Decoded[] = [{}]
+    try {
+      contents = messagesIn(frame, this.#side, this.#connection.run.decoders)
+    } catch (error) {
+      if (!(error instanceof Undecodable)) throw error
+      this.#gap(error)
+    }
+    for (const content of contents) this.#send(frame, content)
+    // The receiver may have had the whole body before the transport showed that it was complete.
+    this.delivered(0, this.#timeUs)
+  }
+
+  #send({ exchange, status, readableAt, payload }: Frame, content: Decoded): void {
+    const { run, openedUs, state } = this.#connection
+    const { isFromOpener } = this.#side
+    const { from, to } = this.#link
+    const { body, type } = content
+    const isResponse = exchange !== undefined && !isFromOpener
+    const { id, replyTo } = (content.id ?? content.replyTo) === undefined ? idsIn(body) : content
+    const byId = replyTo === undefined ? undefined : run.requests.take(replyTo, this.#link, state)
+    // In a stream of several requests, the transport does not say which one a response belongs to.
+    const request = isResponse && exchange.requestCount === 1 ? exchange.request : byId
+    const path = type ?? (isResponse ? undefined : exchange?.path)
+    const message: Mutable<WireMessage> = { id: run.nextId++, from, to, sentUs: this.#timeUs, openedUs, body }
+    if (path !== undefined) message.path = path
+    if (status !== undefined) message.status = status
+    if (request !== undefined) message.request = request
+    if (exchange && isFromOpener) {
+      exchange.requestCount++
+      exchange.request = message
+    }
+    this.#inFlight.push({ message, readableAt, id: isResponse ? undefined : id, bytes: payload.length })
+    run.listener.sent(message)
+    if (readableAt - (this.#inFlight[0]?.readableAt ?? 0) > messageBytesAtMost) {
+      this.#inFlight.splice(0, this.#inFlight.length >> 1)
+      this.#gap(new Undecodable('too many of them were waiting for delivery', 'too-large'))
+    }
+  }
+
+  #gap({ why, message: detail }: Undecodable): void {
+    const { gaps, listener } = this.#connection.run
+    const { from, to } = this.#link
+    const key = `${from} ${to} ${why}`
+    if (gaps.has(key)) return
+    gaps.add(key)
+    listener.gap({ from, to, why, detail, timeUs: this.#timeUs })
+  }
+}
+
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }

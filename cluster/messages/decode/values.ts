@@ -1,0 +1,36 @@
+/** Converts what decoders return into values that `JSON.parse` could return. */
+import { isUtf8 } from 'node:buffer'
+
+export function plainValue(value: unknown, depth = 0): unknown {
+  if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : String(value)
+  if (typeof value === 'number') return Number.isFinite(value) ? value : String(value)
+  if (typeof value === 'string' || typeof value === 'boolean') return value
+  if (typeof value !== 'object' || value === null) return null
+  if (depth > 100) throw new Error('the body contains a cycle')
+  if (value instanceof Uint8Array) {
+    const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
+    return textOf(bytes) ?? bytes.toString('base64')
+  }
+  if (value instanceof Date) return value.toJSON()
+  if (Array.isArray(value) || value instanceof Set) return [...value].map((item) => plainValue(item, depth + 1))
+  const fields = value instanceof Map ? [...value] : Object.entries(value)
+  return Object.fromEntries(
+    fields.filter(([, item]) => item !== undefined).map(([name, item]) => [name, plainValue(item, depth + 1)]),
+  )
+}
+
+/** Undefined if the bytes are not printable text. */
+export function textOf(bytes: Buffer): string | undefined {
+  if (!isUtf8(bytes)) return undefined
+  const text = bytes.toString()
+  return /[^\t\n\r -\uffff]/.test(text) ? undefined : text
+}
+
+/** Undefined if the string is not JSON. */
+export function parsedJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
