@@ -43,6 +43,21 @@ test('data that was overwritten comes back, although a file of the same name in 
   expect([read('a/log'), read('b/log')]).toEqual(['old', 'new'])
 })
 
+test.for([
+  [true, 0],
+  [false, 3],
+] as const)(
+  'a large file that was just synced is copied unless the scan is routine (%s)',
+  async ([isRoutine, lostBytes]) => {
+    const { data, overwrite, path } = await begin({ log: 'old' })
+    fs.truncateSync(path('log'), 500 * 2 ** 20)
+    data.record({ type: 'synced', path: path('log') })
+    await data.scan({ isRoutine })
+    overwrite('log', 'new')
+    expect(data.losePower()).toEqual({ lostBytes })
+  },
+)
+
 test('what is appended after a sync is lost even if no scan came in between', async () => {
   const { data, path, read } = await begin({ log: 'a' })
   fs.appendFileSync(path('log'), 'b')

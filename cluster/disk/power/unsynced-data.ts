@@ -42,6 +42,10 @@ const defaultLimits: Limits = { copyBytes: 128 * 2 ** 20, fileBytes: 512 * 2 ** 
 /** The longest tick of the clock that dates files, with a margin. */
 const clockTickMs = 20
 
+/** A routine scan copies a larger file only if it was not synced for 4 ms per further megabyte. */
+const smallBytes = 4 * 2 ** 20
+const waitBytesPerMs = 2 ** 18
+
 interface Baseline {
   readonly timeMs: number
   readonly size: number
@@ -81,12 +85,17 @@ export class UnsyncedData {
     if (stats?.isFile()) this.#baselines.set(identityOf({ name, stats }), baselineOf(stats, timeMs))
   }
 
-  /** Renews outdated baselines and copies their files. The files that changed last get the memory first. */
-  async scan(): Promise<void> {
+  /**
+   * Renews outdated baselines and copies their files. The files that changed last get the memory first. A routine scan
+   * leaves out a large file that was just synced, because the next sync would probably outdate the copy before it is done.
+   */
+  async scan({ isRoutine = false } = {}): Promise<void> {
     let freeBytes = this.#limits.copyBytes
     for (const file of this.#renewBaselines().sort((a, b) => b.stats.mtimeMs - a.stats.mtimeMs)) {
       const baseline = this.#baselines.get(identityOf(file))
       if (baseline === undefined || baseline.isTooLarge) continue
+      const isFresh = performance.now() - baseline.timeMs < (baseline.size - smallBytes) / waitBytesPerMs
+      if (isRoutine && isFresh && baseline.copy === undefined) continue
       const copy = baseline.copy ?? (await this.#copy(file, baseline, freeBytes))
       if (copy === undefined) continue
       if (copy === 'too large' || copy.bytes > freeBytes) {

@@ -5,9 +5,9 @@ import type { FileEvent } from './strace.ts'
 import { UnsyncedData } from './unsynced-data.ts'
 import { type Command, noLoss, type WorkerSetup } from './worker.ts'
 
-/** The pause after a scan is this many times its duration, so scans take about a tenth of a core. */
-const pauseFactor = 9
-const minPauseMs = 20
+/** The pause after a scan is this many times its duration, so scans take at most a twentieth of a core. */
+const pauseFactor = 19
+const minPauseMs = 50
 /** A scan that had much to copy says little about the next one. */
 const maxPauseMs = 1000
 
@@ -40,7 +40,7 @@ async function losePower(): Promise<void> {
 function scanAfter(pauseMs: number): void {
   setTimeout(enqueue, pauseMs, async () => {
     const startMs = performance.now()
-    await data.scan()
+    await data.scan({ isRoutine: true })
     scanAfter(Math.min(Math.max((performance.now() - startMs) * pauseFactor, minPauseMs), maxPauseMs))
   })
 }

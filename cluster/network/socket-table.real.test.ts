@@ -1,0 +1,33 @@
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer } from 'node:net'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { isListening, listeningPorts, usedPorts } from './socket-table.ts'
+
+const host = '127.0.0.1'
+
+async function listening() {
+  const server = createServer().listen(0, host)
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  return { server, port: (server.address() as AddressInfo).port }
+}
+
+test('all listeners are found, also if they fill several reads, and no connection is taken for one', async () => {
+  const ports = (await Promise.all(Array.from({ length: 40 }, listening))).map(({ port }) => port)
+  const client = connect(ports[0] ?? 0, host)
+  onTestFinished(() => void client.destroy())
+  await once(client, 'connect')
+  const { localPort = 0 } = client
+  expect(ports.filter((port) => !isListening({ host, port }))).toEqual([])
+  expect(isListening({ host: '127.0.0.2', port: ports[0] ?? 0 })).toBe(false)
+  expect(isListening({ host, port: localPort })).toBe(false)
+  expect(usedPorts()).toContain(localPort)
+})
+
+test('a listener that replaces another one is seen, although the number of sockets is the same', async () => {
+  const first = await listening()
+  await vi.waitFor(() => expect(listeningPorts(process.pid)).toContain(first.port), 10_000)
+  first.server.close()
+  const { port } = await listening()
+  await vi.waitFor(() => expect(listeningPorts(process.pid)).toContain(port), 10_000)
+})

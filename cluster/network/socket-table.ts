@@ -1,0 +1,93 @@
+/**
+ * Reads the kernel's tables of TCP sockets. To list the connections of any network, the kernel walks through a hash table
+ * of the whole machine, which takes milliseconds. Checks that poll must therefore read as little as possible.
+ */
+import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
+import type { Address } from './messages.ts'
+
+type Pid = number | 'self'
+
+interface Socket {
+  /** In hexadecimal, as in the table. */
+  readonly address: string
+  readonly port: number
+  readonly isListening: boolean
+}
+
+/** Whether a server accepts connections at this IPv4 address or at `::1`, in the network of the process `pid`. */
+export function isListening({ host, port }: Address, pid: Pid = 'self'): boolean {
+  const [a = 0, b = 0, c = 0, d = 0] = host.split('.').map(Number)
+  const wanted = host === '::1' ? `${'0'.repeat(24)}01000000` : Buffer.of(d, c, b, a).toString('hex').toUpperCase()
+  const isWanted = (address: string): boolean => address.endsWith(wanted) || address.endsWith('00000000')
+  return listenersOf(pid).some((socket) => socket.port === port && isWanted(socket.address))
+}
+
+/** The ports on which servers listen in the network of a process. */
+export function listeningPorts(pid: number): readonly number[] {
+  return [...new Set(listenersOf(pid).map(({ port }) => port))]
+}
+
+/** The local ports of all sockets in the network of this process. */
+export function usedPorts(): ReadonlySet<number> {
+  const sockets = tables.flatMap(({ table }) => socketsIn(textOf(`/proc/self/net/${table}`)))
+  return new Set(sockets.map(({ port }) => port))
+}
+
+/** A kernel without IPv6 has only the first one. */
+const tables = [
+  { table: 'tcp', counters: 'sockstat' },
+  { table: 'tcp6', counters: 'sockstat6' },
+]
+/** One socket may close while another opens, which leaves their number unchanged. */
+const trustedMs = 500
+const forgottenMs = 60_000
+const known = new Map<string, { readonly inUse: string; readonly timeMs: number; readonly sockets: Socket[] }>()
+
+/** The table of a node's own network is read again only if the number of its sockets has changed, or after a while. */
+function listenersOf(pid: Pid): Socket[] {
+  if (pid === 'self') return tables.flatMap(({ table }) => readListeners(`/proc/self/net/${table}`))
+  const timeMs = performance.now()
+  for (const [path, entry] of known) if (timeMs - entry.timeMs > forgottenMs) known.delete(path)
+  return tables.flatMap(({ table, counters }) => {
+    const path = `/proc/${pid}/net/${table}`
+    const [, inUse = ''] = /^TCP6?: inuse (\d+)/m.exec(textOf(`/proc/${pid}/net/${counters}`)) ?? []
+    const last = known.get(path) ?? { inUse: '0', timeMs, sockets: [] }
+    const isCurrent = inUse !== '' && inUse === last.inUse && timeMs - last.timeMs < trustedMs
+    const entry = isCurrent ? last : { inUse, timeMs, sockets: readListeners(path) }
+    known.set(path, entry)
+    return entry.sockets
+  })
+}
+
+const chunk = Buffer.alloc(2048)
+
+/** The table begins with the listening sockets, so it is read only up to the first connection. */
+function readListeners(path: string): Socket[] {
+  if (!existsSync(path)) return []
+  const fd = openSync(path, 'r')
+  try {
+    let text = ''
+    for (;;) {
+      const length = readSync(fd, chunk)
+      text += chunk.toString('latin1', 0, length)
+      const sockets = socketsIn(text)
+      const listeners = sockets.filter((socket) => socket.isListening)
+      if (length === 0 || listeners.length < sockets.length) return listeners
+    }
+  } finally {
+    closeSync(fd)
+  }
+}
+
+function socketsIn(text: string): Socket[] {
+  const rows = text.matchAll(/^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) [0-9A-F]+:[0-9A-F]{4} (..) /gm)
+  return Array.from(rows, ([, address = '', port = '', state]) => ({
+    address,
+    port: Number.parseInt(port, 16),
+    isListening: state === '0A',
+  }))
+}
+
+function textOf(path: string): string {
+  return existsSync(path) ? readFileSync(path, 'latin1') : ''
+}
