@@ -33,7 +33,7 @@ export {
   type TypedDefinition,
 } from './cluster/definitions/definition.ts'
 export { type CommandFaultDefinition, defineFault, type FaultDefinition } from './cluster/faults/define-fault.ts'
-export type { Decode, DecodeContext, Decoded, MessageFormats } from './cluster/messages/decode/formats.ts'
+export type { Decode, DecodeContext, Decoded, MessageFormats } from './cluster/messages/formats.ts'
 export { type ClusterDefinition, defineCluster } from './cluster/runtimes/already-running/definition.ts'
 export type { Fault } from './cluster/system/fault.ts'
 export { AttemptFailed, type FaultContext } from './cluster/system/fault-code.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
-import type { MessageFormats } from '../messages/decode/formats.ts'
+import type { MessageFormats } from '../messages/formats.ts'
 import type { StopSignal } from '../processes/process-tree.ts'
 import type { DefinedNode } from '../system/defined-node.ts'
 import type { Fault } from '../system/fault.ts'

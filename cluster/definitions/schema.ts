@@ -2,7 +2,7 @@
 import * as v from 'valibot'
 import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from '../base/schema.ts'
 import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
-import type { MessageFormats } from '../messages/decode/formats.ts'
+import type { MessageFormats } from '../messages/formats.ts'
 import { stopSignals } from '../processes/process-tree.ts'
 import type { LogEventName, MaelstromDefinition, Members, SystemDefinition } from './definition.ts'
 

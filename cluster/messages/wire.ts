@@ -3,7 +3,9 @@
  *
  *   runtime -> `Tap` -> decoder -> `WireListener`
  */
-import type { NodeId } from '../system/operation.ts'
+
+/** As in `cluster/system/`, which imports this file. */
+type NodeId = string
 
 /** Where a runtime reports the traffic between nodes. One that has whole messages skips the tap, and numbers them itself. */
 export interface Wire {
@@ -65,5 +67,7 @@ export interface WireListener {
   sent(message: WireMessage): void
   /** The message may have reached its receiver. A duplicated message is delivered more than once. */
   delivered(message: WireMessage, timeUs: number): void
+  /** The runtime knows that the message will never arrive, and says why in one word. Most runtimes do not know. */
+  lost?(message: WireMessage, why: string): void
   gap(gap: Gap): void
 }

@@ -117,8 +117,6 @@ export interface Observers {
   /** Receives the traffic between the nodes. */
   readonly wire?: Wire | undefined
   readonly inspect?: Inspection | undefined
-  /** Selects the messages that `System.messages` returns. Default: none. */
-  readonly keepsMessage?: ((times: Pick<NodeMessage, 'sentUs' | 'receivedUs'>) => boolean) | undefined
 }
 
 /** Where a simulation of the user's programs stops for a debugger. */

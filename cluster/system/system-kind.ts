@@ -1,7 +1,7 @@
 /** A kind of system under test: its options, what its nodes report, and the runtimes that can run them. */
 
 import type { KnownBug, OptionSpec, Options, RunSettings, Variations } from '../base/settings.ts'
-import type { MessageFormats } from '../messages/decode/formats.ts'
+import type { MessageFormats } from '../messages/formats.ts'
 import type { Fault } from './fault.ts'
 import type { RealRuntime, SimulatedRuntime } from './runtime.ts'
 import type { NodeId } from './system.ts'

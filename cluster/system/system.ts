@@ -169,10 +169,14 @@ export interface ProtocolError {
 
 /** A message between two nodes, with its times on the tester's clock. */
 export interface NodeMessage {
+  /** Counts all messages of the run in the order of sending, also those that were not kept. Older releases have none. */
+  readonly id?: number
   readonly sentUs: number
-  /** Absent if the message was lost. */
+  /** Absent if the message was not delivered. */
   readonly receivedUs?: number
-  /** Why the message was lost, in one word. */
+  /** When it was delivered again. */
+  readonly duplicatesUs?: readonly number[]
+  /** Why the message was lost, in one word, if that is known. */
   readonly lost?: string
   readonly from: NodeId
   readonly to: NodeId
@@ -183,6 +187,15 @@ export interface NodeMessage {
   readonly term?: number
   /** True for an accepted append without entries and for its reply. Reports can hide these, as there are many. */
   readonly isHeartbeat?: boolean
+  /** The `id` of the request that it responds to, if that is proven. */
+  readonly requestId?: number
+  /** The path of an HTTP request, or the method of a gRPC call. */
+  readonly path?: string
+  /** The status of an HTTP response. */
+  readonly status?: number
+  readonly body?: unknown
+  /** Long lists and strings in the body were cut. */
+  readonly isAbridged?: boolean
 }
 
 /** A client's connection to one node. */
@@ -411,8 +424,6 @@ export interface System {
   absentNodes?(): readonly NodeId[]
   /** Requests a node's status; `undefined` if it does not answer in time. */
   status?(node: NodeId, timeoutMs: number, done: (status: NodeStatus | undefined) => void): void
-  /** The messages between the nodes, if the tester has carried them. */
-  messages?(): readonly NodeMessage[]
   /** The messages so far. `undefined` unless the tester carries every message of the nodes. */
   messageCounts?(): MessageCounts | undefined
   /** Audits what the nodes have recorded about themselves. `startUs` becomes time 0. */

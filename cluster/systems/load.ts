@@ -9,8 +9,8 @@ import { checkDefinition, commandsOf, definitionWarnings, withoutStrayFields } f
 import type { MaelstromDefinition, SystemDefinition } from '../definitions/definition.ts'
 import { loadModule } from '../definitions/modules.ts'
 import { maelstromTemplate, templateDefinition } from '../definitions/yaml/template.ts'
-import type { MessageFormats } from '../messages/decode/formats.ts'
 import { protobufDecoder } from '../messages/decode/protobuf.ts'
+import type { MessageFormats } from '../messages/formats.ts'
 import {
   type ClusterDefinition,
   checkCluster,

@@ -155,7 +155,7 @@ export function simulationSuite(name: string, options: () => Omit<PlanOptions, '
     const observed = await runSimulated(planFor('v2-plain-1'), {
       hashes: true,
       onMessage() {},
-      keepsMessage: () => true,
+      keepsMessagesAt: [0],
     })
     expect([observed.history, observed.events]).toEqual([plain.history, plain.events])
     expect((await runSimulated(planFor('v2-plain-1'), { hashes: true })).digest).toBe(observed.digest)

@@ -43,6 +43,7 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     ...judgement.notes,
     ...misspellingNotes(workload, kind.operations),
     ...(judgement.outcome === 'illegal' ? settingNotes(plan, kind) : []),
+    ...run.traffic.notesOf(judgement),
     ...fileNotes,
   ]
   const shown = withRawResponses(judgement, result.responses)

@@ -14,6 +14,7 @@ import { createDirectory, type DirectoryOptions, type RunDirectory } from './dir
 import { describeEnvironment } from './environment.ts'
 import type { HistorySize } from './history-limits.ts'
 import { Nodes } from './nodes.ts'
+import { RunWire } from './wire.ts'
 
 export interface RunOptions extends DirectoryOptions {
   /** Default: those that the plan names. */
@@ -42,6 +43,7 @@ export interface PreparedRun {
   readonly clock: Clock
   /** Not started yet. The caller must stop them. */
   readonly nodes: Nodes
+  readonly traffic: RunWire
   /** Present with `failFast`. */
   readonly watcher: Watcher | undefined
   readonly display: Display | undefined
@@ -75,9 +77,13 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   const unlock = lockDirectory(stored.dir)
   try {
     const clock = realClock()
-    const system = await runtime.create({ ...setup, directory: stored.nodes, logDirectory: stored.logs, clock })
+    const traffic = new RunWire(kind)
+    const places = { directory: stored.nodes, logDirectory: stored.logs }
+    const system = await runtime.create({ ...setup, ...places, clock, wire: traffic.wire })
+    traffic.follow(system)
     const display = options.isShown ? showRun(plan, kind) : undefined
-    return { plan, parts, environment, stored, clock, nodes: new Nodes(system, stored), watcher, display, unlock }
+    const nodes = new Nodes(system, stored)
+    return { plan, parts, environment, stored, clock, nodes, traffic, watcher, display, unlock }
   } catch (error) {
     unlock?.()
     throw error

@@ -1,8 +1,6 @@
 /** The last step of a real run: writes its outcome and its report. If the disk is full, the caller still gets both. */
 import { shortened } from '../../results/report/figures.ts'
-import { endOfRun } from '../../results/report/page.ts'
 import { reasonOf } from '../../results/store/disk.ts'
-import { brokeAt, messagesAround } from '../../results/store/messages.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { type RunSummary, readSummary, summaryOf, writeReport } from '../../results/summaries/of-run.ts'
 import type { PreparedRun } from './prepare.ts'
@@ -16,7 +14,7 @@ export interface Report {
 }
 
 export function storeRun(run: PreparedRun, recording: Recording, judged: Outcome): Report {
-  const { stored, nodes } = run
+  const { stored, traffic } = run
   const { result, startUs = 0 } = recording
   try {
     stored.writeOutcome(judged)
@@ -28,8 +26,7 @@ export function storeRun(run: PreparedRun, recording: Recording, judged: Outcome
     return reportFromMemory(run, recording, outcome, [])
   }
   try {
-    const broke = brokeAt(judged, result.events, endOfRun(result))
-    const messages = judged.outcome === 'valid' ? [] : messagesAround(broke, nodes.system.messages?.() ?? [], startUs)
+    const messages = traffic.messagesOf(judged, result, startUs)
     if (messages.length > 0) stored.writeMessages(messages)
     recording.clearHistory() // The report reads it from its file.
     return { outcome: judged, text: writeReport(stored.dir), summary: readSummary(stored.dir) }

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
+import { masked } from '../../cluster/base/secrets.ts'
 import type { Observers } from '../../cluster/system/runtime.ts'
 import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
 import { type Plan, setupOf } from '../../nemesis/plan.ts'
@@ -11,6 +12,7 @@ import { judge } from '../judge/judge.ts'
 import { withResponders } from '../judge/responses.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import { partsOf, runtimeOf } from '../plan/parts.ts'
+import { RunWire } from '../run/wire.ts'
 import type { SessionResult } from '../session/result.ts'
 import { Session } from '../session/session.ts'
 import { watcherOf } from '../session/watcher.ts'
@@ -26,9 +28,9 @@ export interface SimulatedRun extends SessionResult {
   readonly startUs: number
   /** A hash of time, node and kind of every event. Empty unless `hashes` was set. */
   readonly digest: string
-  /** Those that `keepsMessage` has selected, on the simulation's clock. */
-  readonly messages: readonly NodeMessage[]
-  /** What each node has printed, if the nodes are the user's programs. `messages` is then complete. */
+  /** The messages to store, on the history's clock. Absent if they were not recorded. */
+  readonly messages?: readonly NodeMessage[]
+  /** What each node has printed, if the nodes are the user's programs. */
   readonly logs?: Readonly<Record<string, string>>
 }
 
@@ -37,6 +39,11 @@ export interface SimulateOptions extends Observers {
   readonly onSystem?: (event: SystemEvent) => void
   /** Compute `digest`, which makes the run a little slower. */
   readonly hashes?: boolean
+  /**
+   * Record the messages, above all those around these times of the simulation's clock. The user's programs are always
+   * recorded. Built-in nodes are so fast that it is cheaper to repeat the few runs that are stored.
+   */
+  readonly keepsMessagesAt?: readonly number[]
   /** Freeze the nodes and end the run as soon as the history is illegal. */
   readonly failFast?: boolean
   /** When a run of the user's programs is repeated in a new process, and compared. Default: if it fails. */
@@ -44,7 +51,7 @@ export interface SimulateOptions extends Observers {
 }
 
 export async function simulateHere(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
-  const { onTrace, onSystem, hashes = false, failFast = false, repeats, ...observers } = options
+  const { onTrace, onSystem, hashes = false, failFast = false, repeats, keepsMessagesAt, ...observers } = options
   const parts = partsOf(plan)
   const { system: kind, workload } = parts
   const hash = hashes ? createHash('sha256') : undefined
@@ -53,13 +60,17 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     onTrace?.(timeUs, node, what)
   }
   const { seed = plan.seed, ...world } = plan.world ?? {}
-  const simulation = await runtimeOf(plan.system.name, kind, 'sim').create({
+  const runtime = runtimeOf(plan.system.name, kind, 'sim')
+  const traffic = (keepsMessagesAt ?? runtime.isolation) && new RunWire(kind)
+  for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
+  const simulation = await runtime.create({
     ...setupOf(plan, workload),
-    ...{ seed, world, ...observers },
+    ...{ seed, world, wire: traffic?.wire, ...observers },
     durationMs: plan.durationMs,
     onTrace: (hash ?? onTrace) && traced,
   })
   const { system, clock } = simulation
+  traffic?.follow(system)
   let result: SessionResult | undefined
   const session = new Session({
     ...{ plan, parts, kind, system, clock },
@@ -89,14 +100,15 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       result = { ...result, harness: [...result.harness, uncaught] }
       outcome = judge(plan, workload, withResponders(result), conditions)
     }
+    const notes = traffic?.notesOf(outcome).map(masked) ?? []
     return {
       ...result,
-      outcome,
+      outcome: { ...outcome, notes: [...outcome.notes, ...notes] },
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,
       digest: hash?.digest('hex').slice(0, 16) ?? '',
-      messages: system.messages?.() ?? [],
+      ...(traffic && { messages: traffic.messagesOf(outcome, result, startUs ?? 0) }),
       ...(simulation.logs && { logs: simulation.logs(startUs ?? 0) }),
     }
   } finally {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { masked } from '../../cluster/base/secrets.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
-import { brokeAt, type Failure, isNear, messagesAround, type StoredMessage } from '../../results/store/messages.ts'
+import { failureTimes, type StoredMessage } from '../../results/store/messages.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import type { Environment } from '../../results/store/run.ts'
 import { writeAtomically } from '../../results/store/store.ts'
@@ -36,8 +36,8 @@ export async function storeSimulated(
   events.close()
   stored.writeEvidence(run.evidence)
   stored.writeOutcome(run.outcome)
-  if (run.outcome.outcome !== 'valid')
-    stored.writeMessages(await messagesNear(plan, run, brokeAt(run.outcome, run.events, endOfRun(run))))
+  const messages = run.messages ?? (await recordedAgain(plan, run))
+  if (messages.length > 0) stored.writeMessages(messages)
   if (isFailure(run.outcome.outcome)) writeRegression(stored.dir, plan, run.outcome)
   return { dir: stored.dir, text: writeReport(stored.dir) }
 }
@@ -55,13 +55,10 @@ function writeRegression(dir: string, plan: Plan, { outcome, cause, invariant }:
   writeAtomically(dir, 'regression.json', `${JSON.stringify(regression, undefined, 2)}\n`)
 }
 
-/** Finds the messages around the failure of a simulated run, by repeating the run. */
-export async function messagesNear(plan: Plan, run: SimulatedRun, failure: Failure): Promise<StoredMessage[]> {
-  const { startUs } = run
-  if (run.logs) return messagesAround(failure, run.messages, startUs)
-  const { messages } = await runSimulated(plan, {
-    keepsMessage: ({ sentUs, receivedUs = sentUs }) =>
-      isNear(failure, { sentUs: sentUs - startUs, receivedUs: receivedUs - startUs }),
-  })
-  return messagesAround(failure, messages, startUs)
+/** Repeats a run that has not recorded its messages. */
+async function recordedAgain(plan: Plan, run: SimulatedRun): Promise<readonly StoredMessage[]> {
+  const { outcome, events, startUs, frozen } = run
+  if (outcome.outcome === 'valid') return []
+  const keepsMessagesAt = failureTimes(outcome, events, endOfRun(run)).map((timeUs) => startUs + timeUs)
+  return (await runSimulated(plan, { keepsMessagesAt, failFast: frozen !== undefined })).messages ?? []
 }

@@ -3,10 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { exampleEnvironment, examplePlan, illegalRun, stuckRun, validRun, withMessages } from './examples.fixture.ts'
-import { brokeAt, failureOf, isNear, isStoredMessage, nearest } from './messages.ts'
+import { brokeAt, failureOf, failureTimes, isStoredMessage } from './messages.ts'
 import { createRun, readRun } from './store.ts'
-
-const at = (sentUs: number, receivedUs?: number) => ({ sentUs, ...(receivedUs === undefined ? {} : { receivedUs }) })
 
 test('the failure of an illegal run is the last answer of its anomaly', () => {
   const { outcome, events } = illegalRun()
@@ -22,11 +20,12 @@ test('a run first went wrong where an invariant broke, or at the answer that its
   expect(brokeAt({ ...outcome!, explained, invariant }, events, 2e7).timeUs).toBe(8e6)
 })
 
-test('the messages of the whole period of a loss are kept', () => {
+test('the messages at both ends of the period of a loss are wanted, and those of the anomaly', () => {
   const { outcome, events } = illegalRun()
   const explained = { timeUs: 5e6, what: 'n2 became leader', period: { fromUs: 1e6, toUs: 9e6 } }
-  const broke = brokeAt({ ...outcome!, explained }, events, 2e7)
-  expect([0.5e6, 1.5e6, 8.5e6, 9.5e6].map((us) => isNear(broke, at(us)))).toEqual([false, true, true, false])
+  expect(failureTimes({ ...outcome!, explained }, events, 2e7)).toEqual(
+    expect.arrayContaining([1e6, 5e6, 9e6, failureOf(outcome, events, 2e7).timeUs]),
+  )
 })
 
 test('the failure of a crashed run is the death of the node; otherwise it is the end of the run', () => {
@@ -40,28 +39,6 @@ test('the failure of a crashed run is the death of the node; otherwise it is the
     what: 'n2 crashed',
   })
   expect(failureOf(stuckRun().outcome, deaths, 9_000)).toEqual({ timeUs: 9_000, what: 'the run ended' })
-})
-
-test.each([
-  ['sent more than 2 s before the failure', at(7_999_999), false],
-  ['sent 2 s before the failure', at(8_000_000), true],
-  ['sent long before the failure, but received near it', at(1, 9_000_000), true],
-  ['sent 0.2 s after the failure', at(10_200_000, 10_300_000), true],
-  ['sent more than 0.2 s after the failure', at(10_200_001), false],
-])('whether a message is kept that was %s: %j', (_title, message, isKept) => {
-  expect(isNear({ timeUs: 10_000_000, what: '' }, message)).toBe(isKept)
-})
-
-test('of too many messages the nearest are kept in order, with a preference for those before the failure', () => {
-  const messages = [at(100), at(200), at(300), at(400), at(500)]
-  expect(nearest(messages, { timeUs: 300, what: '' }, 3)).toEqual([at(100), at(200), at(300)])
-  const many = Array.from({ length: 6_000 }, (_, sentUs) => at(sentUs))
-  const kept = nearest(many, { timeUs: 6_000, what: '' })
-  expect(kept).toEqual(many.slice(-5_000))
-})
-
-test('a delayed message counts as near if it was received near the failure', () => {
-  expect(nearest([at(0, 299), at(200)], { timeUs: 300, what: '' }, 1)).toEqual([at(0, 299)])
 })
 
 const whole = { sentUs: 1, from: 'n1', to: 'n2', type: 'vote-reply', term: 1, text: 'vote granted' }

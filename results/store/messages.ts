@@ -1,4 +1,4 @@
-/** Chooses the messages between nodes that a failing run stores: those near the moment when it went wrong. */
+/** The messages between nodes that a failing run stores, and the moments at which it went wrong. */
 import { crashesIn } from '../../cluster/system/crashes.ts'
 import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
 import type { Outcome } from './outcome.ts'
@@ -13,10 +13,6 @@ export interface Failure {
   readonly period?: { readonly fromUs: number; readonly toUs: number }
 }
 
-/** Messages are kept from `beforeUs` before the failure until `afterUs` after it, at most `keptAtMost` of them. */
-const beforeUs = 2_000_000
-const afterUs = 200_000
-const keptAtMost = 5_000
 /**
  * A message after the failure counts as this many times farther away from it, because earlier messages explain more.
  */
@@ -47,38 +43,20 @@ export function brokeAt(outcome: Outcome | undefined, events: readonly SystemEve
   return { ...earliest, ...(explained?.period && { period: explained.period }) }
 }
 
-/** Whether a message was sent or received near enough to a failure to be kept. */
-export function isNear(
-  { timeUs, period }: Failure,
-  { sentUs, receivedUs }: Pick<StoredMessage, 'sentUs' | 'receivedUs'>,
-): boolean {
-  const overlaps = (fromUs: number, toUs: number): boolean =>
-    sentUs <= toUs + afterUs && (receivedUs ?? sentUs) >= fromUs
-  return overlaps(timeUs - beforeUs, timeUs) || (period !== undefined && overlaps(period.fromUs, period.toUs))
-}
-
-/** The messages to store for a failure. Those given have the times of a clock on which the history began at `startUs`. */
-export function messagesAround(failure: Failure, messages: readonly NodeMessage[], startUs: number): StoredMessage[] {
-  const onClock = messages.map(({ sentUs, receivedUs, ...message }) => ({
-    sentUs: sentUs - startUs,
-    ...(receivedUs === undefined ? {} : { receivedUs: receivedUs - startUs }),
-    ...message,
-  }))
-  const { timeUs, period } = failure
-  // If a loss has too many messages, those in the middle of its period are left out first.
-  const moments = period === undefined ? [timeUs] : [timeUs, period.fromUs, period.toUs]
-  return nearestTo(
-    moments,
-    onClock.filter((message) => isNear(failure, message)),
-    keptAtMost,
-  )
+/** The moments whose messages a reader of the report will look for. */
+export function failureTimes(outcome: Outcome, events: readonly SystemEvent[], endUs: number): number[] {
+  const { invariant, explained, anomaly } = outcome
+  const { fromUs, toUs } = explained?.period ?? {}
+  const calls = (anomaly?.core ?? []).slice(0, 12).map(({ callUs }) => callUs)
+  const times = [invariant?.timeUs, explained?.timeUs, fromUs, toUs, failureOf(outcome, events, endUs).timeUs, ...calls]
+  return times.filter((timeUs) => timeUs !== undefined)
 }
 
 /** The messages nearest to a failure, in the order they were sent. */
 export function nearest<T extends Pick<StoredMessage, 'sentUs' | 'receivedUs'>>(
   messages: readonly T[],
   { timeUs }: Failure,
-  atMost: number = keptAtMost,
+  atMost: number,
 ): T[] {
   return nearestTo([timeUs], messages, atMost)
 }

@@ -1,6 +1,6 @@
 /** Decodes the payload of a frame: with the definition's function, as Protocol Buffers, as JSON, or as a form. */
 import { brotliDecompressSync, unzipSync } from 'node:zlib'
-import type { Decode, DecodeContext, Decoded } from './formats.ts'
+import type { Decode, DecodeContext, Decoded } from '../formats.ts'
 import type { Frame } from './frame.ts'
 import { messageBytesAtMost, Undecodable } from './input.ts'
 import type { ProtobufDecoder } from './protobuf.ts'

@@ -1,5 +1,5 @@
 /** Recognizes the transport of a stream by its first bytes, and finds the messages in it. */
-import type { Decoded } from './formats.ts'
+import type { Decoded } from '../formats.ts'
 import type { Direction, Exchange, Frame } from './frame.ts'
 import { readRequests, readResponses } from './http.ts'
 import { preface, readHttp2 } from './http2.ts'

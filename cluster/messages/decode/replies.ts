@@ -3,8 +3,8 @@
  * reply gets a request only if exactly one fits: it has the id, has reached the replying node, and is not answered yet.
  */
 import { isObject } from '../../base/schema.ts'
+import type { Decoded } from '../formats.ts'
 import type { WireMessage } from '../wire.ts'
-import type { Decoded } from './formats.ts'
 
 export type Ids = Pick<Decoded, 'id' | 'replyTo'>
 

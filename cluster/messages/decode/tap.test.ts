@@ -1,8 +1,8 @@
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import type { Decode } from '../formats.ts'
 import { decoded, decodedInAnyPieces, listening, type Seen, type Write } from './decode.fixture.ts'
-import type { Decode } from './formats.ts'
 import { Framing } from './framing.ts'
 import { decodingTap } from './tap.ts'
 
@@ -101,7 +101,8 @@ test.each<[string, (json: Buffer) => Buffer | string]>([
   ['as netstrings', (json) => `${json.length}:${json},`],
   ['after a line with the length', (json) => `${json.length}\n${json}`],
 ])('JSON values %s are decoded, however the stream is split', (_name, encode) => {
-  const bodies = fc.array(fc.record({ text: fc.string({ unit: 'binary' }), value: fc.jsonValue() }))
+  const isExact = (value: unknown): boolean => !/\d{16}/.test(JSON.stringify(value))
+  const bodies = fc.array(fc.record({ text: fc.string({ unit: 'binary' }), value: fc.jsonValue().filter(isExact) }))
   const sizes = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 })
   // The length of the first message may be any byte, such as that of a brace.
   const examples = [10, 32, 49, 91, 123, 256].map((length) => [length, [], [1]] as [number, [], number[]])
@@ -112,6 +113,11 @@ test.each<[string, (json: Buffer) => Buffer | string]>([
     expect([messages.map(({ body }) => JSON.stringify(body)), gaps]).toEqual([texts, []])
   })
   fc.assert(property, { numRuns: 25, examples })
+})
+
+test('an integer that a number would round keeps its digits', () => {
+  const { messages } = decoded([['n1', '{"id":9007199254740993,"timeUs":1700000000000000}']])
+  expect(messages[0]?.body).toEqual({ id: '9007199254740993', timeUs: 1_700_000_000_000_000 })
 })
 
 test('damaged streams throw nothing, and give the same result however they are split', () => {

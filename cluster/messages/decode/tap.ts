@@ -1,8 +1,8 @@
 /** Turns the bytes of the connections between nodes into whole messages, and tells when each was delivered. */
 import type { NodeId } from '../../system/operation.ts'
+import type { Decoded, MessageFormats } from '../formats.ts'
 import type { Tap, TappedConnection, WireListener, WireMessage } from '../wire.ts'
 import { callDecode, type Decoders, messagesIn, type Side } from './bodies.ts'
-import type { Decoded, MessageFormats } from './formats.ts'
 import type { Frame } from './frame.ts'
 import { Framing } from './framing.ts'
 import { messageBytesAtMost, Undecodable } from './input.ts'

@@ -26,11 +26,16 @@ export function textOf(bytes: Buffer): string | undefined {
   return /[^\t\n\r -\uffff]/.test(text) ? undefined : text
 }
 
-/** Undefined if the string is not JSON. */
+/** Undefined if the string is not JSON. An integer that a number cannot hold exactly becomes a string. */
 export function parsedJson(text: string): unknown {
   try {
-    return JSON.parse(text)
+    return /[:,[] ?-?\d{16}/.test(text) ? JSON.parse(text, keepingDigits) : JSON.parse(text)
   } catch {
     return undefined
   }
+}
+
+function keepingDigits(_name: string, value: unknown, context?: { source?: string }): unknown {
+  const isRounded = typeof value === 'number' && !Number.isSafeInteger(value) && /^-?\d+$/.test(context?.source ?? '')
+  return isRounded ? context?.source : value
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Message } from '../raft/message.ts'
-import { describeMessage, heartbeatsOf } from './messages.ts'
+import { describeMessage } from './messages.ts'
 
 const way = { from: 'n1', to: 'n2', term: 4 }
 const entry = (index: number) => ({ index, term: 3, kind: 'command' as const, payload: 'x' })
@@ -25,34 +25,4 @@ test.each<[Message, string]>([
   [{ ...way, type: 'snapshot-reply', match: 0, index: 30, received: 3, round: 7 }, 'snapshot chunks 3 commit 0'],
 ])('%j is described as %j', (message, text) => {
   expect(describeMessage(message)).toBe(text)
-})
-
-const message = (fields: object): Message =>
-  ({
-    type: 'append-request',
-    from: 'n1',
-    to: 'n2',
-    term: 1,
-    round: 5,
-    prev: { index: 1, term: 1 },
-    entries: [],
-    commit: 1,
-    ...fields,
-  }) as Message // `fields` contains the remaining fields.
-const beat = message({})
-const appended = message({ entries: [{ index: 2, term: 1, kind: 'command', payload: '' }] })
-const reply = (fields: object): Message =>
-  message({ type: 'append-reply', from: 'n2', to: 'n1', ok: true, match: 1, ...fields })
-const refusal = reply({ ok: false, refused: 1, conflict: { index: 0, term: 0 } })
-
-test.each<[string, Message[], number[]]>([
-  ['a heartbeat and the reply to it', [beat, reply({})], [0, 1]],
-  ['not an append with entries and its reply', [appended, reply({ match: 2 })], []],
-  ['only the heartbeat, if a round had both', [beat, reply({}), appended, reply({ match: 2 })], [0, 1]],
-  ['not a heartbeat that was refused', [beat, refusal], []],
-  ['a heartbeat if another round was refused', [message({ round: 6 }), refusal], [0]],
-  ['a heartbeat if another follower refused', [message({ to: 'n3' }), refusal], [0]],
-  ['not votes', [message({ type: 'vote-request' }), message({ type: 'vote-reply' })], []],
-])('these messages count as heartbeats: %s', (_title, messages, expected) => {
-  expect([...heartbeatsOf(messages)]).toEqual(expected)
 })

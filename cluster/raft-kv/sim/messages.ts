@@ -1,4 +1,4 @@
-/** What observers see of the messages between simulated nodes: their fate, and a brief description. */
+/** What the trace of a simulation shows of a message between nodes: its fate, and a brief description. */
 import type { NodeId, NodeMessage, Unreachable } from '../../system/system.ts'
 import type { LogPosition, Message } from '../raft/message.ts'
 
@@ -27,21 +27,12 @@ export function describedMessage({ message, ...delivery }: Delivery): NodeMessag
   }
 }
 
-/** Also marks the heartbeats, which only the other messages reveal. */
-export function describedMessages(deliveries: readonly Delivery[]): NodeMessage[] {
-  const beats = heartbeatsOf(deliveries.map(({ message }) => message))
-  return deliveries.map((delivery, at) => ({
-    ...describedMessage(delivery),
-    ...(beats.has(at) && { isHeartbeat: true }),
-  }))
-}
-
 /** For example `append 12..14 prev 11/3 commit 10`; `11/3` is index 11, term 3. */
 export function describeMessage(message: Message): string {
   switch (message.type) {
     case 'append-request': {
       const { entries, prev, commit } = message
-      return `${isHeartbeat(message) ? 'heartbeat' : `append ${range(entries.map(({ index }) => index))}`} prev ${place(prev)} commit ${commit}`
+      return `${entries.length === 0 ? 'heartbeat' : `append ${range(entries.map(({ index }) => index))}`} prev ${place(prev)} commit ${commit}`
     }
     case 'append-reply':
       return message.ok
@@ -62,11 +53,6 @@ export function describeMessage(message: Message): string {
   }
 }
 
-/** An append request without entries. */
-function isHeartbeat(message: Message): boolean {
-  return message.type === 'append-request' && message.entries.length === 0
-}
-
 function place({ index, term }: LogPosition): string {
   return `${index}/${term}`
 }
@@ -74,26 +60,4 @@ function place({ index, term }: LogPosition): string {
 function range(indexes: readonly number[]): string {
   const [first, last] = [indexes[0], indexes.at(-1)]
   return first === last ? String(first) : `${first}..${last}`
-}
-
-/**
- * Returns the indexes of heartbeats and of successful replies to them. A reply does not say whether its request had
- * entries, but it has the same round and ends at the same index. A refused heartbeat and its reply are not included,
- * because they matter to the reader.
- */
-export function heartbeatsOf(messages: readonly Message[]): Set<number> {
-  const refused = new Set<string>()
-  const withEntries = new Set<string>()
-  for (const message of messages) {
-    if (message.type === 'append-reply' && !message.ok) refused.add(`${message.to} ${message.from} ${message.round}`)
-    if (message.type !== 'append-request' || isHeartbeat(message)) continue
-    withEntries.add(`${message.from} ${message.to} ${message.round} ${message.entries.at(-1)?.index}`)
-  }
-  const isBeat = (message: Message): boolean => {
-    if (message.type === 'append-request')
-      return isHeartbeat(message) && !refused.has(`${message.from} ${message.to} ${message.round}`)
-    if (message.type !== 'append-reply' || !message.ok) return false
-    return !withEntries.has(`${message.to} ${message.from} ${message.round} ${message.match}`)
-  }
-  return new Set(messages.flatMap((message, at) => (isBeat(message) ? [at] : [])))
 }

@@ -5,7 +5,7 @@ import type { NodeProgram } from '../../program/program.ts'
 import { Scheduler } from '../../runtimes/sim/scheduler.ts'
 import type { SimulatedSetup, Simulation } from '../../system/runtime.ts'
 import { blackBox } from './black-box.ts'
-import { type Delivery, describedMessage, describedMessages } from './messages.ts'
+import { type Delivery, describedMessage } from './messages.ts'
 import { SimSystem } from './system.ts'
 
 export interface SimulationOptions extends SimulatedSetup {
@@ -20,14 +20,9 @@ export interface SimulationOptions extends SimulatedSetup {
 const maxEvents = 50_000_000
 
 export function simulation(setup: SimulationOptions): Simulation {
-  const { program, links, nodes, options, sessions, seed, world, onTrace, onMessage, keepsMessage } = setup
+  const { program, links, nodes, options, sessions, seed, world, onTrace, onMessage } = setup
   const scheduler = new Scheduler()
   const random = seededRandom(seed).fork('world')
-  const kept: Delivery[] = []
-  const observe = (delivery: Delivery): void => {
-    onMessage?.(describedMessage(delivery))
-    if (keepsMessage?.(delivery)) kept.push(delivery)
-  }
   const nodesInSimulation = new SimSystem({
     ...{ program, links, nodes, options, sessions, scheduler, random },
     listener: setup.wire?.listener,
@@ -36,11 +31,11 @@ export function simulation(setup: SimulationOptions): Simulation {
       crashPoints: { probability: world.crashPoints, untilUs: setup.durationMs * 1000 },
     }),
     ...(onTrace && { onTrace }),
-    ...((onMessage ?? keepsMessage) && { onMessage: observe }),
+    ...(onMessage && { onMessage: (delivery: Delivery) => onMessage(describedMessage(delivery)) }),
   })
   const system = setup.isBlackBox ? blackBox(nodesInSimulation, scheduler, random.fork('black box')) : nodesInSimulation
   return {
-    system: Object.assign(system, { messages: () => describedMessages(kept) }),
+    system,
     clock: scheduler,
     runUntil(isOver) {
       while (!isOver())

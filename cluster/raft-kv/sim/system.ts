@@ -215,6 +215,10 @@ export class SimSystem implements System {
     const received: Message = this.#encodesMessages ? JSON.parse(JSON.stringify(message)) : message
     const sent = { sentUs: this.#scheduler.monotonicUs(), from: from.id, to, message }
     const seen = this.#listener && this.#reportSent(sent)
+    const reportLoss = (lost: NonNullable<Delivery['lost']>): void => {
+      this.#onMessage?.({ ...sent, lost })
+      if (seen) this.#listener?.lost?.(seen, lost)
+    }
     link.send({
       deliver: () => {
         // A dead node refuses the message. A moment later `lose` is called.
@@ -223,10 +227,10 @@ export class SimSystem implements System {
         return receiver.deliver(from.id, received)
       },
       lose: (cause) => {
-        this.#onMessage?.({ ...sent, lost: cause })
+        reportLoss(cause)
         from.unreachable(to, cause)
       },
-      drop: () => this.#onMessage?.({ ...sent, lost: 'dropped' }),
+      drop: () => reportLoss('dropped'),
     })
   }
 

@@ -17,7 +17,6 @@ import type {
   MessageCounts,
   NodeAccess,
   NodeId,
-  NodeMessage,
   NodeStatus,
   ReportedEvent,
 } from '../../system/system.ts'
@@ -83,7 +82,6 @@ export interface NodeRunner {
   readonly members?: RunnerMembers | undefined
   /** Exists if the runner itself carries the messages between nodes. It then breaks links in place of the proxies. */
   readonly network?: Pick<LinkProxies, 'cut' | 'heal' | 'setWeather'> & {
-    readonly messages?: readonly NodeMessage[]
     readonly messageCounts?: MessageCounts
   }
   /** Called once, before the first node is started. */

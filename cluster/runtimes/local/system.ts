@@ -26,7 +26,6 @@ import {
   membersOf,
   type NodeAccess,
   type NodeId,
-  type NodeMessage,
   peerLinks,
   replyToUnreachable,
   type System,
@@ -317,10 +316,6 @@ class ProcessSystem implements System {
 
   audited(startUs?: number): AuditResult {
     return this.#options.audit?.(this.#logDirectory, startUs) ?? {}
-  }
-
-  messages(): readonly NodeMessage[] {
-    return this.#runner?.network?.messages ?? []
   }
 
   messageCounts(): MessageCounts | undefined {

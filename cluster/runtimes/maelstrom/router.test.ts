@@ -53,9 +53,9 @@ test('a reply is paired with its request, unless two waiting requests have its i
 const [even, odd] = ['9223372036854775808', '9223372036854775809']
 
 test('a 64-bit integer reaches another node with all its digits, and the report shows them', () => {
-  const { lines, print, router } = network()
+  const { lines, print, wire } = network()
   print('n2', `{"type":"ids","ids":[${odd}]}`)
-  expect([lines.n2[0], router.messages[0]?.text]).toEqual([expect.stringContaining(odd), `ids {"ids":[${odd}]}`])
+  expect([lines.n2[0], wire.messages[0]?.body]).toEqual([expect.stringContaining(odd), { type: 'ids', ids: [odd] }])
 })
 
 test.each(['lin-kv', 'seq-kv'])('%s tells 64-bit keys and values apart, and returns them exactly', (service) => {

@@ -9,7 +9,7 @@ import { drawAction, type WeatherCounts } from '../../faults/weather.ts'
 import type { WireListener } from '../../messages/wire.ts'
 import { readable } from '../../processes/program-output.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
-import type { Link, LinkWeather, MessageCounts, NodeId, NodeMessage, ProtocolError } from '../../system/system.ts'
+import type { Link, LinkWeather, MessageCounts, NodeId, ProtocolError } from '../../system/system.ts'
 import type { LineInput, LineRouter } from '../third-party/process.ts'
 import { Backlog } from './backlog.ts'
 import { parseExact, stringifyExact } from './exact-json.ts'
@@ -39,15 +39,10 @@ export interface RouterOptions {
   readonly listener?: WireListener | undefined
 }
 
-/** If there are more messages, the older half of them is forgotten. */
-const messagesAtMost = 200_000
-
 /** Each unknown destination is reported once, up to this number. */
 const destinationsAtMost = 5
 
 export class Router implements LineRouter {
-  /** The newest messages between nodes, in the order in which they were sent. */
-  readonly messages: Mutable<NodeMessage>[] = []
   readonly messageCounts: Mutable<MessageCounts> = { betweenNodes: 0, withServices: 0 }
   /** The first error of each kind, and the first message to each unknown destination. */
   readonly #protocolErrors: ProtocolError[] = []
@@ -121,17 +116,15 @@ export class Router implements LineRouter {
         this.#afterLatency(() => this.#write(from, reply, releaseReply))
       })
     } else if (this.#options.nodes.includes(dest)) {
-      const record = this.#record(from, dest, body)
-      const reportDelivery = this.#wire?.sent({ from, to: dest }, line)
+      const report = this.#wire?.sent({ from, to: dest }, line)
       const release = this.#backlog.hold(line)
       const deliver = (): void => {
-        record.receivedUs = this.#options.clock.monotonicUs()
-        if (this.#inputs.has(dest)) reportDelivery?.()
+        if (this.#inputs.has(dest)) report?.delivered()
         this.#write(dest, line, release)
       }
       this.messageCounts.betweenNodes++
       if (this.#pass({ from, to: dest }, () => this.#afterLatency(deliver))) return
-      record.lost = 'dropped'
+      report?.dropped()
       release()
     } else if (isForClient) {
       const field = extraField(body)
@@ -168,13 +161,6 @@ export class Router implements LineRouter {
       if (weather) this.#weather.set(nameOf(link), { weather, counts })
       else if (this.#weather.delete(nameOf(link))) this.#options.emit({ type: 'link-weather', link, ...counts })
     }
-  }
-
-  #record(from: NodeId, to: NodeId, { type = 'message', msg_id: _, in_reply_to: __, ...content }: Body) {
-    const text = readable(`${type} ${stringifyExact(content)}`, 200)
-    const message: Mutable<NodeMessage> = { sentUs: this.#options.clock.monotonicUs(), from, to, type, text }
-    if (this.messages.push(message) > messagesAtMost) this.messages.splice(0, messagesAtMost / 2)
-    return message
   }
 
   /** A node that does not run loses the line. */

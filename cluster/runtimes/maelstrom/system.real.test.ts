@@ -3,6 +3,9 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { workload } from '../../fixtures/workload.ts'
+import { decodingTap } from '../../messages/decode/tap.ts'
+import { RaftReader } from '../../messages/raft/reader.ts'
+import { MessageRecorder } from '../../messages/record/recorder.ts'
 import { realClock } from '../../processes/clock.ts'
 import type { Output, Request } from '../../system/operation.ts'
 import type { System, SystemEvent } from '../../system/system.ts'
@@ -13,12 +16,17 @@ const directory = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-'))
 const program = relative(process.cwd(), join(import.meta.dirname, 'fixtures/lin-kv.js'))
 const calm = { lossPercent: 0, duplicatePercent: 0, reorderPercent: 0, delayMs: [0, 0] } as const
 const events: SystemEvent[] = []
+const recorder = new MessageRecorder(new RaftReader())
 let system: System
 
 beforeAll(async () => {
   const kind = maelstromSystem({ protocol: 'maelstrom', start: () => ['node', program] })
   const setup = { nodes: ['n1', 'n2'], options: {}, directory, logDirectory: directory, clock: realClock(), seed: '1' }
-  system = await kind.runtimes.real!.create({ ...setup, workload })
+  system = await kind.runtimes.real!.create({
+    ...setup,
+    workload,
+    wire: { listener: recorder, tap: decodingTap(recorder) },
+  })
   system.subscribe((event) => events.push(event))
   await start(system)
 })
@@ -47,7 +55,7 @@ test('a cut link loses also the requests that a node forwards in the name of a c
   expect(events.at(-1)).toMatchObject({ type: 'link-healed', link, held: 1 })
   expect(await call(system.connect('n1'), { f: 'read', key: 'k2' })).toEqual({ type: 'ok', output: { value: null } })
   expect(await call(system.connect('n2'), write)).toEqual({ type: 'ok', output: {} })
-  const messages = system.messages?.().filter(({ type }) => type === 'write')
+  const messages = recorder.messages(0).filter(({ type }) => type === 'write')
   expect(messages).toMatchObject([
     { from: 'n2', to: 'n1', lost: 'dropped' },
     { from: 'n2', to: 'n1', receivedUs: expect.any(Number) },

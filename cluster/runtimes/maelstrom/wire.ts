@@ -1,5 +1,6 @@
 /** Reports the lines that the router carries between nodes as messages, and pairs replies with their requests. */
 import type { Clock } from '../../base/clock.ts'
+import { parsedJson } from '../../messages/decode/values.ts'
 import type { WireListener, WireMessage } from '../../messages/wire.ts'
 
 /** The number of requests that wait for a reply. Beyond it, the older half is forgotten. */
@@ -21,17 +22,20 @@ export class RoutedWire {
   }
 
   /**
-   * Returns the function that reports the delivery. All lines of a process are read before its node is started again, so
+   * Returns the functions that report its fate. All lines of a process are read before its node is started again, so
    * the time of reading tells which process has printed a line.
    */
-  sent({ from, to }: Pick<WireMessage, 'from' | 'to'>, line: string): () => void {
-    const { body }: { body: { msg_id?: unknown; in_reply_to?: unknown } } = JSON.parse(line) // The router has checked it.
+  sent({ from, to }: Pick<WireMessage, 'from' | 'to'>, line: string): { delivered(): void; dropped(): void } {
+    const { body } = parsedJson(line) as { body: { msg_id?: unknown; in_reply_to?: unknown } } // The router has checked it.
     const sentUs = this.#clock.monotonicUs()
     const request = this.#requestOf(`${to} ${from}`, body.in_reply_to)
     const message = { id: this.#count++, from, to, sentUs, openedUs: sentUs, body, ...(request && { request }) }
     if (Number.isSafeInteger(body.msg_id)) this.#remember(`${from} ${to} ${body.msg_id}`, message)
     this.#listener.sent(message)
-    return () => this.#listener.delivered(message, this.#clock.monotonicUs())
+    return {
+      delivered: () => this.#listener.delivered(message, this.#clock.monotonicUs()),
+      dropped: () => this.#listener.lost?.(message, 'dropped'),
+    }
   }
 
   #requestOf(link: string, id: unknown): WireMessage | undefined {

@@ -259,10 +259,6 @@ class NodeSystem implements System {
     return this.nodes.filter((id) => !this.#node(id).isReady)
   }
 
-  messages(): ReturnType<NonNullable<System['messages']>> {
-    return this.#programs.router?.messages ?? []
-  }
-
   messageCounts(): ReturnType<NonNullable<System['messageCounts']>> {
     const counts = this.#programs.router?.messageCounts
     return counts && { ...counts }

@@ -3,12 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Plan } from '../../nemesis/plan.ts'
-import { endOfRun } from '../../results/report/page.ts'
-import { failureOf } from '../../results/store/messages.ts'
 import { readRun } from '../../results/store/store.ts'
 import { planOf } from '../planner/planner.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
-import { messagesNear, storeSimulated } from './store-simulated.ts'
+import { storeSimulated } from './store-simulated.ts'
 
 let root: string
 beforeAll(() => {
@@ -41,11 +39,10 @@ test('the messages around a failure are stored, on the history’s clock and in 
   const { messages = [] } = loaded
   const failedUs = run.outcome.anomaly!.core.at(-1)!.returnUs!
   expect(messages.length).toBeGreaterThan(50)
-  expect(messages.length).toBeLessThanOrEqual(5_000)
-  for (const { sentUs, receivedUs } of messages) {
-    expect(sentUs).toBeLessThanOrEqual(failedUs + 200_000)
-    expect(receivedUs ?? sentUs).toBeGreaterThanOrEqual(failedUs - 2_000_000)
-  }
+  const near = messages.filter(({ sentUs }) => sentUs > failedUs - 100_000 && sentUs <= failedUs)
+  expect(near.at(-1)!.id! - near[0]!.id!).toBe(near.length - 1)
+  expect(near[0]!.body).toMatchObject({ from: near[0]!.from, term: near[0]!.term })
+  expect(messages.some(({ isHeartbeat, type }) => isHeartbeat && type === 'append-reply')).toBe(true)
   expect(messages.map(({ sentUs }) => sentUs)).toEqual(messages.map(({ sentUs }) => sentUs).sort((a, b) => a - b))
   expect(readFileSync(join(dir, 'report.html'), 'utf8')).toContain('<section class="panel" id="messages">')
 })
@@ -69,23 +66,11 @@ test('for a valid run no messages are stored', async () => {
   expect(readRun(dir).messages).toBeUndefined()
 })
 
-test('without an anomaly the messages of the last two seconds are stored', async () => {
-  const plan = planOf({ seed: '1', durationMs: 2_000, faults: [] })
-  const run = await runSimulated(plan)
-  const endUs = endOfRun(run)
-  const messages = await messagesNear(plan, run, failureOf(run.outcome, run.events, endUs))
-  const times = messages.map(({ sentUs }) => sentUs)
-  expect(Math.min(...times)).toBeGreaterThan(endUs - 2_010_000)
-  expect(Math.max(...times)).toBeLessThanOrEqual(endUs + 200_000)
-  expect(messages.some(({ isHeartbeat }) => isHeartbeat === true)).toBe(true)
-})
-
 test('messages and events use the same clock: a leader sends its first append when it is elected', async () => {
-  const plan = planOf({ seed: '1', durationMs: 2_000, faults: [] })
-  const run = await runSimulated(plan)
+  const { plan } = await failing()
+  const run = await runSimulated(plan, { keepsMessagesAt: [0] })
   const elected = run.events.find(
     (event) => event.type === 'trace' && event.event.type === 'role' && event.event.role === 'leader',
   )
-  const messages = await messagesNear(plan, run, { timeUs: elected!.timeUs + 1_000, what: '' })
-  expect(messages.find(({ type }) => type === 'append-request')?.sentUs).toBe(elected!.timeUs)
+  expect(run.messages!.find(({ type }) => type === 'append-request')?.sentUs).toBe(elected!.timeUs)
 })

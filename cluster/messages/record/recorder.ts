@@ -1,0 +1,192 @@
+/**
+ * Keeps the messages of a run that a reader is most likely to need, within fixed limits. When it is full, it drops those
+ * that are farthest from any moment of interest. Heartbeats count as much farther, and votes and refusals as much nearer.
+ */
+import { masked } from '../../base/secrets.ts'
+import type { NodeMessage } from '../../system/system.ts'
+import type { RaftReader } from '../raft/reader.ts'
+import type { Gap, WireListener, WireMessage } from '../wire.ts'
+import { cut, maskedBody, shortJson } from './bodies.ts'
+import { type MomentKind, Moments } from './moments.ts'
+import { Summaries, type Summary, textOfOther } from './summaries.ts'
+
+/** A message counts as its body and `bytesPerMessage`. */
+export interface RecorderLimits {
+  readonly memoryBytes: number
+  readonly storedBytes: number
+}
+
+const usualLimits: RecorderLimits = { memoryBytes: 24 * 2 ** 20, storedBytes: 3 * 2 ** 20 }
+const bytesPerMessage = 220
+const distanceFactors = { heartbeat: 30, usual: 1, rare: 1 / 100 }
+const quotedAtMost = 500
+const duplicatesAtMost = 3
+const gapsAtMost = 1_000
+
+/** It has no reference to the `WireMessage`, whose body may be large. */
+interface Entry extends Pick<WireMessage, 'id' | 'from' | 'to' | 'sentUs'> {
+  readonly summary: Summary
+  readonly path: string | undefined
+  readonly status: number | undefined
+  readonly requestId: number | undefined
+  readonly json: string | undefined
+  readonly isAbridged: boolean
+  isHeartbeat: boolean
+  receivedUs: number | undefined
+  duplicatesUs: number[] | undefined
+  lost: string | undefined
+  isKept: boolean
+  /** Weighted, and up to date only while messages are chosen. */
+  distance: number
+}
+
+export class MessageRecorder implements WireListener {
+  readonly gaps: Gap[] = []
+  readonly #summaries: Summaries
+  readonly #limits: RecorderLimits
+  readonly #moments = new Moments()
+  /** A dropped entry comes back if its message is delivered late, or is quoted. */
+  readonly #entryOf = new WeakMap<WireMessage, Entry>()
+  readonly #quoted = new Set<Entry>()
+  #entries: Entry[] = []
+  #bytes = 0
+  #last: Entry | undefined
+  #term = Number.NEGATIVE_INFINITY
+
+  constructor(reader: RaftReader, limits: RecorderLimits = usualLimits) {
+    this.#summaries = new Summaries(reader)
+    this.#limits = limits
+  }
+
+  sent(message: WireMessage): void {
+    const { id, from, to, sentUs, path, status, request } = message
+    const summary = this.#summaries.of(message)
+    const { json, isAbridged } = shortJson(message.body)
+    const entry: Entry = {
+      id,
+      from,
+      to,
+      sentUs,
+      summary,
+      path: path && cut(path, 200),
+      status,
+      requestId: request?.id,
+      json,
+      isAbridged,
+      isHeartbeat: summary.rank === 'heartbeat',
+      receivedUs: undefined,
+      duplicatesUs: undefined,
+      lost: undefined,
+      isKept: false,
+      distance: 0,
+    }
+    this.#entryOf.set(message, entry)
+    this.#last = entry
+    // A refused heartbeat matters as much as its refusal.
+    const refused = summary.rank === 'rare' && request && this.#entryOf.get(request)
+    if (refused) refused.isHeartbeat = false
+    // The first append of a term shows a new leader, also if the nodes do not report it.
+    if (summary.type === 'append-request' && summary.term !== undefined && summary.term > this.#term) {
+      this.#term = summary.term
+      this.keepAround('event', sentUs)
+    }
+    this.#add(entry)
+  }
+
+  delivered(message: WireMessage, timeUs: number): void {
+    const entry = this.#entryOf.get(message)
+    if (entry === undefined) return
+    if (entry.receivedUs === undefined) entry.receivedUs = timeUs
+    else entry.duplicatesUs = [...(entry.duplicatesUs ?? []), timeUs].slice(0, duplicatesAtMost)
+    this.#summaries.delivered(message, entry.summary)
+    this.#add(entry)
+  }
+
+  lost(message: WireMessage, why: string): void {
+    const entry = this.#entryOf.get(message)
+    if (entry) entry.lost = why
+  }
+
+  gap(gap: Gap): void {
+    if (this.gaps.length < gapsAtMost) this.gaps.push(gap)
+  }
+
+  /** The moment may be in the past or in the future. */
+  keepAround(kind: MomentKind, timeUs: number): void {
+    this.#moments.add(kind, timeUs)
+  }
+
+  /** Keeps the messages that prove a violation, and their surroundings. */
+  keep(quoted: readonly WireMessage[]): void {
+    for (const entry of quoted.flatMap((message) => this.#entryOf.get(message) ?? [])) {
+      if (this.#quoted.size >= quotedAtMost) return
+      this.#quoted.add(entry)
+      this.keepAround('violation', entry.sentUs)
+      this.#add(entry)
+    }
+  }
+
+  /** The messages to store, in order, with times since `startUs`. The last of the run is among them, so its id counts all. */
+  messages(startUs: number): NodeMessage[] {
+    return this.#nearest(this.#limits.storedBytes)
+      .sort((a, b) => a.id - b.id)
+      .map((entry) => messageOf(entry, startUs))
+  }
+
+  #add(entry: Entry): void {
+    if (entry.isKept) return
+    entry.isKept = true
+    this.#entries.push(entry)
+    this.#bytes += bytesOf(entry)
+    if (this.#bytes <= this.#limits.memoryBytes) return
+    const kept = this.#nearest(this.#limits.memoryBytes * 0.6)
+    for (const dropped of this.#entries.slice(kept.length)) {
+      dropped.isKept = false
+      this.#bytes -= bytesOf(dropped)
+    }
+    this.#entries = kept
+  }
+
+  /** Sorts the entries by distance, and returns as many as fit. */
+  #nearest(bytes: number): Entry[] {
+    const nowUs = this.#last?.sentUs ?? 0
+    for (const entry of this.#entries) {
+      const { sentUs, receivedUs = sentUs, summary, isHeartbeat } = entry
+      const near = (timeUs: number): number => this.#moments.distanceOf(Math.min(timeUs, nowUs), nowUs)
+      const factor = distanceFactors[summary.rank === 'heartbeat' && !isHeartbeat ? 'rare' : summary.rank]
+      const isNeeded = entry === this.#last || this.#quoted.has(entry)
+      entry.distance = isNeeded ? 0 : Math.min(near(sentUs), near(receivedUs)) * factor
+    }
+    this.#entries.sort((a, b) => a.distance - b.distance)
+    let free = bytes
+    const end = this.#entries.findIndex((entry) => {
+      free -= bytesOf(entry)
+      return free < 0
+    })
+    return this.#entries.slice(0, end < 0 ? undefined : end)
+  }
+}
+
+function bytesOf({ json, path }: Entry): number {
+  return bytesPerMessage + (json?.length ?? 0) + (path?.length ?? 0)
+}
+
+function messageOf(entry: Entry, startUs: number): NodeMessage {
+  const { id, from, to, receivedUs, duplicatesUs, lost, path, status, requestId, json, summary } = entry
+  const body = json === undefined ? undefined : maskedBody(JSON.parse(json))
+  const type = masked(summary.type)
+  return {
+    id,
+    sentUs: entry.sentUs - startUs,
+    ...(receivedUs === undefined ? lost !== undefined && { lost } : { receivedUs: receivedUs - startUs }),
+    ...(duplicatesUs && { duplicatesUs: duplicatesUs.map((us) => us - startUs) }),
+    ...{ from, to, type, text: summary.text ?? textOfOther(type, status, body) },
+    ...(summary.term !== undefined && { term: summary.term }),
+    ...(entry.isHeartbeat && { isHeartbeat: true }),
+    ...(requestId !== undefined && { requestId }),
+    ...(path !== undefined && { path: masked(path) }),
+    ...(status !== undefined && { status }),
+    ...(body !== undefined && { body }),
+    ...(entry.isAbridged && { isAbridged: true }),
+  }
+}

@@ -1,0 +1,60 @@
+/** Connects the traffic between the nodes of a run, real or simulated, to the recorder of its messages. */
+import { decodingTap } from '../../cluster/messages/decode/tap.ts'
+import { RaftReader } from '../../cluster/messages/raft/reader.ts'
+import { MessageRecorder } from '../../cluster/messages/record/recorder.ts'
+import type { Gap, Wire } from '../../cluster/messages/wire.ts'
+import type { NodeMessage, System, SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemKind } from '../../cluster/system/system-kind.ts'
+import { endOfRun } from '../../results/report/page.ts'
+import { failureTimes } from '../../results/store/messages.ts'
+import type { Outcome } from '../../results/store/outcome.ts'
+import type { SessionResult } from '../session/result.ts'
+
+export class RunWire {
+  readonly wire: Wire
+  readonly recorder: MessageRecorder
+  readonly #kind: SystemKind
+
+  constructor(kind: SystemKind) {
+    const listener = new MessageRecorder(new RaftReader())
+    this.wire = { listener, tap: decodingTap(listener, kind.messageFormats) }
+    this.recorder = listener
+    this.#kind = kind
+  }
+
+  /** Keeps the messages around the elections and faults of the system. */
+  follow(system: System): void {
+    system.subscribe((event) => {
+      if (isTurningPoint(event)) this.recorder.keepAround('event', event.timeUs)
+    })
+  }
+
+  /** The messages to store, on the history's clock. A valid run stores none. */
+  messagesOf(outcome: Outcome, result: SessionResult, startUs: number): NodeMessage[] {
+    if (outcome.outcome === 'valid') return []
+    for (const timeUs of failureTimes(outcome, result.events, endOfRun(result)))
+      this.recorder.keepAround('failure', startUs + timeUs)
+    return this.recorder.messages(startUs)
+  }
+
+  /** One note for each reason why messages are missing. A valid run has them only if its definition relies on messages. */
+  notesOf({ outcome }: Outcome): string[] {
+    const { protocol, messageFormats } = this.#kind
+    if (outcome === 'valid' && protocol === undefined && messageFormats === undefined) return []
+    const byReason = Map.groupBy(this.recorder.gaps, ({ why }) => why)
+    return [...byReason.values()].flatMap(([first, ...others]) => (first ? [gapNote(first, others)] : []))
+  }
+}
+
+function isTurningPoint(event: SystemEvent): boolean {
+  if (event.type !== 'trace') return true
+  return event.event.type === 'role' && event.event.role === 'leader'
+}
+
+function gapNote({ from, to, why, detail }: Gap, others: readonly Gap[]): string {
+  const isOneLink = others.every((gap) => gap.from === from && gap.to === to)
+  const which = isOneLink ? `some messages from ${from} to ${to}` : 'some messages between the nodes'
+  const reason = detail === undefined ? '' : `, because ${detail}`
+  const advice = why === 'undecodable' ? ' (see docs/messages.md#formats)' : ''
+  return `${which} were not ${why === 'not-captured' ? 'recorded' : 'decoded'}${reason}${advice}`
+}
