@@ -102,6 +102,7 @@ const plan = object({
   sweep: v.optional(v.boolean()),
   endsAtViolation: v.optional(v.boolean()),
   endsAtBrokenRule: v.optional(v.boolean()),
+  isAudited: v.optional(v.boolean()),
   world: v.optional(
     object({
       seed: v.optional(v.string()),

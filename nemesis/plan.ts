@@ -92,8 +92,10 @@ export interface Plan {
    * recovery and the final reads still follow, because only they tell a lost write from a stale read.
    */
   readonly endsAtViolation?: boolean
-  /** The main phase ends as soon as the events break a rule, such as one leader in a term. Clients may notice it only later. */
+  /** The main phase ends as soon as the events or messages break a rule, such as one leader in a term. Clients may notice it only later. */
   readonly endsAtBrokenRule?: boolean
+  /** Whether the messages between the nodes are audited. Default: as the system says. */
+  readonly isAudited?: boolean
   /** The parts that a program passed to `run` as objects. Only such a call can run the plan again. */
   readonly inline?: readonly ('system' | 'workload' | 'faults')[]
   /** Settings of the simulation; ignored on real processes. */

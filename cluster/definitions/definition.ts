@@ -6,6 +6,7 @@
 import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
 import type { MessageFormats } from '../messages/formats.ts'
 import type { StopSignal } from '../processes/process-tree.ts'
+import type { AuditSettings } from '../system/audit-settings.ts'
 import type { DefinedNode } from '../system/defined-node.ts'
 import type { Fault } from '../system/fault.ts'
 import type { TxnPart } from '../system/operation.ts'
@@ -178,10 +179,12 @@ export interface SystemDefinition<Client = unknown> {
   /** Closes a connection, also one that still waits for an answer. */
   close?(client: Client): unknown
   /**
-   * `raft` promises that a term has at most one leader in each group, and that the term of a node never decreases. The
-   * terms come from `leads` or `logEvents`. `leads` must read the role and the term at the same moment.
+   * `raft` promises the rules of Raft. Each run checks them on the messages between the nodes, and on the terms from
+   * `leads` or `logEvents`. `leads` must read the role and the term at the same moment.
    */
   readonly protocol?: Protocol
+  /** Corrects how `protocol: raft` reads the messages. `false` leaves them out. Default: their fields are guessed. */
+  readonly audit?: AuditSettings | false
   /**
    * Whether this node leads; `undefined` if it does not know. Faults can then choose the leader, and the report shows
    * it.

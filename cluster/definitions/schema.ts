@@ -4,6 +4,7 @@ import { described, isObject, object, oneOf, record, scalar, wholeAbove0 } from 
 import type { OptionSpec, RunSettings, Variations } from '../base/settings.ts'
 import type { MessageFormats } from '../messages/formats.ts'
 import { stopSignals } from '../processes/process-tree.ts'
+import { type AuditSettings, fieldRoles, messageKinds, messageRules } from '../system/audit-settings.ts'
 import type { LogEventName, MaelstromDefinition, Members, SystemDefinition } from './definition.ts'
 
 /** Makes the compiler check that a schema has exactly the fields of a type. */
@@ -125,6 +126,35 @@ const aProtocol = "'raft', 'maelstrom', or no protocol"
 export const raftProtocol = v.literal('raft', aProtocol)
 export const maelstromProtocol = v.literal('maelstrom', aProtocol)
 
+const keyAmong = (known: readonly string[]) =>
+  v.pipe(
+    v.string(),
+    v.check((key) => known.includes(key), `one of ${known.join(', ')}`),
+  )
+const fieldNames = v.union([v.string(), names, v.literal(false)], 'the name of a field, a list of names, or false')
+const mark = v.union([v.string(), v.number()])
+const marks = v.union([v.string(), v.number(), v.array(mark)], 'a path, a value of the field type, or a list of these')
+const auditSettings = object({
+  fields: described(
+    'The name of the field with each role, or the end of its path. false says that no field has the role.',
+    v.optional(v.record(keyAmong(fieldRoles), fieldNames, 'an object such as { prevIndex: before.index }')),
+  ),
+  kinds: described(
+    'The path, or the value of the field type, that marks each kind of message.',
+    v.optional(v.record(keyAmong(messageKinds), marks, 'an object such as { pre-vote: /probe }')),
+  ),
+  skip: described(
+    'The rules that the store does not promise.',
+    v.optional(v.array(oneOf(messageRules), 'a list of rules')),
+  ),
+  durable: described('false if the nodes keep their state only in memory. Default: true.', v.optional(v.boolean())),
+} satisfies FieldsOf<AuditSettings>)
+export const anyAudit = v.union(
+  [v.literal(false), auditSettings],
+  'false, or an object such as { fields: { term: epoch } }',
+)
+export const audit = v.lazy((given) => (isObject(given) ? auditSettings : anyAudit))
+
 /** The fields that do not depend on who starts the nodes. */
 const clientFields = {
   ...generalFields,
@@ -142,6 +172,7 @@ const clientFields = {
   prepare: v.nullish(v.function()),
   servesClients: v.optional(v.function()),
   protocol: v.optional(raftProtocol),
+  audit: v.optional(audit),
   leads: v.optional(v.function()),
   group: v.optional(v.function()),
   applied: v.optional(v.function()),

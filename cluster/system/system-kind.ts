@@ -2,6 +2,7 @@
 
 import type { KnownBug, OptionSpec, Options, RunSettings, Variations } from '../base/settings.ts'
 import type { MessageFormats } from '../messages/formats.ts'
+import type { AuditSettings } from './audit-settings.ts'
 import type { Fault } from './fault.ts'
 import type { RealRuntime, SimulatedRuntime } from './runtime.ts'
 import type { NodeId } from './system.ts'
@@ -30,6 +31,8 @@ export interface SystemKind {
   readonly isBlackBox: boolean
   /** The protocol whose rules its nodes promise to keep. Default: none, so only their responses are checked. */
   readonly protocol?: Protocol
+  /** How its messages are audited with `protocol: raft`. `false`: only if the plan asks for that. */
+  readonly audit?: AuditSettings | false
   /** How to decode the messages between its nodes. Default: as JSON. */
   readonly messageFormats?: MessageFormats
   /** The events that the tester learns of. */
@@ -62,7 +65,7 @@ export interface SystemKind {
   definitionWarnings?(): readonly string[]
 }
 
-/** `raft`: a term has at most one leader in each group, and the term of a node never decreases. */
+/** `raft`: the reported leaders and the messages between the nodes keep the rules of Raft. */
 export type Protocol = 'raft'
 
 export const leaderReports = ['leader-elected', 'leader-deposed'] as const

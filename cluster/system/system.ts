@@ -317,7 +317,7 @@ export interface NodeStatus {
   readonly counters: Readonly<Record<string, number>>
 }
 
-/** What the nodes' own records show of their inside. The checker's verdict does not depend on it. */
+/** What the nodes' own records and their messages show of their inside. The checker's verdict does not depend on it. */
 export interface AuditResult {
   readonly invariant?: BrokenInvariant
   /** The first violation of each rule, in order of time. Absent if `invariant` is the only one. */
@@ -328,6 +328,8 @@ export interface AuditResult {
 /** An invariant that broke, and when. */
 export interface BrokenInvariant {
   readonly name: string
+  /** The rule of the invariant that was broken, if it is one of `cluster/audit/rules.ts`. */
+  readonly rule?: string
   readonly node: NodeId
   readonly timeUs: number
   readonly term: number
@@ -335,6 +337,8 @@ export interface BrokenInvariant {
   readonly sentence: string
   /** Found in the reported leaders or member lists, and not by an audit. */
   readonly isFromEvents?: boolean
+  /** The messages that prove it, if the audit of messages found it. */
+  readonly lines?: readonly QuotedLine[]
 }
 
 /** A pattern that points to a bug or a bad setting, with the lines that show it and the place to look at in the code. */
@@ -345,11 +349,14 @@ export interface Reading {
   readonly lines: readonly QuotedLine[]
 }
 
-/** A line of a trace or of a log. */
+/** A line of a trace or of a log, or a message. */
 export interface QuotedLine {
   readonly timeUs: number
   readonly node: NodeId
   readonly text: string
+  /** Only a message has a receiver, and an id among the messages of its run. */
+  readonly to?: NodeId
+  readonly messageId?: number
 }
 
 /** A fault that commands have caused, with its times on the tester's clock. */

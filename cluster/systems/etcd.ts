@@ -103,6 +103,7 @@ export const etcd = defineSystem({
       (await http.call('POST', '/v3/kv/put', { key: encode(key) })).header.revision,
   },
   protocol: 'raft',
+  audit: false,
   async leads({ http }) {
     const { header, leader } = await http.call('POST', '/v3/maintenance/status', {})
     if (leader !== header.member_id) return false

@@ -45,6 +45,7 @@ const processes = processRuntime(blindDefinition)
 
 export const raftKvBlindSystem: SystemKind = {
   ...thirdPartySystem(blindDefinition),
+  audit: false, // It measures what clients alone can see, unless `--audit` is given.
   sessions: { attempts: attemptsPerTimeout },
   runtimes: {
     real: {

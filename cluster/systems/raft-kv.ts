@@ -40,6 +40,7 @@ export const raftKvSystem = builtInSystem({
   search,
   summary: 'a key-value store replicated by Raft',
   protocol: 'raft',
+  audit: false, // The traces show more.
   nodes: { default: 5, min: 1, max: 9 },
   options: raftKvOptions,
   bugs,

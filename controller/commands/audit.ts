@@ -16,9 +16,9 @@ import {
 import type { AuditResult } from '../../cluster/system/system.ts'
 import { nodeNames } from '../../nemesis/plan.ts'
 import { isRunOrFinding, resolveRunOrFinding } from '../../results/findings/resolve.ts'
+import { hintLines } from '../../results/report/audit.ts'
 import { moment } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'
-import { auditLines } from '../../results/report/text.ts'
 import { reasonOf } from '../../results/store/disk.ts'
 import { readSmallFiles } from '../../results/store/load.ts'
 import { outcomes } from '../../results/store/outcome.ts'
@@ -104,7 +104,7 @@ function textOf(events: readonly TracedEvent[], result: AuditResult): string {
           pc.red('INVARIANT'),
           visible(`The Raft invariant ${invariant.name} broke at ${moment(invariant.timeUs)}. ${invariant.sentence}.`),
         ]),
-    ...auditLines(result).map(visible),
+    ...hintLines(result).map(visible),
     '',
     visible(`Read ${events.length} ${events.length === 1 ? 'event' : 'events'} from ${[...nodes].sort().join(', ')}.`),
     ...(hasEntries

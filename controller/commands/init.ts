@@ -82,6 +82,10 @@ export default defineSystem({
     cas: async (client, key, from, to) => (await client.call('POST', \`/kv/\${key}/cas\`, { from, to })).swapped,
     delete: (client, key) => client.call('DELETE', \`/kv/\${key}\`),
   },
+
+  // If your nodes run Raft, each run can check its rules on their messages, and name the one that breaks.
+  // check-system says whether the messages look like Raft.
+  // protocol: 'raft',
 })
 `
 
@@ -141,6 +145,10 @@ surelyFailed: [409, { error: /not the leader/ }]
 
 # Lets faults aim at the leader.
 # leads: { request: GET /status, when: { role: LEADER } }
+
+# If your nodes run Raft, each run can check its rules on their messages, and name the one that breaks.
+# check-system says whether the messages look like Raft.
+# protocol: raft
 
 # For TLS and tokens; see docs/secrets.md. The value of an environment variable is never stored.
 # url: 'https://{address}'

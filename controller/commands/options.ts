@@ -25,6 +25,7 @@ export interface SetupOptions {
   readonly availability?: number | 'total'
   readonly recovery?: number
   readonly preferLeader?: boolean
+  readonly audit?: boolean
   readonly scenarios?: boolean
   readonly changes?: boolean
   readonly vary?: boolean
@@ -82,6 +83,11 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
       '--prefer-leader',
       'send most requests to the leader instead of a node that refuses them; ignored with --availability (default: off, unless set by the system)',
     )
+    .option(
+      '--audit',
+      'check the rules of Raft on the messages between the nodes (default: for a definition with protocol: raft)',
+    )
+    .option('--no-audit', 'do not check the messages between the nodes')
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
 }
 
@@ -241,6 +247,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.availability === undefined ? {} : { availability: options.availability }),
     ...(options.recovery === undefined ? {} : { recoveryMs: options.recovery }),
     ...(options.preferLeader && { prefersLeader: true }),
+    ...(options.audit !== undefined && { isAudited: options.audit }),
     ...(options.scenarios !== undefined && { hasScenarios: options.scenarios }),
     ...(options.changes !== undefined && { hasChanges: options.changes }),
     ...(options.vary && { isVaried: true }),
@@ -258,6 +265,7 @@ export const settings = [
     'availability',
     'recovery',
     'preferLeader',
+    'audit',
     'scenarios',
     'vary',
     'changes',

@@ -32,6 +32,7 @@ import {
   untriedReasons,
   vacuousReasons,
 } from './reasons.ts'
+import { coverageOf } from './rules/message-notes.ts'
 import { type RuleResult, withRules } from './rules/rules.ts'
 import { warningsOf } from './warnings.ts'
 
@@ -44,7 +45,7 @@ export interface Conditions {
   readonly lagMs?: number
   /** The audit of the nodes' traces. Absent if the system has none. */
   readonly audited?: AuditResult
-  /** What the events show of elections and member lists. Default: no violation. */
+  /** What the events and messages show of the rules of Raft and of member lists. Default: no violation. */
   readonly rules?: RuleResult
   /** Where the files of the nodes are that `--fail-fast` has frozen. */
   readonly kept?: string
@@ -56,7 +57,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const { lagMs, rules = { broken: [], notes: [] }, kept = '', limits } = conditions
   const audited = withRules(conditions.audited ?? {}, rules)
   const broken = (audited.invariants ?? [audited.invariant ?? []].flat()).map(ruleProblem)
-  // Without an audit, a broken rule is all that explains why a system does not recover.
+  // Without traces, a broken rule is all that explains why a system does not recover.
   const isBeforeStuck = conditions.audited?.invariant === undefined
   const guarantee = guaranteeOf(workload, plan.workload.options, { faults: faultsOf(plan).map(({ fault }) => fault) })
   const recorded = matchedOperations(result.history)
@@ -117,6 +118,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(isInterrupted && { isInterrupted }),
     ...(result.recovery ? { recovery: result.recovery } : {}),
     ...(result.traffic && { messages: result.traffic }),
+    ...(rules.messages && { audited: coverageOf(rules.messages) }),
     ...(durations.length > 0 && { durations }),
     nodes: result.nodes,
     faults: faultCounts(evidence),
@@ -183,6 +185,10 @@ function validCause(plan: Plan, { counts }: Omit<Verdict, 'problem'>, result: Se
 function withAlarm(judged: Outcome, { frozen }: SessionResult, kept: string): Outcome {
   if (frozen === undefined) return judged
   const { alarm, timeUs } = frozen
+  if ('rule' in alarm) {
+    const note = `--fail-fast: a message broke the rule ${alarm.rule} at ${moment(alarm.time)}, and all nodes were frozen at ${moment(timeUs)}${kept}`
+    return { ...judged, notes: [note, ...judged.notes] }
+  }
   const where = alarm.key === undefined ? '' : ` on key ${alarm.key}`
   const note =
     `--fail-fast: the history became illegal${where} at ${moment(alarm.time)}, and all nodes were frozen at ` +

@@ -29,6 +29,8 @@ export interface PlanOptions {
   readonly availability?: number | 'total'
   /** Whether clients send most requests to the leader instead of a node that has refused their last one. */
   readonly prefersLeader?: boolean
+  /** Whether the messages between the nodes are audited. Default: for a definition with `protocol: raft`. */
+  readonly isAudited?: boolean
   readonly systemOptions?: Readonly<Record<string, unknown>>
   readonly workloadOptions?: Readonly<Record<string, unknown>>
   /** Whether the faults may be scenarios, which react to the system. Otherwise they have fixed times. */

@@ -1,10 +1,11 @@
 /** Turns options and a seed into a plan. Equal options give equal plans. */
 
 import { seededRandom } from '../../cluster/base/random.ts'
+import { setting, UsageError } from '../../cluster/base/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed, withVariation } from '../plan/seed.ts'
-import { subjectOf } from '../plan/subject.ts'
+import { type Subject, subjectOf } from '../plan/subject.ts'
 import { drawPlan } from './draw-plan.ts'
 import { rangesOf } from './ranges.ts'
 import { planOfV1 } from './v1/planner.ts'
@@ -15,10 +16,23 @@ export function planOf(given: PlanOptions): Plan {
   const options = withOneBug({ ...given, seed: withVariation(given.seed, given.isVaried) })
   const subject = subjectOf(options)
   const seed = parseSeed(options.seed)
-  const plan = namingVary(subject, (each) =>
+  const drawn = namingVary(subject, (each) =>
     seed === undefined ? planOfV1(each, options) : drawPlan(rangesOf(each, options, seed.isVaried), seed),
   )
+  const plan = withAudit(drawn, subject, options.isAudited)
   return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }
+}
+
+/** The audit only watches, so it changes nothing else in the plan. */
+function withAudit(plan: Plan, { kind, name }: Subject, isAudited: boolean | undefined): Plan {
+  if (isAudited && kind.protocol === undefined) {
+    throw new UsageError({
+      given: [setting('audit'), ' with ', setting('system', name)],
+      expected: 'a system whose definition says protocol: raft',
+      type: ['the command without ', setting('audit')],
+    })
+  }
+  return isAudited === undefined ? plan : { ...plan, isAudited }
 }
 
 function withOneBug(options: PlanOptions): PlanOptions {

@@ -117,6 +117,7 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   add('--availability', options.availability)
   add('--recovery', options.recoveryMs)
   if (options.prefersLeader) words.push('--prefer-leader')
+  if (options.isAudited !== undefined) words.push(options.isAudited ? '--audit' : '--no-audit')
   for (const [name, value] of Object.entries(storedOptions(options.systemOptions ?? {})))
     add('--set', `${name}=${value}`)
   for (const [name, value] of Object.entries(options.workloadOptions ?? {})) add('--with', `${name}=${value}`)

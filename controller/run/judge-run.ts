@@ -33,7 +33,7 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     {
       lagMs,
       audited: run.nodes.system.audited?.(startUs) ?? {},
-      rules: checkRules(result.events, kind.protocol),
+      rules: checkRules(result.events, kind.protocol, run.audit?.result(startUs)),
       kept: `; their files are in ${basename(stored.nodes)}/ and their logs in ${basename(stored.logs)}/`,
     },
   )

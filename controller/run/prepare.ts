@@ -1,4 +1,5 @@
 /** The first step of a real run: checks that it can run here, and creates its directory and its nodes. */
+import type { MessageAudit } from '../../cluster/audit/messages/audit.ts'
 import type { Clock } from '../../cluster/base/clock.ts'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import { realClock } from '../../cluster/processes/clock.ts'
@@ -14,7 +15,7 @@ import { createDirectory, type DirectoryOptions, type RunDirectory } from './dir
 import { describeEnvironment } from './environment.ts'
 import type { HistorySize } from './history-limits.ts'
 import { Nodes } from './nodes.ts'
-import { RunWire } from './wire.ts'
+import { auditOf, RunWire } from './wire.ts'
 
 export interface RunOptions extends DirectoryOptions {
   /** Default: those that the plan names. */
@@ -44,6 +45,8 @@ export interface PreparedRun {
   /** Not started yet. The caller must stop them. */
   readonly nodes: Nodes
   readonly traffic: RunWire
+  /** Present if the messages are audited. */
+  readonly audit: MessageAudit | undefined
   /** Present with `failFast`. */
   readonly watcher: Watcher | undefined
   readonly display: Display | undefined
@@ -77,13 +80,14 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   const unlock = lockDirectory(stored.dir)
   try {
     const clock = realClock()
-    const traffic = new RunWire(kind)
+    const audit = auditOf(plan, kind)
+    const traffic = new RunWire(kind, audit)
     const places = { directory: stored.nodes, logDirectory: stored.logs }
     const system = await runtime.create({ ...setup, ...places, clock, wire: traffic.wire })
     traffic.follow(system)
     const display = options.isShown ? showRun(plan, kind) : undefined
     const nodes = new Nodes(system, stored)
-    return { plan, parts, environment, stored, clock, nodes, traffic, watcher, display, unlock }
+    return { plan, parts, environment, stored, clock, nodes, traffic, audit, watcher, display, unlock }
   } catch (error) {
     unlock?.()
     throw error

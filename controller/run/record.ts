@@ -40,6 +40,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   const session: Session = new Session({
     ...{ plan, parts, clock, kind: parts.system, system: run.nodes.system },
     failFast: run.watcher,
+    audit: run.audit,
     comparesReplicas: true,
     onHistory: (event) => {
       recorder.addToHistory(event)

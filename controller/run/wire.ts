@@ -1,24 +1,37 @@
-/** Connects the traffic between the nodes of a run, real or simulated, to the recorder of its messages. */
+/** Connects the traffic between the nodes of a run, real or simulated, to the recorder and the audit of its messages. */
+import { MessageAudit } from '../../cluster/audit/messages/audit.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
 import { RaftReader } from '../../cluster/messages/raft/reader.ts'
 import { MessageRecorder } from '../../cluster/messages/record/recorder.ts'
-import type { Gap, Wire } from '../../cluster/messages/wire.ts'
+import type { Gap, Wire, WireListener } from '../../cluster/messages/wire.ts'
 import type { NodeMessage, System, SystemEvent } from '../../cluster/system/system.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
+import type { Plan } from '../../nemesis/plan.ts'
 import { endOfRun } from '../../results/report/page.ts'
 import { failureTimes } from '../../results/store/messages.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import type { SessionResult } from '../session/result.ts'
+
+/** `undefined` if the messages of this run are not audited. */
+export function auditOf({ isAudited, system }: Plan, { audit, protocol }: SystemKind): MessageAudit | undefined {
+  const isOn = protocol === 'raft' && system.nodes > 1 && (isAudited ?? audit !== false)
+  return isOn ? new MessageAudit(audit || {}) : undefined
+}
+
+export function wireTo(listener: WireListener, { messageFormats }: SystemKind): Wire {
+  return { listener, tap: decodingTap(listener, messageFormats) }
+}
 
 export class RunWire {
   readonly wire: Wire
   readonly recorder: MessageRecorder
   readonly #kind: SystemKind
 
-  constructor(kind: SystemKind) {
-    const listener = new MessageRecorder(new RaftReader())
-    this.wire = { listener, tap: decodingTap(listener, kind.messageFormats) }
-    this.recorder = listener
+  constructor(kind: SystemKind, audit?: MessageAudit) {
+    const recorder = new MessageRecorder(audit?.reader ?? new RaftReader(kind.audit || {}))
+    audit?.subscribe(({ quoted }) => recorder.keep(quoted))
+    this.wire = wireTo(audit ? both(recorder, audit) : recorder, kind)
+    this.recorder = recorder
     this.#kind = kind
   }
 
@@ -43,6 +56,25 @@ export class RunWire {
     if (outcome === 'valid' && protocol === undefined && messageFormats === undefined) return []
     const byReason = Map.groupBy(this.recorder.gaps, ({ why }) => why)
     return [...byReason.values()].flatMap(([first, ...others]) => (first ? [gapNote(first, others)] : []))
+  }
+}
+
+/** The recorder comes first, so that it has a message when the audit quotes it. */
+function both(recorder: MessageRecorder, audit: MessageAudit): WireListener {
+  return {
+    sent(message) {
+      recorder.sent(message)
+      audit.sent(message)
+    },
+    delivered(message, timeUs) {
+      recorder.delivered(message, timeUs)
+      audit.delivered(message, timeUs)
+    },
+    lost: (...loss) => recorder.lost(...loss),
+    gap(gap) {
+      recorder.gap(gap)
+      audit.gap(gap)
+    },
   }
 }
 

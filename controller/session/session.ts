@@ -4,6 +4,7 @@
  * sweep (optional) → over.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
+import type { MessageAudit } from '../../cluster/audit/messages/audit.ts'
 import type { Cancel } from '../../cluster/base/clock.ts'
 import { seededRandom } from '../../cluster/base/random.ts'
 import { CrashAtStart, crashesIn, type Death } from '../../cluster/system/crashes.ts'
@@ -37,6 +38,8 @@ export interface SessionOptions extends FinalReadsOptions {
   readonly onPhase: (phase: Phase) => void
   /** Checks the history during the run. As soon as it is illegal, freeze all nodes and end the run. */
   readonly failFast?: Watcher | undefined
+  /** Listens to the messages of the system. The session passes the events on to it, and may end at a violation. */
+  readonly audit?: MessageAudit | undefined
   readonly isSimulated?: boolean
   readonly done: (result: SessionResult) => void
 }
@@ -86,6 +89,7 @@ export class Session {
     this.#startUs = clock.monotonicUs()
     this.#log = new EventLog(options.onSystem)
     this.#unsubscribe = system.subscribe((event) => this.#onSystemEvent(event))
+    options.audit?.subscribe(({ isProven, rule, timeUs }) => isProven && this.#onBrokenRule(rule, timeUs))
   }
 
   get phase(): Phase {
@@ -358,6 +362,7 @@ export class Session {
 
   #onSystemEvent(event: SystemEvent): void {
     this.leaders.observe(event)
+    this.#options.audit?.observe(event)
     this.#log.add(event)
     this.#failFast?.observeSystem(event)
     if (event.type === 'node-dead' && this.#options.plan.endsAtViolation && isCertainCrash(event, this.#log.events))
@@ -370,6 +375,14 @@ export class Session {
     this.#harness.push(event.what)
     // Not synchronously, because this may have been called by a fault.
     this.#options.clock.after(0, () => this.interrupt())
+  }
+
+  #onBrokenRule(rule: string, timeUs: number): void {
+    const { clock, failFast, plan } = this.#options
+    if (this.#phase === 'start' || this.#phase === 'over') return
+    // Not synchronously, because a node is sending the message.
+    if (failFast) clock.after(0, () => this.#freeze({ rule, time: timeUs - this.#startUs }))
+    else if (plan.endsAtBrokenRule && this.#phase === 'main') this.#endAtViolation(`the rule ${rule} had been broken`)
   }
 
   #enter(phase: Phase): void {

@@ -15,7 +15,13 @@ export interface Watcher {
   advance(timeUs: number): Alarm | undefined
 }
 
-export type Alarm = HistoryAlarm | LogAlarm
+/** The audit of messages has proven a violation. */
+interface RuleAlarm {
+  readonly time: number
+  readonly rule: string
+}
+
+export type Alarm = HistoryAlarm | LogAlarm | RuleAlarm
 
 /** Throws a `UsageError` if the workload has no monitor. */
 export function watcherOf(workload: Workload, plan: Plan): Watcher {

@@ -12,7 +12,7 @@ import { judge } from '../judge/judge.ts'
 import { withResponders } from '../judge/responses.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import { partsOf, runtimeOf } from '../plan/parts.ts'
-import { RunWire } from '../run/wire.ts'
+import { auditOf, RunWire, wireTo } from '../run/wire.ts'
 import type { SessionResult } from '../session/result.ts'
 import { Session } from '../session/session.ts'
 import { watcherOf } from '../session/watcher.ts'
@@ -61,11 +61,12 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
   }
   const { seed = plan.seed, ...world } = plan.world ?? {}
   const runtime = runtimeOf(plan.system.name, kind, 'sim')
-  const traffic = (keepsMessagesAt ?? runtime.isolation) && new RunWire(kind)
+  const audit = auditOf(plan, kind)
+  const traffic = (keepsMessagesAt ?? runtime.isolation) && new RunWire(kind, audit)
   for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
   const simulation = await runtime.create({
     ...setupOf(plan, workload),
-    ...{ seed, world, wire: traffic?.wire, ...observers },
+    ...{ seed, world, wire: traffic?.wire ?? (audit && wireTo(audit, kind)), ...observers },
     durationMs: plan.durationMs,
     onTrace: (hash ?? onTrace) && traced,
   })
@@ -73,7 +74,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
   traffic?.follow(system)
   let result: SessionResult | undefined
   const session = new Session({
-    ...{ plan, parts, kind, system, clock },
+    ...{ plan, parts, kind, system, clock, audit },
     isSimulated: true,
     comparesReplicas: kind.isBlackBox,
     onHistory: () => undefined,
@@ -93,7 +94,10 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     const steps = await simulation.runUntil(() => result !== undefined)
     assert(result !== undefined, 'the simulation returned before the run had ended')
     const { startUs } = session
-    const conditions = { audited: system.audited?.(startUs) ?? {}, rules: checkRules(result.events, kind.protocol) }
+    const conditions = {
+      audited: system.audited?.(startUs) ?? {},
+      rules: checkRules(result.events, kind.protocol, audit?.result(startUs)),
+    }
     let outcome = judge(plan, workload, withResponders(result), conditions)
     await setImmediate() // Node.js reports the promises that were rejected meanwhile only now.
     if (uncaught !== undefined) {

@@ -12,6 +12,7 @@ import { lookOf } from '../store/outcome.ts'
 import { installText, type LoadedRun } from '../store/run.ts'
 import { type FaultRecovery, recoveries } from '../store/statistics.ts'
 import { failurePicture } from './anomaly.ts'
+import { auditPanel } from './audit.ts'
 import { opsAtMost, packData, pageData } from './data.ts'
 import { experimentsHeading, reproducerLines } from './experiments.ts'
 import { count, duration, moment, plural, shortened } from './figures.ts'
@@ -22,7 +23,7 @@ import { notesOf } from './notes.ts'
 import { listedProblems, problemEntries, problemsHeading } from './problems.ts'
 import { pageProgram, policyFor } from './program.ts'
 import { style } from './style.ts'
-import { auditLines, factsOf, hasFailed } from './text.ts'
+import { factsOf, hasFailed } from './text.ts'
 
 /** The whole page. The same run and program always give the same bytes. */
 export function reportHtml(run: LoadedRun, program: string = pageProgram()): string {
@@ -45,8 +46,8 @@ export function reportHtml(run: LoadedRun, program: string = pageProgram()): str
 <body>
 <main class="tone-${lookOf(outcome?.outcome).tone}">
 ${verdictPanel(run, endUs)}
+${auditPanel(outcome ?? {})}
 ${messagesPanel(run, broke)}
-${auditPanel(run)}
 ${programPanel(program, 'moment', 'State of the nodes', 'Select an operation in the history to see the nodes at its end. The verdict depends only on what clients saw.')}
 ${shown.logs.lines.length === 0 ? undefined : programPanel(program, 'logs', 'Logs', 'The logs of all nodes, merged by their timestamps. Times count from the start of the workload.')}
 ${programPanel(program, 'explorer', 'History', `Each dot is the latency of an operation. Small rings failed, large rings are indeterminate, and shaded areas are faults. The line counts successful operations per second. Failures are marked below the chart. Drag to choose a time range.${sampleHint(run)}`)}
@@ -108,13 +109,6 @@ function problemList({ outcome }: LoadedRun): Html | undefined {
 /** A browser would break a line between the hyphens of a flag and its name. */
 function commandOf(command: string): Html {
   return html`${command.split(/(?<= )(--[\w-]+)/).map((part, at) => (at % 2 === 0 ? part : html`<span class="flag">${part}</span>`))}`
-}
-
-/** What the traces of the nodes show: patterns, the lines with them, and the place to look at in the code. */
-function auditPanel({ outcome }: LoadedRun): Html | undefined {
-  const lines = auditLines(outcome ?? {})
-  if (lines.length === 0) return undefined
-  return html`<section class="panel" id="audit"><h2>What the nodes recorded</h2>${lines.map((line) => (line.startsWith('  ') ? html`<div class="mono">${line}</div>` : html`<p>${line}</p>`))}</section>`
 }
 
 function sampleHint({ operations: { length } }: LoadedRun): string {

@@ -2,13 +2,13 @@
 
 import { join } from 'node:path'
 import { lostAppends } from 'porcupine-ts'
-import type { AuditResult } from '../../cluster/system/system.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'
 import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { countsOf, longestUnavailability, probeSuccessOf, recoveries } from '../store/statistics.ts'
+import { hintLines, violationLines } from './audit.ts'
 import { experimentsHeading, reproducerLines } from './experiments.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from './headline.ts'
@@ -27,10 +27,11 @@ export function reportText(run: LoadedRun): string {
   const headline = headlineOf(outcome)
   const paragraphs = [
     [`${(outcome?.outcome ?? 'no outcome').toUpperCase()}: ${headline.title}`, ...linesBelowTitle(headline)],
+    violationLines(outcome ?? {}).slice(1),
     ...(outcome?.anomaly === undefined ? [] : anomalyParagraphs(outcome.anomaly, outcome)),
     experimentLines(outcome),
     problemLines(listedProblems(outcome), outcome?.outcome),
-    auditLines(outcome ?? {}).filter((line, place) => place > 0 || line !== ''),
+    hintLines(outcome ?? {}).slice(1),
     factsOf(run).map(([name, text]) => `${name.padEnd(9)} ${text}`),
     notesOf(run).map((note) => `note: ${note}`),
     [
@@ -162,6 +163,14 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
     ...facts,
     ['faults', faultLine(run, outcome.faults)],
     ...(recovery === '' ? [] : [['recovery', recovery] satisfies [string, string]]),
+    ...(outcome.audited?.understood
+      ? [
+          [
+            'audit',
+            `${count(outcome.audited.understood)} of ${plural(outcome.audited.messages, 'message')} between the nodes were read as Raft`,
+          ] satisfies [string, string],
+        ]
+      : []),
     [
       'checker',
       outcome.verdict === 'unchecked'
@@ -219,16 +228,4 @@ function recoverySentence({ servedMs, caughtUpMs, behind, boundMs }: Recovery): 
   if (caughtUpMs !== undefined) return `${served}, and every node had caught up after ${duration(caughtUpMs * 1000)}.`
   if (behind.length === 0) return `${served}.`
   return `${served}, but not every node caught up within ${bound} (${behind.join('; ')}).`
-}
-
-/** The patterns that the audit of the nodes' traces found, with the lines that show them. */
-export function auditLines({ readings = [] }: AuditResult): string[] {
-  return readings.flatMap(({ sentence, lookAt, lines }) => [
-    '',
-    `${sentence}.`,
-    ...lines.map(({ timeUs, node, text }) =>
-      text.startsWith('{"type"') ? `  ${moment(timeUs)} ${node} ${text}` : `  ${text}`,
-    ),
-    `Look at ${lookAt}`,
-  ])
 }

@@ -76,6 +76,15 @@ export interface Traffic extends MessageCounts {
   readonly perOp: number
 }
 
+/** How much the audit of messages has checked. */
+export interface AuditCoverage {
+  readonly messages: number
+  /** Those that were read as messages of Raft. */
+  readonly understood: number
+  /** The rules that were off for the whole run or a part of it. The notes say why. */
+  readonly uncheckedRules: readonly string[]
+}
+
 /** Durations that the workload has measured, such as the time until every node shows an element. */
 export interface Durations {
   readonly name: string
@@ -156,6 +165,8 @@ export interface Outcome extends AuditResult {
   readonly recovery?: Recovery
   /** Only runs of programs for Maelstrom have it. */
   readonly messages?: Traffic
+  /** Present if the messages between the nodes were audited. */
+  readonly audited?: AuditCoverage
   readonly durations?: readonly Durations[]
   /**
    * Written by earlier versions: a simulated run was repeated up to a moment, and then with other random numbers. `hits`

@@ -2,14 +2,14 @@
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema'
 import * as v from 'valibot'
 import { expect, test } from 'vitest'
-import { anyPorts, vary } from '../schema.ts'
+import { anyAudit, anyPorts, vary } from '../schema.ts'
 import { condition, conditions } from './conditions.ts'
 import { clusterFile, failures, maelstromFile, sender, systemFile } from './schema.ts'
 
 const kinds = { system: systemFile, cluster: clusterFile, maelstrom: maelstromFile }
 
 const schema = toJsonSchema(v.pipe(v.union(Object.values(kinds)), v.title('A system definition of faultline')), {
-  definitions: { ...kinds, condition, conditions, failures, ports: anyPorts, sender, vary },
+  definitions: { ...kinds, audit: anyAudit, condition, conditions, failures, ports: anyPorts, sender, vary },
   typeMode: 'output',
   ignoreActions: ['check', 'finite'],
   // The loader refuses unknown fields.

@@ -7,6 +7,7 @@ import { described, object, record, scalar, wholeAbove0 } from '../../base/schem
 import type { LogEventName } from '../definition.ts'
 import {
   addresses,
+  audit,
   commandFields,
   maelstromProtocol,
   names,
@@ -267,9 +268,10 @@ const clientFields = {
   retries: described('Whether the client may retry requests. Default: false.', v.nullish(v.boolean())),
   servesClients: described('The nodes that serve clients. Default: all.', v.optional(names)),
   protocol: described(
-    'raft promises that a term has at most one leader, and that terms never decrease. Needs leads.term or logEvents.',
+    'raft checks the rules of Raft on the messages between the nodes, and on the terms from leads.term or logEvents.',
     v.optional(raftProtocol),
   ),
+  audit: described('Corrects how protocol: raft reads the messages. false leaves them out.', v.optional(audit)),
   leads: described('Asks a node whether it is the leader, so that faults can target the leader.', v.optional(leads)),
   group: described('Asks a node for its shard, if each shard has its own leader.', v.optional(sender)),
   applied: described('Asks a node how many changes it has applied, such as an index in its log.', v.optional(sender)),

@@ -13,6 +13,7 @@ import { program } from '../../clients/client-program.ts'
 import { isSuccess, requireSuccess } from '../../clients/http.ts'
 import { operationsFor } from '../../clients/signatures.ts'
 import type { Decode, MessageFormats } from '../../messages/formats.ts'
+import type { AuditSettings } from '../../system/audit-settings.ts'
 import type { Received } from '../../system/operation.ts'
 import { describesMaelstrom } from '../check-definition.ts'
 import { words } from '../command-words.ts'
@@ -125,6 +126,7 @@ export function clientFields(
     ...(fields.faults && { faults: faultsIn(fields.faults, file) }),
     ...(retries && { retries }),
     ...(protocol && { protocol }),
+    ...(fields.audit !== undefined && { audit: fields.audit as AuditSettings | false }),
     ...(leads && { leads: leadsOf(leads) }),
     ...(group && { group: questionOf<Group>('group', group) }),
     ...(servesClients && { servesClients: isAmong(servesClients) }),

@@ -149,8 +149,10 @@ export class RaftReader {
   #count({ kind, wire, isOpaque }: RaftMessage): void {
     const seen = this.#seen.get(kind) ?? { count: 0, example: wire, paths: new Set() }
     if (seen.count++ === 0) this.#seen.set(kind, seen)
-    if (isOpaque) seen.example = wire
+    // The most telling example has the most fields, or may matter although it was not understood.
+    const pathsBefore = seen.paths.size
     if (kind !== 'other') for (const path of this.#finder.found) seen.paths.add(path)
+    if (isOpaque || seen.paths.size > pathsBefore) seen.example = wire
   }
 }
 

@@ -2,6 +2,7 @@
  * Audits the traces of Raft nodes: finds the first invariant that broke. The events may come from a running simulation
  * or from files. Those of each node must be in order; between nodes, their times need only be roughly right.
  */
+import { factsOf } from '../../audit/rules.ts'
 import type { AuditResult, BrokenInvariant } from '../../system/system.ts'
 import { AuditedCluster } from './cluster.ts'
 import type { TracedEvent } from './events.ts'
@@ -31,7 +32,7 @@ export class Audit {
     this.#readings.observe(this.#cluster, node, traced)
     for (const [name, check] of checks) {
       const broken = check(this.#cluster, node, event)
-      if (broken) this.#broken ??= { name, node: id, timeUs, ...broken }
+      if (broken) this.#broken ??= { name, node: id, timeUs, ...factsOf(broken) }
     }
     this.#cluster.observe(timeUs, node, event)
   }

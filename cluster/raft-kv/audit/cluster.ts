@@ -1,4 +1,5 @@
 /** What the audit knows of a cluster. Only the order of events within each node matters, not between nodes. */
+import { Election as Ballot } from '../../audit/elections.ts'
 import type { NodeId } from '../raft/message.ts'
 import type { RaftEvent, Voters } from './events.ts'
 import { TermLog } from './term-log.ts'
@@ -38,8 +39,7 @@ export class AuditedCluster {
   voters = 0
   /** The first leader of each term. */
   readonly elections = new Map<number, Election>()
-  /** By term: the candidate that each voter voted for. */
-  readonly votes = new Map<number, Map<NodeId, NodeId>>()
+  readonly #ballots = new Map<number, Ballot>()
   /** By term: its first entry, and the term of the entry before. All entries of a term come from the same leader. */
   readonly firstEntries = new Map<number, { readonly index: number; readonly previousTerm: number }>()
   /** By term and index: the checksum of the command. */
@@ -67,6 +67,13 @@ export class AuditedCluster {
     }
     this.nodes.set(id, node)
     return node
+  }
+
+  /** The votes and the leader of a term. */
+  ballot(term: number): Ballot {
+    const ballot = this.#ballots.get(term) ?? new Ballot(term)
+    this.#ballots.set(term, ballot)
+    return ballot
   }
 
   /** The highest index that was surely committed before `term` began. */
@@ -137,7 +144,7 @@ export class AuditedCluster {
     node.savedTerm = term
     node.term = Math.max(node.term, term)
     node.vote = vote
-    if (vote !== undefined) this.#count(term, node.id, vote)
+    if (vote !== undefined) this.ballot(term).voted(node.id, vote, undefined)
   }
 
   /** The voter had the term and its vote on its disk, and may be in a later term by now. */
@@ -145,13 +152,7 @@ export class AuditedCluster {
     const voter = this.node(from)
     if (term >= voter.savedTerm) voter.vote = candidate
     voter.savedTerm = Math.max(voter.savedTerm, term)
-    this.#count(term, from, candidate)
-  }
-
-  #count(term: number, voter: NodeId, candidate: NodeId): void {
-    const ofTerm = this.votes.get(term) ?? new Map<NodeId, NodeId>()
-    this.votes.set(term, ofTerm)
-    if (!ofTerm.has(voter)) ofTerm.set(voter, candidate)
+    this.ballot(term).voted(from, candidate, undefined)
   }
 
   #elected(election: Election): void {

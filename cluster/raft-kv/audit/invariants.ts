@@ -2,30 +2,22 @@
  * Raft's invariants (figure 3 of the extended paper) and the rules that they rest on. Each check looks at one event
  * before the cluster adopts it, and describes what the event breaks.
  */
+import { committedByCounting, termWentBack, withoutMajority } from '../../audit/elections.ts'
+import type { Break } from '../../audit/rules.ts'
 import type { NodeId } from '../raft/message.ts'
 import { type AuditedCluster, type AuditedNode, commandsIn, type Election } from './cluster.ts'
 import type { RaftEvent } from './events.ts'
 import { changedTooEarly, committedByTooFew, obeysAnother, storesAnother } from './membership.ts'
-
-/** How an event breaks an invariant. */
-export interface Break {
-  readonly term: number
-  readonly index?: number
-  readonly sentence: string
-}
 
 type Check = (cluster: AuditedCluster, node: AuditedNode, event: RaftEvent) => Break | undefined
 
 export const invariants = {
   /** At most one leader is elected in a term, as each node votes once. Raft 5.2. */
   'election-safety': (cluster, { id }, event) => {
-    if (event.type === 'role' && event.role === 'leader') {
-      const other = cluster.elections.get(event.term)?.node ?? id
-      if (other !== id)
-        return { term: event.term, sentence: `${other} and ${id} both became leader of term ${event.term}` }
-    }
-    if (event.type === 'vote') return votedTwice(cluster, event.term, id, event.vote)
-    return event.type === 'vote-received' ? votedTwice(cluster, event.term, event.from, id) : undefined
+    if (event.type === 'role' && event.role === 'leader') return cluster.ballot(event.term).led(id, undefined)
+    if (event.type === 'vote' && event.vote !== undefined)
+      return cluster.ballot(event.term).voted(id, event.vote, undefined)
+    return event.type === 'vote-received' ? cluster.ballot(event.term).voted(event.from, id, undefined) : undefined
   },
 
   /** A leader never replaces or removes entries of its log. Raft 5.3. */
@@ -69,7 +61,10 @@ export const invariants = {
       return { term, index, sentence }
     }
     if (event.type !== 'apply') return undefined
-    return committedByCounting(node, event.commit ?? event.index)
+    const { id, leadsFrom, log, term } = node
+    const index = event.commit ?? event.index
+    if (leadsFrom === undefined || index <= leadsFrom) return undefined
+    return committedByCounting({ node: id, term, index, entryTerm: log.termAt(index) })
   },
 
   /** No two nodes apply different entries at the same index. Raft 5.4.3. */
@@ -94,12 +89,10 @@ export const invariants = {
 
   /** A node's term never decreases, not even by a restart. Raft 5.1. */
   'term-went-back': (_cluster, { id, savedTerm }, event) => {
-    if ((event.type !== 'start' && event.type !== 'vote') || event.term >= savedTerm) return undefined
+    if (event.type !== 'start' && event.type !== 'vote') return undefined
     const how = event.type === 'start' ? 'restarted in' : 'went back to'
-    return {
-      term: event.term,
-      sentence: `${id} ${how} term ${event.term}, although it had term ${savedTerm} on its disk`,
-    }
+    const sentence = () => `${id} ${how} term ${event.term}, although it had term ${savedTerm} on its disk`
+    return termWentBack({ stored: savedTerm, term: event.term }, sentence)
   },
 
   /** A commit index never decreases, so applied entries are never replaced. Raft 5.3, figure 2. */
@@ -162,41 +155,20 @@ export type InvariantName = keyof typeof invariants
 
 /** A leader needs the votes of a majority: the second half of Election Safety, known only when all votes are. Raft 5.2. */
 export function electedWithoutMajority(cluster: AuditedCluster, election: Election): Break | undefined {
-  if (election.configuration !== undefined) return electedByTooFewOf(election.configuration.voters, cluster, election)
-  const { node, term, voters = cluster.nodes.size < cluster.voters ? 0 : cluster.voters } = election
+  const { node, term, configuration, voters = cluster.nodes.size < cluster.voters ? 0 : cluster.voters } = election
+  const { votes } = cluster.ballot(term)
+  const isFor = (voter: NodeId): boolean => voter === node || votes.get(voter)?.candidate === node
+  if (configuration !== undefined) {
+    // After a change, only the voters in force count. The leader need not be one of them. Thesis 4.2.2.
+    const given = configuration.voters.filter((voter) => isFor(voter) || !cluster.nodes.has(voter)) // Its trace is missing.
+    return withoutMajority({ node, term, votes: given.length, voters: configuration.voters })
+  }
   if (voters === 0) return undefined // Some votes may be missing.
-  const others = [...(cluster.votes.get(term) ?? [])].filter(([voter, vote]) => vote === node && voter !== node)
-  const votes = others.length + 1
-  const needed = Math.floor(voters / 2) + 1
-  if (votes >= needed) return undefined
-  const sentence = `${node} became leader of term ${term} with ${votes} of ${voters} votes; it needed ${needed}`
-  return { term, sentence }
-}
-
-/** After a change, only the votes of the voters in force count. The leader need not be one of them. Thesis 4.2.2. */
-function electedByTooFewOf(
-  voters: readonly NodeId[],
-  cluster: AuditedCluster,
-  { node, term }: Election,
-): Break | undefined {
-  // Without its trace, a voter may have voted for the leader.
-  const votes = voters.filter(
-    (voter) => voter === node || !cluster.nodes.has(voter) || cluster.votes.get(term)?.get(voter) === node,
-  )
-  const needed = Math.floor(voters.length / 2) + 1
-  if (votes.length >= needed) return undefined
-  const sentence = `${node} became leader of term ${term} with ${votes.length} of the votes of ${voters.join(', ')}; it needed ${needed}`
-  return { term, sentence }
+  return withoutMajority({ node, term, votes: [...new Set([node, ...votes.keys()])].filter(isFor).length, voters })
 }
 
 function breakOf({ term }: AuditedNode, sentence: string | undefined, index: number | undefined): Break | undefined {
   return sentence === undefined ? undefined : { term, ...(index === undefined ? {} : { index }), sentence }
-}
-
-function votedTwice(cluster: AuditedCluster, term: number, voter: NodeId, vote: NodeId | undefined): Break | undefined {
-  const earlier = cluster.votes.get(term)?.get(voter)
-  if (vote === undefined || earlier === undefined || earlier === vote) return undefined
-  return { term, sentence: `${voter} voted for both ${earlier} and ${vote} in term ${term}` }
 }
 
 interface MissingEntry {
@@ -232,19 +204,6 @@ function missingInLeader(cluster: AuditedCluster, node: AuditedNode, event: Raft
     return { leader, term, index, entryTerm, wasCommitted }
   }
   return undefined
-}
-
-/**
- * A leader may count replicas only for entries of its own term, which also commits all earlier ones. An older entry that
- * is committed alone can be missing in the log of a later leader. Raft 5.4.2, figure 8.
- */
-function committedByCounting({ id, log, term, leadsFrom }: AuditedNode, index: number): Break | undefined {
-  const entryTerm = log.termAt(index)
-  if (leadsFrom === undefined || index <= leadsFrom || entryTerm === undefined || entryTerm === term) return undefined
-  const sentence =
-    `${id}, the leader of term ${term}, committed entry ${index} of term ${entryTerm} without one of its own term: ` +
-    'a later leader may lack it'
-  return { term, index, sentence }
 }
 
 /** A follower may only accept a request if it has the entry before the new ones. Raft 5.3. */

@@ -3,6 +3,8 @@
  * Each reading quotes the lines that show it, and says where to look in the code.
  */
 
+import { Backtracking } from '../../audit/backtracking.ts'
+import { rules } from '../../audit/rules.ts'
 import type { QuotedLine, Reading } from '../../system/system.ts'
 import type { NodeId } from '../raft/message.ts'
 import type { AuditedCluster, AuditedNode, Election } from './cluster.ts'
@@ -34,6 +36,7 @@ const maxLines = 6
 export class Readings {
   /** By leader and follower. */
   readonly #refusals = new Map<string, Refusal[]>()
+  readonly #backtracking = new Backtracking<TracedEvent>()
   /** By leader: refusals of entries that both logs have. */
   readonly #stale = new Map<NodeId, Refusal[]>()
   /** By node: its elections within `flappingUs`. */
@@ -63,6 +66,7 @@ export class Readings {
     const { leader, index } = event
     const refusal = { traced, leader, index, ownTerm: event.ownTerm ?? node.log.termAt(index) }
     addTo(this.#refusals, `${leader} ${node.id}`, refusal)
+    this.#backtracking.refused({ leader, follower: traced.node, index, ownTerm: refusal.ownTerm, evidence: traced })
     const isEqual = refusal.ownTerm !== undefined && refusal.ownTerm === cluster.node(leader).log.termAt(index)
     if (isEqual) addTo(this.#stale, leader, refusal)
   }
@@ -73,7 +77,7 @@ export class Readings {
     return [
       ...(unearned ? [votesNotGiven(unearned, this.#ofTerm.get(unearned.term) ?? [])] : []),
       ...(this.#termLost ? [this.#termLost] : []),
-      ...mostOf(this.#inARow(isOneEntryBack), manySteps).map(oneEntryBack),
+      ...this.#backtracking.readings(manySteps, lineOf),
       ...mostOf(this.#inARow(isInOlderTerm).filter(leadsFarBack), manyTerms).map(divergedFollower),
       ...mostOf([...this.#stale.values()], manyStale).map(stalePreviousTerm),
       ...mostOf([...this.#elections.values()], manyElections).map(flappingLeader),
@@ -114,14 +118,6 @@ function mostOf<T>(lists: readonly (readonly T[])[], least: number): readonly (r
   return longest.length >= least ? [longest] : []
 }
 
-/**
- * A leader should skip the whole term in which the logs conflict, and all indexes after the end of the follower's log.
- * Two refusals in a row that are one entry apart and in the same term show that it does not. Raft 5.3, end.
- */
-function isOneEntryBack(before: Refusal, next: Refusal): boolean {
-  return before.index === next.index + 1 && before.ownTerm === next.ownTerm
-}
-
 function isInOlderTerm(before: Refusal, next: Refusal): boolean {
   return next.index < before.index && (next.ownTerm ?? Number.POSITIVE_INFINITY) <= (before.ownTerm ?? 0)
 }
@@ -146,21 +142,6 @@ function divergedFollower(refusals: readonly Refusal[]): Reading {
       `InstallSnapshot there (Raft 7). Then find out why ${follower} has entries that the leader never had. It was partitioned ` +
       'together with an old leader, or runs on an old disk or backup.',
     lines: quoted(refusals.map(({ traced }) => traced)),
-  }
-}
-
-function oneEntryBack(steps: readonly Refusal[]): Reading {
-  const [first, last] = [steps[0], steps.at(-1)]
-  const follower = first?.traced.node
-  return {
-    name: 'one-entry-back',
-    sentence:
-      `${first?.leader} went back one entry at a time to find where its log and that of ${follower} agree: ` +
-      `${steps.length} refusals in a row, from index ${first?.index} down to ${last?.index}`,
-    lookAt:
-      'how the leader sets nextIndex after a refusal. The follower can name the conflicting term and its first index ' +
-      '(Raft 5.3), and a follower that is far behind needs a snapshot (Raft 7).',
-    lines: quoted(steps.map(({ traced }) => traced)),
   }
 }
 
@@ -193,9 +174,7 @@ function votesNotGiven({ node, term }: Election, ofTerm: readonly TracedEvent[])
   return {
     name: 'votes-not-given',
     sentence: `${node} won the election of term ${term} with votes that no node gave`,
-    lookAt:
-      'how the candidate counts. Only a granted reply of the same term counts, once for each voter; a request that ' +
-      'failed or timed out does not. A candidate that has seen a higher term must stop counting.',
+    lookAt: rules['leader-without-majority'].lookAt,
     lines: quoted(ofTerm),
   }
 }
@@ -204,9 +183,7 @@ function termLost(start: TracedEvent, term: number, savedTerm: number, saved: Tr
   return {
     name: 'term-lost',
     sentence: `${start.node} restarted in term ${term}, although it had been in term ${savedTerm}: it can vote again in a term in which it has voted`,
-    lookAt:
-      'every place that changes the term or the vote, above all the one where a node sees a higher term and becomes a ' +
-      'follower. Both must be on disk before the node responds.',
+    lookAt: rules['term-went-back'].lookAt,
     lines: quoted(saved ? [saved, start] : [start]),
   }
 }
@@ -214,5 +191,9 @@ function termLost(start: TracedEvent, term: number, savedTerm: number, saved: Tr
 /** The first and the last lines, if there are many. */
 function quoted(all: readonly TracedEvent[]): readonly QuotedLine[] {
   const shown = all.length <= maxLines ? all : [...all.slice(0, maxLines / 2), ...all.slice(-maxLines / 2)]
-  return shown.map(({ timeUs, node, event, line }) => ({ timeUs, node, text: line ?? JSON.stringify(event) }))
+  return shown.map(lineOf)
+}
+
+function lineOf({ timeUs, node, event, line }: TracedEvent): QuotedLine {
+  return { timeUs, node, text: line ?? JSON.stringify(event) }
 }

@@ -26,6 +26,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
     definitionWarnings: () => definitionWarnings(definition),
     isBlackBox: true,
     ...(definition.protocol && { protocol: definition.protocol }),
+    audit: false, // The tester does not see the messages.
     reports: leads === undefined ? [] : leaderReports,
     reportingFields: ['leads'],
     ...(defaults && { defaults }),

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
+import { MessageAudit } from '../../../cluster/audit/messages/audit.ts'
 import { DefinitionError } from '../../../cluster/base/definition-error.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { TrialError } from '../../../cluster/clients/trial.ts'
@@ -23,6 +24,7 @@ import { asUsage, partsOf, runtimeOf } from '../../plan/parts.ts'
 import { subjectOf, supportOf } from '../../plan/subject.ts'
 import { planOf } from '../../planner/planner.ts'
 import { repeatCommand } from '../../run/environment.ts'
+import { wireTo } from '../../run/wire.ts'
 import { requireConsent } from '../../terminal/consent.ts'
 import { above0, addYes, planOptionsFrom, type SetupOptions, setOption, whole } from '../options.ts'
 import { askEach, quoteRoles, tellBaseline } from './baseline.ts'
@@ -30,6 +32,7 @@ import { failoverLimitMs, fittingPace, measureFailover, recommend, restartMsIn }
 import { tryCommands } from './fault-commands.ts'
 import { cutLinks, restart, tryFaults } from './faults.ts'
 import { tryMembers } from './members.ts'
+import { judgeMessages } from './messages.ts'
 import { tryResponses } from './responses.ts'
 import { trySimulation } from './simulation.ts'
 import { say, untilRecovered } from './steps.ts'
@@ -66,7 +69,9 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
   const directory = join(logDirectory, 'nodes')
   const nodes = nodeNames(plan.system)
   const clock = realClock()
+  const audit = new MessageAudit(kind.audit || {})
   const system = await runtime.create({
+    wire: wireTo(audit, kind),
     nodes,
     options: values,
     directory,
@@ -77,6 +82,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
   })
   const events: SystemEvent[] = []
   system.subscribe((event) => events.push(event))
+  system.subscribe((event) => audit.observe(event))
   let works = false
   try {
     const startMs = performance.now()
@@ -148,6 +154,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
             limitMs: failoverLimitMs(tookMs, subject.preset),
           })
         : undefined
+    if (count > 1) for (const each of judgeMessages(audit, kind)) say(each.works, each.text)
     if (kind.runtimes.sim?.isolation) await trySimulation(plan)
     const pace = recommend(fittingPace(failover, restartMs, subject.preset))
     console.log(

@@ -4,6 +4,8 @@
  * Only reports of leaders count. A follower or candidate may show a term that is not on its disk yet, and lose it in a
  * crash. A leader has stored its term before it counted its own vote (Raft, figure 2).
  */
+import { Election, termWentBack } from '../../../cluster/audit/elections.ts'
+import { factsOf } from '../../../cluster/audit/rules.ts'
 import type { NodeId, SystemEvent } from '../../../cluster/system/system.ts'
 import type { Suspicion } from './suspicion.ts'
 
@@ -25,14 +27,13 @@ export function reportsTerms(events: readonly SystemEvent[]): boolean {
 }
 
 /**
- * At most one leader is elected in a term: each needs a majority, and each node votes once. Raft 5.2. This holds for all
- * time, so it does not matter when or in which order the reports arrive. Each group counts its own terms.
+ * At most one leader is elected in a term. Each group counts its own terms.
  *
  * A wipe deletes a vote. If the node returns under its old id, it may vote again in a term that had begun before.
  */
 function twoLeaders(events: readonly SystemEvent[]): Suspicion[] {
   const found: Suspicion[] = []
-  const leaders = new Map<string, NodeId>()
+  const elections = new Map<string, Election>()
   let highestTerm = 0
   let wipe: { readonly node: NodeId; readonly term: number } | undefined
   for (const event of events) {
@@ -42,12 +43,13 @@ function twoLeaders(events: readonly SystemEvent[]): Suspicion[] {
     const { group, node, term, timeUs } = reign
     highestTerm = Math.max(highestTerm, term)
     const key = JSON.stringify([group, term])
-    const other = leaders.get(key) ?? node
-    leaders.set(key, other)
-    if (other === node) continue
-    const sentence = `${other} and ${node} both became leader of term ${term}${inShard(group)}`
+    const election = elections.get(key) ?? new Election(term)
+    elections.set(key, election)
+    const broken = election.led(node, undefined)
+    if (broken === undefined) continue
+    const sentence = `${broken.sentence}${inShard(group)}`
     const excuse = wipe && term <= wipe.term ? `${wipe.node} had been wiped, which deleted its vote` : undefined
-    found.push({ name: 'election-safety', node, timeUs, term, sentence, excuse })
+    found.push({ name: 'election-safety', node, timeUs, ...factsOf(broken), sentence, excuse })
   }
   return found
 }
@@ -69,9 +71,10 @@ function termsThatWentBack(events: readonly SystemEvent[]): Suspicion[] {
     const own = reigns.get(node) ?? []
     const last = own.find((each) => each.group === group && each.isLogged === isLogged)
     reigns.set(node, [...own.filter((each) => each !== last), reign])
-    if (last === undefined || last.term <= term) continue
-    const sentence = `${node} became leader of term ${term}${inShard(group)}, although it had already led term ${last.term}`
-    found.push({ name: 'term-went-back', node, timeUs, term, sentence })
+    const sentence = () =>
+      `${node} became leader of term ${term}${inShard(group)}, although it had already led term ${last?.term}`
+    const broken = last && termWentBack({ stored: last.term, term }, sentence)
+    if (broken) found.push({ name: 'term-went-back', node, timeUs, ...broken })
   }
   return found
 }

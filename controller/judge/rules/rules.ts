@@ -1,23 +1,31 @@
 /**
  * Checks the rules that the events of any system can break, also without traces. A violation is proof; a suspicion is
- * only a note. The rules are pure functions of the events, and share their names with the audit of traces.
+ * only a note. The rules are pure functions of the events. The audits of messages and of traces add their results.
  */
+import type { MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
 import type { AuditResult, BrokenInvariant, SystemEvent } from '../../../cluster/system/system.ts'
 import type { Protocol } from '../../../cluster/system/system-kind.ts'
 import { moment } from '../../../results/report/figures.ts'
 import { electionSuspicions, reportsTerms } from './elections.ts'
 import { memberSuspicions } from './member-lists.ts'
+import { auditNotes } from './message-notes.ts'
 
 export interface RuleResult {
   /** The first violation of each rule, in order of time. */
   readonly broken: readonly BrokenInvariant[]
   readonly notes: readonly string[]
+  /** Absent if the messages were not audited. */
+  readonly messages?: MessageAuditResult
 }
 
 const noTermsNote =
   'no leader was reported with its term, so the elections were not checked. `protocol: raft` needs the term from `leads` or `logEvents`'
 
-export function checkRules(events: readonly SystemEvent[], protocol: Protocol | undefined): RuleResult {
+export function checkRules(
+  events: readonly SystemEvent[],
+  protocol: Protocol | undefined,
+  messages?: MessageAuditResult,
+): RuleResult {
   const isRaft = protocol === 'raft'
   const suspicions = [...(isRaft ? electionSuspicions(events) : []), ...memberSuspicions(events)].map((suspicion) => ({
     ...suspicion,
@@ -33,8 +41,10 @@ export function checkRules(events: readonly SystemEvent[], protocol: Protocol | 
         ({ excuse, sentence, timeUs }) =>
           `at ${moment(timeUs)}, ${sentence}. This alone proves no violation, because ${excuse}`,
       ),
-      ...(isRaft && hasStarted && !reportsTerms(events) ? [noTermsNote] : []),
+      ...(isRaft && hasStarted && !messages?.understood && !reportsTerms(events) ? [noTermsNote] : []),
+      ...(messages && hasStarted ? auditNotes(messages) : []),
     ],
+    ...(messages && { messages }),
   }
 }
 
@@ -44,10 +54,14 @@ export function mayBreakRule(event: SystemEvent): boolean {
   return event.type === 'member-list'
 }
 
-/** Adds the broken rules to an audit of traces. Where both have found a rule, the audit knows the exact moment. */
-export function withRules(audited: AuditResult, { broken }: RuleResult): AuditResult {
+/** Adds the broken rules to an audit of traces. If several have found a rule, the one that knows the moment best counts. */
+export function withRules(traced: AuditResult, { broken, messages }: RuleResult): AuditResult {
   const fromEvents = broken.map((each): BrokenInvariant => ({ ...each, isFromEvents: true }))
-  const invariants = byTime(firstOfEachRule([...(audited.invariant ? [audited.invariant] : []), ...fromEvents]))
+  const audits = [...(traced.invariant ? [traced.invariant] : []), ...(messages?.broken ?? [])]
+  const unexplained = fromEvents.filter(({ name }) => name !== traced.invariant?.name)
+  const invariants = byTime(firstOfEachRule([...audits, ...unexplained]))
+  const hints = messages?.readings.filter(({ name }) => !traced.readings?.some((other) => other.name === name)) ?? []
+  const audited = hints.length === 0 ? traced : { ...traced, readings: [...(traced.readings ?? []), ...hints] }
   const [invariant] = invariants
   return { ...audited, ...(invariant && { invariant }), ...(invariants.length > 1 && { invariants }) }
 }
@@ -62,7 +76,7 @@ function damageBefore(timeUs: number, events: readonly SystemEvent[]): string | 
 }
 
 function firstOfEachRule<Broken extends BrokenInvariant>(all: readonly Broken[]): Broken[] {
-  return all.filter((broken) => all.find(({ name }) => name === broken.name) === broken)
+  return all.filter((broken) => all.find(({ name, rule }) => name === broken.name && rule === broken.rule) === broken)
 }
 
 function byTime<Broken extends BrokenInvariant>(all: readonly Broken[]): Broken[] {

@@ -1,0 +1,199 @@
+/** The rules of what a follower accepts and refuses. Raft 5.3. */
+import type { RaftMessage } from '../../messages/raft/reader.ts'
+import type { NodeId } from '../../system/system.ts'
+import { type Cluster, isPromise, none, pushRecent, type Term, termOf } from './cluster.ts'
+import { mayHold } from './holdings.ts'
+import { entryText, type Position } from './leader-log.ts'
+import { endOf, realEntries, revealAppend } from './leaders.ts'
+import { checkTerm } from './votes.ts'
+
+const maxAppends = 64
+
+/** The latest appends that one node received from another, for replies that the transport does not pair. */
+class Inbox {
+  readonly appends: RaftMessage[] = []
+  /** The highest previous index and round of the appends that were dropped. */
+  #droppedIndex = none
+  #droppedRound = none
+
+  add(append: RaftMessage): void {
+    const dropped = this.appends.push(append) > maxAppends ? this.appends.shift() : undefined
+    if (dropped === undefined) return
+    this.#droppedIndex = Math.max(this.#droppedIndex, dropped.fields.prevIndex ?? 0)
+    this.#droppedRound = Math.max(this.#droppedRound, dropped.fields.round ?? Number.POSITIVE_INFINITY)
+  }
+
+  /** All appends that a refusal may respond to, oldest first. Empty if they are not known. */
+  refusedBy({ fields: { refusedIndex, prevIndex, round } }: RaftMessage): RaftMessage[] {
+    const index = refusedIndex ?? prevIndex
+    if (index === undefined || (index <= this.#droppedIndex && (round ?? none) <= this.#droppedRound)) return []
+    return this.appends.filter(({ fields }) => fields.prevIndex === index && fields.round === (round ?? fields.round))
+  }
+}
+
+export class Followers {
+  readonly #cluster: Cluster
+  /** By receiver and sender. */
+  readonly #inboxes = new Map<NodeId, Map<NodeId, Inbox>>()
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
+
+  /** An append or a snapshot has reached its receiver for the first time. */
+  delivered(request: RaftMessage, term: Term, timeUs: number): void {
+    const cluster = this.#cluster
+    const { entryTerms, fields, kind, wire } = request
+    const [node, part] = [cluster.node(wire.to), term.of(wire.to)]
+    const end = endOf(request)
+    part.covered = Math.max(part.covered, end)
+    part.firstRequestUs ??= timeUs
+    if (kind === 'snapshot') {
+      node.lastSnapshotUs = timeUs
+      node.knownCommit = Math.max(
+        node.knownCommit,
+        Math.min(end, Math.max(cluster.committed + 1, fields.snapshotIndex ?? none)),
+      )
+      node.anyEntries.add(none, end)
+      return
+    }
+    const inbox = this.#inbox(wire.to, wire.from)
+    cluster.hints.appendDelivered(inbox.appends.at(-1), request)
+    inbox.add(request)
+    if (fields.prevIndex === undefined) return node.anyEntries.add(none, end)
+    for (let at = 0; at < entryTerms.length; at++) {
+      const [index, entryTerm] = [fields.prevIndex + 1 + at, entryTerms[at]]
+      const ranges = entryTerm === fields.term ? part.received : cluster.term(entryTerm)?.of(wire.to).received
+      ;(ranges ?? node.anyEntries).add(index, index)
+    }
+  }
+
+  replied(reply: RaftMessage): void {
+    const term = this.#cluster.term(termOf(reply))
+    this.#cluster.habits.hasAcknowledgements ||= reply.isYes === true
+    if (term === undefined) return
+    if (isPromise(reply)) this.#accepted(reply, term)
+    else if (reply.isYes === false) this.#refused(reply, term)
+  }
+
+  #accepted(reply: RaftMessage, term: Term): void {
+    const cluster = this.#cluster
+    const { from, to } = reply.wire
+    const part = term.of(from)
+    const { leader } = term
+    if (reply.request === undefined && part.firstRequestUs === undefined) return
+    checkTerm(cluster, reply, reply.request?.deliveredUs ?? part.firstRequestUs)
+    if (leader?.node !== to || leader.isAmbiguous) return
+    const match = matchOf(reply)
+    const request = reply.request ?? this.#requestEndingAt(match, reply, leader.term)
+    if (reply.request === undefined && match !== undefined) cluster.habits[request ? 'fits' : 'misfits']++
+    if (match !== undefined && match > Math.max(part.covered, cluster.node(from).knownCommit))
+      return this.#tooMuch(reply, term, match)
+    const previous = request && previousOf(request)
+    if (request === undefined || previous === undefined) return
+    const count = realEntries(request)
+    // Some stores accept a heartbeat without a look at the log. But a leader must believe an index that is all it gets.
+    const isVouched = count > 0 || (reply.request === undefined && request.entryTerms.length === 0)
+    if (!isVouched) return
+    if (!mayHold(cluster, from, previous)) {
+      // `accepted-without-previous-entry`. Whichever request it accepted, it vouches for the leader's log up to there.
+      const sentence = `${from} accepted entries that follow ${entryText(previous)}, which it never received`
+      const broken = {
+        rule: 'accepted-without-previous-entry',
+        term: leader.term,
+        index: previous.index,
+        sentence,
+      } as const
+      return cluster.suspect(broken, [request, reply])
+    }
+    const index = Math.min(previous.index + count, match ?? Number.POSITIVE_INFINITY)
+    if (index > (part.acknowledgements.at(-1)?.index ?? none)) pushRecent(part.acknowledgements, { index, reply }, 16)
+  }
+
+  #requestEndingAt(index: number | undefined, { wire }: RaftMessage, term: number): RaftMessage | undefined {
+    if (index === undefined) return undefined
+    return this.#inbox(wire.from, wire.to).appends.findLast(
+      (each) => endOf(each) === index && each.fields.term === term,
+    )
+  }
+
+  /**
+   * `acknowledged-too-much`. A follower knows that its log equals the leader's only as far as a request has reached, or
+   * as it is committed. A leader that can tell which request was accepted may ignore the index, so that is only a hint.
+   */
+  #tooMuch(reply: RaftMessage, term: Term, index: number): void {
+    const { from, to } = reply.wire
+    const number = term.election.term
+    const sentence = `${from} acknowledged entry ${index} in term ${number}, but the requests of that leader had reached only entry ${term.of(from).covered}`
+    if (reply.request) return this.#cluster.hints.add('reply-fits-no-request', () => sentence, [reply.request, reply])
+    const last = this.#inbox(from, to).appends.slice(-1)
+    this.#cluster.suspect({ rule: 'acknowledged-too-much', term: number, index, sentence }, [...last, reply])
+  }
+
+  /**
+   * `acknowledged-entry-forgotten`. A follower that has accepted this leader's entries refuses one of its requests only
+   * if it lacks the previous entry (figure 2). It may also refuse a position that it has compacted, but it compacts only
+   * what it knows to be committed. All requests that the refusal may respond to must have arrived after the acknowledgement.
+   */
+  #refused(reply: RaftMessage, term: Term): void {
+    const cluster = this.#cluster
+    const { from, to } = reply.wire
+    const { leader } = term
+    if (leader?.node !== to || leader.isAmbiguous) return
+    const inbox = this.#inbox(from, to)
+    const requests = reply.request ? [reply.request] : inbox.refusedBy(reply)
+    const [request] = requests
+    const likely = request ?? inbox.appends.at(-1)
+    if (likely?.fields.term === leader.term) cluster.hints.appendRefused(likely, reply)
+    const previous = request && previousOf(request)
+    if (request === undefined || previous === undefined || requests.some(({ fields }) => fields.term !== leader.term))
+      return
+    if (!cluster.habits.checksHeartbeats && requests.every(({ entryTerms }) => entryTerms.length === 0)) {
+      cluster.habits.checksHeartbeats = true
+      revealAppend(cluster, leader, request)
+    }
+    const node = cluster.node(from)
+    const madeAfterUs = Math.max(request.deliveredUs ?? none, node.startOf(reply))
+    const held = term
+      .of(from)
+      .acknowledgements.find((each) => each.index >= previous.index && each.reply.wire.sentUs < madeAfterUs)
+    const isRight = ({ fields }: RaftMessage) => fields.prevTerm === cluster.termAt(leader.term, previous.index)
+    // A node may refuse everything while it installs a snapshot.
+    if (
+      held === undefined ||
+      previous.term <= 0 ||
+      !requests.every(isRight) ||
+      node.lastSnapshotUs > held.reply.wire.sentUs
+    )
+      return
+    const sentence = `${from} acknowledged entry ${held.index} in term ${leader.term}, and ${node.since(held.reply, reply)} refused a request of the same leader that follows ${entryText(previous)}`
+    const quoted = [held.reply, request, reply]
+    if (previous.index < node.knownCommit) return cluster.hints.add('refused-old-position', () => sentence, quoted)
+    cluster.suspect(
+      { rule: 'acknowledged-entry-forgotten', term: leader.term, index: previous.index, sentence },
+      quoted,
+      ['disks'],
+    )
+  }
+
+  #inbox(receiver: NodeId, sender: NodeId): Inbox {
+    const known = this.#inboxes.get(receiver)?.get(sender)
+    if (known) return known
+    const inbox = new Inbox()
+    this.#inboxes.set(receiver, (this.#inboxes.get(receiver) ?? new Map<NodeId, Inbox>()).set(sender, inbox))
+    return inbox
+  }
+}
+
+function previousOf({ fields: { prevIndex, prevTerm } }: RaftMessage): Position | undefined {
+  return prevIndex === undefined || prevTerm === undefined ? undefined : { index: prevIndex, term: prevTerm }
+}
+
+/** The acknowledged index. Together with the term of its entry, it is only the end of the log, which the leader checks. */
+function matchOf({
+  fields: { match, lastTerm, refusedIndex, prevIndex, entryCount },
+}: RaftMessage): number | undefined {
+  const echoed = refusedIndex ?? prevIndex
+  if (echoed !== undefined && entryCount !== undefined) return echoed + entryCount
+  return lastTerm === undefined ? match : undefined
+}

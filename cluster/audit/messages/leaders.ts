@@ -1,0 +1,181 @@
+/** The rules of what a leader sends: its entries and its commit index. Raft 5.3 and 5.4. */
+import type { RaftMessage } from '../../messages/raft/reader.ts'
+import { committedByCounting } from '../elections.ts'
+import { type Cluster, Leader, none, type Term, termOf } from './cluster.ts'
+import { entryText, type Position } from './leader-log.ts'
+import { checkTerm, elected, lastOf } from './votes.ts'
+
+/** After this many commit indexes that were exactly right, the store is known to count as its appends do. */
+const manyCommits = 10
+
+/** Only a leader sends appends and snapshots. A separate heartbeat proves nothing, as followers may send them too. */
+export function leaderSent(cluster: Cluster, message: RaftMessage, term: Term): void {
+  const { fields, kind, wire } = message
+  checkTerm(cluster, message)
+  const conflict = term.election.led(wire.from, message)
+  const isFirst = term.leader === undefined
+  term.leader ??= new Leader(wire.from, term.election.term)
+  const { leader } = term
+  const node = cluster.node(wire.from)
+  node.led = Math.max(node.led, leader.term)
+  if (conflict) {
+    leader.isAmbiguous = true
+    cluster.suspect(conflict, [conflict.earlier, message])
+  }
+  if (leader.isAmbiguous) return
+  const { candidacy } = term.of(wire.from)
+  const last = candidacy && lastOf(candidacy)
+  if (last && kind === 'append') cluster.habits.agreesOnLast ||= continues(message, last)
+  if (isFirst) {
+    elected(cluster, message, term)
+    if (candidacy && last && cluster.habits.agreesOnLast) reveal(cluster, leader, last.index, last.term, candidacy)
+  }
+  if (kind === 'snapshot') return reveal(cluster, leader, fields.snapshotIndex, fields.snapshotTerm, message)
+  revealAppend(cluster, leader, message)
+  if (fields.commit !== undefined) checkCommit(cluster, leader, message, fields.commit)
+}
+
+/** Whether the first entry of the leader's own term follows this position. */
+function continues({ fields, entryTerms }: RaftMessage, last: Position): boolean {
+  const isAfterLast = fields.prevIndex === last.index && Math.max(fields.prevTerm ?? 0, 0) === Math.max(last.term, 0)
+  return isAfterLast && entryTerms.length > 0 && (entryTerms[0] ?? fields.term) === fields.term
+}
+
+export function revealAppend(cluster: Cluster, leader: Leader, append: RaftMessage): void {
+  const { prevIndex, prevTerm } = append.fields
+  const { entryTerms } = append
+  const { habits } = cluster
+  habits.hasPrevious ||= prevIndex !== undefined && prevTerm !== undefined
+  habits.hasEntries ||= entryTerms.length > 0
+  const count = realEntries(append)
+  // If no follower looks at the position in a heartbeat, it may be anything.
+  if (prevIndex === undefined || (count === 0 && !habits.checksHeartbeats)) return
+  reveal(cluster, leader, prevIndex, prevTerm, append)
+  for (let at = 0; at < count; at++) {
+    const term = entryTerms[at]
+    if (at === count - 1 || at === 0 || term !== entryTerms[at - 1] || term !== entryTerms[at + 1])
+      reveal(cluster, leader, prevIndex + 1 + at, term, append)
+  }
+}
+
+/** The number of entries that a follower surely stores. A heartbeat may carry a placeholder. */
+export function realEntries({ entryTerms, fields: { entries = [] } }: RaftMessage): number {
+  if (entryTerms.length === 1 && /beat/i.test(typeOfEntry(entries[0]))) return 0
+  const unknown = entryTerms.findIndex((term) => term === undefined || term <= 0)
+  return unknown < 0 ? entryTerms.length : unknown
+}
+
+export function typeOfEntry(entry: unknown): string {
+  if (typeof entry !== 'object' || entry === null) return ''
+  const { kind, type, Type, entryType, entry_type } = entry as Readonly<Record<string, unknown>>
+  const name = kind ?? type ?? Type ?? entryType ?? entry_type
+  return typeof name === 'string' ? name : ''
+}
+
+/** `leader-contradicts-itself`. A leader only appends, so all its messages describe one log, whose terms never fall. */
+function reveal(
+  cluster: Cluster,
+  leader: Leader,
+  index: number | undefined,
+  term: number | undefined,
+  message: RaftMessage,
+): void {
+  // Stores send 0 or -1 for "no entry" and for "compacted".
+  if (index === undefined || term === undefined || index <= 0 || term <= 0) return
+  const other = leader.log.add(index, term, message)
+  if (other === true && index <= cluster.committed) checkCommitted(cluster, leader, { index, term }, message)
+  if (typeof other === 'boolean') return
+  const both = `${entryText(other)} and ${entryText({ index, term })}`
+  const sentence = `${leader.node}, the leader of term ${leader.term}, described its log with ${both}, but no log can hold both`
+  const quoted = other.message === message ? [message] : [other.message, message]
+  cluster.suspect({ rule: 'leader-contradicts-itself', term: leader.term, index, sentence }, quoted)
+}
+
+/** `committed-entry-replaced`. A later leader has every committed entry, and no leader commits an entry of a later term. */
+function checkCommitted(cluster: Cluster, leader: Leader, entry: Position, message: RaftMessage): void {
+  const { index } = entry
+  for (const [term, { leader: older }] of cluster.terms) {
+    if (term >= leader.term || older?.commit === undefined || older.commit.index < index || older.isAmbiguous) continue
+    const committed = cluster.termAt(term, index)
+    if (committed === undefined ? entry.term <= term : entry.term === committed) continue
+    const old = committed === undefined ? `entry ${index}` : entryText({ index, term: committed })
+    const sentence = `${older.node} committed ${old} as the leader of term ${term}, but ${leader.node} has an entry of term ${entry.term} there as the leader of term ${leader.term}`
+    const broken = { rule: 'committed-entry-replaced', term: leader.term, index, sentence } as const
+    return cluster.suspect(broken, [older.commit.message, message])
+  }
+}
+
+/** Counts a delivered reply as generously as a correct leader could. */
+export function acknowledgementDelivered(cluster: Cluster, reply: RaftMessage): void {
+  const { fields, kind, request, wire } = reply
+  const node = cluster.node(wire.to)
+  const term = cluster.terms.get((request && termOf(reply)) ?? node.led)
+  const leader = term?.leader
+  if (term === undefined || leader?.node !== wire.to) return
+  const { covered } = term.of(wire.from)
+  const claimed = Math.min(fields.match ?? none, covered)
+  const isExact = kind === 'append-reply' || kind === 'heartbeat-reply'
+  const isKnown = isExact && (request !== undefined || fields.match !== undefined || kind === 'heartbeat-reply')
+  const index = isKnown ? Math.max(claimed, request ? endOf(request) : none) : covered
+  if (index <= (leader.acknowledged.get(wire.from)?.index ?? none)) return
+  leader.acknowledged.set(wire.from, { index, reply })
+  if (index <= leader.committable) return
+  leader.onMajority = storedBy(leader, cluster.majority - 1)
+  const isOld = (cluster.termAt(leader.term, leader.onMajority) ?? leader.term) < leader.term
+  // An entry that every voter has is safe, whatever its term. Raft 5.4.2.
+  leader.committable = Math.max(
+    leader.committable,
+    isOld ? storedBy(leader, cluster.voters.size - 1) : leader.onMajority,
+  )
+  node.knownCommit = Math.max(node.knownCommit, leader.committable)
+}
+
+/** The highest index that this many followers have acknowledged. */
+function storedBy({ acknowledged }: Leader, followers: number): number {
+  let best = none
+  for (const { index } of acknowledged.values()) {
+    let count = 0
+    for (const other of acknowledged.values()) if (other.index >= index) count++
+    if (count >= followers && index > best) best = index
+  }
+  return best
+}
+
+/** The highest index that a request may reach. An encoding may omit an index 0. */
+export function endOf({ kind, fields, entryTerms }: RaftMessage): number {
+  if (kind === 'snapshot') return fields.snapshotIndex ?? Number.POSITIVE_INFINITY
+  return kind === 'append' ? (fields.prevIndex ?? 0) + entryTerms.length : none
+}
+
+/**
+ * `commit-without-majority` and `commit-of-old-term`. A leader learns that an entry is committed only from the messages
+ * of other nodes: their commit indexes, and the acknowledgements that have reached it.
+ */
+function checkCommit(cluster: Cluster, leader: Leader, message: RaftMessage, announced: number): void {
+  cluster.hints.commitAnnounced(leader, message, announced)
+  if (announced <= leader.announced) return
+  leader.announced = announced
+  const { habits } = cluster
+  const node = cluster.node(leader.node)
+  // The first commit index of the run comes from the setup, and a single voter needs no acknowledgement.
+  const isFree = cluster.committed === none || cluster.majority === 1
+  if (!isFree && announced === node.knownCommit && announced === leader.committable) habits.exactCommits++
+  if (!isFree && announced === node.knownCommit + 1 && habits.exactCommits < manyCommits) habits.countsCommits = true
+  const index = habits.exactCommits >= manyCommits && !habits.countsCommits ? announced : announced - 1
+  if (cluster.committed === none) cluster.initialCommit = announced
+  leader.commit = { index, message }
+  cluster.committed = Math.max(cluster.committed, index)
+  if (isFree) node.knownCommit = Math.max(node.knownCommit, announced)
+  if (index <= Math.max(node.knownCommit, cluster.initialCommit)) return
+  const { term } = leader
+  const acknowledged = [...leader.acknowledged].toSorted(([, a], [, b]) => b.index - a.index)
+  const quoted = [...acknowledged.map(([, { reply }]) => reply), message]
+  if (index <= leader.onMajority)
+    return cluster.suspect(
+      committedByCounting({ node: leader.node, term, index, entryTerm: cluster.termAt(term, index) }),
+      quoted,
+    )
+  const holders = [leader.node, ...acknowledged.flatMap(([id, each]) => (each.index >= index ? id : []))]
+  const sentence = `${leader.node}, the leader of term ${term}, committed entry ${index} when it knew of it only on ${holders.join(' and ')}; it needed ${cluster.majority} nodes`
+  cluster.suspect({ rule: 'commit-without-majority', term, index, sentence }, quoted)
+}

@@ -1,0 +1,90 @@
+/** Plays messages and events to an audit, one after the other. Positions are written `index/term`. */
+import type { WireMessage } from '../../messages/wire.ts'
+import type { AuditSettings } from '../../system/audit-settings.ts'
+import type { SystemEvent } from '../../system/system.ts'
+import { MessageAudit } from './audit.ts'
+
+type Event = SystemEvent extends infer Each ? (Each extends unknown ? Omit<Each, 'timeUs'> : never) : never
+
+interface Append {
+  readonly term: number
+  readonly prev: string
+  /** The terms of the entries. */
+  readonly entries?: readonly number[]
+  readonly commit?: number
+}
+
+export class Script {
+  readonly audit: MessageAudit
+  nowUs = 0
+  #id = 0
+  readonly #isPaired: boolean
+
+  /** `isPaired`: the transport tells which request a reply responds to. Otherwise the reply names an index. */
+  constructor(isPaired = true, settings?: AuditSettings) {
+    this.audit = new MessageAudit(settings)
+    this.#isPaired = isPaired
+  }
+
+  event(event: Event): void {
+    this.audit.observe({ ...event, timeUs: ++this.nowUs })
+  }
+
+  restart(node: string): void {
+    this.event({ type: 'node-dead', node, wanted: true, how: 'killed' })
+    this.event({ type: 'node-started', node })
+  }
+
+  send(from: string, to: string, body: unknown, more: Partial<WireMessage> = {}): WireMessage {
+    const message = { id: this.#id++, from, to, sentUs: ++this.nowUs, openedUs: this.nowUs, body, ...more }
+    this.audit.sent(message)
+    return message
+  }
+
+  deliver(message: WireMessage): WireMessage {
+    this.audit.delivered(message, ++this.nowUs)
+    return message
+  }
+
+  /** Sends and delivers a vote request. */
+  ask(from: string, to: string, term: number, last: string, more = {}): WireMessage {
+    const [lastLogIndex, lastLogTerm] = last.split('/').map(Number)
+    return this.deliver(this.send(from, to, { term, lastLogIndex, lastLogTerm, ...more }))
+  }
+
+  /** Sends and delivers an append. */
+  append(from: string, to: string, { term, prev, entries = [], commit = 0 }: Append): WireMessage {
+    const [prevLogIndex, prevLogTerm] = prev.split('/').map(Number)
+    const body = { term, prevLogIndex, prevLogTerm, entries: entries.map((each) => ({ term: each })), commit }
+    return this.deliver(this.send(from, to, body))
+  }
+
+  /** Sends a reply, but does not deliver it. */
+  reply(request: WireMessage, isYes = true, more = {}): WireMessage {
+    const { entries, pre, prevLogIndex = 0, term } = request.body as Record<string, never> & { entries?: unknown[] }
+    const index = isYes ? { match: prevLogIndex + (entries?.length ?? 0) } : { refused: prevLogIndex }
+    const own = entries
+      ? { success: isYes, ...(!this.#isPaired && { type: 'append', ...index }) }
+      : { granted: isYes, pre }
+    return this.send(
+      request.to,
+      request.from,
+      { term, ...own, ...more },
+      this.#isPaired ? { request, status: 200 } : {},
+    )
+  }
+
+  answer(request: WireMessage, isYes = true, more = {}): WireMessage {
+    return this.deliver(this.reply(request, isYes, more))
+  }
+
+  /** n1 leads term 1. It has committed 12 entries, which all three nodes have. */
+  begin(): this {
+    for (const voter of ['n2', 'n3']) this.answer(this.ask('n1', voter, 1, '0/0'))
+    for (let index = 0; index <= 12; index++) {
+      const append = { term: 1, prev: `${index}/${Math.min(index, 1)}`, entries: index < 12 ? [1] : [], commit: index }
+      for (const follower of ['n2', 'n3']) this.answer(this.append('n1', follower, append))
+    }
+    return this
+  }
+}

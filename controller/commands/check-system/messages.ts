@@ -1,0 +1,47 @@
+/** The step of `check-system` that shows how the messages between the nodes were read, or suggests `protocol: raft`. */
+import type { MessageAudit } from '../../../cluster/audit/messages/audit.ts'
+import { quoteOf } from '../../../cluster/audit/messages/quote.ts'
+import type { KindSummary } from '../../../cluster/messages/raft/reader.ts'
+import { messageKinds } from '../../../cluster/system/audit-settings.ts'
+import type { SystemKind } from '../../../cluster/system/system-kind.ts'
+import { count, plural } from '../../../results/report/figures.ts'
+import { visible } from '../../../results/report/html.ts'
+import { switchedOffNotes } from '../../judge/rules/message-notes.ts'
+
+export interface Verdict {
+  readonly works: boolean
+  readonly text: string
+}
+
+export function judgeMessages(audit: MessageAudit, kind: Pick<SystemKind, 'protocol' | 'audit'>): Verdict[] {
+  const result = audit.result()
+  const { broken, messages, understood } = result
+  const kinds = audit.reader.summary().toSorted((a, b) => messageKinds.indexOf(a.kind) - messageKinds.indexOf(b.kind))
+  const has = (wanted: string): boolean => kinds.some((each) => each.kind === wanted)
+  if (kind.protocol === undefined) {
+    const text =
+      'the messages between the nodes look like Raft. Add `protocol: raft` to the definition, and each run checks its rules'
+    return has('vote') && has('append') ? [{ works: true, text }] : []
+  }
+  if (kind.audit === false) return []
+  if (messages === 0)
+    return [{ works: false, text: 'no message between the nodes was recorded, so none can be audited' }]
+  const share = `${count(understood)} of ${plural(messages, 'message')} between the nodes were read as Raft`
+  const advice = 'If a kind or a field is wrong or missing, correct it with `audit` (docs/audit.md)'
+  return [
+    { works: understood > 0, text: [`${share}. ${advice}:`, ...kinds.map(rowOf)].join('\n') },
+    ...(understood > 0 ? switchedOffNotes(result).map((text) => ({ works: false, text })) : []),
+    ...broken.map(({ rule, sentence }) => ({
+      works: false,
+      text: `${sentence}. If the messages were read correctly, that breaks the rule ${rule}, and a run will report it`,
+    })),
+  ]
+}
+
+/** `append  1,200  term, prevIndex: prev_log_index`, and an example. */
+function rowOf({ kind, count: all, fields, example }: KindSummary): string {
+  const roles = Object.entries(fields).map(([role, path]) => (role === path ? role : `${role}: ${path}`))
+  const head = `    ${kind.padEnd(15)} ${count(all).padStart(6)}  `
+  const lines = [...(roles.length > 0 ? [roles.join(', ')] : []), `e.g. ${quoteOf(example).text || '(no body)'}`]
+  return `${head}${lines.map(visible).join(`\n${' '.repeat(head.length)}`)}`
+}

@@ -1,0 +1,72 @@
+/** The report's section on the audits of traces and of messages: proven violations first, then hints. */
+import { ruleNamed } from '../../cluster/audit/rules.ts'
+import type { AuditResult, QuotedLine } from '../../cluster/system/system.ts'
+import type { Outcome } from '../store/outcome.ts'
+import { moment } from './figures.ts'
+import { type Html, html } from './html.ts'
+
+type Audited = AuditResult & Partial<Pick<Outcome, 'cause'>>
+
+interface Entry {
+  /** Absent if the headline of the report has the sentence. */
+  readonly sentence: string | undefined
+  readonly lines: readonly QuotedLine[]
+  readonly advice: readonly string[]
+}
+
+/** The earliest violation that messages prove. The list of all failures has the later ones, which may be its consequences. */
+export function violationLines(audited: Audited): string[] {
+  return violations(audited).slice(0, 1).flatMap(linesOf)
+}
+
+/** Each hint begins with an empty line. */
+export function hintLines(audited: Audited): string[] {
+  return hints(audited).flatMap(linesOf)
+}
+
+export function auditPanel(audited: Audited): Html | undefined {
+  const entries = [...violations({ ...audited, cause: '' }), ...hints(audited)]
+  if (entries.length === 0) return undefined
+  const isOfMessages = entries.some(({ lines }) => lines.some(({ to }) => to !== undefined))
+  const quote = (line: QuotedLine): Html =>
+    line.messageId === undefined
+      ? html`<div class="mono">${textOf(line)}</div>`
+      : html`<div class="mono"><a href="#message-${line.messageId}">${originOf(line)}</a> ${line.text}</div>`
+  return html`<section class="panel" id="audit"><h2>${isOfMessages ? 'What the messages show' : 'What the nodes recorded'}</h2>${entries.map(
+    ({ sentence, lines, advice }) =>
+      html`<p>${sentence}</p>${lines.map(quote)}${advice.map((text) => html`<p>${text}</p>`)}`,
+  )}</section>`
+}
+
+function violations({ cause, invariant, invariants = invariant ? [invariant] : [] }: Audited): Entry[] {
+  return invariants.flatMap(({ lines, rule: name, sentence, timeUs }) => {
+    const rule = ruleNamed(name)
+    if (rule === undefined || lines === undefined) return []
+    return {
+      sentence: sentence === cause ? undefined : `At ${moment(timeUs)}, ${sentence}.`,
+      lines,
+      advice: [`${rule.demand} (Raft, section ${rule.section}; rule ${name}).`, `Look at ${rule.lookAt}`],
+    }
+  })
+}
+
+function hints({ readings = [] }: Audited): Entry[] {
+  return readings.map(({ sentence, lookAt, lines }) => ({
+    sentence: `${lines.some(({ to }) => to !== undefined) ? 'Hint: ' : ''}${sentence}.`,
+    lines,
+    advice: [`Look at ${lookAt}`],
+  }))
+}
+
+function linesOf({ sentence, lines, advice }: Entry): string[] {
+  return ['', ...(sentence === undefined ? [] : [sentence]), ...lines.map((line) => `  ${textOf(line)}`), ...advice]
+}
+
+/** A line of a log has its own time. */
+function textOf(line: QuotedLine): string {
+  return line.to !== undefined || line.text.startsWith('{"type"') ? `${originOf(line)} ${line.text}` : line.text
+}
+
+function originOf({ timeUs, node, to }: QuotedLine): string {
+  return `${moment(timeUs)} ${node}${to === undefined ? '' : ` → ${to}`}`
+}
