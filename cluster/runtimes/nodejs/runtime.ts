@@ -37,8 +37,8 @@ export function withSimulation<Kind extends SystemKind & { readonly definition: 
         },
         fault,
       ),
-    // Requests take most of the processor time, and most bugs need only a few of them during each fault.
-    rates: [3, 6, 12],
+    // Requests take most of the processor time, and most bugs need only a few of them during each fault. Races need more.
+    rates: [2, 2, 3, 4, 10],
     drawWorld: (random) => ({
       // Each is off in most runs, because a store that fails on one of them would otherwise show nothing else.
       ...(random.chance(0.2) && { splitsSegments: true }),

@@ -46,6 +46,8 @@ export interface Site {
 const defaultStartMs = 30_000
 /** The tester's modules outlive the run. This time lets them close their connections and finish their timers. */
 const windDownUs = 10_000_000
+/** A run ends soon after an uncaught error in the tester, unless that error has also broken the session. */
+const brokenTesterUs = 120_000_000
 
 export function createSimulation(setup: SimulatedSetup, programsAt: (site: Site) => Programs): Simulation {
   const loop = new Loop()
@@ -116,8 +118,11 @@ class NodeSystem implements System {
       machine: { id: 'clients', clock: loop.clock, disk, files, network, pass: () => undefined },
       ...{ cwd: process.cwd(), pid: 1, random: random.fork('clients') },
       onOutput: (_fd, bytes) => write(bytes),
-      onExit: (_code, error) =>
-        emit({ type: 'harness', what: readable(`an error was not caught: ${describeThrown(error)}`) }),
+      onExit(_code, error) {
+        const what = readable(`an error was not caught: ${describeThrown(error)}`)
+        emit({ type: 'harness', what })
+        loop.clock.after(brokenTesterUs, () => loop.refuse(`the run could not end, because in the tester ${what}`))
+      },
     })
     this.#views = simulatedNodes(definition, setup)
     for (const view of this.#views) {

@@ -6,7 +6,6 @@ import type { DiskCall } from '../machine/disk.ts'
 import { Directory, File, FileError, type RealFiles } from '../machine/files.ts'
 import * as calls from './file-calls.ts'
 import { binding, builtin, errno, type Request } from './internals.ts'
-import { withoutOwnFrames } from './own-code.ts'
 import { exited, type Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { type Original, outside, replace } from './replace.ts'
@@ -257,9 +256,7 @@ function systemError(code: string, syscall: string | undefined, target: Path | n
   const [, text] = getSystemErrorMap().get(errno(code)) ?? []
   const path = typeof target === 'number' ? undefined : Buffer.from(target).toString()
   const error = new Error(`${code}: ${text}, ${syscall}${path === undefined ? '' : ` '${path}'`}`)
-  // A crash is named after the top frame of its error, which must not be one of the simulator.
-  const stack = withoutOwnFrames(error.stack ?? '')
-  return Object.assign(error, { stack, errno: errno(code), code, syscall }, path && { path })
+  return Object.assign(error, { errno: errno(code), code, syscall }, path && { path })
 }
 
 function namesBelow(self: Process, root: Path): string[] {

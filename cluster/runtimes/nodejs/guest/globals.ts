@@ -5,6 +5,7 @@ import { PassThrough, Writable } from 'node:stream'
 import { parseEnv } from 'node:util'
 import { Directory } from '../machine/files.ts'
 import { binding, builtin, builtinModule, newUndici, resetAsyncContext } from './internals.ts'
+import { ownCode } from './own-code.ts'
 import { exited, Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { isPerProgram, outside, ownedByProcess, perProgram, replace } from './replace.ts'
@@ -88,6 +89,21 @@ function output(self: Process, fd: number): Writable {
     },
   })
   return Object.assign(stream, { fd })
+}
+
+/** Removes the simulator from the stack traces of programs. They print them, and some send them to their clients. */
+export function hideOwnFrames(): void {
+  type Prepare = (global: object, error: Error, frames: NodeJS.CallSite[]) => unknown
+  const { prepareStackTraceCallback: prepare } = builtin<{ prepareStackTraceCallback: Prepare }>('internal/errors')
+  const isOwn = (frame: NodeJS.CallSite): boolean => ownCode.test(frame.getFileName() ?? '')
+  binding<{ setPrepareStackTraceCallback(prepare: Prepare): void }>('errors').setPrepareStackTraceCallback(
+    (global, error, frames) => {
+      if (Process.current?.options.program === undefined) return prepare(global, error, frames)
+      const loop = frames.findIndex((frame) => frame.getFunctionName() === '#run' && isOwn(frame))
+      const shown = frames.filter((frame, at) => !isOwn(frame) && (loop < 0 || at < loop || frame.isAsync()))
+      return prepare(global, error, shown)
+    },
+  )
 }
 
 const webGlobals = ['fetch', 'FormData', 'Headers', 'Request', 'Response', 'WebSocket']

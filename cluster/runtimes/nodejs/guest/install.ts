@@ -5,7 +5,7 @@
 import { syncBuiltinESMExports } from 'node:module'
 import { hideGarbageCollector, hideMachine, simulateRandomness, simulateThreadPool } from './entropy.ts'
 import { simulateFiles } from './fs.ts'
-import { separateGlobals, separateProcessObjects } from './globals.ts'
+import { hideOwnFrames, separateGlobals, separateProcessObjects } from './globals.ts'
 import { noticeHttp2 } from './loop.ts'
 import { separateModules } from './modules.ts'
 import { refuseTheRealWorld } from './refusals.ts'
@@ -20,6 +20,7 @@ simulateRandomness()
 simulateThreadPool()
 hideGarbageCollector()
 hideMachine()
+hideOwnFrames()
 noticeHttp2()
 refuseTheRealWorld()
 separateProcessObjects()

@@ -1,10 +1,11 @@
 /** Gives each program its own instances of its modules, and runs its main module. */
 import Module from 'node:module'
+import { dirname } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { builtin } from './internals.ts'
 import { Process, type Program } from './process.ts'
 import { refuse } from './refusals.ts'
-import { perProgram } from './replace.ts'
+import { type Original, perProgram, replace } from './replace.ts'
 import { compileTypeScript } from './typescript.ts'
 
 interface EsmLoader {
@@ -22,6 +23,8 @@ export function separateModules(): void {
   perProgram(loader, 'loadCache', () => new LoadCache())
   perProgram(Module, '_cache', () => Object.create(null))
   perProgram(Module, '_extensions', () => Object.assign(Object.create(null), extensions))
+  shareCompiledCode()
+  bypassResolveCache()
   // The hooks of the tester must not see the modules of programs.
   const { registerHooks } = Module
   Module.registerHooks = ({ load, resolve }) => {
@@ -36,6 +39,60 @@ export function separateModules(): void {
 }
 
 const isProgram = (): boolean => Process.current?.options.program !== undefined
+
+interface CommonJsLoader {
+  wrapSafe(
+    file: string,
+    source: string,
+    module: Module,
+    format?: string,
+  ): { function?: Original; canParseAsESM?: boolean }
+}
+
+/** Compiles each CommonJS file once. Its instances share the optimized code, so a restarted node is fast at once. */
+function shareCompiledCode(): void {
+  const { wrapSafe } = builtin<CommonJsLoader>('internal/modules/cjs/loader')
+  const { makeRequireFunction } = builtin<{ makeRequireFunction(module: Module): unknown }>('internal/modules/helpers')
+  const compiled = new Map<string, { readonly source: string; readonly run: Original }>()
+  const compile: Original = replace(
+    Module.prototype,
+    '_compile',
+    function (this: Module, _self, source: string, file: string, format?: string) {
+      const isShared = isProgram() && (format ?? 'commonjs') === 'commonjs'
+      if (isShared && compiled.get(file)?.source !== source) {
+        const { function: run, canParseAsESM } = wrapSafe(file, source, this, format)
+        if (run && !canParseAsESM) compiled.set(file, { source, run })
+        else compiled.delete(file)
+      }
+      const { run } = (isShared && compiled.get(file)) || {}
+      if (run === undefined) return compile.call(this, source, file, format)
+      return run.call(this.exports, this.exports, makeRequireFunction(this), this, file, dirname(file))
+    },
+  )
+}
+
+/**
+ * Node.js remembers the file of each `require`, for all programs. If that file's module is not loaded yet, it assumes a
+ * cycle. But `import` creates such modules in advance, for `module.exports = require(…)`. A call without a parent checks.
+ */
+function bypassResolveCache(): void {
+  const files = new Map<string, string>()
+  const fileOf = (name: string, parent: Module): string => {
+    try {
+      return Reflect.get(Module, '_resolveFilename')(name, parent)
+    } catch {
+      return '' // The loader reports the error.
+    }
+  }
+  const load: Original = replace(Module, '_load', (_self, name: string, parent?: Module, ...more: unknown[]) => {
+    if (!parent || !isProgram()) return load(name, parent, ...more)
+    const key = `${parent.path}\0${name}`
+    const file = files.get(key) ?? fileOf(name, parent)
+    files.set(key, file)
+    const isWaiting = Reflect.get(Module, '_cache')[file]?.loaded === false
+    return isWaiting ? load(file, undefined, ...more) : load(name, parent, ...more)
+  })
+}
 
 /** Must be called as the process. */
 export function runProgram(self: Process, { launcher, preloads, script }: Program): void {

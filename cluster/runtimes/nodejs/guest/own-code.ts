@@ -9,7 +9,3 @@ export function patternOf(path: string): string {
 }
 
 export const ownCode = new RegExp(`${patternOf(root)}/(dist|cluster/(base|faults|runtimes/(nodejs|sim)))/`)
-
-export function withoutOwnFrames(stack: string): string {
-  return stack.replace(/\n +at .*?( \{)?$/gm, (frame, brace = '') => (ownCode.test(frame) ? brace : frame))
-}

@@ -114,6 +114,15 @@ describe('programs in one thread', () => {
     expect(await onTwo(files)).toEqual(['n1 /faultline/n1 1 1 true', 'n2 /faultline/n2 1 1 true'])
   })
 
+  test('can each import a CommonJS package that exports another file', async () => {
+    const files = {
+      'main.mjs': "import count from './index.cjs'\nconsole.log(count())",
+      'index.cjs': "module.exports = require('./count.cjs')",
+      'count.cjs': 'let n = 0; module.exports = () => ++n',
+    }
+    expect([...(await onTwo(files)), ...(await onTwo(files))]).toEqual(['1', '1', '1', '1'])
+  })
+
   test.each([
     ['fetch', "(await fetch('http://127.0.0.1:80')).text()"],
     [
@@ -163,6 +172,15 @@ test('an uncaught error is printed, and ends the program with 1', async () => {
   const { exitCode, output } = await simulated(() => void setTimeout(() => Promise.reject(new TypeError('a bug')), 5))
   expect(exitCode).toBe(1)
   expect(output).toMatch(/^TypeError: a bug\n +at .*main\.cjs:1:/)
+})
+
+test('stack traces have no frames of the simulator', async () => {
+  const { output } = await simulated((require) => {
+    console.log(new Error('at the start').stack)
+    setTimeout(() => require('node:fs').readFileSync('missing'), 5)
+  })
+  expect(output).toMatch(/at the start\n +at .*main\.cjs.*ENOENT.*main\.cjs/s)
+  expect(output).not.toContain('/cluster/')
 })
 
 test.each([

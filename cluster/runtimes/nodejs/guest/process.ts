@@ -8,7 +8,6 @@ import type { Cancel } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import type { Machine } from '../machine/machine.ts'
 import { drain, priorityQueue, resetAsyncContext } from './internals.ts'
-import { withoutOwnFrames } from './own-code.ts'
 
 /** What a command asks Node.js to run. */
 export interface Program {
@@ -232,7 +231,7 @@ export class Process {
       last = second
     }
     if (this.isDead) return
-    this.options.onOutput(2, Buffer.from(`${withoutOwnFrames(inspect(last))}\n\nNode.js ${process.version}\n`))
+    this.options.onOutput(2, Buffer.from(`${inspect(last)}\n\nNode.js ${process.version}\n`))
     this.exit(1, last)
   }
 
