@@ -31,7 +31,7 @@ test('two threads give the same results as one', { tags: ['slow'] }, async () =>
   const runs = [...['seed 1', 'seed 2', 'seed 3'].map((id) => short.planned(id)), again('4'), again('5')]
   const seen: FinishedRun[] = []
   await doRuns({ ...options, next: each(runs), onFinished: (finished) => seen.push(finished) })
-  expect(inOrder(seen)).toEqual(inOrder(await Promise.all(runs.map(simulate))))
+  expect(inOrder(seen)).toEqual(inOrder(await Promise.all(runs.map((each) => simulate(each)))))
   expect(new Set(seen.map(({ run }) => run.seconds)).size).toBe(5)
 })
 

@@ -5,6 +5,7 @@ import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { NotSimulated } from '../plan/parts.ts'
+import { closeIdleProcesses, Interrupted, isIsolated } from '../simulate/simulate.ts'
 import { type FinishedRun, simulate } from './finished-run.ts'
 import { keepBusy } from './keep-busy.ts'
 import type { PlannedRun } from './planned-runs.ts'
@@ -57,13 +58,14 @@ export class Threads {
   async stop(): Promise<void> {
     const workers = [...this.#workers.values()]
     this.#workers.clear()
+    closeIdleProcesses(1) // The searches that follow use one.
     await Promise.all(workers.map((worker) => worker.terminate()))
   }
 }
 
 /**
  * Does runs side by side. Resolves when all runs have ended that were begun, so that the failure with the lowest seed is
- * always found, even if another one ended first.
+ * always found, even if another one ended first. The signal ends real runs and simulations of the user's programs.
  */
 export function doRuns(options: RunsOptions, threads?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
   return options.mode === 'sim' ? doSimulated(options, threads) : doRealRuns(options)
@@ -72,16 +74,25 @@ export function doRuns(options: RunsOptions, threads?: Pick<Threads, 'simulate' 
 async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
   const { next, onFinished, jobs } = options
   const threads = given ?? new Threads()
-  let isOver = false
+  const broken = new AbortController()
+  const signal = AbortSignal.any([options.signal, broken.signal])
   const doOneByOne = async (at: number): Promise<void> => {
-    for (let planned = next(); planned !== undefined; planned = isOver ? undefined : next())
-      await onFinished(await threads.simulate(at, planned))
+    try {
+      for (let planned = next(); planned !== undefined; planned = broken.signal.aborted ? undefined : next()) {
+        // A child process needs no thread that waits for it.
+        await onFinished(
+          await (isIsolated(planned.plan.system.name) ? simulate(planned, signal) : threads.simulate(at, planned)),
+        )
+      }
+    } catch (error) {
+      if (!(error instanceof Interrupted)) throw error
+    }
   }
   try {
     const length = typeof jobs === 'number' ? jobs : availableParallelism()
     await Promise.all(Array.from({ length }, (_none, at) => doOneByOne(at)))
   } catch (error) {
-    isOver = true
+    broken.abort()
     await threads.stop() // The others are still simulating.
     throw error
   } finally {

@@ -24,9 +24,17 @@ export interface FinishedRun {
   readonly mainMs?: number
 }
 
-export async function simulate(planned: PlannedRun): Promise<FinishedRun> {
-  const { plan, isTry } = planned
-  const run = await runSimulated(plan, isTry ? { repeats: 'never' } : {})
+/** The signatures of the failures that have repeated in a new process. Further ones of these kinds are only counted. */
+const repeated = new Set<string>()
+
+/** Rejects with `Interrupted` if the signal ends the run. */
+export async function simulate(planned: PlannedRun, signal?: AbortSignal): Promise<FinishedRun> {
+  const { plan } = planned
+  const signaturesOf = (outcome: Outcome): string[] =>
+    failuresOf(plan.system.name, outcome).map(({ signature }) => signature)
+  const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
+  const run = await runSimulated(plan, { repeats, signal })
+  for (const each of signaturesOf(run.outcome)) repeated.add(each)
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   const finished = finishedRun(planned, run.outcome, { seconds: run.seconds, situations })
   return withFaults(finished, run)

@@ -23,8 +23,6 @@ export interface PlannedRun {
   /** Runs of one group differ only in their seeds. */
   readonly group: string
   readonly plan: Plan
-  /** It only guides a search. Default: false. */
-  readonly isTry?: boolean
   /** The command that repeats the run; absent if it is not a part of the campaign's plan. */
   readonly repeat?: string
 }

@@ -32,7 +32,7 @@ export interface TryOptions {
   readonly isOver?: (tried: Tried, running: number) => boolean
   /**
    * A hard limit. No real run begins that could not pass within it, as counting only the quick failures would overstate
-   * a rate. A real run that is still in progress is stopped. Default: no limit.
+   * a rate. A run that is still in progress is stopped. Default: no limit.
    */
   readonly forMs?: number
   /** The time that a real run takes beyond its main phase, until a run has shown it. Default: 5 s. */
@@ -47,7 +47,7 @@ export const usualOverheadMs = 5_000
 /** An interrupted real run needs this time to stop its nodes and to check its history. */
 const stopMs = 2_000
 /** Longer delays overflow the timers of Node.js. */
-const longestTimerMs = 2 ** 31 - 1
+export const longestTimerMs = 2 ** 31 - 1
 
 export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: TryOptions): Promise<Tried> {
   const { isHit, isOver = () => false, forMs = Number.POSITIVE_INFINITY, keepsHit = () => false, onTry } = options
@@ -60,15 +60,17 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
   const endMs = nowOf(trials) + forMs
   const fits = (plan: Plan): boolean => mode === 'sim' || nowOf(trials) + plan.durationMs + overheadMs + stopMs <= endMs
   const timeUp = new AbortController()
-  const isTimed = mode === 'real' && forMs < longestTimerMs
-  const timer = isTimed ? setTimeout(() => timeUp.abort(), Math.max(0, forMs - stopMs)) : undefined
+  const isTimed = (mode === 'real' || trials.nowMs === undefined) && forMs < longestTimerMs
+  const timer = isTimed
+    ? setTimeout(() => timeUp.abort(), Math.max(0, forMs - (mode === 'real' ? stopMs : 0)))
+    : undefined
   const signal = AbortSignal.any([trials.signal, timeUp.signal])
   await (trials.doRuns ?? doRunsHere)({
     ...{ mode, root, signal, jobs, removesInterrupted: true },
     next() {
       if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries }, given - tries)) return undefined
       const { value: plan } = left.next()
-      return plan && fits(plan) ? { id: String(++given), mode, group: whileShrinking, plan, isTry: true } : undefined
+      return plan && fits(plan) ? { id: String(++given), mode, group: whileShrinking, plan } : undefined
     },
     onFinished(finished) {
       tries++

@@ -1,8 +1,11 @@
 /** Divides the time of one part of a campaign between its runs and the work on its findings. */
 import type { Mode } from '../../cluster/system/runtime.ts'
+import { isIsolated } from '../simulate/simulate.ts'
 
 /** The most time for shrinking, retesting or confirming one finding. */
 const mostMs = { sim: 20_000, real: 300_000 }
+/** The same for a simulation of the user's programs, whose tries take about ten times as long. */
+const mostProgramsMs = 100_000
 /** Enough for a few short real runs. */
 const leastMs = { sim: 0, real: 60_000 }
 /** A long campaign can afford more time for a reproducer that rarely fails. */
@@ -18,18 +21,25 @@ export interface Pending {
   readonly confirmations?: number
 }
 
+/** The usual time for the work on one finding. */
+export function findingMs(mode: Mode, system: string): number {
+  return mode === 'sim' && isIsolated(system) ? mostProgramsMs : mostMs[mode]
+}
+
 export class Budget {
   /** `Infinity` without a limit. */
   readonly endMs: number
   readonly #mode: Mode
   readonly #forMs: number
+  readonly #mostMs: number
   readonly #nowMs: () => number
   readonly #startMs: number
   #runsEndedMs = 0
   #longestRunMs = 0
 
-  constructor(mode: Mode, forMs: number, nowMs: () => number) {
+  constructor({ mode, system }: { mode: Mode; system: string }, forMs: number, nowMs: () => number) {
     this.#mode = mode
+    this.#mostMs = findingMs(mode, system)
     this.#forMs = forMs
     this.#nowMs = nowMs
     this.#startMs = nowMs()
@@ -61,8 +71,8 @@ export class Budget {
   /** Without a limit, a finding gets no more time than the runs took, except for the cheap retests of a simulation. */
   #usualMs(work: keyof Pending): number {
     const mode = this.#mode
-    if (Number.isFinite(this.#forMs)) return Math.max(mostMs[mode], work === 'retests' ? this.#forMs * retestShare : 0)
-    if (mode === 'sim' && work === 'retests') return mostMs.sim
-    return Math.min(mostMs[mode], Math.max(leastMs[mode], this.#runsEndedMs - this.#startMs))
+    if (Number.isFinite(this.#forMs)) return Math.max(this.#mostMs, work === 'retests' ? this.#forMs * retestShare : 0)
+    if (mode === 'sim' && work === 'retests') return this.#mostMs
+    return Math.min(this.#mostMs, Math.max(leastMs[mode], this.#runsEndedMs - this.#startMs))
   }
 }

@@ -23,8 +23,9 @@ import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { doRuns, type RunsOptions } from '../batch/do-runs.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import type { PlannedRuns } from '../batch/planned-runs.ts'
-import { nowOf } from '../batch/try-plans.ts'
+import { longestTimerMs, nowOf } from '../batch/try-plans.ts'
 import { NotSimulated } from '../plan/parts.ts'
+import { isIsolated } from '../simulate/simulate.ts'
 import { annotate, showProgress, wrapped } from '../terminal/display.ts'
 import { Budget, type Pending } from './budget.ts'
 import { Confirmations } from './confirm.ts'
@@ -46,8 +47,6 @@ export interface PartOptions {
 
 /** An interrupted real run needs this time to stop its nodes. */
 const stopMs = 2_000
-/** Longer delays overflow the timers of Node.js. */
-const longestTimerMs = 2 ** 31 - 1
 const writeEveryMs = 10_000
 /** A campaign without a list of runs ends after so many failures of the tester in a row, as more would only fill the disk. */
 const mostBrokenRuns = 5
@@ -75,7 +74,7 @@ export class Campaign {
   /** Does a part of the campaign. An error ends this part only; `end` reports it. */
   async run(planned: PlannedRuns, { forMs = Number.POSITIVE_INFINITY }: PartOptions = {}): Promise<void> {
     const { mode } = planned
-    const budget = new Budget(mode, forMs, () => nowOf(this.#options))
+    const budget = new Budget(planned, forMs, () => nowOf(this.#options))
     this.results.begin(planned, { isTimed: Number.isFinite(forMs) })
     if (mode === 'real') this.#list(this.results.runs(), writeFileSync)
     const { left } = this.results
@@ -114,8 +113,8 @@ export class Campaign {
     const signal = AbortSignal.any([this.#options.signal, timeUp.signal])
     let timer: NodeJS.Timeout | undefined
     const startTimer = (): void => {
-      if (mode === 'real' && budget.leftMs < longestTimerMs)
-        timer ??= setTimeout(() => timeUp.abort(), Math.max(0, budget.leftMs - stopMs))
+      if ((mode === 'real' || isIsolated(planned.system)) && budget.leftMs < longestTimerMs)
+        timer ??= setTimeout(() => timeUp.abort(), Math.max(0, budget.leftMs - (mode === 'real' ? stopMs : 0)))
     }
     if (!round.isFirst) startTimer()
     const state = (): string => `${plural(this.results.finished, 'run')}, ${count(this.#failed)} failed`

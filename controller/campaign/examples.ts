@@ -16,11 +16,11 @@ import { readWithoutHistory } from '../../results/store/load.ts'
 import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { StoreError } from '../../results/store/store.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
-import { keepingOthers, type Trials } from '../batch/try-plans.ts'
+import { keepingOthers, longestTimerMs, type Trials } from '../batch/try-plans.ts'
 import { realExample, simulatedExample } from '../findings/example.ts'
 import { type Progress, progressText, type Search } from '../findings/shrink.ts'
 import { NotSimulated } from '../plan/parts.ts'
-import { runSimulated } from '../simulate/simulate.ts'
+import { Interrupted, runSimulated, type SimulatedRun } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { showProgress } from '../terminal/display.ts'
 import type { CampaignSettings } from '../verify/options.ts'
@@ -94,11 +94,12 @@ export class Examples {
 
   async storeFirsts(): Promise<void> {
     const { root } = this.#options
+    const runs = new Map<Plan, SimulatedRun>()
     for (const { found, finished } of this.#unstored.splice(0)) {
       const { plan, run } = finished
-      const stored = await storeSimulated(plan, await runSimulated(plan), { root, repeat: run.repeat ?? '' }).catch(
-        ignoreStoreError,
-      )
+      const simulated = runs.get(plan) ?? (await runSimulated(plan))
+      runs.set(plan, simulated)
+      const stored = await storeSimulated(plan, simulated, { root, repeat: run.repeat ?? '' }).catch(ignoreStoreError)
       if (stored === undefined) continue
       this.#first.set(found.signature, stored.dir)
       this.#storeFinding(found, plan, stored.dir)
@@ -154,12 +155,15 @@ export class Examples {
     let refusal: NotSimulated | undefined
     const shrunk = async (finding: Finding, forMs: number): Promise<Finding> => {
       const onProgress = (now: Progress): void => show(`shrinking ${finding.signature}: ${progressText(now)}`)
+      const timeUp = keepGoing && budget.leftMs < longestTimerMs ? [AbortSignal.timeout(Math.ceil(budget.leftMs))] : []
+      const search = { trials, forMs, onProgress, signal: AbortSignal.any([signal, ...timeUp]) }
       try {
-        return { ...finding, example: await this.#exampleOf(finding, { trials, forMs, onProgress }) }
+        return { ...finding, example: await this.#exampleOf(finding, search) }
       } catch (error) {
-        if (!(error instanceof NotSimulated)) throw error
         // The finding keeps its first run, and the others are still reviewed.
-        refusal ??= error
+        if (error instanceof NotSimulated) refusal ??= error
+        else if (error instanceof Interrupted) await this.storeFirsts()
+        else throw error
         return { ...finding, example: (findingNamed(readFindings(root), finding.signature) ?? finding).example }
       }
     }
@@ -213,7 +217,7 @@ export class Examples {
     return this.#done.has(`${work} ${finding.signature}`) ? undefined : work
   }
 
-  async #exampleOf(finding: Finding, search: Search): Promise<Example> {
+  async #exampleOf(finding: Finding, search: Search & { readonly signal: AbortSignal }): Promise<Example> {
     const { signature, example } = finding
     const [shortest] = [...this.#shortest.values()]
       .flatMap((finished) => soughtFor(finished.run, finding).map((sought) => ({ ...finished, sought })))

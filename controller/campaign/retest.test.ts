@@ -90,7 +90,7 @@ test('a known finding is shrunk again only if its search was cut short', () => {
 
 test('a new finding reserves time for shrinking, but at most half of it', () => {
   let nowMs = 0
-  const budget = new Budget('real', 3_600_000, () => nowMs)
+  const budget = new Budget({ mode: 'real', system: 'raft-kv' }, 3_600_000, () => nowMs)
   budget.addRun(60)
   const lastStartMs = (shrinks: number): number => {
     for (nowMs = 0; budget.hasTimeForRun({ shrinks, retests: 0 }); ) nowMs += 60_000

@@ -18,6 +18,7 @@ import type { RunWithoutHistory } from '../../results/store/run.ts'
 import { defaultRoot, files, readWithoutHistory } from '../../results/store/store.ts'
 import { finishedRun } from '../batch/finished-run.ts'
 import type { Trials } from '../batch/try-plans.ts'
+import { findingMs } from '../campaign/budget.ts'
 import { realExample, simulatedExample, soughtIn } from '../findings/example.ts'
 import { progressText, type Search } from '../findings/shrink.ts'
 import { requireObjects } from '../plan/parts.ts'
@@ -33,7 +34,6 @@ interface ShrinkOptions {
   readonly root: string
 }
 
-const defaultMs = { sim: 20_000, real: 300_000 }
 /** The longest time between two lines of progress, if the output is no terminal. */
 const progressMs = 30_000
 
@@ -46,7 +46,7 @@ export function shrinkCommand(): Command {
     .option('--finding <name>', 'the failure to look for, if the run has several (default: that in its headline)')
     .option(
       '--for <duration>',
-      `time limit, such as 90s, 10m or 2h (default: ${defaultMs.sim / 1000}s for a simulated run, ${defaultMs.real / 60_000}m for a real run)`,
+      'time limit, such as 90s, 10m or 2h (default: 5m for a real run, 100s for simulated Node.js programs, 20s for other simulations)',
       duration,
     )
     .addOption(jobsOption())
@@ -77,7 +77,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const trials: Trials = { mode, root, jobs, signal: interruptSignal().signal, isKept: others.isKept }
   const search: Search = {
     trials,
-    forMs: (options.for ?? defaultMs[mode]) - (performance.now() - startMs),
+    forMs: (options.for ?? findingMs(mode, plan.system.name)) - (performance.now() - startMs),
     onProgress: (now) => {
       work = progressText(now)
     },

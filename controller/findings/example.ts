@@ -15,7 +15,7 @@ import { linkLatest, writeOutcome } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
 import { nowOf } from '../batch/try-plans.ts'
 import { repeatPlan } from '../run/environment.ts'
-import { runSimulated } from '../simulate/simulate.ts'
+import { runSimulated, type SimulateOptions } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { type Search, type Shrunk, shrink } from './shrink.ts'
 
@@ -42,21 +42,22 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
 /**
  * Shrinks a plan that failed in simulation, and stores a run of the smallest one. Throws a `StoreError` if it cannot be
  * stored, and returns `undefined` if the plan does not fail again, which is a bug in the simulation.
+ * `signal` ends the runs before and after the search, which then rejects with `Interrupted`.
  */
 export async function simulatedExample(
   { plan, repeat }: FailedPlan,
   sought: Sought,
-  search: Search,
+  { signal, ...search }: Search & Pick<SimulateOptions, 'signal'>,
 ): Promise<Example | undefined> {
   const { trials } = search
   const startMs = nowOf(trials)
-  const first = await runSimulated(plan)
+  const first = await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal })
   if (!hasFailure(plan, first.outcome, sought)) return undefined
   // Storing a run simulates it twice more.
   const forMs = search.forMs - 3 * (nowOf(trials) - startMs)
   const shrunk = forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : { experiments: [] }
   const smallest = shrunk.hit?.plan ?? plan
-  const run = smallest === plan ? first : await runSimulated(smallest)
+  const run = search.forMs > 0 ? await runSimulated(smallest, { signal }) : first
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const outcome = withFacts(run.outcome, shrunk)

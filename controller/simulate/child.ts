@@ -9,7 +9,7 @@ import { frameOf, frameReader, type Job, type Observed, type Response } from './
 
 const channel = 3
 /** Programs leak memory into the objects that they share, and V8 returns little of it. */
-const maxBytes = 350e6
+const maxBytes = 300e6
 const defaultLoopLimitS = 10
 
 const { simulateHere } = await import('./simulate-here.ts')
@@ -39,9 +39,12 @@ async function simulate({ plan, failFast, inspect, isObserved }: Job): Promise<R
   return { run, observed, isLast: process.memoryUsage.rss() > maxBytes }
 }
 
+/** Programs share the built-in objects with the simulator, so one of them may have caused any error. */
 function failure(error: unknown): Response {
   if (error instanceof SimulationRefused) return { refusal: error.message }
-  return error instanceof UsageError ? { usage: error.facts } : { crash: format(error) }
+  return error instanceof UsageError
+    ? { usage: error.facts }
+    : { refusal: `the simulating process crashed: ${format(error)}` }
 }
 
 /** Returns `undefined` when the tester has closed the channel. */

@@ -23,7 +23,6 @@ export type Response =
   | { readonly run: SimulatedRun; readonly observed: readonly Observed[]; readonly isLast: boolean }
   | { readonly refusal: string }
   | { readonly usage: UsageFacts }
-  | { readonly crash: string }
 
 const headerBytes = 4
 

@@ -1,8 +1,9 @@
 /**
- * Simulates plans in a child process, which stays for the next plan. A program can leave state behind in it, or read
- * something that the simulation does not control. So each failure is repeated in a new process before it is returned.
+ * Simulates plans in child processes, which stay for later plans. A program can leave state behind in one, or read
+ * something that the simulation does not control. So a failure is repeated in a new process before it is returned.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import module from 'node:module'
 import type { Socket } from 'node:net'
 import { dirname } from 'node:path'
@@ -11,7 +12,7 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import { readable } from '../../cluster/processes/program-output.ts'
 import { SimulationRefused } from '../../cluster/system/runtime.ts'
 import type { Plan } from '../../nemesis/plan.ts'
-import { isFailure } from '../../results/store/outcome.ts'
+import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { frameOf, frameReader, type Job, type Observed, type Response } from './frames.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 
@@ -23,14 +24,33 @@ interface Isolated {
 
 type Simulated = Extract<Response, { run: unknown }>
 
-/** Rejects with `SimulationRefused` if a program leaves the simulation, or if a failure does not repeat. */
+/** The signal of a simulation was aborted before its end. */
+export class Interrupted extends Error {}
+
+/** The hashes of the runs that a new process has repeated. */
+const repeated = new Set<string>()
+
+/**
+ * Rejects with `SimulationRefused` if a program leaves the simulation, or if a failure does not repeat. Rejects with
+ * `Interrupted` as soon as the signal is aborted.
+ */
 export async function simulateIsolated({ plan, flags }: Isolated, options: SimulateOptions): Promise<SimulatedRun> {
-  const { onTrace, onSystem, failFast = false, inspect, repeats } = options
+  const { onTrace, onSystem, failFast = false, inspect, signal } = options
+  const { repeats = ({ outcome }: Outcome) => isFailure(outcome) } = options
   const job = { plan, failFast, inspect, isObserved: onTrace !== undefined || onSystem !== undefined }
-  if (inspect) return (await inNewProcess(job, flags)).run
-  const first = await inUsedProcess(job, flags)
-  const isRepeated = repeats === undefined ? isFailure(first.run.outcome.outcome) : repeats === 'always'
-  const { run, observed } = isRepeated ? await confirmed(first, job, flags) : first
+  const key = JSON.stringify([flags, process.cwd(), process.env])
+  let simulator = (!inspect && takeIdle(key)) || new Simulator(flags, key)
+  const inNewProcess = (again: Job): Promise<Simulated> => {
+    simulator.close()
+    simulator = new Simulator(flags, key)
+    return simulator.simulate(again, signal)
+  }
+  const first = await simulator.simulate(job, signal)
+  const isWanted = typeof repeats === 'string' ? repeats === 'always' : repeats(first.run.outcome)
+  const isRepeated = isWanted && !inspect && !repeated.has(hashOf(first))
+  const { run, observed } = isRepeated ? await confirmed(first, job, inNewProcess) : first
+  if (inspect) simulator.close()
+  else idle.push(simulator)
   for (const each of observed) {
     if ('trace' in each) onTrace?.(...each.trace)
     else onSystem?.(each.event)
@@ -39,19 +59,29 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
 }
 
 /** If a used process disagrees with new ones, the new ones count: a replay starts a new process too. */
-async function confirmed(first: Simulated, job: Job, flags: readonly string[]): Promise<Simulated> {
-  const again = await inNewProcess(job, flags)
-  if (isSame(first.run, again.run)) return first
-  const observed = { ...job, isObserved: true }
-  const [a, b] = [await inNewProcess(observed, flags), await inNewProcess(observed, flags)]
-  if (isSame(again.run, a.run) && isSame(a.run, b.run)) return again
-  const difference = firstDifference(a.observed, b.observed) ?? 'Two further runs were equal.'
-  throw new SimulationRefused(`seed ${job.plan.seed} gives another run each time. ${difference}`)
+async function confirmed(
+  first: Simulated,
+  job: Job,
+  inNewProcess: (job: Job) => Promise<Simulated>,
+): Promise<Simulated> {
+  const again = await inNewProcess(job)
+  const hash = hashOf(again)
+  if (hashOf(first) !== hash) {
+    const observed = { ...job, isObserved: true }
+    const [a, b] = [await inNewProcess(observed), await inNewProcess(observed)]
+    if (hashOf(a) !== hash || hashOf(b) !== hash) {
+      const difference = firstDifference(a.observed, b.observed) ?? 'Two further runs were equal.'
+      throw new SimulationRefused(`seed ${job.plan.seed} gives another run each time. ${difference}`)
+    }
+  }
+  repeated.add(hash)
+  return again
 }
 
-function isSame(a: SimulatedRun, b: SimulatedRun): boolean {
-  const recordOf = ({ digest, history, outcome }: SimulatedRun) => JSON.stringify([digest, history, outcome.outcome])
-  return recordOf(a) === recordOf(b)
+function hashOf({ run: { digest, history, outcome } }: Simulated): string {
+  return createHash('sha256')
+    .update(JSON.stringify([digest, history, outcome.outcome]))
+    .digest('base64')
 }
 
 /** Shows the first event in which two runs differ, from shortly before the difference. */
@@ -73,42 +103,40 @@ export function firstDifference(a: readonly Observed[], b: readonly Observed[]):
   return undefined
 }
 
-/** The processes that wait for a plan, by what they were started with. */
-const idle = new Map<string, Simulator>()
+/** The processes that wait for a plan. There are never more than have been busy at once. */
+let idle: Simulator[] = []
 
-async function inUsedProcess(job: Job, flags: readonly string[]): Promise<Simulated> {
-  const key = JSON.stringify([flags, process.cwd(), process.env])
-  const simulator = idle.get(key) ?? new Simulator(flags)
-  idle.delete(key)
-  const simulated = await simulator.simulate(job)
-  for (const other of idle.values()) other.close()
-  idle.clear()
-  if (simulated.isLast) simulator.close()
-  else idle.set(key, simulator)
-  return simulated
+function takeIdle(key: string): Simulator | undefined {
+  for (const each of idle) if (each.key !== key) each.close()
+  idle = idle.filter(({ isOpen }) => isOpen)
+  return idle.pop()
 }
 
-async function inNewProcess(job: Job, flags: readonly string[]): Promise<Simulated> {
-  const simulator = new Simulator(flags)
-  return simulator.simulate(job).finally(() => simulator.close())
+/** Frees the memory of the processes that wait, except for so many. */
+export function closeIdleProcesses(kept = 0): void {
+  idle = idle.filter(({ isOpen }) => isOpen)
+  for (const each of idle.splice(kept)) each.close()
 }
 
-/** A process that runs `child.ts`. It exits when its channel is closed, also by the end of this process. */
+/** A process that runs `child.ts`. It also exits when this process ends. */
 class Simulator {
+  /** What it was started with. */
+  readonly key: string
+  isOpen = true
   readonly #child: ChildProcess
   readonly #channel: Socket
   #errors = ''
   #showsErrors = false
   #respond: (response: Response) => void = () => undefined
-  #end: Response | undefined
 
-  constructor(flags: readonly string[]) {
+  constructor(flags: readonly string[], key: string) {
+    this.key = key
     const entry = fileURLToPath(new URL('./child.ts', import.meta.url))
     const cache = module.getCompileCacheDir?.()
-    this.#child = spawn(process.execPath, [...flags, '--no-warnings', '--max-semi-space-size=32', entry], {
+    this.#child = spawn(process.execPath, [...flags, '--no-warnings', '--max-semi-space-size=16', entry], {
       stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
       env: { ...(cache && { NODE_COMPILE_CACHE: dirname(cache) }), ...process.env },
-      detached: true, // Ctrl-C lets the current run finish.
+      detached: true, // This process decides what a Ctrl-C ends.
     })
     const [, , errors, channel] = this.#child.stdio as unknown as Socket[]
     if (errors === undefined || channel === undefined) throw new Error('the simulating process has no pipes')
@@ -123,33 +151,38 @@ class Simulator {
       if (this.#showsErrors) process.stderr.write(chunk)
       this.#errors = (this.#errors + chunk).slice(-3000)
     })
-    this.#child.on('error', (error) => this.#respond({ crash: String(error) }))
+    this.#child.on('error', (error) => this.#respond({ refusal: `the simulating process did not start: ${error}` }))
     this.#child.on('close', (code, signal) => {
-      this.#end = {
-        refusal: `the simulating process ended with ${signal ?? `exit ${code}`}\n${this.#errors}`.trimEnd(),
-      }
-      this.#respond(this.#end)
+      this.isOpen = false
+      const refusal = `the simulating process ended with ${signal ?? `exit ${code}`}\n${this.#errors}`.trimEnd()
+      this.#respond({ refusal })
     })
     for (const handle of [errors, channel, this.#child]) handle.unref()
   }
 
-  async simulate(job: Job): Promise<Simulated> {
+  async simulate(job: Job, signal: AbortSignal | undefined): Promise<Simulated> {
     this.#showsErrors = job.inspect !== undefined // Node.js prints the address for the debugger there.
+    const interrupt = (): void => this.close()
+    signal?.addEventListener('abort', interrupt)
     for (const handle of [this.#channel, this.#child]) handle.ref()
     const response = await new Promise<Response>((resolve) => {
-      if (this.#end) return resolve(this.#end)
       this.#respond = resolve
-      this.#channel.write(frameOf(job))
+      if (signal?.aborted) interrupt()
+      else this.#channel.write(frameOf(job))
     })
     for (const handle of [this.#channel, this.#child]) handle.unref()
+    signal?.removeEventListener('abort', interrupt)
+    if (!('run' in response) || response.isLast) this.close()
     if ('run' in response) return response
-    this.close()
+    if (signal?.aborted) throw new Interrupted()
     if ('usage' in response) throw new UsageError(response.usage)
-    if ('refusal' in response) throw new SimulationRefused(`with seed ${job.plan.seed}, ${response.refusal}`)
-    throw new Error(`the simulating process crashed: ${response.crash}`)
+    throw new SimulationRefused(`with seed ${job.plan.seed}, ${response.refusal}`)
   }
 
   close(): void {
+    this.isOpen = false
+    this.#child.kill('SIGKILL')
     this.#channel.destroy()
+    this.#respond({ refusal: 'it was stopped' })
   }
 }

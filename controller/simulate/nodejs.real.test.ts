@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { execa } from 'execa'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
+import { tryPlans } from '../batch/try-plans.ts'
 import { run } from '../library/run.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
@@ -151,6 +152,13 @@ test('a debugger stops in the callback that crashes, and the replay stays exact'
   expect((await replay).stdout).toMatch(/stops in n1 at .* right before it crashes.*identical/s)
 })
 
+test('the time limit ends a simulation that would take hours, and its run does not count', async () => {
+  const plan = planOf({ ...short, system: join(stores, 'primary.yaml'), isSimulated: true, faults: [] })
+  const trials = { mode: 'sim', root, signal: new AbortController().signal } as const
+  const tried = await tryPlans([{ ...plan, durationMs: 86_400_000 }], trials, { isHit: () => true, forMs: 100 })
+  expect(tried).toEqual({ hits: [], tries: 0 })
+})
+
 test('the trial of check-system names what stands in the way', { tags: ['slow'] }, async () => {
   const why = (system: string) => whyNotSimulated(planOf({ ...short, system }))
   expect(await why(join(stores, 'primary.yaml'))).toBeUndefined()
@@ -179,6 +187,13 @@ describe('a simulation is refused', () => {
     const { all, exitCode } = await faultline('simulate', '--system', system, '--runs', '1', '--jobs', '1')
     expect([exitCode, all]).toEqual([254, expect.stringMatching(`watches a file at .*primary.mjs:${line}\n`)])
     expect(all).not.toMatch(/^new /m)
+  })
+
+  test('for a program that breaks the tester, which then cannot end the run', { tags: ['slow'] }, async () => {
+    const system = primaryWith((code) => `setTimeout(() => { Array.prototype.flatMap = undefined }, 2000)\n${code}`)
+    await expect(simulate(system, { faults: [], durationMs: 3000 })).rejects.toMatchObject({
+      why: expect.stringContaining('the simulating process crashed: TypeError'),
+    })
   })
 
   test('for an endless loop', { tags: ['slow'] }, async () => {

@@ -47,11 +47,22 @@ export interface SimulateOptions extends Observers {
   /** Freeze the nodes and end the run as soon as the history is illegal. */
   readonly failFast?: boolean
   /** When a run of the user's programs is repeated in a new process, and compared. Default: if it fails. */
-  readonly repeats?: 'always' | 'never'
+  readonly repeats?: 'always' | 'never' | ((outcome: Outcome) => boolean) | undefined
+  /** Ends a run of the user's programs, which may take minutes. Other simulations always finish. */
+  readonly signal?: AbortSignal | undefined
 }
 
 export async function simulateHere(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
-  const { onTrace, onSystem, hashes = false, failFast = false, repeats, keepsMessagesAt, ...observers } = options
+  const {
+    onTrace,
+    onSystem,
+    hashes = false,
+    failFast = false,
+    repeats,
+    signal,
+    keepsMessagesAt,
+    ...observers
+  } = options
   const parts = partsOf(plan)
   const { system: kind, workload } = parts
   const hash = hashes ? createHash('sha256') : undefined

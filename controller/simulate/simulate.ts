@@ -4,7 +4,13 @@ import { asSimulationUsage, asUsage, runtimeOf, systemNamed } from '../plan/part
 import { simulateIsolated } from './isolated.ts'
 import { type SimulatedRun, type SimulateOptions, simulateHere } from './simulate-here.ts'
 
+export { closeIdleProcesses, Interrupted } from './isolated.ts'
 export type { SimulatedRun, SimulateOptions }
+
+/** Whether the system is simulated in child processes, because its nodes are the user's programs. */
+export function isIsolated(system: string): boolean {
+  return systemNamed(system).runtimes.sim?.isolation !== undefined
+}
 
 /** Runs a plan to its end. Equal plans give equal runs, to the last event. */
 export async function runSimulated(plan: Plan, options: SimulateOptions = {}): Promise<SimulatedRun> {
