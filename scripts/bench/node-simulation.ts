@@ -1,20 +1,22 @@
 /**
  * Compares simulated Node.js programs with real processes: `npm run bench:node -- [--seeds N] [--real N] [--first-seed N]
- * [--set NAME=VALUE] [--rate N] [SYSTEM…]`. Both run the plans of a campaign. A second process simulates all seeds again
- * in reverse order, and must send the same bytes.
+ * [--time S] [--set NAME=VALUE] [--rate N] [--once] [SYSTEM…]`. Both run the plans of a campaign. Unless `--once` is
+ * given, a new process simulates each batch of seeds again in reverse order, and must send the same bytes.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { execa } from 'execa'
-import { guestFlags } from '../../cluster/runtimes/nodejs/guest/flags.ts'
 import { planOf } from '../../controller/planner/planner.ts'
-import { simulateHere } from '../../controller/simulate/simulate-here.ts'
+import { closeIdleProcesses, runSimulated } from '../../controller/simulate/simulate.ts'
+import { failuresOf } from '../../results/findings/failures.ts'
 
 interface Measured {
   readonly seed: string
-  readonly outcome: string
+  /** The outcome, or the signatures of the failures. */
+  readonly results: readonly string[]
   readonly digest?: string
   readonly testedS: number
   readonly cpuS: number
@@ -27,65 +29,51 @@ const { positionals, values } = parseArgs({
     seeds: { type: 'string', default: '20' },
     real: { type: 'string', default: '2' },
     'first-seed': { type: 'string', default: '1' },
+    time: { type: 'string' },
     set: { type: 'string', multiple: true, default: [] },
     rate: { type: 'string' },
-    /** The seeds for this process, which was started with the flags of the simulation. */
-    simulate: { type: 'string' },
+    once: { type: 'boolean', default: false },
   },
 })
-const settings = [...values.set.flatMap((each) => ['--set', each]), ...(values.rate ? ['--rate', values.rate] : [])]
-/** As in `controller/simulate/child.ts`, a process is replaced when it has grown to this size. */
-const maxMegabytes = 350
+const batchSize = 50
 
-if (values.simulate !== undefined) await simulateSeeds(positionals[0] ?? '', values.simulate.split(','))
 for (const system of positionals.length > 0 ? positionals : ['antietcd', join(import.meta.dirname, 'own-store.ts')]) {
   const seeds = (count: string) =>
     Array.from({ length: Number(count) }, (_none, at) => `v2-${Number(values['first-seed']) + at}`)
   console.log(system)
-  const first = await simulated(system, seeds(values.seeds))
-  print('simulated', first)
-  const again = await simulated(system, seeds(values.seeds).reverse())
-  const differing = first.filter(({ digest, seed }) => again.find((each) => each.seed === seed)?.digest !== digest)
-  console.log(
-    `  repeated   ${first.length - differing.length} of ${first.length} ${differing.map(({ seed }) => seed).join(' ')}`,
-  )
+  const all: Measured[] = []
+  const differing: string[] = []
+  for (const left = seeds(values.seeds); left.length > 0; ) {
+    const batch = left.splice(0, batchSize)
+    all.push(...(await simulated(system, batch)))
+    print('simulated', all)
+    if (values.once) continue
+    for (const { digest, seed } of await simulated(system, batch.reverse()))
+      if (all.find((each) => each.seed === seed)?.digest !== digest) differing.push(seed)
+    console.log(`  repeated   ${all.length - differing.length} of ${all.length} ${differing.join(' ')}`)
+  }
   if (differing.length > 0) process.exitCode = 1
   if (values.real !== '0') print('real', await real(system, seeds(values.real)))
 }
 
-async function simulateSeeds(system: string, seeds: readonly string[]): Promise<never> {
-  let beforeS = 0
-  for (const seed of seeds) {
-    const systemOptions = Object.fromEntries(values.set.map((each) => each.split('=')))
-    const workloadOptions = values.rate === undefined ? {} : { rate: Number(values.rate) }
-    const plan = planOf({ system, seed, isSimulated: true, systemOptions, workloadOptions })
-    const { digest, outcome, seconds } = await simulateHere(plan, { hashes: true })
-    const { maxRSS, systemCPUTime, userCPUTime } = process.resourceUsage()
-    const nowS = (systemCPUTime + userCPUTime) / 1e6
-    const measured = {
-      seed,
-      digest,
-      outcome: outcome.outcome,
-      testedS: seconds,
-      cpuS: nowS - beforeS,
-      megabytes: maxRSS / 1000,
-    }
-    console.log(JSON.stringify(measured satisfies Measured))
-    beforeS = nowS
-    if (process.memoryUsage.rss() > maxMegabytes * 1e6) break
-  }
-  await new Promise((resolve) => process.stdout.write('', resolve))
-  process.exit(0)
-}
-
+/** Begins with a new simulating process. The time and the memory include this process, which plays the tester. */
 async function simulated(system: string, seeds: readonly string[]): Promise<Measured[]> {
+  const systemOptions = Object.fromEntries(values.set.map((each) => each.split('=')))
+  const workloadOptions = values.rate === undefined ? {} : { rate: Number(values.rate) }
+  const duration = values.time === undefined ? {} : { durationMs: 1000 * Number(values.time) }
   const all: Measured[] = []
-  while (all.length < seeds.length) {
-    const left = seeds.slice(all.length).join()
-    const words = [...guestFlags, '--no-warnings', import.meta.filename, system, '--simulate', left, ...settings]
-    const { stdout } = await execa(process.execPath, words, { lines: true })
-    all.push(...stdout.map((line) => JSON.parse(line)))
+  let beforeS = usage().cpuS
+  for (const seed of seeds) {
+    const plan = planOf({ system, seed, isSimulated: true, systemOptions, workloadOptions, ...duration })
+    const { digest, outcome, seconds } = await runSimulated(plan, { repeats: 'never' })
+    const failures = failuresOf(system, outcome).map(({ signature }) => signature)
+    const { cpuS, megabytes } = usage()
+    const results = failures.length > 0 ? failures : [outcome.outcome]
+    all.push({ seed, digest, results, testedS: seconds, cpuS: cpuS - beforeS, megabytes })
+    beforeS = cpuS
   }
+  closeIdleProcesses()
+  while (children().length > 0) await sleep(10)
   return all
 }
 
@@ -95,34 +83,45 @@ async function real(system: string, seeds: readonly string[]): Promise<Measured[
   const options = [
     ...values.set.flatMap((each) => ['--set', each]),
     ...(values.rate ? ['--with', `rate=${values.rate}`] : []),
+    ...(values.time ? ['--time', values.time] : []),
   ]
   const all: Measured[] = []
   for (const seed of seeds) {
-    const [beforeS, startMs] = [childrenCpuS(), performance.now()]
+    const [beforeS, startMs] = [usage().cpuS, performance.now()]
     const words = [launcher, 'run', '--system', system, '--seed', seed, '--root', root, ...options]
     const { exitCode } = await execa(process.execPath, words, { reject: false })
     const testedS = (performance.now() - startMs) / 1000
-    all.push({ seed, outcome: exitCode === 0 ? 'valid' : `exit ${exitCode}`, testedS, cpuS: childrenCpuS() - beforeS })
+    all.push({ seed, results: [exitCode === 0 ? 'valid' : `exit ${exitCode}`], testedS, cpuS: usage().cpuS - beforeS })
   }
   rmSync(root, { recursive: true })
   return all
 }
 
-/** The processor time of all descendants that have exited. */
-function childrenCpuS(): number {
-  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]?.split(' ') ?? []
-  return (Number(fields[13]) + Number(fields[14])) / 100
+/** The processor time of this process and all its descendants so far, and the sum of the peaks of those that live. */
+function usage(): { cpuS: number; megabytes: number } {
+  let [cpuS, megabytes] = [0, 0]
+  for (const pid of ['self', ...children()]) {
+    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
+    for (const ticks of fields.slice(11, 15)) cpuS += Number(ticks) / 100
+    megabytes += Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1000
+  }
+  return { cpuS, megabytes }
+}
+
+function children(): string[] {
+  return readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').match(/\d+/g) ?? []
 }
 
 function print(runtime: string, runs: readonly Measured[]): void {
   const sum = (field: 'testedS' | 'cpuS'): number => runs.reduce((total, run) => total + run[field], 0)
   const megabytes = Math.max(...runs.map((run) => run.megabytes ?? 0))
-  const outcomes = [...Map.groupBy(runs, ({ outcome }) => outcome)].map(([outcome, same]) =>
+  const results = runs.flatMap(({ results, seed }) => results.map((result) => ({ result, seed })))
+  const outcomes = [...Map.groupBy(results, ({ result }) => result)].map(([outcome, same]) =>
     outcome === 'valid' || same.length > 5
       ? `${same.length} ${outcome}`
       : `${outcome} in ${same.map(({ seed }) => seed)}`,
   )
-  const speed = `${(sum('testedS') / sum('cpuS')).toFixed(1)} s per CPU s, ${(sum('cpuS') / runs.length).toFixed(1)} CPU s per run`
+  const speed = `${(sum('testedS') / sum('cpuS')).toFixed(1)} s per CPU s, ${(sum('cpuS') / runs.length).toFixed(2)} CPU s per run`
   console.log(
     `  ${runtime.padEnd(10)} ${speed}${megabytes > 0 ? `, ${megabytes.toFixed(0)} MB` : ''}; ${outcomes.join(', ')}`,
   )
