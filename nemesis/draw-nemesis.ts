@@ -20,6 +20,8 @@ export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'l
   /** Faults that change the cluster. With `fitting`, they are used in addition to the faults that fit. */
   readonly added: readonly string[]
   readonly hasScenarios: boolean
+  /** Faults on whole requests. They last through some scenarios of the runs that have slow links. Default: none. */
+  readonly requestFaults?: readonly string[]
   /** The names of the only scenarios that are drawn. Default: all. */
   readonly only?: readonly string[] | undefined
   readonly pick: Picker
@@ -39,7 +41,9 @@ export function drawNemesis(options: NemesisOptions): Pick<Plan, 'faults' | 'sce
   if (options.hasScenarios) {
     const faults = subset === 'random' ? drawSubset({ ...options, faults: all }) : all
     const slowShare = subset === 'random' ? 0.6 : 0.3
-    return { faults: [], scenarios: drawScenarios({ ...options, faults, slowShare, random: random.fork('scenarios') }) }
+    const requestFaults = faults.includes('weather:slow') ? options.requestFaults : []
+    const scenarios = drawScenarios({ ...options, faults, slowShare, requestFaults, random: random.fork('scenarios') })
+    return { faults: [], scenarios }
   }
   if (subset === 'random') return { faults: drawSwarm({ ...options, faults: all }) }
   const room = Math.max(2, Math.floor(durationMs / msPerKind))

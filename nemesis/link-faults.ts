@@ -4,7 +4,7 @@ import { seededRandom } from '../cluster/base/random.ts'
 import { defineFault } from '../cluster/faults/define-fault.ts'
 import { type ClusterView, knownPick, leaderOf, namedNodes, placeOf, shuffled } from '../cluster/system/fault.ts'
 import type { Place, Target } from '../cluster/system/fault-target.ts'
-import type { Link, LinkWeather, NodeId } from '../cluster/system/system.ts'
+import type { Link, LinkWeather, NodeId, RequestCounts } from '../cluster/system/system.ts'
 import type { ResolvedTarget } from './plan.ts'
 
 /**
@@ -58,12 +58,23 @@ export const weather = defineFault({
     return { nodes, links, text: links.length === 0 ? text : `${describe(weatherOf(target))}: ${text}` }
   },
   action: (target) => ({ control: 'weather', weather: weatherOf(target) }),
-  effect({ links }, events) {
+  effect({ links }, events, { pick }) {
     const cleared = events
       .filter((event) => event.type === 'link-weather')
       .filter(({ link }) => includes(links, link))
-      .filter(({ dropped, duplicated, delayed, resets = 0 }) => dropped + duplicated + delayed + resets > 0)
+      .filter(({ dropped, duplicated, delayed, resets = 0, requests }) => {
+        // TCP turns these two into short delays, which prove nothing.
+        if (requests && pick === 'reordering') return requests.held > 0
+        if (requests && pick === 'duplicating') return requests.duplicated > 0
+        return dropped + duplicated + delayed + resets > 0
+      })
     if (cleared.length === 0) return undefined
+    const requests = (of: keyof RequestCounts): number =>
+      cleared.reduce((sum, each) => sum + (each.requests?.[of] ?? 0), 0)
+    const onRequests = counted(
+      [requests('held'), 'request', 'held back'],
+      [requests('duplicated'), 'request', 'duplicated'],
+    )
     const sum = (of: 'dropped' | 'duplicated' | 'delayed' | 'resets'): number =>
       cleared.reduce((sum, each) => sum + (each[of] ?? 0), 0)
     const effects = cleared.some(({ resets }) => resets !== undefined)
@@ -73,7 +84,7 @@ export const weather = defineFault({
           [sum('duplicated'), 'frame', 'duplicated'],
           [sum('delayed'), 'frame', 'delayed or reordered'],
         )
-    return `on ${countLinks(cleared)} of ${links.length} links, ${effects}`
+    return `on ${countLinks(cleared)} of ${links.length} links, ${[onRequests, effects].filter(Boolean).join(', ')}`
   },
 })
 

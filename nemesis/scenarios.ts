@@ -244,6 +244,7 @@ function handOver(s: Script, first: Outage | undefined, times: number): void {
 /** Each scenario that the faults and the number of nodes allow occurs once before any occurs again. There must be at least one fault. */
 export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const { among, calmMs, durationMs, faultLengthMs = 2000, faults, nodes, only, random, slowShare } = options
+  const { requestFaults = [] } = options
   const count = Math.min(mostScenarios, Math.ceil(durationMs / faultLengthMs))
   const isPossible = ([name, { minNodes = 3, needs }]: Card): boolean =>
     among?.includes(name) !== false && nodes >= minNodes && needs.every((fault) => allows(faults, fault))
@@ -264,6 +265,8 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
     const isSlow = at > 0 && !keepsLinks && script.has('weather:slow') && script.random.chance(slowShare)
     const isCrawling = isSlow && script.has('weather:crawling') && script.random.chance(0.25)
     if (isSlow) script.drawn(isCrawling ? 'weather:crawling' : 'weather:slow', 'all')
+    else if (at > 0 && !keepsLinks && requestFaults.length > 0 && script.random.chance(0.5))
+      script.drawn(script.random.pick(requestFaults), 'all')
     write(script)
     // A second change of members would take the size that a scenario has prepared.
     const extra = Object.hasOwn(changeScenarios, name) ? own.filter((choice) => !isMembership(choice, options)) : own

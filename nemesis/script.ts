@@ -25,6 +25,8 @@ export interface DrawScenariosOptions extends FaultNames {
   readonly among?: readonly string[] | undefined
   /** The share of scenarios during which all links are slow. */
   readonly slowShare: number
+  /** Faults of all links, one of which lasts through each of half of the other scenarios. Default: none. */
+  readonly requestFaults?: readonly string[] | undefined
 }
 
 export interface Scenario {

@@ -1,7 +1,8 @@
 /**
  * A small Raft store in memory, with fixed ports: `node raft-node.js NUMBER HOST ELECTION_MS BUG`. The three nodes are
  * numbered from 1. Clients use the port 8000 + NUMBER, and peers use that port + 1000. The store is correct under
- * partitions and pauses. With the bug `local-read`, each node serves reads from its own state.
+ * partitions and pauses. With the bug `local-read`, each node serves reads from its own state. With `truncates`, a
+ * follower drops the uncommitted entries that an AppendEntries does not have, also if that request is late.
  */
 import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
@@ -96,6 +97,7 @@ const peerRoutes = {
       resetTimer()
     }
     if (leader.term < term || log[prev]?.term !== prevTerm) return respond(200, { term, ok: false, commit })
+    if (bug === 'truncates') log.length = Math.max(prev, commit) + 1
     for (const [at, entry] of entries.entries())
       if (log[prev + 1 + at]?.term !== entry.term) log.splice(prev + 1 + at, Infinity, entry)
     applyUpTo(Math.min(leader.commit, prev + entries.length))

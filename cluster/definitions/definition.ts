@@ -156,6 +156,11 @@ export interface SystemDefinition<Client = unknown> {
    */
   readonly hosts?: boolean
   /**
+   * Whether the messages between real processes are recorded. Default: with `protocol: raft` or `messages`, and in runs
+   * whose proxies carry them anyway.
+   */
+  readonly recordMessages?: boolean
+  /**
    * Whether several clusters may run at once without `--jobs`. Write true if the nodes keep all their state in memory or
    * in their own directories, and use no other server. Default: false.
    */

@@ -186,6 +186,7 @@ const clientFields = {
   ),
   startTimeoutMs: v.optional(v.number()),
   hosts: v.optional(v.boolean()),
+  recordMessages: v.optional(v.boolean()),
   parallel: v.optional(v.boolean()),
 }
 

@@ -1,11 +1,13 @@
 /**
  * Finds the node that has made a connection. Many systems know one address for each node, so all peers connect to the
  * same port of a proxy. The kernel's table of connections names the socket, and `/proc/PID/fd` its process.
+ *
+ * Reading a table, or looking for the processes of one node, takes several milliseconds. So all connections that wait
+ * share one lookup, and processes are searched only for a socket that is open and that no known process has.
  */
-import { readdirSync, readlinkSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { closeSync, openSync, readdirSync, readlinkSync, readSync } from 'node:fs'
 import { processTree } from '../processes/process-tree.ts'
-import type { NodeId } from '../system/system.ts'
+import type { Endpoint, NodeId } from '../system/system.ts'
 
 /** The two ports of a connection on this machine, as its listening end sees them. */
 export interface PortPair {
@@ -19,9 +21,18 @@ export interface NodeProcesses {
   readonly directory: string
 }
 
+interface Question {
+  /** The ports as the table shows them for the client's end. */
+  readonly row: string
+  answer(owner: Endpoint | undefined): void
+}
+
 export class ConnectionOwners {
   /** Each node with the processes that were found when they were last looked up. */
   readonly #nodes = new Map<NodeId, NodeProcesses & { tree: readonly number[] }>()
+  #waiting: Question[] = []
+  /** The table that had the last socket comes first. Java uses sockets of IPv6 for all connections. */
+  #tables = ['tcp', 'tcp6']
 
   /** Replaces the earlier processes of the node. */
   set(node: NodeId, { directory, pids }: NodeProcesses): void {
@@ -33,71 +44,100 @@ export class ConnectionOwners {
     return [...this.#nodes.values()].flatMap(({ directory, pids }) => processTree(pids, directory))
   }
 
-  /** Returns the node, or `undefined` if a process outside the system has made the connection, or none has it any more. */
-  async find(ports: PortPair): Promise<NodeId | undefined> {
-    const inode = inodeOf(await tcp(), ports) ?? inodeOf(await tcp6(), ports)
-    if (inode === undefined) return undefined
-    return this.#holderOf(inode) ?? this.#holderAmongNew(inode)
-  }
-
-  #holderOf(inode: string): NodeId | undefined {
-    for (const [node, { tree }] of this.#nodes) if (tree.some((pid) => hasSocket(pid, inode))) return node
-    return undefined
-  }
-
-  #holderAmongNew(inode: string): NodeId | undefined {
-    for (const each of this.#nodes.values()) each.tree = processTree(each.pids, each.directory)
-    return this.#holderOf(inode)
-  }
-}
-
-/**
- * Returns a function that reads one of the kernel's tables. That takes up to 10 ms, so all that ask during one reading
- * share the next one.
- */
-function tableOf(name: string): () => Promise<string> {
-  let reading = Promise.resolve('')
-  let next: Promise<string> | undefined
-  return () => {
-    next ??= reading.then(() => {
-      next = undefined
-      reading = readFile(`/proc/net/${name}`, 'latin1').catch(() => '') // A kernel without IPv6 has no `tcp6`.
-      return reading
+  /** Returns `clients` for a process outside the system, and `undefined` if the connection was closed already. */
+  find({ localPort, remotePort }: PortPair): Promise<Endpoint | undefined> {
+    return new Promise((answer) => {
+      // Node.js accepts one connection in each turn of its loop. The timer lets it accept all that wait.
+      if (this.#waiting.push({ row: `${hex(remotePort)} ${hex(localPort)}`, answer }) === 1)
+        setTimeout(() => this.#answerAll(), 1)
     })
-    return next
+  }
+
+  #answerAll(): void {
+    const strangers = this.#answerKnown(this.#waiting.splice(0))
+    if (strangers.length === 0) return
+    for (const each of this.#nodes.values()) each.tree = processTree(each.pids, each.directory)
+    for (const { answer } of this.#answerKnown(strangers)) answer('clients')
+  }
+
+  /**
+   * Returns the connections that no known process has. The sockets of the processes are listed first, so a connection that
+   * is still open in the table was also open in that list.
+   */
+  #answerKnown(questions: readonly Question[]): Question[] {
+    const owners = new Map<string, Endpoint>()
+    for (const [node, { tree }] of this.#nodes) for (const inode of tree.flatMap(socketsOf)) owners.set(inode, node)
+    const inodes = this.#inodesOf(questions.map(({ row }) => row))
+    return questions.filter(({ row, answer }) => {
+      const inode = inodes.get(row) ?? closed
+      // The parent is the controller, whose clients may follow a redirect to a proxy.
+      const owner = owners.get(inode) ?? (socketsOf(process.ppid).includes(inode) ? 'clients' : undefined)
+      if (owner === undefined && inode !== closed) return true
+      answer(owner)
+      return false
+    })
+  }
+
+  #inodesOf(rows: readonly string[]): Map<string, string> {
+    const inodes = new Map<string, string>()
+    const missing = new Set(rows)
+    for (const table of this.#tables) {
+      for (const [, local, remote, inode = closed] of rowsOf(table)) {
+        const row = `${local} ${remote}`
+        if (!missing.delete(row)) continue
+        inodes.set(row, inode)
+        if (missing.size > 0) continue
+        if (table !== this.#tables[0]) this.#tables = this.#tables.toReversed()
+        return inodes
+      }
+    }
+    return inodes
   }
 }
 
-const tcp = tableOf('tcp')
-const tcp6 = tableOf('tcp6')
+/** The inode of a socket that no process has. */
+const closed = '0'
 
-/** Finds the client's end of a connection, whose ports are those of the listening end the other way round. */
-function inodeOf(table: string, { localPort, remotePort }: PortPair): string | undefined {
-  const client = new RegExp(
-    `^ *\\d+: [0-9A-F]+:${hex(remotePort)} [0-9A-F]+:${hex(localPort)} (?:\\S+ +){6}(\\d+) `,
-    'm',
-  )
-  const inode = client.exec(table)?.[1]
-  return inode === '0' ? undefined : inode // 0: the client has closed it already.
+/** Reads one of the kernel's tables only as far as the caller asks. Skips the state 06, which is TIME_WAIT. */
+function* rowsOf(table: string): Generator<RegExpExecArray> {
+  let file: number
+  try {
+    file = openSync(`/proc/net/${table}`, 'r')
+  } catch {
+    return // A kernel without IPv6 has no `tcp6`.
+  }
+  try {
+    const buffer = Buffer.allocUnsafe(65_536)
+    let rest = ''
+    for (let count = readSync(file, buffer); count > 0; count = readSync(file, buffer)) {
+      const text = rest + buffer.toString('latin1', 0, count)
+      const end = text.lastIndexOf('\n') + 1
+      yield* text.slice(0, end).matchAll(/^ *\d+: \w+:(\w+) \w+:(\w+) (?!06)(?:\S+ +){6}(\d+) /gm)
+      rest = text.slice(end)
+    }
+  } finally {
+    closeSync(file)
+  }
 }
 
 function hex(port: number): string {
   return port.toString(16).toUpperCase().padStart(4, '0')
 }
 
-function hasSocket(pid: number, inode: string): boolean {
+/** The inodes of the sockets of a process. */
+function socketsOf(pid: number): string[] {
   const directory = `/proc/${pid}/fd`
   try {
-    return readdirSync(directory).some((fd) => linkOf(`${directory}/${fd}`) === `socket:[${inode}]`)
+    return readdirSync(directory).flatMap((fd) => /^socket:\[(\d+)\]$/.exec(linkOf(`${directory}/${fd}`))?.[1] ?? [])
   } catch {
-    return false // The process has ended.
+    return [] // The process has ended.
   }
 }
 
-function linkOf(path: string): string | undefined {
+function linkOf(path: string): string {
   try {
     return readlinkSync(path)
   } catch {
-    return undefined // The file was closed after the directory had been read.
+    return '' // The file was closed after the directory had been read.
   }
 }

@@ -130,7 +130,7 @@ function parse(line: string): PeerMessage | undefined {
 /** Starts a server and passes the bound port to `done`. */
 export function listenOn(
   server: Server,
-  address: Address,
+  address: Partial<Address>,
   done: (error: Error | undefined, port: number) => void,
 ): void {
   const onError = (error: Error) => done(error, 0)

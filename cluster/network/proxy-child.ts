@@ -5,7 +5,10 @@
 import { createInterface } from 'node:readline'
 import { Proxies } from './proxy.ts'
 
-const proxies = new Proxies((line) => process.stdout.write(`${JSON.stringify(line)}\n`))
+const proxies = new Proxies({
+  write: (line) => process.stdout.write(`${JSON.stringify(line)}\n`),
+  unreadBytes: () => process.stdout.writableLength,
+})
 process.stdout.on('error', () => undefined) // The controller has ended; so has standard input.
 const lines = createInterface({ input: process.stdin })
 lines.on('line', (line) => proxies.run(JSON.parse(line))) // Written by our own controller.

@@ -6,6 +6,7 @@ import { drawAction } from '../faults/weather.ts'
 import { lineSplitter } from '../processes/program-output.ts'
 import type { Link, LinkWeather } from '../system/system.ts'
 import { maxMessageLength } from './messages.ts'
+import type { RecordedConnection } from './traffic.ts'
 
 /**
  * Maximum number of bytes of one connection that wait for the end of a delay or of a cut; further ones wait in the
@@ -15,7 +16,7 @@ const maxWaitingBytes = 64 * 1024
 /** How much later the bytes of a lost packet arrive, by the number of its losses: TCP waits twice as long each time. */
 const repeatMs = [0, 200, 600]
 
-const random = seededRandom(Math.random())
+export const random = seededRandom(Math.random())
 
 /** The state of one directed link, shared by all its connections. */
 export class ProxyLink {
@@ -31,6 +32,7 @@ export class ProxyLink {
   weather: LinkWeather | undefined
   /** The effects of the weather since it began. */
   effects = noEffects()
+  requestCounts = { held: 0, duplicated: 0 }
 
   constructor(link: Link, hasFrames: boolean) {
     this.link = link
@@ -56,7 +58,10 @@ export class ProxyLink {
 
   /** Replaces the weather, or ends it. */
   setWeather(weather: LinkWeather | undefined): void {
-    if (this.weather === undefined) this.effects = noEffects()
+    if (this.weather === undefined) {
+      this.effects = noEffects()
+      this.requestCounts = { held: 0, duplicated: 0 }
+    }
     this.weather = weather
   }
 }
@@ -66,22 +71,39 @@ function noEffects() {
   return { dropped: 0, duplicated: 0, delayed: 0, resets: 0 }
 }
 
+/** What the two directions of a connection share. */
+export interface Carried {
+  /** Exists while the connection is recorded. */
+  readonly recorded: RecordedConnection | undefined
+  /** One of its nodes has been started again. */
+  readonly isStale: boolean
+  /** Records a further connection between the same nodes, for a message that leaves the order of this one. */
+  recordAside(): RecordedConnection | undefined
+  /** Gets each chunk of bytes, and returns for how long the weather holds back a request in it. */
+  take(link: ProxyLink, chunk: Buffer): number
+}
+
 /**
  * Copies bytes from one socket to another. While the link is cut, it still reads, to count what is sent, but it passes
  * on neither bytes nor the end of the connection. Without a sink the bytes are only counted.
  */
-export function carry(link: ProxyLink, source: Socket, sink: Socket | undefined): void {
+export function carry(link: ProxyLink, source: Socket, sink: Socket | undefined, carried: Carried): void {
+  const sender = link.link.from
   let waitingBytes = 0
   let last = Promise.resolve()
 
-  const write = (chunk: Buffer): void => {
-    if (sink?.writable) sink.write(chunk)
+  const write = (chunk: Buffer, recorded = carried.recorded): void => {
+    if (sink?.writable) {
+      recorded?.delivered(sender, chunk.length)
+      sink.write(chunk)
+    }
     if (sink && !sink.writableNeedDrain && waitingBytes < maxWaitingBytes) source.resume()
     else source.pause()
   }
 
   /** The chunk follows the earlier ones after the delay, or once the link is healed. */
   const add = (chunk: Buffer, delayMs = 0): void => {
+    if (waitingBytes === 0 && delayMs === 0 && !link.isCut) return write(chunk)
     waitingBytes += chunk.length
     if (waitingBytes >= maxWaitingBytes) source.pause()
     const delay = delayMs > 0 ? sleep(delayMs) : undefined
@@ -95,6 +117,7 @@ export function carry(link: ProxyLink, source: Socket, sink: Socket | undefined)
   }
 
   const takeBytes = (chunk: Buffer): void => {
+    const holdMs = carried.take(link, chunk)
     const { effects, isCut, weather } = link
     if (isCut) link.held++
     const delayMs = weather === undefined || isCut ? 0 : delayIn(weather)
@@ -105,26 +128,37 @@ export function carry(link: ProxyLink, source: Socket, sink: Socket | undefined)
       return
     }
     if (delayMs > 0) effects.delayed += chunk.length
-    add(chunk, delayMs)
+    add(chunk, delayMs + holdMs)
+  }
+
+  const takeInOrder = (frame: Buffer, delayMs = 0): void => {
+    carried.recorded?.sent(sender, frame)
+    if (link.isCut) link.held++
+    add(frame, delayMs)
   }
 
   const takeLine = (line: string): void => {
     const frame = Buffer.from(`${line}\n`)
     const { effects, isCut, weather } = link
-    if (isCut) link.held++
-    if (isCut || weather === undefined) return add(frame)
+    // A frame that is recorded aside would seem to come from the node's new process.
+    if (isCut || weather === undefined || carried.isStale) return takeInOrder(frame)
     const action = drawAction(weather, random)
     if (action.do === 'drop') effects.dropped++
     else if (action.do === 'duplicate') effects.duplicated++
     else if (action.do !== 'pass') effects.delayed++
-    if (action.do === 'pass' || action.do === 'duplicate') add(frame)
-    if (action.do === 'delay') add(frame, action.ms)
+    if (action.do === 'delay') return takeInOrder(frame, action.ms)
+    if (action.do === 'pass' || action.do === 'duplicate') takeInOrder(frame)
+    if (action.do === 'pass') return
+    const aside = carried.recordAside()
+    aside?.sent(sender, frame)
+    if (action.do === 'drop') return aside?.close()
     // This frame does not wait for those before it.
-    if (action.do === 'reorder' || action.do === 'duplicate') {
-      void sleep(action.ms)
-        .then(() => link.healed)
-        .then(() => write(frame))
-    }
+    void sleep(action.ms)
+      .then(() => link.healed)
+      .then(() => {
+        write(frame, aside)
+        aside?.close()
+      })
   }
 
   const finish = (end: () => void): void => {
@@ -132,7 +166,10 @@ export function carry(link: ProxyLink, source: Socket, sink: Socket | undefined)
   }
 
   source.on('data', link.hasFrames ? lineSplitter(takeLine, maxMessageLength) : takeBytes)
-  source.on('end', () => finish(() => sink?.end()))
+  source.on('end', () => {
+    carried.recorded?.ended(sender)
+    finish(() => sink?.end())
+  })
   source.on('close', (hadError) => {
     // After a close without an error there is nothing to do: the end was passed on already, or the proxy itself
     // destroyed the socket. After bytes that wait, a reset becomes a normal end, so that they still arrive.

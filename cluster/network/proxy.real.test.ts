@@ -34,7 +34,7 @@ beforeEach(async () => {
   for (const channel of socketChannels) subscribe(channel, addSocket)
   lines = []
   reached = []
-  proxies = new Proxies((line) => lines.push(line))
+  proxies = new Proxies({ write: (line) => lines.push(line), unreadBytes: () => 0 })
   node = createServer({ allowHalfOpen: true }, (socket) => void reached.push(socket.on('error', () => {})))
   nodePort = await new Promise((resolve) => listenOn(node, { host: '127.0.0.1', port: 0 }, (_, port) => resolve(port)))
   await open()

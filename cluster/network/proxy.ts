@@ -2,34 +2,42 @@
  * The link proxies. Other nodes, and sometimes clients, connect to a node through the port of a proxy, which stays the
  * same when the node restarts. A connection belongs to two links, one for each direction.
  */
-import { connect, createServer, type Server, type Socket } from 'node:net'
+import { createServer, type Server, type Socket } from 'node:net'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { RaftReader } from '../messages/raft/reader.ts'
 import { signalTo } from '../processes/process-tree.ts'
-import type { Link, LinkWeather } from '../system/system.ts'
+import type { Link, LinkWeather, NodeId } from '../system/system.ts'
 import { ConnectionOwners } from './connection-owner.ts'
-import type { ProxyCommand, ProxyLine, SharedPort } from './links.ts'
+import type { ProxiedNodes, ProxyCommand, ProxyLine, SharedPort } from './links.ts'
 import { listenOn } from './messages.ts'
-import { carry, ProxyLink } from './proxy-link.ts'
+import { ProxyLink } from './proxy-link.ts'
+import { Pair } from './proxy-pair.ts'
+import { type Route, routeOf } from './stand-ins.ts'
+import { type TrafficOutput, TrafficWriter } from './traffic.ts'
 
-/** One connection through a proxy: the socket of the client and that to the node. */
-interface Pair {
-  readonly downstream: Socket
-  readonly upstream: Socket | undefined
-  /** The links that were cut when the connection was made. */
-  readonly cutAtStart: readonly ProxyLink[]
+/** The channel to the controller. */
+export interface ProxyOutput extends TrafficOutput {
+  write(line: ProxyLine): void
 }
 
 const host = '127.0.0.1'
 
 /** All link proxies of one system. */
 export class Proxies {
-  readonly #answer: (line: ProxyLine) => void
+  readonly #output: ProxyOutput
   readonly #links = new Map<string, ProxyLink>()
   readonly #servers: Server[] = []
   readonly #pairs = new Set<Pair>()
   readonly #owners = new ConnectionOwners()
+  #nodes: readonly NodeId[] = []
+  #records: ProxiedNodes['records']
+  #traffic: TrafficWriter | undefined
+  #reader: RaftReader | undefined
+  /** Resolved when each connection that was accepted so far has its pair. */
+  #accepted = Promise.resolve()
 
-  constructor(answer: (line: ProxyLine) => void) {
-    this.#answer = answer
+  constructor(output: ProxyOutput) {
+    this.#output = output
   }
 
   run(command: ProxyCommand): void {
@@ -38,6 +46,8 @@ export class Proxies {
         return void this.#open(command) // An error ends this process, which the controller notices.
       case 'processes':
         return this.#owners.set(command.node, command)
+      case 'sync':
+        return void this.#sync(command.starts)
       case 'cut':
         for (const link of this.#known(command.links)) if (!link.isCut) this.#cut(link)
         return
@@ -63,51 +73,81 @@ export class Proxies {
 
   close(): void {
     for (const server of this.#servers) server.close()
-    for (const pair of this.#pairs) destroy(pair)
+    for (const pair of this.#pairs) pair.destroy()
   }
 
-  async #open({ hasFrames, nodes, ports }: ProxyCommand & { readonly do: 'open' }): Promise<void> {
+  async #open({ hasFrames, nodes, places = [], ports, records, requests }: ProxiedNodes): Promise<void> {
+    this.#reader = requests && new RaftReader(requests)
+    this.#nodes = nodes
+    this.#records = records
+    this.#traffic = records && new TrafficWriter(this.#output)
     const ends = [...nodes, 'clients']
     // Includes the links from a node to itself, which no fault cuts.
     for (const from of ends) {
       for (const to of ends) this.#links.set(nameOf({ from, to }), new ProxyLink({ from, to }, hasFrames))
     }
     const opened: Record<string, Record<string, number>> = {}
-    for (const port of ports) opened[port.node] = { ...opened[port.node], [port.name]: await this.#listen(port) }
+    for (const port of ports) {
+      const number = await this.#listen({ host, port: 0 }, (socket) => this.#routeTo(port, socket))
+      opened[port.node] = { ...opened[port.node], [port.name]: number }
+    }
+    for (const port of new Set(places.flatMap((place) => Object.values(place.port))))
+      await this.#listen({ port }, (socket) => Promise.resolve(routeOf(places, socket)))
     this.#answer({ type: 'open', ports: opened })
   }
 
-  #listen(port: SharedPort): Promise<number> {
+  /** Without a host, it listens at all addresses. */
+  #listen(address: { host?: string; port: number }, routeOf: (socket: Socket) => Promise<Route | undefined>) {
     // Connections begin paused, because their links are not known at once.
-    const options = { allowHalfOpen: true, noDelay: true, pauseOnConnect: true }
-    const server = createServer(options, (socket) => void this.#accept(port, socket))
+    const server = createServer({ allowHalfOpen: true, noDelay: true, pauseOnConnect: true }, (socket) => {
+      socket.on('error', ignore)
+      this.#accepted = Promise.all([this.#accepted, routeOf(socket).then((route) => this.#accept(socket, route))]).then(
+        ignore,
+      )
+    })
     this.#servers.push(server)
-    return new Promise((resolve, reject) => {
-      listenOn(server, { host, port: 0 }, (error, number) => (error ? reject(error) : resolve(number)))
+    return new Promise<number>((resolve, reject) => {
+      listenOn(server, address, (error, number) => (error ? reject(error) : resolve(number)))
     })
   }
 
-  async #accept({ node, target, ...port }: SharedPort, downstream: Socket): Promise<void> {
-    downstream.on('error', ignore)
-    const { localPort = 0, remotePort = 0 } = downstream
-    const from = port.from ?? (await this.#owners.find({ localPort, remotePort })) ?? 'clients'
-    const [forward, backward] = this.#known([
-      { from, to: node },
-      { from: node, to: from },
-    ])
-    if (forward === undefined || backward === undefined || downstream.destroyed) return
-    const upstream = forward.isCut
-      ? undefined
-      : connect({ host, port: target, allowHalfOpen: true, noDelay: true }).on('error', ignore)
-    const pair: Pair = { downstream, upstream, cutAtStart: [forward, backward].filter((link) => link.isCut) }
-    this.#pairs.add(pair)
-    carry(forward, downstream, upstream)
-    if (upstream) carry(backward, upstream, downstream)
-    downstream.resume()
-    // A connection made during the cut is kept until the heal counts it, even if the client has closed it.
-    for (const socket of upstream ? [downstream, upstream] : []) {
-      socket.on('close', () => downstream.destroyed && upstream?.destroyed && this.#pairs.delete(pair))
+  async #routeTo({ node, target, ...port }: SharedPort, socket: Socket): Promise<Route> {
+    const { localPort = 0, remotePort = 0 } = socket
+    const from = port.from ?? (await this.#owners.find({ localPort, remotePort }))
+    if (from === undefined) {
+      // Its owner has closed the connection already, and may have been any node.
+      socket.once('data', () => {
+        for (const other of this.#nodes) if (other !== node) this.#traffic?.gap(other, node)
+      })
     }
+    return { from: from ?? 'clients', to: node, targets: [{ host, port: target }] }
+  }
+
+  #accept(downstream: Socket, route: Route | undefined): void {
+    const [forward, backward] = this.#known(route ? [route, { from: route.to, to: route.from }] : [])
+    if (route === undefined || forward === undefined || backward === undefined) return void downstream.resetAndDestroy()
+    if (downstream.destroyed) return
+    const isBetweenNodes = route.from !== route.to && route.from !== 'clients'
+    const pair: Pair = new Pair({
+      ...{ downstream, forward, backward, targets: route.targets },
+      ...(isBetweenNodes && { traffic: this.#traffic, reader: this.#reader }),
+      skipsUnknownFormats: this.#records === 'known',
+      onClose: () => this.#pairs.delete(pair),
+    })
+    this.#pairs.add(pair)
+  }
+
+  async #sync(starts: NodeId | undefined): Promise<void> {
+    // Accepts the connections that wait in the kernel. Each turn of the loop takes one, and a queue holds at most 512.
+    for (let turn = 0, before: unknown; turn < 512 && before !== this.#accepted; turn++) {
+      before = this.#accepted
+      await nextTurn()
+      await nextTurn()
+    }
+    await this.#accepted
+    if (starts !== undefined) for (const pair of this.#pairs) pair.nodeStarts(starts)
+    this.#traffic?.flush()
+    this.#answer({ type: 'synced' })
   }
 
   #known(links: readonly Link[]): ProxyLink[] {
@@ -123,25 +163,29 @@ export class Proxies {
     for (const pair of this.#pairs) {
       if (!pair.cutAtStart.includes(link)) continue
       link.destroyed++
-      this.#pairs.delete(pair)
-      destroy(pair)
+      pair.destroy()
     }
     link.heal()
     this.#answer({ type: 'link-healed', link: link.link, held: link.held, destroyed: link.destroyed })
   }
 
   #setWeather(state: ProxyLink, weather: LinkWeather | undefined): void {
-    const { effects, hasFrames, link, weather: before } = state
+    const { effects, hasFrames, link, requestCounts, weather: before } = state
     state.setWeather(weather)
     if (before === undefined || weather !== undefined) return
     const { resets, ...counts } = effects
-    this.#answer({ type: 'link-weather', link, ...counts, ...(hasFrames ? {} : { resets }) })
+    this.#answer({
+      type: 'link-weather',
+      link,
+      ...counts,
+      ...(hasFrames ? {} : { resets }),
+      ...(this.#reader && { requests: requestCounts }),
+    })
   }
-}
 
-function destroy({ downstream, upstream }: Pair): void {
-  downstream.resetAndDestroy()
-  upstream?.resetAndDestroy()
+  #answer(line: ProxyLine): void {
+    this.#output.write(line)
+  }
 }
 
 /** The 'close' event that follows the error is handled instead. */

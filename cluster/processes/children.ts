@@ -38,6 +38,8 @@ export interface ChildOptions extends ProcessOptions {
   readonly entry: string
   /** An argument that shows the child's purpose in a list of processes. The child ignores it. */
   readonly name: string
+  /** The words before its command, such as those that enter a namespace. Default: none. */
+  readonly prefix?: readonly string[] | undefined
 }
 
 export interface Child {
@@ -54,8 +56,8 @@ export interface Child {
 }
 
 /** Starts a script of this project with Node.js. */
-export function startChild({ entry, name, ...options }: ChildOptions): Child {
-  return startProcess([process.execPath, entry, name], {
+export function startChild({ entry, name, prefix = [], ...options }: ChildOptions): Child {
+  return startProcess([...prefix, process.execPath, entry, name], {
     ...options,
     env: { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? compileCache() },
   })

@@ -2,13 +2,20 @@
 
 import type { OptionSpec, Options } from '../base/settings.ts'
 import { upgradeOptions } from '../base/upgrade.ts'
+import type { SystemDefinition } from '../definitions/definition.ts'
 import { whyNoTracing } from '../disk/tracer/traced-disk.ts'
+import type { RaftMapping } from '../system/audit-settings.ts'
 import type { Reasons } from '../system/runtime.ts'
 
 /** For systems whose messages travel over TCP. */
 export const hiddenByTcp: Reasons = {
   'weather:duplicating': 'TCP hides duplicates from programs',
   'weather:reordering': 'TCP hides the order of packets from programs',
+}
+
+/** Returns how to read the requests of a definition, if the weather acts on them. Otherwise `hiddenByTcp` applies. */
+export function requestMapping({ protocol, recordMessages }: SystemDefinition): RaftMapping | undefined {
+  return protocol === 'raft' && recordMessages !== false ? {} : undefined
 }
 
 export const noLinks = 'a single node has no links to other nodes'

@@ -100,6 +100,8 @@ export interface RealSetup extends Setup {
   readonly clock: Clock
   /** Receives the traffic between the nodes, if the runtime records it. The last call comes before the system has stopped. */
   readonly wire?: Wire | undefined
+  /** Records also where that costs extra, unless the definition forbids it. Default: false. */
+  readonly recordsMessages?: boolean
 }
 
 export interface SimulatedSetup extends Setup, Observers {

@@ -26,7 +26,8 @@ export interface Link {
  *
  * For processes of third-party systems, TCP repairs most of this, so programs notice only delays. A packet that is lost once
  * arrives 0.2 s later, and one that is lost twice 0.6 s later; all later bytes wait behind it. A packet that is lost
- * three times resets its connection. Duplicated and reordered packets have no effect.
+ * three times resets its connection. Duplicated and reordered packets have no effect, but in a Raft store these shares
+ * apply to whole requests (`cluster/faults/request-weather.ts`).
  */
 export interface LinkWeather {
   readonly lossPercent: number
@@ -34,6 +35,12 @@ export interface LinkWeather {
   readonly reorderPercent: number
   /** Range of the extra delay of every frame, in whole milliseconds. */
   readonly delayMs: readonly [min: number, max: number]
+}
+
+/** The whole requests that the weather has held back, and those that it has sent again. */
+export interface RequestCounts {
+  readonly held: number
+  readonly duplicated: number
 }
 
 /** Why a message or request has no confirmed delivery. Only after `refused` is it certain that it did not arrive. */
@@ -131,6 +138,8 @@ export type SystemEvent = { readonly timeUs: number } & (
       readonly duplicated: number
       readonly delayed: number
       readonly resets?: number
+      /** Present if the weather acts on whole requests. */
+      readonly requests?: RequestCounts
     }
   /** A disk was made slow or failing, or one of its bits was flipped; `where` names the file and byte of that bit. */
   | { readonly type: 'disk-broken'; readonly node: NodeId; readonly how: DiskFault; readonly where?: string }

@@ -8,6 +8,8 @@ import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/def
 import { attemptsPerTimeout } from '../program/session-client.ts'
 import type { NodePlace } from '../runtimes/local/host.ts'
 import { processRuntime, thirdPartySystem } from '../runtimes/third-party/system.ts'
+import { hiddenByTcp } from '../runtimes/unsupported-faults.ts'
+import { reasonIn } from '../system/runtime.ts'
 import type { SystemKind } from '../system/system-kind.ts'
 import { blackBoxRuntime } from './raft-kv.ts'
 import { withRetries } from './raft-kv-retries.ts'
@@ -47,9 +49,12 @@ export const raftKvBlindSystem: SystemKind = {
   ...thirdPartySystem(blindDefinition),
   audit: false, // It measures what clients alone can see, unless `--audit` is given.
   sessions: { attempts: attemptsPerTimeout },
+  // Each link is one stream of JSON lines, in which no message can overtake another.
+  hasRequestFaults: false,
   runtimes: {
     real: {
       ...processes,
+      whyNot: (fault, cluster) => reasonIn(hiddenByTcp, fault) ?? processes.whyNot(fault, cluster),
       create: (setup) =>
         (setup.sessions ? processRuntime(withRetries(blindDefinition, setup.sessions)) : processes).create(setup),
     },

@@ -18,6 +18,8 @@ interface Draw {
   readonly pick: Picker
 }
 
+const requestFaults = ['weather:reordering', 'weather:duplicating']
+
 /** Throws a `UsageError` if the drawn values are invalid. */
 export function drawPlan(ranges: Ranges, seed: Seed): Plan {
   const text = seedText(seed)
@@ -94,9 +96,12 @@ function drawFaults(
   const added = Object.entries(hasChanges ? { ...(mayRestart && restartFaults), ...changes } : {})
     .filter(([name, fault]) => known[name] === fault && !wanted.map(nameIn).includes(name) && isSupported(name))
     .map(([name]) => name)
+  const hasRequestFaults =
+    kind.hasRequestFaults && subset === 'random' && (given.faults ?? kind.vary?.faults) === undefined
   const nemesis = drawNemesis({
     ...{ ...naming, random, pick, nodes, subset, added },
     faults: usable,
+    requestFaults: hasRequestFaults ? requestFaults.filter(isSupported) : [],
     without: unsupportedTargets(subject, [...usable, ...added], whyNot),
     durationMs: plan.durationMs,
     hasScenarios: pick('scenarios', ranges.scenarios),

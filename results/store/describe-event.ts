@@ -26,6 +26,8 @@ export function describeEvent(event: SystemEvent): string {
         [event.duplicated, 'message', 'duplicated'],
         [event.delayed, event.resets === undefined ? 'message' : 'byte', 'delayed'],
         [event.resets, 'connection', 'reset'],
+        [event.requests?.held, 'request', 'held back'],
+        [event.requests?.duplicated, 'request', 'duplicated'],
       )}`
     case 'disk-broken':
       return `disk broken: ${event.how}${event.where === undefined ? '' : ` at ${event.where}`}`

@@ -322,6 +322,10 @@ export const systemFile = object({
     'Whether several clusters may run at once, because the nodes keep all state in their own directories. Default: false.',
     v.optional(v.boolean()),
   ),
+  recordMessages: described(
+    'Whether the messages between real processes are recorded. Default: with protocol: raft or messages.',
+    v.optional(v.boolean()),
+  ),
   hosts: described('Whether each node may get its own host, in namespaces. Default: true.', v.nullish(v.boolean())),
   logEvents: described('Regular expressions for the log lines that report events.', v.nullish(logEvents)),
   messages: described('How to decode the messages between nodes, if they are not JSON.', v.optional(messages)),

@@ -77,6 +77,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
       },
     }),
     startsInOrder: fields.startsInOrder ?? false,
+    ...(fields.recordMessages !== undefined && { recordMessages: fields.recordMessages }),
     ...(hosts !== undefined && { hosts: hosts ?? false }),
     ...(fields.parallel && { parallel: true }),
     ...(ready && { ready: readyOf(ready, ports, httpAccess(fields, directory)) }),

@@ -81,9 +81,10 @@ export interface NodeRunner {
   /** Exists if the members of the cluster can change. */
   readonly members?: RunnerMembers | undefined
   /** Exists if the runner itself carries the messages between nodes. It then breaks links in place of the proxies. */
-  readonly network?: Pick<LinkProxies, 'cut' | 'heal' | 'setWeather'> & {
-    readonly messageCounts?: MessageCounts
-  }
+  readonly network?: Pick<LinkProxies, 'cut' | 'heal' | 'setWeather'> &
+    Partial<Pick<LinkProxies, 'beforeStart' | 'stop'>> & {
+      readonly messageCounts?: MessageCounts
+    }
   /** Called once, before the first node is started. */
   open?(): Promise<void>
   /** Starts a node. `incarnation` counts its starts from 1. Throws an error if its log cannot be opened. */

@@ -14,7 +14,7 @@ import { traceSuffix } from '../../program/program.ts'
 import { type ApiAnswer, type ApiRequest, fromApi, parseStatus, toApi } from '../../program/program-api.ts'
 import { type ApiConnection, SessionClient } from '../../program/session-client.ts'
 import type { DefinedNode } from '../../system/defined-node.ts'
-import type { SessionSettings } from '../../system/runtime.ts'
+import type { RealSetup, SessionSettings } from '../../system/runtime.ts'
 import type { Unreachable } from '../../system/system.ts'
 import {
   type Connection,
@@ -48,7 +48,8 @@ const host = '127.0.0.1'
 const keepAliveMs = 600_000
 
 export type RealSystemOptions = Omit<ProcessSystemOptions, 'createRunner' | 'machineRandom'> &
-  Omit<ProgramRunnerOptions, 'ports'>
+  Omit<ProgramRunnerOptions, 'ports'> &
+  Pick<RealSetup, 'wire'>
 
 /** Creates a system of this project's nodes, which is not started yet. */
 export function realSystem(options: RealSystemOptions): System {
@@ -66,6 +67,7 @@ export function realSystem(options: RealSystemOptions): System {
     ...options,
     sharedPorts,
     hasFrames: links === 'peers',
+    traffic: { records: 'all', wire: options.wire },
     machineRandom: seededRandom(seed).fork('machines'),
     createRunner: (site) => new ProgramRunner({ ...options, ports }, site),
   })

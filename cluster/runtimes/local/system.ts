@@ -10,7 +10,7 @@ import type { Random } from '../../base/random.ts'
 import { UsageError } from '../../base/usage.ts'
 import type { VulnerableFiles } from '../../disk/damage.ts'
 import type { SyncWatcher } from '../../disk/tracer/traced-disk.ts'
-import { LinkProxies, type NodePorts, type SharedPort } from '../../network/links.ts'
+import { LinkProxies, type NodePorts, type SharedPort, type TrafficOptions } from '../../network/links.ts'
 import { tailOf } from '../../processes/children.ts'
 import { CrashAtStart, isCrashAtStart } from '../../system/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
@@ -51,6 +51,8 @@ export interface ProcessSystemOptions extends StopOptions {
   readonly sharedPorts?: readonly SharedPort[]
   /** Whether the nodes send each other the messages of this project through the proxies. Default: false. */
   readonly hasFrames?: boolean
+  /** What the proxies do with the messages between nodes, beyond carrying them. Default: nothing. */
+  readonly traffic?: TrafficOptions
   /** Whether each node starts only when the one before it is ready. */
   readonly startsInOrder?: boolean
   /** Time within which all nodes must be ready. Default: 15 s. */
@@ -187,14 +189,14 @@ class ProcessSystem implements System {
   }
 
   async #begin(): Promise<void> {
-    const { clock, createRunner, hasFrames = false, needsProxies = true, startsInOrder } = this.#options
+    const { clock, createRunner, hasFrames = false, needsProxies = true, startsInOrder, traffic } = this.#options
     const { nodes } = this
     mkdirSync(this.#directory, { recursive: true })
     mkdirSync(this.#logDirectory, { recursive: true })
     const log = join(this.#logDirectory, 'link-proxies.log')
     const ports = await new Promise<NodePorts>((resolve) => {
       if (!needsProxies) return resolve({})
-      const proxied = { nodes, ports: this.#options.sharedPorts ?? [], hasFrames }
+      const proxied = { nodes, ports: this.#options.sharedPorts ?? [], hasFrames, ...traffic }
       this.#proxies = new LinkProxies({ ...proxied, log, emit: (event) => this.#emit(event) }, resolve)
     })
     if (this.#stopped) return
@@ -249,7 +251,8 @@ class ProcessSystem implements System {
     for (const child of children) child.kill()
     this.#runner?.close()
     await this.#until(() => children.every((child) => child.isGone))
-    await new Promise<void>((resolve) => (this.#proxies ? this.#proxies.stop(resolve) : resolve()))
+    for (const network of [this.#runner?.network, this.#proxies])
+      await new Promise<void>((resolve) => (network?.stop ? network.stop(resolve) : resolve()))
   }
 
   /** Waits for the first event after which the condition holds. */
@@ -333,7 +336,7 @@ class ProcessSystem implements System {
       directory: join(this.#directory, id),
       // Each start blocks this process for 5 to 70 ms. Several in a row would make the tester itself run late.
       spawnInTurn: (spawn) => {
-        this.#lastSpawn = this.#lastSpawn.then(() => sleep(1)).then(spawn)
+        this.#lastSpawn = this.#lastSpawn.then(() => sleep(1)).then(() => this.#spawn(id, spawn))
       },
       clock: this.#options.clock,
       log: this.#log(id),
@@ -353,6 +356,14 @@ class ProcessSystem implements System {
         },
       },
       emit: (event) => this.#onNodeEvent(id, event),
+    })
+  }
+
+  #spawn(node: NodeId, spawn: () => void): Promise<void> {
+    return new Promise((resolve) => {
+      const start = (): void => resolve(spawn())
+      if (this.#network?.beforeStart) this.#network.beforeStart(node, start)
+      else start()
     })
   }
 

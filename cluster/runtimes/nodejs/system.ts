@@ -10,6 +10,7 @@ import { NodeMonitor } from '../../clients/node-monitor.ts'
 import { prepareSystem } from '../../clients/trial.ts'
 import type { DefinedNode } from '../../definitions/definition.ts'
 import { servingNodes } from '../../definitions/nodes.ts'
+import { RaftReader } from '../../messages/raft/reader.ts'
 import { readable } from '../../processes/program-output.ts'
 import { CrashAtStart, type Death, isCrashAtStart } from '../../system/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
@@ -25,6 +26,7 @@ import {
   type SystemEvent,
 } from '../../system/system.ts'
 import { describeThrown } from '../../system/user-code.ts'
+import { requestMapping } from '../unsupported-faults.ts'
 import { realFiles } from './guest/fs.ts'
 import { inspectAt } from './guest/inspect.ts'
 import { Loop } from './guest/loop.ts'
@@ -104,6 +106,7 @@ class NodeSystem implements System {
     const { definition, router } = this.#programs
     const files = new FileTree(realFiles)
     const onSegment = setup.onTrace && ((link: Link, segment: Segment) => this.#trace(link, segment))
+    const requests = setup.faults?.includes('weather') ? requestMapping(definition) : undefined
     const network = new Network({
       clock: loop.clock,
       random: random.fork('network'),
@@ -111,6 +114,7 @@ class NodeSystem implements System {
       emit,
       onSegment,
       tap: setup.wire?.tap,
+      reader: requests && new RaftReader(requests),
     })
     const disk = new Disk(loop.clock, random.fork('clients disk'))
     const write = this.#log('clients').writer()

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
+import { append } from '../../../faults/fixtures/requests.ts'
+import { RaftReader } from '../../../messages/raft/reader.ts'
+import { WireLog } from '../../../network/fixtures/wire-log.ts'
 import { Scheduler } from '../../sim/scheduler.ts'
 import { Network, type NetworkOptions, type Socket } from './network.ts'
 
@@ -7,12 +10,14 @@ const link = { from: 'n1', to: 'n2' }
 
 function twoMachines(world: NetworkOptions['world'] = {}) {
   const clock = new Scheduler()
-  const network = new Network({ clock, random: seededRandom(1), world, emit: () => undefined })
+  const wire = new WireLog()
+  const traffic = { tap: wire.tap, reader: new RaftReader() }
+  const network = new Network({ clock, random: seededRandom(1), world, emit: () => undefined, ...traffic })
   network.addMachine('n1', '127.1.0.1', [80, 8001])
   network.addMachine('n2', '127.1.0.2', [80, 8002])
   const accepted: Socket[] = []
   const reads: string[] = []
-  network.listen('n2', 80, (socket) => {
+  const stopListening = network.listen('n2', 80, (socket) => {
     accepted.push(socket)
     socket.onReadable = () => {
       while (socket.isReadable) reads.push(String(socket.read()))
@@ -20,7 +25,7 @@ function twoMachines(world: NetworkOptions['world'] = {}) {
   })
   const wait = () => clock.runUntil(clock.monotonicUs() + 1e6)
   const connect = (from = 'n1') => network.connect({ from, to: 'n2' }, { address: '127.1.0.2', port: 80 }, () => 0)
-  return { clock, network, accepted, reads, wait, connect }
+  return { clock, network, accepted, reads, wait, connect, stopListening, wire }
 }
 
 const writes = Array.from({ length: 200 }, (_none, at) => `message ${at};`)
@@ -58,6 +63,38 @@ test('a cut link holds segments and the end until it is healed', () => {
   network.heal([link])
   wait()
   expect(reads).toEqual([...writes, 'end'])
+})
+
+const requests = Array.from({ length: 20 }, (_none, at) => append(at + 1))
+const calm = { lossPercent: 0, duplicatePercent: 0, reorderPercent: 0, delayMs: [0, 0] } as const
+
+test.each([1, 20])('with %i connections, a held request is overtaken only by those of other connections', (count) => {
+  const { connect, network, reads, wait } = twoMachines()
+  const sockets = Array.from({ length: count }, () => connect())
+  wait()
+  network.setWeather([link], { ...calm, reorderPercent: 50 })
+  for (const [at, request] of requests.entries()) {
+    sockets[at % count]?.send(Buffer.from(request))
+    if (at % 10 === 9) wait()
+  }
+  wait()
+  expect([reads.toSorted(), reads.join() === requests.join()]).toEqual([requests.toSorted(), count === 1])
+})
+
+test.each([false, true])('a copy has its own connection, and is lost if the receiver restarts: %s', (restarts) => {
+  const { connect, network, reads, stopListening, wait, wire } = twoMachines()
+  const socket = connect()
+  wait()
+  network.setWeather([link], { ...calm, duplicatePercent: 100 })
+  socket.send(Buffer.from(append(1)))
+  if (restarts) {
+    stopListening?.()
+    network.listen('n2', 80, () => reads.push('the new process has a connection'))
+  }
+  for (let seconds = 0; seconds < 4; seconds++) wait()
+  expect(reads).toEqual(restarts ? [append(1)] : [append(1), append(1), 'end'])
+  const opened = wire.connections.map(({ openedUs }) => openedUs)
+  expect([opened.length, new Set(opened).size, wire.problems]).toEqual([restarts ? 1 : 2, 1, []])
 })
 
 test('a closed socket resets a peer that still writes', () => {

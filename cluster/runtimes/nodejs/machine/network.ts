@@ -4,6 +4,8 @@
  */
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
+import { copyTimeoutMs, RequestWeather } from '../../../faults/request-weather.ts'
+import type { RaftReader } from '../../../messages/raft/reader.ts'
 import type { Tap, TappedConnection } from '../../../messages/wire.ts'
 import type { EventWithoutTime } from '../../../system/events.ts'
 import type { World } from '../../../system/runtime.ts'
@@ -25,6 +27,8 @@ export interface NetworkOptions {
   /** Called when a segment arrives. */
   readonly onSegment?: ((link: Link, segment: Segment) => void) | undefined
   readonly tap?: Tap | undefined
+  /** Exists if the weather acts on whole requests. */
+  readonly reader?: RaftReader | undefined
 }
 
 /** Node.js reads at most this much at once. */
@@ -36,13 +40,24 @@ const mergeWindowUs = 1000
 const splitChance = 0.1
 const firstEphemeralPort = 32_768
 
+type Accept = (socket: Socket) => void
+
+/** A connection whose requests may be copied. */
+interface Original {
+  readonly link: Link
+  readonly remote: Address
+  /** Identifies the process that has accepted it. */
+  readonly accept: Accept
+  readonly openedUs: number
+}
+
 export class Network {
   readonly options: NetworkOptions
   readonly #paths = new Map<string, Path>()
   readonly #addresses = new Map<Endpoint, string>()
   /** The machines that have declared a port or listened on it. They stay, because a cut link also delays a refusal. */
   readonly #owners = new Map<Address['port'], Set<Endpoint>>()
-  readonly #listeners = new Map<string, (socket: Socket) => void>()
+  readonly #listeners = new Map<string, Accept>()
   #ports = 0
 
   constructor(options: NetworkOptions) {
@@ -85,9 +100,52 @@ export class Network {
 
   /** Returns the near end. `done` is called after a round trip. */
   connect(link: Link, remote: Address, done: (isAccepted: boolean) => void): Socket {
+    const { clock, reader, tap } = this.options
+    const path = this.#path(link)
+    const near = this.#dial(link, remote, done, (accept) => {
+      if (!path.isBetweenNodes) return true
+      // Only now is it clear which process of the other node has this connection.
+      const original = { link, remote, accept, openedUs: clock.monotonicUs() }
+      near.tapped = near.peer.tapped = tap?.open(link.from, link.to, original.openedUs)
+      const requests = reader && new RequestWeather(path, reader, path.options.random)
+      if (requests === undefined) return true
+      near.holdUs = (bytes) => {
+        const { copies, holdMs } = requests.take(bytes)
+        for (const copy of copies) clock.after(copy.afterMs * 1000, () => this.#sendCopy(original, copy.bytes))
+        return holdMs * 1000
+      }
+      return true
+    })
+    return near
+  }
+
+  /** A copy is lost if its link is cut, or if its receiver was started again. */
+  #sendCopy({ link, remote, accept, openedUs }: Original, bytes: Buffer): void {
+    if (this.#path(link).held) return
+    const onAccept = (current: Accept): boolean => {
+      const tapped = current === accept ? this.options.tap?.open(link.from, link.to, openedUs) : undefined
+      near.tapped = tapped
+      near.peer.tapped = tapped && withoutDeliveries(tapped)
+      return current === accept
+    }
+    const near = this.#dial(link, remote, (isAccepted) => isAccepted && !near.isClosed && near.send(bytes), onAccept)
+    near.onReadable = () => {
+      while (near.isReadable) near.read()
+      near.end()
+    }
+    this.options.clock.after(copyTimeoutMs * 1000, () => near.close())
+  }
+
+  /** `onAccept` is called before the listener gets the connection, and may refuse it. */
+  #dial(
+    link: Link,
+    remote: Address,
+    done: (isAccepted: boolean) => void,
+    onAccept: (accept: Accept) => boolean,
+  ): Socket {
     const local = { address: this.#addresses.get(link.from) ?? '127.0.0.1', port: this.ephemeralPort() }
     const path = this.#path(link)
-    const { clock, random, tap, world } = this.options
+    const { random, world } = this.options
     const delayUs = path.isBetweenNodes && random.chance(0.5) ? random.between(0, world.connectionDelayUs ?? 0) : 0
     const near = new Socket(path, { local, remote, delayUs })
     const far = new Socket(this.#path({ from: link.to, to: link.from }), { local: remote, remote: local, delayUs })
@@ -95,11 +153,10 @@ export class Network {
     far.peer = near
     near.transmit(() => {
       const accept = this.#listeners.get(`${link.to} ${remote.port}`)
-      far.transmit(() => done(accept !== undefined))
-      if (accept === undefined) return far.close()
-      // Only now is it clear which process of the other node has this connection.
-      if (path.isBetweenNodes) near.tapped = far.tapped = tap?.open(link.from, link.to, clock.monotonicUs())
-      accept(far)
+      const isAccepted = accept !== undefined && onAccept(accept)
+      far.transmit(() => done(isAccepted))
+      if (isAccepted) accept(far)
+      else far.close()
     })
     return near
   }
@@ -128,7 +185,9 @@ export class Network {
     for (const link of links) {
       const path = this.#path(link)
       if (path.weather && !weather) {
-        this.options.emit({ type: 'link-weather', link, dropped: 0, duplicated: 0, delayed: path.delayed })
+        const requests = this.options.reader && { requests: path.requestCounts }
+        this.options.emit({ type: 'link-weather', link, dropped: 0, duplicated: 0, delayed: path.delayed, ...requests })
+        path.requestCounts = { held: 0, duplicated: 0 }
         path.delayed = 0
       }
       path.weather = weather
@@ -147,6 +206,16 @@ export class Network {
   }
 }
 
+/** The response to a copy reaches no node. */
+function withoutDeliveries(tapped: TappedConnection): TappedConnection {
+  return {
+    sent: (...given) => tapped.sent(...given),
+    delivered: () => undefined,
+    ended: (...given) => tapped.ended?.(...given),
+    close: (timeUs) => tapped.close(timeUs),
+  }
+}
+
 /** The state of a directed link. */
 class Path {
   readonly link: Link
@@ -158,6 +227,7 @@ class Path {
   weather: LinkWeather | undefined
   /** The number of segments that the weather has delayed. */
   delayed = 0
+  requestCounts = { held: 0, duplicated: 0 }
   readonly #baseUs: number
 
   constructor(link: Link, options: NetworkOptions) {
@@ -190,8 +260,9 @@ export class Socket {
   readonly local: Address
   readonly remote: Address
   peer: Socket = this
-  /** Shared by both ends. */
   tapped: TappedConnection | undefined
+  /** Gets all bytes that are sent, and returns for how long the weather holds back a request in them. */
+  holdUs: ((bytes: Buffer) => number) | undefined
   /** Called when `read` has something to return. */
   onReadable: (() => void) | undefined
   readonly #path: Path
@@ -211,6 +282,10 @@ export class Socket {
 
   get isBetweenNodes(): boolean {
     return this.#path.isBetweenNodes
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
   }
 
   get isReadable(): boolean {
@@ -235,6 +310,7 @@ export class Socket {
   send(bytes: Buffer): void {
     const { random, world } = this.#path.options
     this.tapped?.sent(this.#path.link.from, bytes, this.#nowUs)
+    if (this.holdUs) this.#arrivalUs = Math.max(this.#arrivalUs, this.#nowUs + this.holdUs(bytes))
     const splits = this.isBetweenNodes && world.splitsSegments === true
     for (let at = 0; at < bytes.length; ) {
       const left = Math.min(bytes.length - at, maxReadBytes)
