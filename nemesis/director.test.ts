@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../cluster/base/random.ts'
 import { Scheduler } from '../cluster/runtimes/sim/scheduler.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
+import { Director } from './director.ts'
 import { faults as known } from './registry.ts'
 import type { Step } from './scenario.ts'
 import { drawScenarios, scenarios } from './scenarios.ts'
@@ -71,6 +72,29 @@ test('without a known leader, the only node that acknowledges writes is taken fo
 test('if all nodes acknowledge writes and none says that it leads, each is tried in turn', () => {
   const faults = played({ failoverMs: Infinity, saysWhoLeads: false, forwards: true }, 30_000)
   expect(faults.slice(0, 4)).toEqual(['n1 10', 'n2 1', 'n3 1', 'n1 4'])
+})
+
+test.each([
+  [0, 0],
+  [2000, 2],
+  [Infinity, 5],
+])('after a list of members that is wrong for %d ms, the next scenario waits %d s', (wrongMs, expected) => {
+  const clock = new Scheduler()
+  const beganUs: number[] = []
+  const director = new Director({
+    scenarios: { failoverMs: 1000, list: [{ id: 's1', name: 'test', steps }] },
+    ...{ system: new ScriptedSystem({ nodes, scheduler: clock }), clock, durationMs: 30_000 },
+    begin() {
+      beganUs.push(clock.monotonicUs())
+      return { end() {}, isDone: () => true }
+    },
+    hasOddList: () => clock.monotonicUs() < wrongMs * 1000,
+  })
+  for (let ms = 10; beganUs.length === 0; ms += 10) {
+    director.acknowledged('n1')
+    clock.runUntil(ms * 1000)
+  }
+  expect(Math.round((beganUs[0] ?? 0) / 1e6)).toBe(expected)
 })
 
 const drawn = (faults: readonly string[], size: number) =>

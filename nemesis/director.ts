@@ -16,6 +16,8 @@ export interface DirectorOptions {
   /** Length of the main phase. */
   readonly durationMs: number
   begin(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault
+  /** Whether the last list of members contradicts an earlier one. */
+  hasOddList(): boolean
 }
 
 export interface DirectedFault {
@@ -51,6 +53,8 @@ const patience = 4
 const healthyWrites = 15
 /** No scenario begins this shortly before the end, as its faults would have no time to take effect. */
 const quietEndMs = 1500
+/** A wrong list of members may only be stale. It is a violation if it lasts for some seconds without faults. */
+const oddListMs = 5000
 
 export class Director {
   readonly #options: DirectorOptions
@@ -98,10 +102,11 @@ export class Director {
   }
 
   *#playAll(): Script {
-    const { durationMs, scenarios, system } = this.#options
+    const { durationMs, hasOddList, scenarios, system } = this.#options
     for (let round = 1; scenarios.list.length > 0; round++) {
       for (const scenario of scenarios.list) {
         yield { ms: settleMs }
+        if (hasOddList()) yield { ms: oddListMs, until: () => !hasOddList() }
         yield* this.#writes(system.nodes, healthyWrites, Math.min(patience * this.#failoverMs, durationMs / 3))
         if (this.#nowMs > Math.max(durationMs / 2, durationMs - quietEndMs)) return
         yield* this.#play(scenario, round === 1 ? scenario.id : `${scenario.id}-${round}`)

@@ -90,6 +90,7 @@ export class Schedule {
         ...{ scenarios, system, durationMs: scenarios.durationMs },
         clock: { after: (delayUs, run) => this.after(delayUs, run), monotonicUs: () => this.#planClock.nowUs() },
         begin: (fault) => this.#beginNow(fault),
+        hasOddList: () => this.#membership?.hasContradiction === true,
       })
   }
 

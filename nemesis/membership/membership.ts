@@ -36,6 +36,11 @@ export class Membership {
     })
   }
 
+  /** Whether the last list contradicts an earlier one. */
+  get hasContradiction(): boolean {
+    return this.#roster.hasContradiction
+  }
+
   /** `target.nodes` names the node that gets all requests, and `target.from` the nodes that are removed first. */
   begin(change: MemberChange, { draw, from = [], nodes = [] }: Target): Change {
     const { clock, control, system } = this.#options

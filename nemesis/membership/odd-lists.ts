@@ -38,6 +38,11 @@ export class OddLists {
     this.#report = report
   }
 
+  /** Whether a contradiction was reported, and no list has corrected it yet. */
+  get hasContradiction(): boolean {
+    return this.#known.some(({ expected, reportedUs }) => expected !== 'unchecked' && reportedUs !== undefined)
+  }
+
   /** Must be called before the request is sent, and the returned function with its reply. */
   removalRequested(member: Member): (reply: ChangeReply) => void {
     const known = this.#find(member)

@@ -67,6 +67,11 @@ export class Roster {
     this.#listAfter(0)
   }
 
+  /** Whether the last list contradicts an earlier one. */
+  get hasContradiction(): boolean {
+    return this.#oddLists.hasContradiction
+  }
+
   /** The nodes that are in one of these states, in the order of the pool. */
   in(...states: readonly MemberState[]): readonly NodeId[] {
     return this.#options.nodes.filter((node) => states.includes(this.#seat(node).state))

@@ -11,7 +11,7 @@ import { checkRules } from './rules.ts'
  * `remove n3 info` or `cut`. `*5` repeats a step.
  */
 function played(script: string): SystemEvent[] {
-  let nowUs = 0
+  let [nowUs, term] = [0, 0]
   const clock = { ...realClock(), monotonicUs: () => nowUs }
   const [system, events] = [new SystemEvents(clock), [] as SystemEvent[]]
   system.subscribe((event) => events.push(event))
@@ -28,6 +28,8 @@ function played(script: string): SystemEvent[] {
       else if (first === 'cut') system.emit({ type: 'link-cut', link })
       else if (first === 'heal') system.emit({ type: 'link-healed', link, held: 0, destroyed: 0 })
       else if (first === 'kill') system.emit({ type: 'node-dead', node: second, wanted: true, how: 'SIGKILL' })
+      else if (second === 'leads')
+        system.emit({ type: 'trace', node: first, event: { type: 'role', role: 'leader', term: ++term } })
       else lists.observe({ node: first, members: rest.map(memberOf) })
     }
   }
@@ -59,6 +61,11 @@ test.each([
   ['a successor that vanishes', `${all}, remove n3 info, ${two}, add n3 ok, ${two} n3.1, ${two} *4`, 'member-vanished'],
   ['a member that vanishes and is down', `${all}, kill n3, ${two} *4`, 'member-vanished'],
   ['a member that is still missing after a partition', `${all}, cut, ${two} *9, heal, ${two} *3`, 'member-vanished'],
+  [
+    'a member that a leader has forgotten, although its successor has not',
+    `${all}, n2 leads, n2 lists n1 n2 *4, n1 leads, ${all}`,
+    'member-vanished',
+  ],
   ['a member that returns', `${removed}, ${all} *4`, 'removed-member-returned'],
   ['a member that returns after a refused addition', `${removed}, add n3 fail, ${all} *4`, 'removed-member-returned'],
   [
@@ -73,6 +80,10 @@ test.each([
 test.each([
   ['a missing member that a later list shows', `${all}, ${two} *9, ${all}`],
   ['a removed member that a later list lacks', `${removed}, n2 lists n1 n2 n3 *9, ${two}`],
+  ['a member that a leader lists late', `${all}, n2 leads, n2 lists n1 n2 *9, n2 lists n1 n2 n3`],
+  ['a member that a follower misses', `n1 leads, ${all}, n2 lists n1 n2 *9, ${all}`],
+  ['a member that a new leader misses briefly', `${all}, n2 lists n1 n2 *9, n2 leads, n2 lists n1 n2 *3, ${all}`],
+  ['a member that an isolated leader misses', `${all}, n2 leads, cut, n2 lists n1 n2 *9, heal, ${all}`],
   ['a member that is missing only in the last lists', `${all}, ${two} *3`],
   ['a member that is missing during a partition', `${all}, cut, ${two} *9, heal, ${two}`],
   ['a member that is missing while another is down', `${all}, kill n2, ${two} *9`],

@@ -4,7 +4,10 @@
  *
  * `members.list` promises to be linearizable, so one such list already breaks a promise. But the mistake may be in the
  * definition, which lets a lagging node respond. A lagging node catches up when the faults leave it alone. So a
- * contradiction is a violation only if no later list corrects it, and it has outlasted `catchUpUs` without faults.
+ * contradiction is a violation only if it has outlasted `catchUpUs` without faults, and no later list corrects it.
+ *
+ * A leader has no node to catch up with. If it has contradicted the earlier list for that long, only its own list can
+ * correct that. A right list from its successor shows that the nodes disagree, not that the leader lagged.
  */
 import { LeaderTracker } from '../../../cluster/system/events.ts'
 import { isMember, type MemberList } from '../../../cluster/system/members.ts'
@@ -24,7 +27,9 @@ interface Contradiction {
   last: ListEvent
   /** The time without faults between the first list and the last. */
   calmUs: number
-  isCorrected: boolean
+  /** The node that has led since it sent some of the lists, and `calmUs` at the first of them. */
+  leader?: { readonly node: NodeId; readonly sinceUs: number } | undefined
+  correctedBy?: NodeId
 }
 
 const catchUpUs = 3_000_000
@@ -39,19 +44,26 @@ export function memberSuspicions(events: readonly SystemEvent[]): Suspicion[] {
     if (event.type !== 'member-list') continue
     const { id, node } = event.member
     const latest = all.findLast(({ first: { member } }) => member.id === id && member.node === node)
-    if (latest && event.finding === 'corrected') latest.isCorrected = true
-    else if (latest && !latest.isCorrected && latest.first.finding === event.finding) {
-      latest.last = event
-      latest.calmUs = calm.totalUs - latest.calmBeforeUs
-    } else {
-      const term = leaders.term ?? 0
-      all.push({ first: event, last: event, term, calmBeforeUs: calm.totalUs, calmUs: 0, isCorrected: false })
+    if (latest && event.finding === 'corrected') {
+      latest.correctedBy ??= event.node
+      continue
     }
+    const isContinued = latest && latest.correctedBy === undefined && latest.first.finding === event.finding
+    const current: Contradiction = isContinued
+      ? latest
+      : { first: event, last: event, term: leaders.term ?? 0, calmBeforeUs: calm.totalUs, calmUs: 0 }
+    if (!isContinued) all.push(current)
+    current.last = event
+    current.calmUs = calm.totalUs - current.calmBeforeUs
+    if (event.node !== leaders.newest) current.leader = undefined
+    else if (current.leader?.node !== event.node) current.leader = { node: event.node, sinceUs: current.calmUs }
   }
   return all.map(suspicionOf)
 }
 
-function suspicionOf({ calmUs, first, isCorrected, last, term }: Contradiction): Suspicion {
+function suspicionOf({ calmUs, correctedBy, first, last, leader, term }: Contradiction): Suspicion {
+  const hasLedLong = leader !== undefined && calmUs - leader.sinceUs >= catchUpUs
+  const isCorrected = correctedBy !== undefined && (!hasLedLong || correctedBy === leader.node)
   const { earlier, finding, member, node, timeUs } = first
   const isMissing = finding === 'missing'
   const what = isMissing
