@@ -6,9 +6,10 @@ import type { Label } from './scenario.ts'
 import type { Scenario, Script } from './script.ts'
 
 export const changeScenarios: Readonly<Record<string, Scenario>> = {
-  /** Replace a member, and perhaps take the leader out meanwhile. It is also the first scenario of a run. */
+  /** Replace a member, and perhaps take the leader out meanwhile. */
   turnover: {
     needs: ['membership'],
+    mayOpen: true,
     write(s) {
       s.finish(s.change(s.random.pick(['remove', 'remove-leader'])))
       s.writes(s.random.pick([5, 50]), [], 2)
@@ -139,6 +140,42 @@ export const changeScenarios: Readonly<Record<string, Scenario>> = {
       s.wait(2, 2.5)
     },
   },
+
+  /** A follower misses a change among other writes. It catches up, restarts many writes later, and must then lead. */
+  absentee: {
+    minNodes: 4,
+    needs: ['membership', 'partition', 'kill'],
+    mayOpen: true,
+    keepsLinks: true,
+    write(s) {
+      const node = s.choose('follower', 1)
+      const other = s.choose('follower', 1, [node])
+      const absence = s.hit(s.random.pick(['kill', 'partition']), node)
+      s.writes(5, [node], 1)
+      s.finish(s.change(s.random.pick(['remove', 'add']), { of: other }))
+      s.end(absence)
+      // Enough for snapshots to replace the entry of the change.
+      s.writes(s.random.pick([200, 600]), [], 10)
+      s.blink(s.hit('kill', node))
+      s.wait(1, 1.5)
+      makeLeader(s, node)
+      s.wait(1.5, 2)
+    },
+  },
+}
+
+/** Hands the leadership to a node. Without a transfer, only this node can reach a majority during the next election. */
+function makeLeader(s: Script, node: Label): void {
+  if (s.has('move-leader')) return void s.hit('move-leader', node)
+  const old = s.choose('leader', 1, [node])
+  const cuts = [s.hit('partition', old)]
+  for (const apart = [node, old]; apart.length < s.nodes - 1; ) {
+    const one = s.choose('follower', 1, [...apart])
+    cuts.push(s.hit('partition', one, s.choose('follower', s.nodes, [node, old, one])))
+    apart.push(one)
+  }
+  s.failover([old])
+  for (const cut of cuts) s.end(cut)
 }
 
 /** Isolates the leader, and asks it to remove a follower that is not `spared`. */

@@ -251,8 +251,9 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const changesMembers = faults.some((choice) => isMembership(choice, options))
   const usual = deal(Object.entries(scenarios).filter(isPossible), count, random)
   const deck = changesMembers ? Object.entries(changeScenarios).filter(isPossible) : []
-  // A run without a confirmed change is vacuous, so the plainest scenario comes first.
-  const changing = [...deck.slice(0, 1), ...deal(deck, count, random.fork('changes'))]
+  // A run without a confirmed change is vacuous, so a scenario with a plain one comes first.
+  const openers = random.fork('opener').shuffle(deck.filter(([, { mayOpen }]) => mayOpen))
+  const changing = [...openers.slice(0, 1), ...deal(deck, count, random.fork('changes'))]
   const own = faults.filter(isExtra)
   // With the fault `membership`, three of four scenarios are about it.
   const mixed = usual.map((card, at) => (at % 4 < 3 && changing.shift()) || card)

@@ -36,6 +36,8 @@ export interface Scenario {
   readonly minNodes?: number
   /** No slow links are added to it, because its steps depend on the delay of the links. */
   readonly keepsLinks?: true
+  /** It may be the first scenario of a run with `membership`, because a majority can commit its first change. */
+  readonly mayOpen?: true
   write(script: Script): void
 }
 

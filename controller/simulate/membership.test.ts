@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest'
+import { seededRandom } from '../../cluster/base/random.ts'
 import type { Target } from '../../cluster/system/fault-target.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
+import { changeScenarios } from '../../nemesis/change-scenarios.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../nemesis/plan.ts'
+import { builtInFaults } from '../../nemesis/registry.ts'
+import { Script } from '../../nemesis/script.ts'
 import { memberHistory } from '../../results/report/members.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { checkedPlan } from '../plan/read-plan.ts'
@@ -97,6 +101,22 @@ test.each(['1', '2', '3'])('correct nodes survive the scenarios of seed %s, whic
   const run = await runSimulated(plan, { hashes: true })
   expect(run.outcome.outcome).toBe('valid')
   expect((await runSimulated(checkedPlan(JSON.parse(JSON.stringify(plan))), { hashes: true })).digest).toBe(run.digest)
+})
+
+test.each([[['move-leader']], [[]]])('the absentee misses a change, restarts, and leads, with %j', async (transfer) => {
+  const random = seededRandom(1)
+  const options = { faults: ['membership', 'partition', 'kill', ...transfer], without: [], nodes: 5, slowShare: 0 }
+  const script = new Script({ ...options, known: builtInFaults, random, durationMs })
+  changeScenarios.absentee?.write(script)
+  const scenarios = { failoverMs: 500, calmMs: 9000, list: [{ id: 's1', name: 'absentee', steps: script.steps }] }
+  const { events, evidence, outcome } = await simulate([], { scenarios, durationMs: 9000 })
+  const [absence, change] = evidence
+  const [node] = absence?.resolved?.nodes ?? []
+  expect(outcome.outcome).toBe('valid')
+  expect(change?.effect).toMatch(/^removed/)
+  expect(change?.endedUs).toBeLessThanOrEqual(absence?.endedUs ?? 0)
+  expect(events.findLast(({ type }) => type === 'node-started')).toMatchObject({ node })
+  expect(events.findLast(isElection)).toMatchObject({ node })
 })
 
 test.each<[Partial<PlanOptions>, string[]]>([
