@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path'
 import { $, which } from 'zx'
 import { adminPath } from '../cluster/fixtures/namespaces.ts'
 
-/** Debian's packages, by a program that each one contains. Tests that need a missing one are skipped, and say so. */
+/** Debian's packages, by a program or file that each one contains. Tests that need a missing one are skipped, and say so. */
 const packages = {
   chromium: 'chromium',
   etcd: 'etcd-server',
@@ -19,6 +19,7 @@ const packages = {
   sshd: 'openssh-server',
   pg_ctlcluster: 'postgresql',
   mariadbd: 'mariadb-server',
+  '/usr/include/dqlite.h': 'libdqlite-dev',
   '/usr/share/zookeeper/bin/zkServer.sh': 'zookeeper',
 }
 
@@ -71,5 +72,6 @@ async function testSimulationOn(version: string): Promise<{ readonly ok: boolean
 }
 
 function isInstalled(program: string): boolean {
+  if (program.startsWith('/')) return existsSync(program)
   return which.sync(program, { nothrow: true, path: adminPath }) !== null
 }

@@ -2,6 +2,7 @@
 import { maelstromPrograms } from '../runtimes/maelstrom/system.ts'
 import type { SystemKind } from '../system/system-kind.ts'
 import { antietcdSystem } from './antietcd.ts'
+import { cowsqlSystem, dqliteSystem } from './dqlite.ts'
 import { etcdSystem } from './etcd.ts'
 import { galeraSystem, mariadbSystem } from './mariadb.ts'
 import { mongodbSystem } from './mongodb.ts'
@@ -20,6 +21,8 @@ export const systems = {
   'stale-replica': staleReplicaSystem,
   'raft-kv-blind': raftKvBlindSystem,
   antietcd: antietcdSystem,
+  cowsql: cowsqlSystem,
+  dqlite: dqliteSystem,
   etcd: etcdSystem,
   galera: galeraSystem,
   maelstrom: maelstromPrograms,

@@ -1,9 +1,11 @@
 /** Which installed programs the built-in systems use. */
+import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { readOptions } from '../base/settings.ts'
+import { findProgram } from '../definitions/programs.ts'
 import { systems } from './index.ts'
 import { postgresProgram } from './postgresql.ts'
 
@@ -47,10 +49,13 @@ test.skipIf(!existsSync('/usr/sbin/mariadbd'))('MariaDB is found without /usr/sb
   expect(versionOf('mariadb')).toContain('MariaDB')
 })
 
-test.each(['galera', 'mariadb', 'mongodb', 'patroni'] as const)('%s says how to install a missing program', (name) => {
-  vi.stubEnv('PATH', root)
-  expect(() => versionOf(name)).toThrow('is not installed. Install it:')
-})
+test.each(['dqlite', 'galera', 'mariadb', 'mongodb', 'patroni'] as const)(
+  '%s says how to install a missing program',
+  (name) => {
+    vi.stubEnv('PATH', root)
+    expect(() => versionOf(name)).toThrow('is not installed. Install it:')
+  },
+)
 
 test.each([{ w: '0' }, { w: 'all' }, { w: '3', arbiter: true }, { read: 'snapshot' }])(
   'MongoDB refuses %j',
@@ -58,3 +63,25 @@ test.each([{ w: '0' }, { w: 'all' }, { w: '3', arbiter: true }, { read: 'snapsho
     expect(() => versionOf('mongodb', given)).toThrow(/^(w|read) is '\w+'; expected/)
   },
 )
+
+test.skipIf(!findProgram('cc'))('dqlite loads the chosen library from library-path (needs cc)', () => {
+  const [file, options] = [join(root, 'libcowsql.so.0'), { library: 'cowsql', 'library-path': root }]
+  writeFileSync(file, 'no library')
+  expect(() => versionOf('dqlite', options)).toThrow(
+    /cannot be loaded .*libcowsql.so.0.* apt-get install libcowsql-dev/,
+  )
+  const input = 'int cowsql_version_number(void) { return 11509; }'
+  execFileSync('cc', ['-shared', '-fPIC', '-o', file, '-x', 'c', '-'], { input })
+  expect(versionOf('dqlite', options)).toBe('cowsql 1.15.9')
+  // Unpacked packages may bring their own dynamic linker.
+  install('sid/ld-linux-x86-64.so.2')
+  expect(versionOf('cowsql', { 'library-path': `${root}:${root}/sid` })).toBe('sid/ld-linux-x86-64.so.2')
+})
+
+test.each([
+  [{ library: 'sqlite' }, "library is 'sqlite'; expected dqlite or cowsql"],
+  [{ 'library-path': '/no/such/folder' }, 'library-path names /no/such/folder, which is not a folder'],
+  [{ 'snapshot-every': 2 }, 'snapshot-every is 2; expected 0, or a whole number from 4 on'],
+])('dqlite refuses %j', (given, message) => {
+  expect(() => versionOf('dqlite', given)).toThrow(message)
+})

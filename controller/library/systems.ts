@@ -2,6 +2,8 @@
 import { systems } from '../../cluster/systems/index.ts'
 
 export const antietcd = systems.antietcd.definition
+export const cowsql = systems.cowsql.definition
+export const dqlite = systems.dqlite.definition
 export const etcd = systems.etcd.definition
 export const galera = systems.galera.definition
 export const mariadb = systems.mariadb.definition

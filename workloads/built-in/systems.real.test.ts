@@ -142,6 +142,8 @@ const smokeTests: Record<keyof typeof systems, { readonly setup?: Setup; readonl
   'single-copy': { setup: { nodes: 1 }, exchanges: [register] },
   'stale-replica': { exchanges: [register] },
   antietcd: { exchanges: [register] },
+  cowsql: { exchanges: [register, transactions, bank] },
+  dqlite: { exchanges: [register, transactions, bank] },
   etcd: { exchanges: [register, bank, ...locksAndIds] },
   galera: { setup: { nodes: 2 }, exchanges: [transactions, bank] },
   maelstrom: { setup: { nodes: 1, command: `${process.execPath} ${linKv}` }, exchanges: [register] },
@@ -224,18 +226,15 @@ test('the nodes of NATS without a replica of the bucket do not lead it', { tags:
   await started('nats', skip, { nodes: 6 })
 })
 
-test('MongoDB with an arbiter gets a removed secondary back, which can then lead', {
-  tags: ['slow'],
-  timeout: 240_000,
-}, async ({ skip }) => {
-  const { system, leader } = await started('mongodb', skip, { arbiter: true })
+/** Removes a follower, wipes it, adds it as a learner, and promotes it. Returns its name. */
+async function replaceFollower(system: System, leader: NodeId): Promise<NodeId> {
   const { crash, members } = system.controls
   assert(crash && members)
   const node = leader === 'n1' ? 'n2' : 'n1'
   const via = { node: leader, timeoutMs: 10_000 }
   const list = () => new Promise<readonly Member[]>((done) => members.list(via, (listed = []) => done(listed)))
   const entry = async () => (await list()).find((member) => member.node === node)
-  /** Repeats a change, as the fault does, because MongoDB refuses one until the last has reached all members. */
+  /** Repeats a change, as the fault does, because a system may refuse one until the last has reached all members. */
   const until = (change: (done: (reply: ChangeReply) => void) => void) =>
     expect.poll(() => new Promise(change), { timeout: 90_000, interval: 200 }).toEqual({ type: 'ok' })
   const listed = () => vi.waitUntil(entry, { timeout: 30_000 })
@@ -250,8 +249,26 @@ test('MongoDB with an arbiter gets a removed secondary back, which can then lead
   crash.restart(node)
   await until((done) => members.promote?.(via, learner, done))
   await expect.poll(entry).toEqual({ id: learner.id, node })
-  crash.kill(leader)
+  return node
+}
+
+test('MongoDB with an arbiter gets a removed secondary back, which can then lead', {
+  tags: ['slow'],
+  timeout: 240_000,
+}, async ({ skip }) => {
+  const { system, leader } = await started('mongodb', skip, { arbiter: true })
+  const node = await replaceFollower(system, leader)
+  system.controls.crash?.kill(leader)
   await expect.poll(() => system.leader?.(), { timeout: 90_000 }).toBe(node)
+})
+
+test('dqlite gets a removed follower back as a voter', { tags: ['slow'], timeout: 240_000 }, async ({ skip }) => {
+  const { system, leader } = await started('dqlite', skip, { 'snapshot-every': 16 })
+  const node = await replaceFollower(system, leader)
+  system.controls.crash?.kill(leader)
+  // The other follower alone is no majority.
+  await expect.poll(() => system.leader?.(), { timeout: 90_000 }).toSatisfy((next) => next && next !== leader)
+  expect(system.absentNodes?.()).not.toContain(node)
 })
 
 test.for(['postgresql', 'mariadb'] as const)(
