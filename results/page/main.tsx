@@ -1,10 +1,12 @@
-/** The program of a report page: unpacks the run's data, and draws the nodes, the logs and the explorer into the page. */
+/** The program of a report page: unpacks the run's data, and draws the messages, the nodes, the logs and the explorer into the page. */
 import { render } from 'preact'
 import type { PageData } from '../report/data.ts'
 import { Explorer } from './explorer.tsx'
 import { Logs } from './logs.tsx'
+import { Messages } from './messages.tsx'
 import { Moment } from './moment.tsx'
 import './page.css'
+import './messages.css'
 
 copyButtons()
 start().catch((error: unknown) => {
@@ -17,6 +19,7 @@ async function start(): Promise<void> {
   const text = document.getElementById('run')?.textContent
   if (!text) return
   const data = await unpackData(text)
+  if (data.diagram) mount('diagram', <Messages data={data} diagram={data.diagram} />)
   mount('moment', <Moment data={data} />)
   mount('logs', <Logs data={data} />)
   mount('explorer', <Explorer data={data} />)

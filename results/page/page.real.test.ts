@@ -67,6 +67,26 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
       file = await simulated('illegal', ['--plan', 'regressions/bug-leader-local-read.json'])
     })
 
+    test('the message diagram opens at the failure, moves in time, and shows the body of a message', async () => {
+      await open(file)
+      const [selected, details] = [page.locator('.flow-row.is-selected'), page.locator('.message-details')]
+      const heartbeats = page.locator('.flow-row', { hasText: 'heartbeat prev' })
+      const opening = await selected.innerText()
+      await page.getByRole('button', { name: 'Previous election' }).click()
+      await expect.poll(() => selected.innerText()).toContain('vote for me?')
+      expect(await details.innerText()).toContain('"type": "vote-request"')
+      expect(await heartbeats.count()).toBe(0)
+      await page.getByRole('searchbox', { name: 'Filter the messages' }).fill('heartbeat')
+      await page.getByRole('button', { name: 'Heartbeats' }).focus()
+      await page.keyboard.press('h')
+      await heartbeats.first().click()
+      await expect.poll(() => details.innerText()).toContain('"entries": []')
+      await page.keyboard.press('0')
+      await expect.poll(() => selected.innerText()).toBe(opening)
+      await open(file, '#message-0')
+      expect(await selected.getAttribute('id')).toBe('message-0')
+    })
+
     test('shows outcome, core and proof, and links to the ops of the anomaly', async () => {
       await open(file)
       expect(await page.locator('#outcome').innerText()).toContain('ILLEGAL')

@@ -13,6 +13,8 @@ import { leaderships } from '../store/statistics.ts'
 import { type NodeEvent, nodeEvents, type State, statesOf, withKnownTerms } from './lane-states.ts'
 import { type Logs, readLogs } from './logs.ts'
 import { type MemberHistory, memberHistory } from './members.ts'
+import type { Diagram } from './message-rows.ts'
+import { diagramOf } from './messages.ts'
 import { problemTitle } from './problems.ts'
 import { type VersionPeriod, versionPeriods } from './versions.ts'
 
@@ -34,6 +36,8 @@ export interface PageData {
   readonly logs: Logs
   /** The moment that is shown while no op is selected. */
   readonly broke: Failure
+  /** Absent if the run has no messages. */
+  readonly diagram?: Diagram
 }
 
 export interface Op extends ShownOperation {
@@ -92,7 +96,7 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
     const more = { id: invocation.index, outcome: outcomeOf(operation), endUs: completion?.timeUs ?? endUs }
     return { ...shownOperation(operation), ...more }
   })
-  return {
+  const data = {
     endUs,
     nodes: nodesOf(run),
     ops,
@@ -109,6 +113,8 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
     logs: readLogs(run, broke.timeUs, broke.period?.toUs),
     broke,
   }
+  const diagram = diagramOf(run, data)
+  return { ...data, ...(diagram && { diagram }) }
 }
 
 function throughputOf(operations: readonly Matched[], endUs: number): Throughput {

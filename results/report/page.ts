@@ -47,7 +47,7 @@ export function reportHtml(run: LoadedRun, program: string = pageProgram()): str
 <main class="tone-${lookOf(outcome?.outcome).tone}">
 ${verdictPanel(run, endUs)}
 ${auditPanel(outcome ?? {})}
-${messagesPanel(run, broke)}
+${messagesPanel(shown.diagram)}
 ${programPanel(program, 'moment', 'State of the nodes', 'Select an operation in the history to see the nodes at its end. The verdict depends only on what clients saw.')}
 ${shown.logs.lines.length === 0 ? undefined : programPanel(program, 'logs', 'Logs', 'The logs of all nodes, merged by their timestamps. Times count from the start of the workload.')}
 ${programPanel(program, 'explorer', 'History', `Each dot is the latency of an operation. Small rings failed, large rings are indeterminate, and shaded areas are faults. The line counts successful operations per second. Failures are marked below the chart. Drag to choose a time range.${sampleHint(run)}`)}

@@ -18,33 +18,46 @@ dl { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 4px 
 dl div { display: contents }
 dt { color: var(--soft) }
 dd { margin: 0 }
-.drawing { overflow-x: auto }
-svg { display: block; width: 100%; min-width: 760px; height: auto; font: 12px var(--sans); fill: var(--ink); font-variant-numeric: tabular-nums }
-.time { fill: var(--soft); font-size: 11.5px }
-.pause { stroke: var(--soft); stroke-dasharray: 1 5; opacity: 0.7 }
-.life { stroke: var(--soft); stroke-width: 1.3 }
-.node { font-size: 15px; font-weight: 640 }
-.state.leader { fill: var(--ok-soft); stroke: var(--ok); stroke-width: 0.8 }
-.state.paused, .state.dead { fill: var(--card); stroke: var(--bad); stroke-dasharray: 3 2 }
-[data-type] { --way: var(--soft) }
-[data-type^="append"] { --way: var(--ok) } [data-type*="vote"] { --way: var(--info) } [data-type^="snapshot"] { --way: var(--good) }
-.message { stroke: var(--way); stroke-width: 1.3 } .message[data-type$="-reply"] { stroke-dasharray: 5 3 } .message:hover { stroke-width: 3 }
+.flow { --time: 80px; --lanes: min(42%, var(--nodes) * 84px); border: 1px solid var(--line); border-radius: 9px; overflow: hidden; font-size: 12.5px; font-variant-numeric: tabular-nums }
+.flow-head, .flow-row { display: grid; grid-template-columns: var(--time) var(--lanes) minmax(0, max-content) auto; white-space: nowrap }
+.flow-head { align-items: center; padding: 3px 0; border-bottom: 1px solid var(--line); background: var(--ground) }
+.flow-head, .flow-scroller { scrollbar-gutter: stable; scrollbar-width: thin; overflow: hidden }
+.flow-lanes { display: flex; text-align: center; font-size: 13.5px; line-height: 16px } .flow-lanes b { flex: 1; min-width: 0; overflow: hidden }
+.flow-lanes small { display: block; height: 16px; font-size: 11px; font-weight: 400; color: var(--bad) } .flow-lanes .is-leader { color: var(--ok) } .flow-lanes .is-cut-off { color: var(--warn) }
+.flow-rows { position: relative }
+.flow-rows svg { position: absolute; top: 0; left: var(--time); width: var(--lanes); pointer-events: none }
+.flow-row { height: 24px; line-height: 24px; color: var(--way, var(--ink)) }
+.flow time { padding-right: 6px; color: var(--soft); font-size: 11.5px; font-weight: 400; text-align: right } .flow time small { margin-left: 2px; font-size: 10px; opacity: 0.75 }
+.flow-row > span { grid-column: 3; overflow: hidden; text-overflow: ellipsis }
+.flow-row i { margin-right: 3px; color: var(--soft); font: 11.5px var(--mono) }
+.flow-row em { padding: 0 6px; color: var(--fail); font-style: normal } .is-lost em { color: var(--bad) }
+.flow-row.is-event { font-weight: 600 } .flow-row.is-op { color: var(--bad); font-weight: 600 }
+.flow-row.is-pause { color: var(--soft); font-size: 11.5px; background: radial-gradient(circle, var(--soft) 0.6px, transparent 1px) var(--time) 50% / 6px 6px repeat-x } .is-pause > span { padding: 0 6px; margin-left: -6px; background: var(--card) }
+.flow-row:is(.is-fault, .is-heal) { background: var(--warn-ground); color: var(--warn); font-weight: 600 }
+.flow-row.is-failure { background: var(--bad-ground); color: var(--bad); font-weight: 640; border-block: 1px solid var(--bad); line-height: 22px }
+.flow-row.is-quoted { background: var(--bad-ground); font-weight: 640 } .is-quoted .op-number { border-color: var(--bad); background: var(--bad); color: var(--card) }
+[data-type] { --way: var(--ink) }
+[data-type^="append"], [data-type^="heartbeat"] { --way: var(--ok) } [data-type*="vote"] { --way: var(--info) } [data-type^="snapshot"] { --way: var(--good) }
+.life { stroke: var(--soft); opacity: 0.6 }
+.state { translate: -4px }
+.state.is-leader { fill: var(--ok-soft); stroke: var(--ok); stroke-width: 0.8 }
+.state.is-cut-off { width: 28px; translate: -14px; fill: var(--fail); opacity: 0.16 }
+.state:is(.is-paused, .is-dead) { fill: var(--card); stroke: var(--bad); stroke-dasharray: 3 2 }
+.flow .arrow { stroke: var(--way); stroke-width: 1.2 } .arrow[data-type$="-reply"] { stroke-dasharray: 5 3 } .arrow.is-heartbeat { opacity: 0.5 }
+.flow .arrow.is-quoted { stroke: var(--bad); stroke-width: 2 } .flow .arrow.is-related { stroke-width: 2.6; opacity: 1 }
 .cross { fill: none; stroke: var(--bad); stroke-width: 2 }
-.label { font-size: 10.5px; fill: var(--way, var(--ink)); paint-order: stroke; stroke: var(--card); stroke-width: 6px }
-.mark .label { font-weight: 620 }
-.mark circle { fill: var(--card); stroke: var(--ink); stroke-width: 1.4 }
-.mark.op circle, .mark.op .label, text.failure { fill: var(--bad) }
-line.failure { stroke: var(--bad); stroke-width: 1.6 }
-text.failure { font-size: 11px; font-weight: 640; paint-order: stroke; stroke: var(--card); stroke-width: 4px }
+.flow circle { fill: var(--card); stroke-width: 1.4 } circle.is-event { stroke: var(--ink) } .flow circle.is-op { fill: var(--bad) }
 #faults details { margin-top: 10px }
 #faults :is(td:nth-child(3), td:nth-child(4), td:last-child) { white-space: nowrap }
 @media (min-width: 701px) { .narrow-only { display: none } }
 @media (max-width: 700px) {
+  .flow { --time: 42px; --lanes: min(40%, var(--nodes) * 32px); margin-inline: -10px; font-size: 11.5px }
+  .flow time { padding-right: 2px; font-size: 10.5px } .flow time small, .flow-row .way, .flow-row em { display: none } .flow-lanes { font-size: 12px } .flow-lanes small { font-size: 9px }
   th, td { padding-right: 8px; font-size: 12px }
   .repeat pre { padding: 8px 10px; font-size: 12.5px } .repeat button { min-width: 0 }
   #faults thead { display: none } #faults tr { display: block; padding: 6px 0; border-bottom: 1px solid var(--line) }
   #faults :is(th, td) { display: block; padding: 0 10px 0 0; border: 0 } #faults td:is(:nth-child(3), :nth-child(4)) { display: inline-block }
   #faults td[data-name]::before { content: attr(data-name) " "; color: var(--soft) }
 }
-@media print { svg { min-width: 0 } .repeat button { display: none } }
+@media print { .repeat button { display: none } }
 `

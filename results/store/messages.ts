@@ -14,11 +14,6 @@ export interface Failure {
 }
 
 /**
- * A message after the failure counts as this many times farther away from it, because earlier messages explain more.
- */
-const afterWeight = 4
-
-/**
  * The moment of a run's failure. For an anomaly this is its last answer, for a crash the death of the node. In all other
  * cases it is the end of the run.
  */
@@ -52,34 +47,15 @@ export function failureTimes(outcome: Outcome, events: readonly SystemEvent[], e
   return times.filter((timeUs) => timeUs !== undefined)
 }
 
-/** The messages nearest to a failure, in the order they were sent. */
-export function nearest<T extends Pick<StoredMessage, 'sentUs' | 'receivedUs'>>(
-  messages: readonly T[],
-  { timeUs }: Failure,
-  atMost: number,
-): T[] {
-  return nearestTo([timeUs], messages, atMost)
-}
-
-function nearestTo<T extends Pick<StoredMessage, 'sentUs' | 'receivedUs'>>(
-  moments: readonly number[],
-  messages: readonly T[],
-  atMost: number,
-): T[] {
-  const away = (us: number): number =>
-    Math.min(...moments.map((timeUs) => (us <= timeUs ? timeUs - us : (us - timeUs) * afterWeight)))
-  const distance = ({ sentUs, receivedUs }: T): number => Math.min(away(sentUs), away(receivedUs ?? sentUs))
-  return messages
-    .toSorted((a, b) => distance(a) - distance(b) || a.sentUs - b.sentUs)
-    .slice(0, atMost)
-    .sort((a, b) => a.sentUs - b.sentUs || (a.receivedUs ?? a.sentUs) - (b.receivedUs ?? b.sentUs))
-}
-
 export function isStoredMessage(value: unknown): value is StoredMessage {
   if (typeof value !== 'object' || value === null) return false
   const { sentUs, receivedUs, lost, from, to, type, term, text }: Partial<Record<keyof StoredMessage, unknown>> = value
+  const { id, requestId, status, duplicatesUs = [], path }: Partial<Record<keyof StoredMessage, unknown>> = value
   return (
-    [sentUs, term ?? 0, receivedUs ?? 0].every(Number.isFinite) &&
-    [from, to, type, text, lost ?? ''].every((each) => typeof each === 'string')
+    Array.isArray(duplicatesUs) &&
+    [sentUs, ...duplicatesUs, ...[term, receivedUs, id, requestId, status].map((each) => each ?? 0)].every(
+      Number.isFinite,
+    ) &&
+    [from, to, type, text, lost ?? '', path ?? ''].every((each) => typeof each === 'string')
   )
 }
