@@ -26,6 +26,22 @@ test.each([
 })
 
 test.each([
+  [{ proto: 'none.proto' }, /messages.proto: there is no file .*none.proto/],
+  [{ proto: ['types.proto'] }, /messages.proto declares no service/],
+  [{ decode: 'none.js' }, /messages.decode: there is no file .*none.js/],
+  [{ decode: 'types.proto' }, /messages.decode names .*types.proto, which cannot be loaded/],
+  [{ decode: 'store.json' }, /messages.decode: .*store.json exports no function/],
+])('the formats %j are refused', (messages, error) => {
+  const directory = mkdtempSync(join(tmpdir(), 'faultline-load-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  writeFileSync(join(directory, 'types.proto'), 'syntax = "proto3"; message Vote {}')
+  const operations = { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}', body: '{value}' } }
+  const definition = { ports: { http: 'both' }, start: 'store', operations, messages }
+  writeFileSync(join(directory, 'store.json'), JSON.stringify(definition))
+  expect(() => loadDefinition(join(directory, 'store.json'))).toThrow(error)
+})
+
+test.each([
   ['store.YAML', '\n'],
   ['store.yaml', '\r\n'],
   ['store.Yml', '\r'],

@@ -47,6 +47,8 @@ export class RunWire {
     if (outcome.outcome === 'valid') return []
     for (const timeUs of failureTimes(outcome, result.events, endOfRun(result)))
       this.recorder.keepAround('failure', startUs + timeUs)
+    for (const { timeUs } of outcome.readings?.flatMap(({ lines }) => lines) ?? [])
+      this.recorder.keepAround('violation', startUs + timeUs)
     return this.recorder.messages(startUs)
   }
 

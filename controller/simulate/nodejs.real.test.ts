@@ -69,6 +69,24 @@ describe('the verdict', () => {
   })
 })
 
+test('a definition in YAML names a file that decodes its messages, and an exception there is only a note', async () => {
+  const directory = mkdtempSync(join(root, 'store-'))
+  const definition = join(directory, 'raft.yaml')
+  cpSync(join(stores, 'raft.mjs'), join(directory, 'raft.mjs'))
+  writeFileSync(definition, `${readFileSync(join(stores, 'raft.yaml'), 'utf8')}messages: { decode: decode.ts }\n`)
+  const code = `let calls = 0
+    export default (bytes: Buffer) => {
+      if (++calls === 20) throw new Error('no idea')
+      return { body: { ...JSON.parse(String(bytes)), size: bytes.length } }
+    }`
+  writeFileSync(join(directory, 'decode.ts'), code)
+  const options = { systemOptions: { bugs: 'local-read' }, faults: ['partition'], faultLengthMs: 1200 }
+  const { outcome, messages } = await simulate(definition, options)
+  expect(outcome.outcome).toBe('illegal')
+  expect(outcome.notes.join()).toContain('were not decoded, because `decode` threw an exception: no idea')
+  expect(messages?.[0]).toMatchObject({ type: 'vote-request', body: { size: expect.any(Number) } })
+})
+
 test.each([
   ['none', 'valid'],
   ['cached-reads', 'illegal'],

@@ -188,9 +188,10 @@ function openingChoice(diagram: Diagram): Choice {
   return { ...(message ? choiceOfMessage(message) : choiceOf(diagram.opening)), place: 0.75 }
 }
 
-function linkedChoice(diagram: Diagram, hash: string): Choice | undefined {
+/** For a message that was not stored, it is the next one that was. */
+function linkedChoice({ messages }: Diagram, hash: string): Choice | undefined {
   const [, id] = /^#message-(\d+)$/.exec(hash) ?? []
-  const message = id === undefined ? undefined : messageWithId(diagram, Number(id))
+  const message = id === undefined ? undefined : messages[firstIndex(messages, (each) => each.id >= Number(id))]
   return message && { ...choiceOfMessage(message), place: 0.5 }
 }
 

@@ -125,7 +125,9 @@ function excerptOf(diagram: Diagram, rows: readonly Row[]): Row[] {
   const quoted = rows.flatMap((row, at) => (diagram.quoted.includes(messageOf(row)?.id ?? -1) ? [at] : []))
   const isKept = (at: number): boolean =>
     (at >= opening - before && at <= opening + after) || quoted.some((place) => Math.abs(at - place) <= aroundQuoted)
-  const places = new Map(rows.flatMap((row, at) => (row.kind !== 'pause' && isKept(at) ? [[row, at] as const] : [])))
+  const places = new Map<Row, number>(
+    rows.flatMap((row, at) => (row.kind !== 'pause' && isKept(at) ? [[row, at] as const] : [])),
+  )
   return withPauses(diagram, [...places.keys()], (previous, row) => rows[(places.get(row) ?? 0) - 1] !== previous)
 }
 

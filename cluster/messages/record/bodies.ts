@@ -48,17 +48,32 @@ export function cut(text: string, characters: number): string {
   return `${start.toWellFormed()}… (${text.length} characters)`
 }
 
-/** Masks known secrets, and the values of fields with a name such as `token`. */
-export function maskedBody(value: unknown): unknown {
-  if (typeof value === 'string') return masked(value)
-  if (typeof value === 'number' && value > 99_999 && masked(String(value)) !== String(value))
-    return masked(String(value))
-  if (Array.isArray(value)) return value.map(maskedBody)
-  if (!isObject(value)) return value
-  return Object.fromEntries(
-    Object.entries(value).map(([name, item]) => [
-      masked(name),
-      typeof item === 'string' && item !== '' && isSecretName(name) ? 'PASSWORD' : maskedBody(item),
-    ]),
-  )
+/** Masks known secrets, and the values of fields with a name such as `token`. It remembers strings, as most repeat. */
+export function bodyMasker(): (body: unknown) => unknown {
+  const [maskedString, isSecretField] = [remembering(masked), remembering(isSecretName)]
+  const mask = (value: unknown): unknown => {
+    if (typeof value === 'string') return maskedString(value)
+    if (typeof value === 'number' && value > 99_999) {
+      const digits = maskedString(String(value))
+      return digits === String(value) ? value : digits
+    }
+    if (Array.isArray(value)) return value.map(mask)
+    if (!isObject(value)) return value
+    return Object.fromEntries(
+      Object.entries(value).map(([name, item]) => [
+        maskedString(name),
+        typeof item === 'string' && item !== '' && isSecretField(name) ? 'PASSWORD' : mask(item),
+      ]),
+    )
+  }
+  return mask
+}
+
+function remembering<Result>(compute: (text: string) => Result): (text: string) => Result {
+  const known = new Map<string, Result>()
+  return (text) => {
+    const result = known.get(text) ?? compute(text)
+    known.set(text, result)
+    return result
+  }
 }

@@ -6,7 +6,7 @@ import { masked } from '../../base/secrets.ts'
 import type { NodeMessage } from '../../system/system.ts'
 import type { RaftReader } from '../raft/reader.ts'
 import type { Gap, WireListener, WireMessage } from '../wire.ts'
-import { cut, maskedBody, shortJson } from './bodies.ts'
+import { bodyMasker, cut, shortJson } from './bodies.ts'
 import { type MomentKind, Moments } from './moments.ts'
 import { Summaries, type Summary, textOfOther } from './summaries.ts'
 
@@ -16,7 +16,7 @@ export interface RecorderLimits {
   readonly storedBytes: number
 }
 
-const usualLimits: RecorderLimits = { memoryBytes: 24 * 2 ** 20, storedBytes: 3 * 2 ** 20 }
+const usualLimits: RecorderLimits = { memoryBytes: 16 * 2 ** 20, storedBytes: 3 * 2 ** 20 }
 const bytesPerMessage = 220
 const distanceFactors = { heartbeat: 30, usual: 1, rare: 1 / 100 }
 const quotedAtMost = 500
@@ -128,9 +128,10 @@ export class MessageRecorder implements WireListener {
 
   /** The messages to store, in order, with times since `startUs`. The last of the run is among them, so its id counts all. */
   messages(startUs: number): NodeMessage[] {
+    const maskedBody = bodyMasker()
     return this.#nearest(this.#limits.storedBytes)
       .sort((a, b) => a.id - b.id)
-      .map((entry) => messageOf(entry, startUs))
+      .map((entry) => messageOf(entry, startUs, maskedBody))
   }
 
   #add(entry: Entry): void {
@@ -150,9 +151,9 @@ export class MessageRecorder implements WireListener {
   /** Sorts the entries by distance, and returns as many as fit. */
   #nearest(bytes: number): Entry[] {
     const nowUs = this.#last?.sentUs ?? 0
+    const near = (timeUs: number): number => this.#moments.distanceOf(Math.min(timeUs, nowUs), nowUs)
     for (const entry of this.#entries) {
       const { sentUs, receivedUs = sentUs, summary, isHeartbeat } = entry
-      const near = (timeUs: number): number => this.#moments.distanceOf(Math.min(timeUs, nowUs), nowUs)
       const factor = distanceFactors[summary.rank === 'heartbeat' && !isHeartbeat ? 'rare' : summary.rank]
       const isNeeded = entry === this.#last || this.#quoted.has(entry)
       entry.distance = isNeeded ? 0 : Math.min(near(sentUs), near(receivedUs)) * factor
@@ -171,7 +172,7 @@ function bytesOf({ json, path }: Entry): number {
   return bytesPerMessage + (json?.length ?? 0) + (path?.length ?? 0)
 }
 
-function messageOf(entry: Entry, startUs: number): NodeMessage {
+function messageOf(entry: Entry, startUs: number, maskedBody: (body: unknown) => unknown): NodeMessage {
   const { id, from, to, receivedUs, duplicatesUs, lost, path, status, requestId, json, summary } = entry
   const body = json === undefined ? undefined : maskedBody(JSON.parse(json))
   const type = masked(summary.type)
