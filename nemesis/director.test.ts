@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../cluster/base/random.ts'
 import { Scheduler } from '../cluster/runtimes/sim/scheduler.ts'
+import type { MemberState } from '../cluster/system/members.ts'
 import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
 import { Director } from './director.ts'
 import { faults as known } from './registry.ts'
@@ -25,12 +26,19 @@ interface Cluster {
   readonly saysWhoLeads?: boolean
   /** Whether followers pass writes on to the leader. */
   readonly forwards?: boolean
+  /** The state of the last node. */
+  readonly state?: MemberState
 }
 
 /** A write is acknowledged every 10 ms, unless the leader is paused. Returns each fault as `NODE FROM LENGTH`, in seconds. */
-function played({ failoverMs, saysWhoLeads = true, forwards = false }: Cluster, durationMs: number): string[] {
+function played(
+  { failoverMs, saysWhoLeads = true, forwards = false, state = 'member' }: Cluster,
+  durationMs: number,
+): string[] {
   const clock = new Scheduler()
-  const system = new ScriptedSystem({ nodes, scheduler: clock })
+  const system = Object.assign(new ScriptedSystem({ nodes, scheduler: clock }), {
+    memberState: (node: string) => (node === 'n3' ? state : 'member'),
+  })
   const list = [{ id: 's1', name: 'test', steps }]
   const schedule = new Schedule({
     known,
@@ -63,6 +71,14 @@ test('waits are multiples of the measured failover time, so one scenario fits fa
 
 test('a system that never fails over gets one long wait, and then short ones', () => {
   expect(played({ failoverMs: Infinity }, 30_000).slice(0, 3)).toEqual(['n1 10', 'n1 4', 'n1 4'])
+})
+
+test.each<[MemberState, string]>([
+  ['learner', 'n1 1'],
+  ['removed', 'n1 1'],
+  ['leaving', 'n1 10'],
+])('a failover is awaited only if the other voters may be a majority: the third node is %s', (state, expected) => {
+  expect(played({ failoverMs: Infinity, state }, 30_000)[0]).toBe(expected)
 })
 
 test('without a known leader, the only node that acknowledges writes is taken for it', () => {

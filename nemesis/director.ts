@@ -4,9 +4,19 @@
  */
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 import { seededRandom } from '../cluster/base/random.ts'
-import { membersOf, type NodeId, type System } from '../cluster/system/system.ts'
+import { membersOf, type NodeId, type System, votersOf } from '../cluster/system/system.ts'
 import type { PlannedFault } from './plan.ts'
-import type { BeginStep, ChooseStep, FailoverStep, FinishStep, Label, PlannedScenario, Scenarios } from './scenario.ts'
+import type {
+  BeginStep,
+  ChooseStep,
+  ElectionStep,
+  FailoverStep,
+  FinishStep,
+  Label,
+  PlannedScenario,
+  Scenarios,
+  WritesStep,
+} from './scenario.ts'
 
 export interface DirectorOptions {
   readonly scenarios: Scenarios
@@ -123,10 +133,14 @@ export class Director {
       else if (step.step === 'end') play.faults.get(step.fault)?.end()
       else if (step.step === 'finish') yield* this.#finish(step, play)
       else if (step.step === 'election')
-        yield* this.#poll(() => this.#leads(this.#outside(step.outside, play)), step.failovers)
+        yield* this.#poll(() => this.#leads(this.#outside(step.outside, play)), this.#failoversFor(step, play))
       else if (step.step === 'wait') yield { ms: step.failovers * this.#failoverMs }
       else if (step.step === 'writes')
-        yield* this.#writes(this.#outside(step.outside, play), step.count, step.failovers * this.#failoverMs)
+        yield* this.#writes(
+          this.#outside(step.outside, play),
+          step.count,
+          this.#failoversFor(step, play) * this.#failoverMs,
+        )
       else if (!(yield* this.#failover(step, play))) break
     }
     for (const fault of play.faults.values()) fault.end()
@@ -184,18 +198,36 @@ export class Director {
     const fromMs = this.#nowMs
     // The first wait is long, because the guess may be far too short. Later ones are not, as some systems never fail over.
     const ms = Math.max(patience * this.#failoverMs, this.#hasAwaitedFailover ? 0 : this.#options.durationMs / 3)
-    this.#hasAwaitedFailover = true
+    this.#hasAwaitedFailover ||= this.#mayHaveQuorum(outside, play)
     yield { ms: settleMs }
     this.#recent = []
     const nodes = this.#outside(outside, play)
     // Behind slow links, a new leader may acknowledge nothing before its clients time out.
     for (let ledMs = 0; ledMs < this.#failoverMs; ledMs += this.#leads(nodes) ? settleMs : 0) {
-      if (this.#nowMs - fromMs >= ms) return false
+      if (this.#nowMs - fromMs >= (this.#mayHaveQuorum(outside, play) ? ms : this.#failoverMs)) return false
       if (!(yield* this.#writes(nodes, 1, settleMs))) continue
       this.#failoversMs.push(this.#nowMs - fromMs)
       break
     }
     return true
+  }
+
+  /** Without a quorum, the wait lasts only long enough for the faults to take effect. */
+  #failoversFor({ failovers, outside }: ElectionStep | WritesStep, play: Play): number {
+    return this.#mayHaveQuorum(outside, play) ? failovers : Math.min(failovers, 1)
+  }
+
+  /**
+   * Whether the other nodes may be a majority of the voters. Scenarios are drawn for the full cluster, so only a change
+   * of members takes that away. A node whose removal is unconfirmed counts in the way that favours the others.
+   */
+  #mayHaveQuorum(outside: readonly Label[], play: Play): boolean {
+    const { system } = this.#options
+    const voters = votersOf(system)
+    if (voters.length === system.nodes.length) return true
+    const others = this.#outside(outside, play)
+    const absent = voters.filter((node) => !others.includes(node) && system.memberState?.(node) !== 'leaving')
+    return voters.filter((node) => others.includes(node)).length > absent.length
   }
 
   #leads(nodes: readonly NodeId[]): boolean {

@@ -75,6 +75,7 @@ export interface ElectionStep {
 
 /**
  * Waits until the nodes acknowledge a write without the old leader, and measures how long that takes. If they do not, the scenario ends.
+ * This wait and the two above last at most one failover if the nodes are no majority of the current voters.
  */
 export interface FailoverStep {
   readonly step: 'failover'

@@ -455,6 +455,11 @@ export function membersOf(system: System): readonly NodeId[] {
   return system.nodes.filter((node) => isMember(system.memberState?.(node)))
 }
 
+/** The members without the learners. */
+export function votersOf(system: System): readonly NodeId[] {
+  return membersOf(system).filter((node) => system.memberState?.(node) !== 'learner')
+}
+
 /** The members that clients send requests to. */
 export function servingNodesOf(system: System): readonly NodeId[] {
   return (system.servingNodes ?? system.nodes).filter((node) => isMember(system.memberState?.(node)))

@@ -176,11 +176,11 @@ test('a node that crashes by itself is reported, and one that was killed by a fa
   expect(judgeOf(run.plan, result)).toBe('node-crash')
 })
 
-describe('a cluster that does not recover is stuck', () => {
+describe('a cluster that does not recover is stuck, and gets no sweep', () => {
   test('if a majority stays dead, no node serves', () => {
     const run = began(
       { durationMs: 3_000, recoveryMs: 4_000, faults: [] },
-      { faults: [fault('f1', 'kill', 'majority', 1_000, 500)] },
+      { faults: [fault('f1', 'kill', 'majority', 1_000, 500)], sweep: true },
       { without: (controls) => ({ ...controls, crash: { ...controls.crash, restart: () => undefined } }) },
     )
     const result = run.end()
@@ -197,7 +197,7 @@ describe('a cluster that does not recover is stuck', () => {
   test('if a minority stays isolated, it does not catch up', () => {
     const run = began(
       { durationMs: 3_000, recoveryMs: 4_000, faults: [] },
-      { faults: [fault('f1', 'partition', 'isolate-one', 1_000, 500)] },
+      { faults: [fault('f1', 'partition', 'isolate-one', 1_000, 500)], sweep: true },
       { without: (controls) => ({ ...controls, links: { ...controls.links, heal: () => undefined } }) },
     )
     const result = run.end()
@@ -206,6 +206,7 @@ describe('a cluster that does not recover is stuck', () => {
       behind: [expect.stringMatching(/^n\d: applied/)],
     })
     expect(result.recovery?.caughtUpMs).toBeUndefined()
+    expect(run.phases).not.toContain('sweep')
     expect(judgeOf(run.plan, result)).toBe('stuck')
   })
 })

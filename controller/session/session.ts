@@ -272,7 +272,8 @@ export class Session {
   }
 
   #sweep(reads: FinalReads): void {
-    if (!this.#options.plan.sweep || this.#hasViolation) return this.#collectStatuses()
+    const isStuck = !hasRecovered(this.#recovery) || this.#recovery?.absent !== undefined || reads.unread.length > 0
+    if (!this.#options.plan.sweep || this.#hasViolation || isStuck) return this.#collectStatuses()
     sweep({
       ...this.#options,
       leaders: this.leaders,
@@ -291,8 +292,7 @@ export class Session {
   /** After the sweep all nodes run again, so the system must recover in the same way as after the heal. */
   #recoverOnceMore(): void {
     this.#awaitRecovery((recovery) => {
-      const isBack = recovery.servedMs !== undefined && recovery.behind.length === 0
-      if (!isBack && !this.#isInterrupted) this.#recovery = recovery
+      if (!hasRecovered(recovery) && !this.#isInterrupted) this.#recovery = recovery
       this.#collectStatuses()
     })
   }
@@ -391,6 +391,10 @@ export class Session {
     this.#phase = phase
     this.#options.onPhase(phase)
   }
+}
+
+function hasRecovered(recovery: Recovery | undefined): boolean {
+  return recovery?.servedMs !== undefined && recovery.behind.length === 0
 }
 
 /** The exit of a node whose membership has changed may turn out to be no crash. */

@@ -1,6 +1,6 @@
 /** The sweep: kills the leader, reads all keys from its successor, and restarts the killed node. One round for each node. */
 import type { LeaderTracker } from '../../cluster/system/events.ts'
-import { membersOf, type SystemEvent } from '../../cluster/system/system.ts'
+import { membersOf, type SystemEvent, votersOf } from '../../cluster/system/system.ts'
 import { triggerEventOf } from '../../nemesis/schedule.ts'
 import { type FinalReads, type FinalReadsOptions, finalMs } from './final-reads.ts'
 
@@ -25,8 +25,8 @@ export function sweep(options: SweepOptions, round = 1): void {
   const mayFailOver = !kind.isBlackBox || leaders.previous !== undefined
   if (!mayFailOver || !crash || leader === undefined || options.isInterrupted()) return done('abandoned')
   const members = membersOf(system)
-  // Of fewer than three members, none can be spared.
-  if (members.length < Math.min(3, system.nodes.length)) return done('abandoned')
+  // Of fewer than three voters, none can be spared.
+  if (votersOf(system).length < Math.min(3, system.nodes.length)) return done('abandoned')
   if (round > members.length) return done('complete')
   if (round === 1) options.onBegin()
   crash.kill(leader)
