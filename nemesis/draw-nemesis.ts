@@ -12,6 +12,7 @@ import { weather } from './link-faults.ts'
 import type { Plan, PlannedFault } from './plan.ts'
 import { isExtra, isMembership, nameIn } from './registry.ts'
 import { drawScenarios } from './scenarios.ts'
+import { allows } from './script.ts'
 
 export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'lengthScale'> {
   readonly without: readonly string[]
@@ -24,6 +25,12 @@ export interface NemesisOptions extends Omit<DrawFaultsOptions, 'intensity' | 'l
   readonly requestFaults?: readonly string[]
   /** The names of the only scenarios that are drawn. Default: all. */
   readonly only?: readonly string[] | undefined
+  /** The scenarios and faults with which the scenarios begin. Default: none. */
+  readonly first?: readonly string[] | undefined
+  /** Faults that every subset keeps. */
+  readonly needed: readonly string[]
+  /** Faults that every subset keeps, and that overlap the steps of scenarios. */
+  readonly overlapping: readonly string[]
   readonly pick: Picker
 }
 
@@ -52,15 +59,24 @@ export function drawNemesis(options: NemesisOptions): Pick<Plan, 'faults' | 'sce
 }
 
 /** Slow links and traced disks each cost much of the throughput, so some runs with scenarios leave them out. */
-function drawSubset({ faults, known, pick }: NemesisOptions): readonly string[] {
+function drawSubset(options: NemesisOptions): readonly string[] {
+  const { faults, known, pick } = options
   // Races between changes of members need slow links. The scenarios for disks would take their time.
   const changesMembers = faults.some((fault) => isMembership(fault, { known }))
   const hasSlowLinks = pick('links', changesMembers ? [true, true, true, false] : [true, false])
   const hasMachineFaults = pick('machines', changesMembers ? [true, false, false, false] : [true, false])
   const kept = faults.filter(
-    (fault) => takesOut(fault) || isExtra(fault) || (nameIn(fault) === 'weather' ? hasSlowLinks : hasMachineFaults),
+    (fault) =>
+      takesOut(fault) ||
+      isExtra(fault) ||
+      isKept(fault, options) ||
+      (nameIn(fault) === 'weather' ? hasSlowLinks : hasMachineFaults),
   )
   return kept.length > 0 ? kept : faults
+}
+
+function isKept(fault: string, { needed, overlapping }: NemesisOptions): boolean {
+  return overlapping.includes(fault) || needed.some((each) => allows([fault], each))
 }
 
 function takesOut(fault: string): boolean {
@@ -95,7 +111,7 @@ function drawSwarm(options: NemesisOptions): PlannedFault[] {
   const { durationMs, nodes, random } = options
   // The planner has already decided which runs change their members, so the subset keeps that fault.
   const chosen = options.faults.filter(
-    (name) => isMembership(name, options) || random.fork(`fault ${name}`).chance(0.5),
+    (name) => isMembership(name, options) || isKept(name, options) || random.fork(`fault ${name}`).chance(0.5),
   )
   const faults = chosen.length > 0 ? chosen : [random.fork('one fault').pick(options.faults)]
   const schedule = drawFaults({

@@ -98,6 +98,7 @@ const plan = object({
       list: v.array(object({ id: v.string(), name: v.string(), steps: v.array(step) })),
     }),
   ),
+  hasDrawnFaults: v.optional(v.boolean()),
   inline: v.optional(v.array(oneOf(['system', 'workload', 'faults']))),
   sweep: v.optional(v.boolean()),
   endsAtViolation: v.optional(v.boolean()),

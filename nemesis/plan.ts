@@ -80,6 +80,8 @@ export interface Plan {
   readonly faults: readonly PlannedFault[]
   /** Faults that react to the system. */
   readonly scenarios?: Scenarios
+  /** The seed has chosen the kinds of faults, and not the user. The run then does not depend on each having an effect. */
+  readonly hasDrawnFaults?: boolean
   /** The default faults that are not in the plan because the system does not support them, with the reasons. */
   readonly leftOut?: Readonly<Record<string, string>>
   /**

@@ -4,6 +4,7 @@
  */
 
 import type { Random } from '../cluster/base/random.ts'
+import { lookUp, setting } from '../cluster/base/usage.ts'
 import { changeScenarios } from './change-scenarios.ts'
 import { isExtra, isMembership } from './registry.ts'
 import type { Label, Scenarios } from './scenario.ts'
@@ -212,11 +213,27 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   single: {
     needs: [],
     minNodes: 1,
-    write(s) {
-      s.drawn()
-      s.wait(1, 3)
-    },
+    write: (s) => single(s),
   },
+}
+
+export const allScenarios: Readonly<Record<string, Scenario>> = { ...scenarios, ...changeScenarios }
+
+/** Throws a `UsageError` for an unknown name. With `faults`, the error says that one of those would also do. */
+export function scenarioNamed(name: string, faults?: Readonly<Record<string, unknown>>): Scenario {
+  if (faults && !Object.hasOwn(allScenarios, name))
+    lookUp('scenario or fault', { ...allScenarios, ...faults }, name, (similar) => setting('start-with', [similar]))
+  return lookUp('scenario', allScenarios, name, (similar) => setting('scenario', [similar]))
+}
+
+export function minNodesOf({ minNodes = 3 }: Scenario): number {
+  return minNodes
+}
+
+/** Default: a random fault. */
+function single(s: Script, fault?: string): void {
+  s.drawn(fault)
+  s.wait(1, 3)
 }
 
 interface Outage {
@@ -246,21 +263,23 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const { among, calmMs, durationMs, faultLengthMs = 2000, faults, nodes, only, random, slowShare } = options
   const { requestFaults = [] } = options
   const count = Math.min(mostScenarios, Math.ceil(durationMs / faultLengthMs))
-  const isPossible = ([name, { minNodes = 3, needs }]: Card): boolean =>
-    among?.includes(name) !== false && nodes >= minNodes && needs.every((fault) => allows(faults, fault))
+  const isPossible = ([name, scenario]: Card): boolean =>
+    among?.includes(name) !== false &&
+    nodes >= minNodesOf(scenario) &&
+    scenario.needs.every((fault) => allows(faults, fault))
   const changesMembers = faults.some((choice) => isMembership(choice, options))
   const usual = deal(Object.entries(scenarios).filter(isPossible), count, random)
   const deck = changesMembers ? Object.entries(changeScenarios).filter(isPossible) : []
   // A run without a confirmed change is vacuous, so a scenario with a plain one comes first.
   const openers = random.fork('opener').shuffle(deck.filter(([, { mayOpen }]) => mayOpen))
   const changing = [...openers.slice(0, 1), ...deal(deck, count, random.fork('changes'))]
-  const own = faults.filter(isExtra)
+  const own = faults.filter((choice) => isExtra(choice) || options.overlapping?.includes(choice))
   // With the fault `membership`, three of four scenarios are about it.
   const mixed = usual.map((card, at) => (at % 4 < 3 && changing.shift()) || card)
-  const named = Object.entries({ ...scenarios, ...changeScenarios }).filter(
-    (card) => only?.includes(card[0]) && isPossible(card),
-  )
-  const list = (named.length > 0 ? deal(named, count, random) : mixed).map(([name, { write, keepsLinks }], at) => {
+  const named = Object.entries(allScenarios).filter((card) => only?.includes(card[0]) && isPossible(card))
+  const first = (options.first ?? []).map((name) => cardFor(name, options))
+  const cards = [...first, ...(named.length > 0 ? deal(named, count, random) : mixed)]
+  const list = cards.map(([name, { write, keepsLinks }], at) => {
     const script = new Script({ ...options, random: random.fork(`scenario ${at}`) })
     // The first scenario measures the failover time.
     const isSlow = at > 0 && !keepsLinks && script.has('weather:slow') && script.random.chance(slowShare)
@@ -278,6 +297,14 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
 }
 
 type Card = readonly [name: string, scenario: Scenario]
+
+/** `name` is that of a scenario, or one of the faults. */
+function cardFor(name: string, options: DrawScenariosOptions): Card {
+  if (!options.faults.includes(name)) return [name, scenarioNamed(name)]
+  // Unlike a single request, this scenario waits until the change is complete.
+  if (name === 'membership' && isMembership(name, options)) return ['turnover', scenarioNamed('turnover')]
+  return ['single', { needs: [name], write: (s) => single(s, name) }]
+}
 
 function deal(deck: readonly Card[], count: number, random: Random): Card[] {
   const rounds = deck.length === 0 ? 0 : Math.ceil(count / deck.length)

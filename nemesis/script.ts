@@ -21,6 +21,10 @@ export interface DrawScenariosOptions extends FaultNames {
   readonly calmMs?: number | undefined
   /** The names of the only scenarios that are drawn. Default: all that the faults allow. */
   readonly only?: readonly string[] | undefined
+  /** The scenarios that come first, in this order. The name of a fault stands for a scenario with only that fault. */
+  readonly first?: readonly string[] | undefined
+  /** Faults that overlap the steps of scenarios, as own faults do. Default: none. */
+  readonly overlapping?: readonly string[]
   /** The names of the scenarios that may be drawn. Default: all. */
   readonly among?: readonly string[] | undefined
   /** The share of scenarios during which all links are slow. */

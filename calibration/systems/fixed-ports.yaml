@@ -7,3 +7,4 @@ operations:
   write: { request: POST /op, body: { f: write, key: '{key}', value: '{value}' } }
 surelyFailed: [409]
 defaults: { faults: [partition, pause] }
+vary: { faults: [partition, pause] }

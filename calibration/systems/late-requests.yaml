@@ -7,4 +7,5 @@ operations:
   write: { request: POST /op, body: { f: write, key: '{key}', value: '{value}' } }
 surelyFailed: [409]
 defaults: { faults: [partition, pause] }
+vary: { faults: [partition, pause] }
 protocol: raft

@@ -51,6 +51,8 @@ export interface Variations {
   readonly workloadOptions?: Readonly<Record<string, readonly Scalar[]>>
   /** Each run uses some of these faults, given as `NAME` or `NAME:TARGET`. */
   readonly faults?: readonly string[]
+  /** Workloads and faults that are never drawn, each with the reason, which the summary of a campaign quotes. */
+  readonly exclude?: Readonly<Record<string, string>>
 }
 
 /** The sizes that campaigns try if a definition names none. */

@@ -48,6 +48,10 @@ export const vary = object({
   options: described('Values for each option of the system.', v.optional(record(choices(scalar)))),
   workloadOptions: described('Values for each option of the workload.', v.optional(record(choices(scalar)))),
   faults: described('Each run uses some of these faults, given as NAME or NAME:TARGET.', v.optional(names)),
+  exclude: described(
+    'Workloads and faults that campaigns never draw, each with the reason.',
+    v.optional(record(v.string('a reason'))),
+  ),
 } satisfies FieldsOf<Variations>)
 
 export const option = object({

@@ -55,6 +55,8 @@ export interface SystemKind {
   readonly workloadDefaults?: Readonly<Record<string, Options>>
   /** What campaigns vary, beyond what the defaults leave open. */
   readonly vary?: Variations
+  /** Its definition leaves the number of nodes open, so campaigns also try four. Default: false. */
+  readonly hasOpenSize?: boolean
   /** The faults from which runs draw if none are named. Default: those that every correct store survives. */
   readonly usualFaults?: readonly string[]
   /** The workloads of campaigns that name none. Default: those that its operations allow. */

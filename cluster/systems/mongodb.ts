@@ -148,6 +148,7 @@ export const mongodb = defineSystem<Client>({
     faults: ['partition:isolate-leader', 'kill:leader'],
     ...{ faultLengthMs: 6000, calmMs: 5000, opTimeoutMs: 2000, recoveryMs: 60_000 }, // An election takes over 2 s.
   },
+  vary: { exclude: { clock: 'MongoDB requires synchronized clocks' } },
   version: ['mongod', '--version'],
   install: 'micromamba create -p DIR -c conda-forge mongodb, and put DIR/bin on PATH',
   packages: ['mongodb'],

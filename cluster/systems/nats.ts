@@ -110,8 +110,12 @@ export const natsSystem = thirdPartySystem(
     // Updates are lost if several clients write and compare-and-set one key at the same time: see nats-server issue
     // 4320.
     defaults: { workload: 'register', workloadOptions: { rate: 0, keys: 1, cas: 60 }, faults: [], timeLimitS: 10 },
-    // Later versions fail only under faults, and take up to 10 s to replace a leader.
-    vary: { timeLimitS: [45], workloadOptions: { rate: [20], keys: [1, 4, 16] } },
+    vary: {
+      // Later versions fail only under faults, and take up to 10 s to replace a leader.
+      timeLimitS: [45],
+      workloadOptions: { rate: [20], keys: [1, 4, 16] },
+      exclude: { power: 'NATS syncs only every two minutes, unless you pass `--set sync_interval=always`' },
+    },
     version: ['nats-server', '--version'],
     install: 'apt-get install nats-server',
     packages: ['@nats-io/transport-node', '@nats-io/jetstream', '@nats-io/kv'],

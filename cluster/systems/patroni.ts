@@ -66,6 +66,7 @@ export const patroniSystem = thirdPartySystem(
       timeLimitS: 90,
       ...{ faultLengthMs: 25_000, calmMs: 10_000, recoveryMs: 60_000 }, // The lease of a lost leader lasts 20 s.
     },
+    vary: { exclude: { power: 'PySyncObj, which stores the lease, does not sync its journal after a write' } },
     get version() {
       return ['sh', '-c', 'echo "$(patroni --version), $("$0" --version)"', postgresProgram('postgres')]
     },

@@ -46,6 +46,7 @@ export const raftKvSystem = builtInSystem({
   bugs,
   sessions: { attempts: attemptsPerTimeout },
   frequentSnapshots: { options: { snapshotEvery: 20, keepEntries: 0 } },
+  hasOpenSize: true,
   // Shorter time-outs, as in simulation, would only replace leaders all the time on a busy machine.
   vary: {
     nodes: [3, 3, 5],

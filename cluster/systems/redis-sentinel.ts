@@ -123,6 +123,12 @@ export const redisSentinelSystem = thirdPartySystem(
       timeLimitS: 60,
       recoveryMs: 30_000, // After a heal, Sentinels need up to 15 s to make a replica of the old master.
     },
+    vary: {
+      exclude: {
+        power: 'Redis syncs only once a second, unless you pass `--set appendfsync=always`',
+        clock: 'after a jump of its clock, a Sentinel stops acting for 30 s',
+      },
+    },
     version: ['redis-server', '--version'],
     install: 'apt-get install redis-server',
     packages: ['redis'],

@@ -58,6 +58,7 @@ export const zookeeperSystem = thirdPartySystem(
     },
     // A set shows lost writes that later writes to a register would cover.
     defaults: { workload: 'g-set', faults: ['pause', 'kill'], timeLimitS: 60 },
+    vary: { exclude: { register: '`sync` is no quorum operation, so ZooKeeper does not promise linearizable reads' } },
     version: ['sh', '-c', 'dpkg-query -W zookeeper | tr "\\t" " "'],
     needs: jars,
     install: 'apt-get install zookeeper',

@@ -4,7 +4,8 @@ import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/pla
 import { failuresOf } from '../../results/findings/failures.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
-import { type RunSituations, situationsOf } from '../../results/situations/of-run.ts'
+import { situationsOf } from '../../results/situations/of-run.ts'
+import { tallyOf } from '../../results/situations/tally.ts'
 import { DamagedRunError, readRun } from '../../results/store/load.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { systemNamed } from '../plan/parts.ts'
@@ -36,7 +37,11 @@ export async function simulate(planned: PlannedRun, signal?: AbortSignal): Promi
   const run = await runSimulated(plan, { repeats, signal })
   for (const each of signaturesOf(run.outcome)) repeated.add(each)
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
-  const finished = finishedRun(planned, run.outcome, { seconds: run.seconds, situations })
+  const finished = finishedRun(planned, run.outcome, {
+    seconds: run.seconds,
+    situations,
+    tally: tallyOf({ ...run, plan }),
+  })
   return withFaults(finished, run)
 }
 
@@ -53,11 +58,13 @@ export function withFaults(
   }
 }
 
-/** Counts the situations of a stored real run. There are none if its files are removed, or damaged as on a full disk. */
-export function storedSituations(dir: string): { readonly situations?: RunSituations } {
+/** Counts what a stored real run has tested. Returns nothing if its files are removed, or damaged as on a full disk. */
+export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tally'> {
   try {
     const run = readRun(dir)
-    return { situations: situationsOf({ ...run, mode: 'real', kind: systemNamed(run.plan.system.name) }) }
+    const { outcome, plan } = run
+    const situations = situationsOf({ ...run, mode: 'real', kind: systemNamed(plan.system.name) })
+    return { situations, ...(outcome && { tally: tallyOf({ ...run, outcome }) }) }
   } catch (error) {
     if (error instanceof DamagedRunError) return {}
     throw error
@@ -67,7 +74,7 @@ export function storedSituations(dir: string): { readonly situations?: RunSituat
 export function finishedRun(
   { id, mode, group, plan, repeat }: PlannedRun,
   outcome: Outcome,
-  more: Pick<CampaignRun, 'seconds' | 'dir' | 'systemVersion' | 'situations'>,
+  more: Pick<CampaignRun, 'seconds' | 'dir' | 'systemVersion' | 'situations' | 'tally'>,
 ): FinishedRun {
   const { name, bug } = plan.system
   const failures = failuresOf(name, outcome)

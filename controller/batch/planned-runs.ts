@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import type { Offer } from '../../results/situations/coverage.ts'
+import { emptyTally, type Tally } from '../../results/situations/tally.ts'
 import { wrapStoreError } from '../../results/store/disk.ts'
 import { isFields } from '../../results/store/fields.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
@@ -12,8 +14,10 @@ import { systemNamed } from '../plan/parts.ts'
 import { numberOf, seedAfter, seedText } from '../plan/seed.ts'
 import { planOf } from '../planner/planner.ts'
 import { longestTimeoutMs } from '../planner/ranges.ts'
+import { repertoireOf } from '../planner/repertoire.ts'
 import { switchesFor, withCampaignChoices } from '../planner/v1/planner.ts'
 import { repeatCommand } from '../run/environment.ts'
+import { Steering } from './steering.ts'
 
 /** One run, ready to be done on any machine. */
 export interface PlannedRun {
@@ -38,7 +42,10 @@ export interface PlannedRuns {
   /** `Infinity` if only the time ends the campaign. */
   readonly count: number
   idAt(index: number): string
-  planned(id: string): PlannedRun & { readonly repeat: string }
+  /** With `seen`, which counts the finished runs on real processes, the run gets what those have missed. */
+  planned(id: string, seen?: Tally): PlannedRun & { readonly repeat: string }
+  /** What the runs can draw, and what they leave out. */
+  repertoire?(): readonly Offer[]
   /** Lets a finished run change the plans of later ones. */
   learn?(plan: Plan, outcome: Pick<Outcome, 'outcome' | 'counts'>): void
 }
@@ -52,13 +59,16 @@ export function simulatedRuns(options: PlanOptions, count: number, workloads: re
     systemOptions: options.systemOptions,
     count,
     idAt: (index) => `seed ${seedAfter(options.seed, index)}`,
-    planned(id) {
+    planned(id, seen) {
       const seed = id.slice('seed '.length)
       const workload = workloads[numberOf(seed) % workloads.length]
-      const asked = withCampaignChoices({ ...options, ...(workload && { workload }), seed, isSimulated: true })
+      const open = withCampaignChoices({ ...options, ...(workload && { workload }), seed, isSimulated: true })
+      // The results must not depend on the order in which threads finish. So only the first run gets the named faults.
+      const asked = seen && seed === options.seed ? new Steering().steered(open, emptyTally) : open
       const plan = planOf(asked)
       return { id, mode: 'sim', group: asWord(plan.workload.name), plan, repeat: repeatCommand(asked) }
     },
+    repertoire: () => repertoireOfAll({ ...options, isSimulated: true }, { workloads }),
   }
 }
 
@@ -68,6 +78,8 @@ export interface CampaignDefinition {
   readonly runs: readonly { readonly id: string; readonly asked: PlanOptions }[]
   /** Present if the campaign has no list of runs, but draws a varied plan for each seed until its time is over. */
   readonly open?: OpenCampaign
+  /** The faults of `runs` are the defaults of the system, and not named by the user. Default: false. */
+  readonly hasDefaultFaults?: boolean
 }
 
 export interface OpenCampaign extends Pick<CampaignMatrix, 'common'> {
@@ -101,7 +113,7 @@ export function planCampaign({ workloads, faultSets, seeds, common }: CampaignMa
   return { campaign: 1, runs }
 }
 
-export function realRuns({ open, runs }: CampaignDefinition): PlannedRuns {
+export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): PlannedRuns {
   if (open !== undefined) return openRuns(open)
   const options = new Map(runs.map(({ id, asked }) => [id, asked]))
   const [first] = options.values()
@@ -115,15 +127,27 @@ export function realRuns({ open, runs }: CampaignDefinition): PlannedRuns {
     planned(id) {
       const asked = options.get(id)
       if (asked === undefined) throw new Error(`the campaign has no run ${id}`)
-      const group = id.slice(0, id.lastIndexOf(' '))
-      return { id, mode: 'real', group, plan: planOf(asked), repeat: repeatCommand(asked) }
+      return { id, mode: 'real', group: groupOf(id), plan: planOf(asked), repeat: repeatCommand(asked) }
+    },
+    repertoire() {
+      const groups = new Map(runs.map(({ id, asked }) => [groupOf(id), asked]))
+      const offers = [...groups.values()].flatMap(repertoireOf)
+      return offers.map(({ isRequired, ...offer }) =>
+        isRequired && !(hasDefaultFaults && offer.kind === 'fault') ? { ...offer, isRequired } : offer,
+      )
     },
   }
+}
+
+function groupOf(id: string): string {
+  return id.slice(0, id.lastIndexOf(' '))
 }
 
 function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCampaign): PlannedRuns {
   /** The longest drawn timeout that the system did not meet. */
   let unmetMs = 0
+  const steering = new Steering()
+  const switches = switchesFor(String(firstSeed), { isVaried: true, hasScenarios: true })
   return {
     mode: 'real',
     system: common.system ?? defaults.system,
@@ -131,24 +155,35 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
     systemOptions: common.systemOptions,
     count: Number.POSITIVE_INFINITY,
     idAt: (index) => `run ${seedAfter(String(firstSeed), index)}`,
-    planned(id) {
+    planned(id, seen) {
       const seed = id.slice('run '.length)
       const index = numberOf(seed) - numberOf(String(firstSeed))
       const faults = faultSets[index % faultSets.length]
       const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
       const named = { ...(faults && { faults }), ...(workload && { workload }) }
-      const switches = switchesFor(seed, { isVaried: true, hasScenarios: true })
-      const open = withCampaignChoices({ ...common, ...named, seed, ...switches })
+      const drawn = withCampaignChoices({ ...common, ...named, seed, ...switches })
+      const open = seen ? steering.steered(drawn, seen) : drawn
       const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
       const plan = planOf(asked)
       return { id, mode: 'real', group: asWord(plan.workload.name), plan, repeat: repeatCommand(asked) }
     },
+    repertoire: () => repertoireOfAll({ ...common, ...switches, seed: String(firstSeed) }, { workloads, faultSets }),
     learn({ opTimeoutMs }, { counts, outcome }) {
       const { defaults: usual } = systemNamed(common.system ?? defaults.system)
       const isDrawn = (common.opTimeoutMs ?? usual?.opTimeoutMs) === undefined && opTimeoutMs < longestTimeoutMs
       if (isDrawn && outcome === 'vacuous' && counts.info > counts.ok) unmetMs = Math.max(unmetMs, opTimeoutMs)
     },
   }
+}
+
+/** The repertoire of runs that take these workloads and fault sets in turn. An empty list leaves the choice open. */
+function repertoireOfAll(
+  options: PlanOptions,
+  { workloads = [], faultSets = [] }: Pick<OpenCampaign, 'workloads' | 'faultSets'>,
+): Offer[] {
+  const each = workloads.length === 0 ? [options] : workloads.map((workload) => ({ ...options, workload }))
+  const all = faultSets.length === 0 ? each : each.flatMap((one) => faultSets.map((faults) => ({ ...one, faults })))
+  return all.flatMap(repertoireOf)
 }
 
 /** The first word of a group is its workload, whose path may contain spaces. */

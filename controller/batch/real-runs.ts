@@ -12,7 +12,7 @@ import { outcomes } from '../../results/store/outcome.ts'
 import { systemNamed } from '../plan/parts.ts'
 import type { RunOptions } from '../run/prepare.ts'
 import { runReal } from '../run/run.ts'
-import { type FinishedRun, finishedRun, storedSituations, withFaults } from './finished-run.ts'
+import { type FinishedRun, finishedRun, storedCounts, withFaults } from './finished-run.ts'
 import { Load } from './load.ts'
 import type { PlannedRun } from './planned-runs.ts'
 
@@ -82,7 +82,7 @@ export async function doRealHere(planned: PlannedRun, options: RealOptions): Pro
       seconds: (performance.now() - startMs) / 1000,
       dir,
       ...(systemVersion && { systemVersion }),
-      ...storedSituations(dir),
+      ...storedCounts(dir),
     })
     return withFaults(finished, { evidence, shortened })
   }

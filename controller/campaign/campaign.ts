@@ -13,7 +13,7 @@ import { type FindingRow, findingsText, isOpen, rowOf, statusText } from '../../
 import { readFindings } from '../../results/findings/store.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'
-import { type SituationRow, situationLines } from '../../results/situations/rows.ts'
+import { missingText, type Tested, tableLines } from '../../results/situations/table.ts'
 import { StoreError } from '../../results/store/disk.ts'
 import { removeRun } from '../../results/store/list/prune.ts'
 import { readRow } from '../../results/store/list/run-list.ts'
@@ -207,7 +207,7 @@ export class Campaign {
     const counts = Object.entries(summary.outcomes).map(([outcome, times]) => `${times} ${outcome}`)
     console.log(`${plural(summary.finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}`)
     if (summary.notSimulated !== undefined) printNotSimulated(summary.notSimulated)
-    printSituations(this.results.situations())
+    printTested(summary)
     printFindings(this.results.findings().map((finding) => rowOf(finding, root)))
     for (const problem of this.#examples.problems) console.log(pc.red(problem))
     if (this.#crash !== undefined) throw this.#crash
@@ -252,8 +252,11 @@ function printNotSimulated(why: string): void {
   console.log(pc.yellow(notSimulatedText(why).split('\n').map(visible).join('\n')))
 }
 
-function printSituations(rows: readonly SituationRow[]): void {
-  if (rows.length > 0) console.log(wrapped(['situations reached', ...situationLines(rows)].map(visible).join('\n')))
+function printTested(tested: Tested): void {
+  const lines = tableLines(tested)
+  if (lines.length > 0) console.log(wrapped(['tested', ...lines].map(visible).join('\n')))
+  const missing = missingText(tested)
+  if (missing !== undefined) console.log(pc.yellow(visible(`The campaign has not passed: ${missing}`)))
 }
 
 /** The open findings come last. Of the others, one line each is enough. */

@@ -110,8 +110,8 @@ describe('a campaign on real processes', () => {
       hits: 2,
       runs: 2,
     })
-    expect(read('summary.md')).toContain('| leader changes | 7 | 2 of 2 |  |')
-    expect(read('summary.md')).toMatch(/\| crash points hit \| never \| 0 of 2 \| .*`simulate --faults crash-point`/)
+    expect(read('summary.md')).toContain('| situations | leader changes 7 |')
+    expect(read('summary.md')).toMatch(/\| never: crash points hit \| .*`simulate --faults crash-point`/)
   })
 
   test('lists runs under the name of their finding, and knows their own signatures when it continues', () => {

@@ -9,7 +9,7 @@ import { findingsOf, unexplainedIn } from '../../results/findings/findings.ts'
 import { failuresIn, findingOf } from '../../results/findings/grouping.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { formerSignatureOf } from '../../results/findings/signatures.ts'
-import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
+import { missingRows } from '../../results/situations/coverage.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import { versionText } from '../../results/store/run.ts'
@@ -22,10 +22,11 @@ import {
   readCampaign,
   writeCampaignSummaries,
 } from '../../results/summaries/of-campaign.ts'
-import { storedSituations } from '../batch/finished-run.ts'
+import { storedCounts } from '../batch/finished-run.ts'
 import type { PlannedRun, PlannedRuns } from '../batch/planned-runs.ts'
 import { numberOf } from '../plan/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
+import { CampaignCoverage } from './coverage.ts'
 
 export interface ResultsOptions {
   /** The directory of the campaign, and that of the runs. */
@@ -72,8 +73,7 @@ export class CampaignResults {
   /** Valid simulated runs that are not in `#runs`. An integer sum does not depend on the order of the runs. */
   #onlyCounted = 0
   #onlyCountedUs = 0
-  /** The situations of simulated runs are only summed up. Those of real runs stay in `#runs`, as a run may be repeated. */
-  #simulated = noSituations
+  readonly #coverage = new CampaignCoverage()
 
   constructor(options: ResultsOptions) {
     this.#options = options
@@ -90,8 +90,10 @@ export class CampaignResults {
     this.#isTimed = isTimed
     this.#given = 0
     this.#ended = 0
-    const runs = planned.mode === 'real' ? (this.#before?.runs ?? []) : []
-    for (const run of runs) this.add(earlier(run, this.#options.dir, planned.system))
+    if (planned.mode === 'sim') return
+    const runs = (this.#before?.runs ?? []).map((run) => earlier(run, this.#options.dir, planned.system))
+    for (const run of runs) this.#list(run)
+    this.#coverage.resume(runs, this.#before?.coverage)
   }
 
   /**
@@ -103,15 +105,20 @@ export class CampaignResults {
     const repeatsFirst = this.#isEndless && this.#repeated.size > 0
     while (!repeatsFirst && planned !== undefined && this.#given < planned.count) {
       const id = planned.idAt(this.#given++)
-      if (!this.#tries.has(id)) return planned.planned(id)
+      if (!this.#tries.has(id)) return planned.planned(id, this.#coverage.realTally())
     }
     const [again] = this.#repeated
     if (again === undefined) return undefined
     this.#repeated.delete(again)
-    return planned?.planned(again)
+    return planned?.planned(again, this.#coverage.realTally())
   }
 
   add(run: CampaignRun): void {
+    this.#list(run)
+    this.#coverage.add(run)
+  }
+
+  #list(run: CampaignRun): void {
     const { id, mode, outcome, repeat, seconds } = run
     const tries = (this.#tries.get(id) ?? 0) + 1
     this.#tries.set(id, tries)
@@ -121,8 +128,8 @@ export class CampaignResults {
     const isUseless = outcome === 'harness' || (outcome === 'vacuous' && !this.#isEndless)
     if (isPlanned && mode === 'real' && isUseless && tries === 1) this.#repeated.add(id)
     else this.#repeated.delete(id)
-    const { situations, ...listed } = run
-    if (mode === 'sim') this.#simulated = withRun(this.#simulated, situations)
+    if (isPlanned && this.#planned) this.#coverage.offer(this.#planned)
+    const { situations: _situations, tally: _tally, ...listed } = run
     const { validListed = 10_000 } = this.#options
     if (mode === 'sim' && outcome === 'valid' && numberOf(id) - numberOf(this.#planned?.idAt(0) ?? '') >= validListed) {
       this.#onlyCounted++
@@ -152,11 +159,6 @@ export class CampaignResults {
     return keepGoing ? findings : findings.filter(({ sightings }) => sightings.at(-1)?.status !== 'not seen')
   }
 
-  situations(): SituationRow[] {
-    const runs = [...this.#runs.values()]
-    return situationRows(runs.reduce((totals, { situations }) => withRun(totals, situations), this.#simulated))
-  }
-
   /** Writes the summaries. Throws a `StoreError` if they cannot be written. */
   write(options: SummaryOptions): CampaignSummary {
     return writeCampaignSummaries(this.#options.dir, this.#facts(options))
@@ -184,6 +186,8 @@ export class CampaignResults {
       const isDrawn = each === 'sim' || this.#isEndless
       return exitCodeOfRuns(isDrawn ? 'drawn' : 'named', seen, each === 'sim' ? this.#onlyCounted : 0)
     }
+    const tested = this.#coverage.tested()
+    const lacksNamed = tested.coverage !== undefined && missingRows(tested.coverage).length > 0
     const isOver = this.#isTimed && !isCutShort && this.#ended > 0
     const missing = isOver || !Number.isFinite(this.left) ? 0 : this.left
     return {
@@ -195,12 +199,12 @@ export class CampaignResults {
         ...codes,
         ...modes.map(codeOf),
         ...(this.canary?.isCaught === false && this.finished > 0 ? [outcomes.harness.exitCode] : []),
-        ...(isCutShort && this.left > 0 ? [outcomes.vacuous.exitCode] : []),
+        ...((isCutShort && this.left > 0) || lacksNamed ? [outcomes.vacuous.exitCode] : []),
       ]),
       ...(this.canary === undefined ? {} : { canary: this.canary }),
       ...(notSimulated === undefined ? {} : { notSimulated }),
       findings: findings.map((finding) => rowOf(finding, root)),
-      situations: this.situations(),
+      ...tested,
       runs: runs.map((run) => withNamesOfFindings(run, findings)),
       planned: this.finished + missing,
       onlyCounted: this.#onlyCounted,
@@ -247,14 +251,14 @@ function withNamesOfFindings(run: CampaignRun, findings: readonly Finding[]): Ca
   return names[0] === undefined ? run : { ...run, signature: names[0], findings: [...new Set(names)] }
 }
 
-/** A run as the summary of an earlier process lists it. Older versions listed neither its finding nor its situations. */
+/** A run as the summary of an earlier process lists it. Older versions listed neither its finding nor what it tested. */
 function earlier({ findings: _names, ...listed }: CampaignRun, campaign: string, system: string): CampaignRun {
-  const { outcome, failures, signature, situations } = listed
+  const { outcome, failures, signature, tally } = listed
   const dir = listed.dir === undefined ? undefined : resolve(campaign, listed.dir)
   const run: CampaignRun = {
     ...listed,
     mode: 'real',
-    ...(dir === undefined ? {} : { dir, ...(situations === undefined && storedSituations(dir)) }),
+    ...(dir === undefined ? {} : { dir, ...(tally === undefined && storedCounts(dir)) }),
   }
   if (!isFailure(outcome)) return run
   if (failures?.[0]) return { ...run, signature: failures[0].signature }

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../cluster/base/usage.ts'
+import { scenarioNamed } from '../../nemesis/scenarios.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import {
   type CampaignDefinition,
@@ -18,6 +19,7 @@ import { defaults } from '../plan/options.ts'
 import { usualWorkloads, workloadsWithOptions } from '../plan/parts.ts'
 import { seedAfter, withVariation } from '../plan/seed.ts'
 import { subjectOf, supportOf } from '../plan/subject.ts'
+import { withFaults } from '../planner/needs.ts'
 import { planOf } from '../planner/planner.ts'
 import { switchesFor } from '../planner/v1/planner.ts'
 import {
@@ -27,6 +29,7 @@ import {
   jobsOption,
   nameList,
   planOptionsFrom,
+  scenarioOption,
   timeLeft,
   whole,
   workloadsOption,
@@ -52,9 +55,10 @@ export function campaignCommand(): Command {
     .addOption(workloadsOption())
     .option(
       '--faults <sets>',
-      `comma-separated fault sets such as kill+pause, or none (default: set by the system, or ${defaults.faults.join(',')},${all}; with --for, also power cuts, crash points, and slow links and disks)`,
+      `comma-separated fault sets such as kill+pause, or none (default: set by the system, or ${defaults.faults.join(',')},${all}; with --for, all that the system supports)`,
       faultSets,
     )
+    .addOption(scenarioOption())
     .option(
       '--seeds <n>',
       `number of seeds per combination (default: ${defaultSeeds}; with --for, no limit)`,
@@ -107,7 +111,8 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
   }
   const [workload] = options.workloads ?? []
   const first = withVariation(firstSeed, false)
-  const { system } = planOf({ ...common, ...(workload && { workload }), seed: first, faults: [] })
+  const { scenarios: _scenarios, ...settings } = common
+  const { system } = planOf({ ...settings, ...(workload && { workload }), seed: first, faults: [] })
   const subject = subjectOf(common)
   const { kind } = subject
   const { defaults: usual } = kind
@@ -116,15 +121,18 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
   const usualFaults = (usual?.faults?.length ? usual.faults : defaults.faults).filter(
     (name) => whyNot(name) === undefined,
   )
+  // A scenario needs several faults together.
+  const needed = options.scenario?.flatMap((name) => scenarioNamed(name).needs)
+  const single = usualFaults.length > 1 ? usualFaults.map((name) => [name]) : []
   const definition = planCampaign({
     workloads: options.workloads ?? (usual?.workload === undefined ? supported : [usual.workload]),
-    faultSets: faultSets ?? [...(usualFaults.length > 1 ? usualFaults.map((name) => [name]) : []), usualFaults],
+    faultSets: faultSets ?? (needed ? [withFaults(usualFaults, needed)] : [...single, usualFaults]),
     seeds: Array.from({ length: options.seeds ?? defaultSeeds }, (_none, at) => seedAfter(first, at)),
     common,
   })
   // Draws every plan once, so that a wrong option is reported now and not after hours.
   for (const { asked: planOptions } of definition.runs) planOf(planOptions)
-  return definition
+  return faultSets === undefined ? { ...definition, hasDefaultFaults: true } : definition
 }
 
 /** A night is refused, as it also contains a simulation. */

@@ -103,9 +103,9 @@ function seedsOf(options: NightlyOptions): PlannedRuns {
   const seeds = simulatedRuns(first, Number.POSITIVE_INFINITY, options.workloads)
   return {
     ...seeds,
-    planned(id) {
+    planned(id, seen) {
       try {
-        return seeds.planned(id)
+        return seeds.planned(id, seen)
       } catch (error) {
         if (!(error instanceof UsageError)) throw error
         throw new NotSimulated(seeds.system, `the simulation refuses ${error.usage.given}`)

@@ -27,6 +27,8 @@ export interface SetupOptions {
   readonly preferLeader?: boolean
   readonly audit?: boolean
   readonly scenarios?: boolean
+  readonly scenario?: readonly string[]
+  readonly startWith?: readonly string[]
   readonly changes?: boolean
   readonly vary?: boolean
   readonly root: string
@@ -101,10 +103,22 @@ export function addChanges(command: Command, usually: string): Command {
     .option('--no-changes', 'do not add these faults (default: see --changes)')
 }
 
+export function scenarioOption(): Option {
+  const text =
+    'comma-separated names of the only scenarios to play, such as straggler (default: all that the faults allow)'
+  return new Option('--scenario <names>', text).argParser(someNames)
+}
+
+export function startWithOption(): Option {
+  const text =
+    'comma-separated scenarios and faults to play first; campaigns add it for what has not run yet (default: none)'
+  return new Option('--start-with <names>', text).argParser(someNames)
+}
+
 export function workloadsOption(): Option {
   return new Option(
     '--workload, --workloads <names>',
-    'comma-separated workload names or files (default: set by the system, or all that it supports; register,append for raft-kv and its variants)',
+    'comma-separated workload names or files (default: all that the system supports; without --for, its usual ones)',
   ).argParser(someNames)
 }
 
@@ -249,6 +263,8 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.preferLeader && { prefersLeader: true }),
     ...(options.audit !== undefined && { isAudited: options.audit }),
     ...(options.scenarios !== undefined && { hasScenarios: options.scenarios }),
+    ...(options.scenario && { scenarios: options.scenario }),
+    ...(options.startWith && { startsWith: options.startWith }),
     ...(options.changes !== undefined && { hasChanges: options.changes }),
     ...(options.vary && { isVaried: true }),
   }
@@ -257,6 +273,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
 /** All settings that a plan contains. They cannot be combined with `--plan`. */
 export const settings = [
   ...['seed', 'system', 'bug', 'nodes', 'workload', 'faults', 'clients', 'time', 'faultLength', 'calm'],
+  ...['scenario', 'startWith'],
   ...[
     'set',
     'with',

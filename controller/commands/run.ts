@@ -9,7 +9,17 @@ import type { EndedRun } from '../run/run.ts'
 import { annotateRun, coloured } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
 import { safeJson } from '../terminal/safe-output.ts'
-import { addChanges, addSetup, addYes, nameList, planOptionsFrom, type SetupOptions, settings } from './options.ts'
+import {
+  addChanges,
+  addSetup,
+  addYes,
+  nameList,
+  planOptionsFrom,
+  type SetupOptions,
+  scenarioOption,
+  settings,
+  startWithOption,
+} from './options.ts'
 
 interface RunCommandOptions extends SetupOptions {
   readonly plan?: string
@@ -39,6 +49,8 @@ export function runCommand(): Command {
       'trigger faults on events, such as an election (default: on, unless the system sets its faults or --bug, --faults, --fault-length or --calm is given)',
     )
     .option('--no-scenarios', 'inject faults at fixed times (default: see --scenarios)')
+    .addOption(scenarioOption())
+    .addOption(startWithOption())
     .option('--vary', 'randomize the settings that are not given, as a campaign does', false)
     .addOption(
       new Option(

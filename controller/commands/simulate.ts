@@ -24,7 +24,9 @@ import {
   jobCount,
   nameList,
   planOptionsFrom,
+  scenarioOption,
   settings,
+  startWithOption,
   timeLeft,
   whole,
 } from './options.ts'
@@ -71,6 +73,8 @@ export function simulateCommand(): Command {
       'trigger faults on events, such as an election (default: in some runs; with --plain, as for `run`)',
     )
     .option('--no-scenarios', 'inject faults at fixed times (default: see --scenarios)')
+    .addOption(scenarioOption())
+    .addOption(startWithOption())
     .option(
       '--world <text>',
       'seed for everything except operations and faults, such as latencies (default: the seed of the run)',

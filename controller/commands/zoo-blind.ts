@@ -5,6 +5,7 @@
 
 import { plural } from '../../results/report/figures.ts'
 import { headlineOf } from '../../results/report/headline.ts'
+import { emptyTally, withTally } from '../../results/situations/tally.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { doRuns, doRunsHere } from '../batch/do-runs.ts'
 import { type PlannedRuns, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
@@ -52,12 +53,14 @@ export async function blindRows(bugs: ReadonlyMap<string, string>, options: Blin
 async function search(planned: PlannedRuns, forMs: number, { root, signal }: BlindOptions): Promise<Search> {
   const { mode } = planned
   let found: Search = { runs: 0, seconds: 0 }
+  let seen = emptyTally
   let isOver = forMs === 0
   await (mode === 'sim' ? doRunsHere : doRuns)({
     ...{ mode, root, signal },
-    next: () => (isOver || signal.aborted ? undefined : planned.planned(planned.idAt(found.runs))),
+    next: () => (isOver || signal.aborted ? undefined : planned.planned(planned.idAt(found.runs), seen)),
     onFinished({ outcome, run }) {
       if (mode === 'real') console.log(`  ${run.id}: ${outcome.outcome}: ${headlineOf(outcome).title} (${run.dir})`)
+      seen = withTally(seen, run.tally)
       const seconds = found.seconds + run.seconds
       const isLate = seconds * 1000 > forMs
       const isFinding = outcomes[outcome.outcome].exitCode === 1

@@ -231,6 +231,30 @@ describe('a node that never came back is not valid', () => {
   })
 })
 
+test.each([
+  ['drawn', 3, 'valid'],
+  ['drawn', 2, 'vacuous'],
+  ['named', 21, 'vacuous'],
+])('with a %s fault that had no effect and %i that had one, a run is %s', (how, effects, outcome) => {
+  const result = left({ evidence: [missed, ...Array<FaultEvidence>(effects).fill(effective)] })
+  expect(judge({ ...plan, hasDrawnFaults: how === 'drawn' }, workloads.register, result).outcome).toBe(outcome)
+})
+
+test.each([
+  ['dead', 60, 'valid'],
+  ['dead', 49, 'vacuous'],
+  ['back', 60, 'vacuous'],
+])('with 2,000 failures at a node that is %s and %i successes, a run is %s', (state, oks, outcome) => {
+  const attempt = (type: 'invoke' | 'fail'): HistoryEvent => ({ ...events[0]!, type, node: 'n3' })
+  const history = stamped([
+    ...served(oks),
+    ...Array.from({ length: 2000 }, () => [attempt('invoke'), attempt('fail')]).flat(),
+  ])
+  const dead = { timeUs: -2, type: 'node-dead', node: 'n3', wanted: true, how: 'killed' } as const
+  const lives = state === 'dead' ? [dead] : [dead, { timeUs: -1, type: 'node-ready', node: 'n3' } as const]
+  expect(judge(plan, workloads.register, left({ history, events: lives })).outcome).toBe(outcome)
+})
+
 test('one refuted fault makes a run vacuous, and unconfirmed ones do if they are all of their kind', () => {
   const judged = (...all: FaultEvidence[]) => judge(plan, workloads.register, left({ evidence: all }))
   const unconfirmed = evidence('partition', { unconfirmed: 'nothing changed' })

@@ -11,7 +11,7 @@ import type { Guarantee } from '../../workloads/definition/guarantee.ts'
 import type { SessionResult } from '../session/result.ts'
 import type { Verdict } from './key-value.ts'
 
-/** A run with fewer `ok` ops than this number, or this share of all ops, is `vacuous`. */
+/** A run with fewer `ok` ops than this number, or this share of the ops that a node could have served, is `vacuous`. */
 export const fewOks = 50
 const fewOksShare = 0.05
 /**
@@ -26,6 +26,8 @@ const shortTimeoutMs = 1000
 
 /** Scenarios use a kind of fault by chance, perhaps once. Its lack of effect counts only after this many tries. */
 const tellingTries = 3
+/** If the seed has chosen the faults, a run with this many effective ones counts although a kind had no effect. */
+const enoughEffects = 3
 
 /** `detail` follows the name of the outcome in the title. */
 export function reasonFor(outcome: OutcomeName, cause: string, detail?: string): Reason {
@@ -189,7 +191,7 @@ export function vacuousReasons(
   }
   const total = counts.ok + counts.fail + counts.info
   if (total === 0 && result.harness.length + result.crashes.length > 0) return [] // The clients never began.
-  if (counts.ok < fewOks || counts.ok < total * fewOksShare) {
+  if (counts.ok < fewOks || counts.ok < (total - refusedByDeadNodes(result)) * fewOksShare) {
     // Few answers can still prove that a history is illegal.
     const meaning = verdict === 'illegal' ? '' : ', too few to prove anything'
     return [
@@ -207,13 +209,14 @@ export function vacuousReasons(
   }
   if (evidence.length === 0 && faultsOf(plan).length > 0)
     return [reasonFor('vacuous', 'no scenario began in time', 'no fault began')]
-  const tookEffect = evidence.some(({ effect }) => effect !== undefined)
+  const effects = evidence.filter(({ effect }) => effect !== undefined).length
+  if (plan.hasDrawnFaults && effects >= enoughEffects) return []
   const needless = needlessFaults(plan, result)
   const kinds = [...new Set(evidence.map(({ planned }) => planned.fault))].filter((kind) => !needless.includes(kind))
   return kinds.flatMap((kind) => {
     const ofKind = evidence.filter(({ planned }) => planned.fault === kind)
     if (ofKind.some(({ effect }) => effect !== undefined)) return []
-    if (tookEffect && ofKind.length < tellingTries && plan.scenarios && kind !== 'membership') return []
+    if (effects > 0 && ofKind.length < tellingTries && plan.scenarios && kind !== 'membership') return []
     const unconfirmed = ofKind.find((each) => each.unconfirmed !== undefined)?.unconfirmed
     if (unconfirmed !== undefined)
       return [
@@ -248,6 +251,18 @@ export function untriedReasons(recorded: readonly Matched[]): Reason[] {
       `${f} never succeeded`,
     )
   })
+}
+
+/** Counts the ops that failed at a node between its death and its return. They fail at once, so there can be very many. */
+function refusedByDeadNodes({ events, history }: SessionResult): number {
+  const lives = Map.groupBy(
+    events.filter((event) => event.type === 'node-dead' || event.type === 'node-ready'),
+    ({ node }) => node,
+  )
+  return history.filter(
+    ({ node = '', timeUs, type }) =>
+      type === 'fail' && lives.get(node)?.findLast((event) => event.timeUs <= timeUs)?.type === 'node-dead',
+  ).length
 }
 
 /** Counts the seconds from the first fault to the end of the last one, and those of them in which an op was answered. */

@@ -46,6 +46,7 @@ const duration = [
   v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(longestMs)),
   `whole milliseconds from 1 to ${longestMs}`,
 ] as const
+const names = [v.array(text), 'an array of names'] as const
 const values = [v.custom(isObject), 'an object with a value for each option'] as const
 
 /** For each option, its schema and what a user is told to give. */
@@ -77,6 +78,8 @@ export const schemas = {
   systemOptions: values,
   workloadOptions: values,
   hasScenarios: flag,
+  scenarios: names,
+  startsWith: names,
   hasChanges: flag,
   isVaried: flag,
   isSimulated: flag,
@@ -91,6 +94,8 @@ const optionOfFlag: Readonly<Record<string, keyof Given>> = {
   'prefer-leader': 'prefersLeader',
   audit: 'isAudited',
   scenarios: 'hasScenarios',
+  scenario: 'scenarios',
+  'start-with': 'startsWith',
   changes: 'hasChanges',
   vary: 'isVaried',
   'fail-fast': 'failFast',

@@ -35,6 +35,10 @@ export interface PlanOptions {
   readonly workloadOptions?: Readonly<Record<string, unknown>>
   /** Whether the faults may be scenarios, which react to the system. Otherwise they have fixed times. */
   readonly hasScenarios?: boolean
+  /** The only scenarios that are played. Their faults are added, unless `faults` is given. Default: all. */
+  readonly scenarios?: readonly string[]
+  /** Scenarios and faults that come first, so that the run has time for them. Default: none. */
+  readonly startsWith?: readonly string[]
   /** Whether the faults that are left open may include those that change the cluster, such as `membership`. */
   readonly hasChanges?: boolean
   /** Whether the seed also draws the settings that are left open, as in a campaign. Default: the seed says it. */

@@ -7,9 +7,10 @@ import { nodeNames, type Plan } from '../../nemesis/plan.ts'
 import { changes, isMembership, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
 import { workloadFor } from '../plan/parts.ts'
 import { type Seed, seedText } from '../plan/seed.ts'
-import { leftOutOf, refuseUnsupported, supportOf, unsupportedTargets } from '../plan/subject.ts'
+import { leftOutOf, refuseUnsupported, supportOf, unsupportedTargets, type WhyNot } from '../plan/subject.ts'
 import { planWithoutFaults } from '../plan/validate.ts'
-import type { Ranges } from './ranges.ts'
+import { choiceFor, fewestNodes, fits, isFault, refuseSmallCluster, wantedFaults } from './needs.ts'
+import type { Ranges, WantedFaults } from './ranges.ts'
 
 /** The choices of one seed. Each has its own label, so fixing one value does not change the others. */
 interface Draw {
@@ -32,16 +33,19 @@ export function drawPlan(ranges: Ranges, seed: Seed): Plan {
 
 function drawSettings(ranges: Ranges, { pick, random, seed }: Draw, hasChanges: boolean): Plan {
   const { given, subject } = ranges
-  const name = pick('workload', ranges.workloads)
+  // A rare workload gets half as many runs as the usual ones have on average.
+  const rare = rarely(pick, 'rare workload', ranges.rareWorkloads, 2 * new Set(ranges.workloads).size)
+  const name = rare ?? pick('workload', ranges.workloads)
   const workload = workloadFor(subject.kind, name, subject.inline)
   const each = (label: string, values: Readonly<Record<string, readonly unknown[]>>): [string, unknown][] =>
     Object.entries(values).map(([option, all]) => [option, pick(`${label} ${option}`, all)])
+  const keys = rarely(pick, 'hot keys', ranges.hotKeys(workload), 4)
   const sessionTtl = pick('sessions', ranges.sessionTtls)
   const attempts = sessionTtl > 0 && ranges.isTimeoutPerAttempt ? (subject.kind.sessions?.attempts ?? 1) : 1
   return planWithoutFaults(subject, {
     ...given,
     seed,
-    nodes: pick('nodes', sizesFor(ranges, ranges.faults(workload).names, hasChanges)),
+    nodes: drawSize(ranges, pick, { faults: wantedFaults(ranges, workload).names, hasChanges }),
     workload: name,
     clients: pick('clients', ranges.clients),
     durationMs: pick('duration', ranges.durationsMs),
@@ -59,50 +63,64 @@ function drawSettings(ranges: Ranges, { pick, random, seed }: Draw, hasChanges: 
           Object.hasOwn(workload.options, option),
         ),
       ),
+      ...(keys !== undefined && { keys }),
       ...given.workloadOptions,
     },
   })
 }
 
-/** The sizes that have room for the faults. With `kill:n5`, those of at least five nodes. */
-function sizesFor({ nodes, nodesForMembership, subject }: Ranges, faults: readonly string[], hasChanges: boolean) {
-  const changesMembers =
-    (hasChanges || faults.some((fault) => isMembership(fault, subject))) &&
-    supportOf(subject, { nodes: subject.kind.nodes.max, options: {} })('membership') === undefined
-  const sizes = changesMembers ? nodesForMembership : nodes
+/** The faults of a run, before the seed chooses among them. */
+interface OpenFaults {
+  readonly faults: readonly string[]
+  readonly hasChanges: boolean
+}
+
+/** Draws a size that has room for the faults and scenarios. With `kill:n5`, it is at least five. */
+function drawSize(ranges: Ranges, pick: Picker, open: OpenFaults): number {
+  const { given, subject } = ranges
+  const { faults } = open
+  const isChanging = changesMembers(ranges, open)
+  const sizes = isChanging ? ranges.nodesForMembership : ranges.nodes
   const fewest = Math.max(...faults.map((fault) => Number(/:n(\d+)$/.exec(fault)?.[1] ?? 0)))
   const large = sizes.filter((size) => size >= fewest)
-  return large.length > 0 ? large : sizes
+  const rare = isChanging ? [] : ranges.rareNodes.filter((size) => size >= fewest)
+  const drawn = rarely(pick, 'rare nodes', rare, 4) ?? pick('nodes', large.length > 0 ? large : sizes)
+  if (given.nodes !== undefined || (drawn >= fewestNodes(ranges) && drawn > 1)) return drawn
+  // A single node lacks some of the faults that the user may have named.
+  const fitting = sizes.filter((nodes) => fits(ranges, nodes))
+  if (fitting.length > 0) return fitting.includes(drawn) ? drawn : pick('more nodes', fitting)
+  return Math.min(Math.max(drawn, fewestNodes(ranges)), subject.kind.nodes.max)
 }
 
 function drawFaults(
   ranges: Ranges,
   { pick, random }: Draw,
   { plan, hasChanges }: { readonly plan: Plan; readonly hasChanges: boolean },
-): Pick<Plan, 'faults' | 'scenarios' | 'leftOut' | 'sweep'> {
+): Pick<Plan, 'faults' | 'scenarios' | 'hasDrawnFaults' | 'leftOut' | 'sweep'> {
   const { given, subject } = ranges
   const { kind, known } = subject
   const { nodes } = plan.system
   const naming = { known, names: nodeNames(plan.system) }
   const whyNot = supportOf(subject, plan.system)
   const isSupported = (fault: string): boolean => whyNot(fault) === undefined
-  const { names: wanted, subset } = ranges.faults(workloadFor(kind, plan.workload.name, subject.inline))
-  for (const fault of wanted) parseFault(fault, naming)
+  const workload = workloadFor(kind, plan.workload.name, subject.inline)
+  const { names: wanted, needed, rare = [], subset } = wantedFaults(ranges, workload)
+  for (const fault of [...wanted, ...needed]) parseFault(fault, naming)
   const usable = wanted.filter(isSupported)
-  const isListed = given.faults === undefined && wanted === kind.vary?.faults
-  if (given.faults !== undefined || (isListed && usable.length === 0)) refuseUnsupported(wanted, whyNot)
-  // A system that is never killed may keep its data only in memory, so it is not restarted either.
-  const mayRestart = subset === 'random' && usable.map(nameIn).includes('kill')
-  const added = Object.entries(hasChanges ? { ...(mayRestart && restartFaults), ...changes } : {})
-    .filter(([name, fault]) => known[name] === fault && !wanted.map(nameIn).includes(name) && isSupported(name))
-    .map(([name]) => name)
+  const isListed = subset === 'random' && !subject.bug && kind.vary?.faults !== undefined
+  refuseUnsupported(given.faults !== undefined || (isListed && usable.length === 0) ? wanted : needed, whyNot)
+  refuseSmallCluster(ranges, nodes)
+  const first = (given.startsWith ?? []).map((name) => (isFault(name, subject) ? choiceFor(name, wanted) : name))
+  const drawnRare = [rarely(pick, 'rare fault', rare, 5) ?? []].flat()
+  const overlapping = rare.filter((name) => [...drawnRare, ...needed].includes(name) && isSupported(name))
+  const faults = [...new Set([...usable, ...overlapping, ...first.filter((name) => isFault(name, subject))])]
+  const added = hasChanges ? addedChanges(ranges, { names: wanted, subset }, whyNot) : []
   const hasRequestFaults =
     kind.hasRequestFaults && subset === 'random' && (given.faults ?? kind.vary?.faults) === undefined
   const nemesis = drawNemesis({
-    ...{ ...naming, random, pick, nodes, subset, added },
-    faults: usable,
+    ...{ ...naming, random, pick, nodes, subset, added, faults, needed, overlapping, first },
     requestFaults: hasRequestFaults ? requestFaults.filter(isSupported) : [],
-    without: unsupportedTargets(subject, [...usable, ...added], whyNot),
+    without: unsupportedTargets(subject, [...faults, ...added], whyNot),
     durationMs: plan.durationMs,
     hasScenarios: pick('scenarios', ranges.scenarios),
     only: ranges.onlyScenarios,
@@ -112,5 +130,34 @@ function drawFaults(
   })
   // The sweep kills nodes.
   const sweep = (ranges.search !== undefined || usable.includes('kill')) && pick('sweep', ranges.sweeps)
-  return { ...nemesis, ...leftOutOf(wanted, whyNot), ...(sweep && { sweep }) }
+  const hasDrawnFaults = given.faults === undefined && subset !== 'all'
+  return {
+    ...nemesis,
+    ...(hasDrawnFaults && { hasDrawnFaults }),
+    ...leftOutOf(wanted, whyNot),
+    ...(sweep && { sweep }),
+  }
+}
+
+export function changesMembers({ isExcluded, subject }: Ranges, { faults, hasChanges }: OpenFaults): boolean {
+  const isWanted = (hasChanges && !isExcluded('membership')) || faults.some((fault) => isMembership(fault, subject))
+  return isWanted && supportOf(subject, { nodes: subject.kind.nodes.max, options: {} })('membership') === undefined
+}
+
+/** The faults that a run with changes of the cluster has beside the wanted ones. */
+export function addedChanges(
+  { isExcluded, subject }: Ranges,
+  { names, subset }: WantedFaults,
+  whyNot: WhyNot,
+): string[] {
+  // A system that is never killed may keep its data only in memory, so it is not restarted either.
+  const mayRestart = subset === 'random' && names.some((fault) => nameIn(fault) === 'kill' && !whyNot(fault))
+  return Object.entries({ ...(mayRestart && restartFaults), ...changes })
+    .filter(([name, fault]) => subject.known[name] === fault && !names.map(nameIn).includes(name))
+    .flatMap(([name]) => (isExcluded(name) || whyNot(name) ? [] : name))
+}
+
+/** Returns one of the values, or `undefined` in `others` runs for each round of them. */
+function rarely<Value>(pick: Picker, label: string, values: readonly Value[], others: number): Value | undefined {
+  return values[pick(label, [...Array(values.length + others).keys()])]
 }

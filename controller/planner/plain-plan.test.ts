@@ -79,6 +79,7 @@ test('everything that is not given has its default', () => {
   expect(plan).toEqual({
     plan: 1,
     seed: 'v2-plain-1',
+    hasDrawnFaults: true,
     system: { name: 'raft-kv', nodes: 5, options: defaultsOf(systems['raft-kv'].options) },
     workload: { name: 'register', options: defaultsOf(workloads.register.options) },
     clients: 10,

@@ -7,6 +7,7 @@ import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed, withVariation } from '../plan/seed.ts'
 import { type Subject, subjectOf } from '../plan/subject.ts'
 import { drawPlan } from './draw-plan.ts'
+import { refuseNamedScenarios } from './needs.ts'
 import { rangesOf } from './ranges.ts'
 import { planOfV1 } from './v1/planner.ts'
 import { namingVary } from './vary-errors.ts'
@@ -16,6 +17,7 @@ export function planOf(given: PlanOptions): Plan {
   const options = withOneBug({ ...given, seed: withVariation(given.seed, given.isVaried) })
   const subject = subjectOf(options)
   const seed = parseSeed(options.seed)
+  if (seed === undefined) refuseNamedScenarios(options)
   const drawn = namingVary(subject, (each) =>
     seed === undefined ? planOfV1(each, options) : drawPlan(rangesOf(each, options, seed.isVaried), seed),
   )

@@ -3,15 +3,17 @@
  * one. The command line comes first, then `vary`, then the settings of the bug or the system, and last the defaults.
  */
 
-import type { RunSettings, Variations } from '../../cluster/base/settings.ts'
-import { lookUp } from '../../cluster/base/usage.ts'
+import type { Variations } from '../../cluster/base/settings.ts'
+import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
 import type { Search } from '../../cluster/system/runtime.ts'
 import { changes, nameIn } from '../../nemesis/registry.ts'
+import { scenarioNamed } from '../../nemesis/scenarios.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
-import { additionalWorkloadsFor, workloads } from '../../workloads/index.ts'
+import { workloads } from '../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../plan/options.ts'
 import { usualWorkloads, workloadFor, workloadsWithOptions } from '../plan/parts.ts'
 import type { Subject } from '../plan/subject.ts'
+import { faultCandidates, isExcluded, type Limits, workloadCandidates } from './candidates.ts'
 
 type Values = Readonly<Record<string, readonly unknown[]>>
 
@@ -26,7 +28,11 @@ interface SettingRanges {
   readonly nodes: readonly number[]
   /** The sizes for runs that change their members. */
   readonly nodesForMembership: readonly number[]
+  /** Sizes that replace the drawn one in a few runs. */
+  readonly rareNodes: readonly number[]
   readonly workloads: readonly string[]
+  /** Workloads that replace the drawn one in some runs. */
+  readonly rareWorkloads: readonly string[]
   readonly durationsMs: readonly number[]
   readonly clients: readonly number[]
   readonly opTimeoutsMs: readonly number[]
@@ -35,6 +41,8 @@ interface SettingRanges {
   readonly sessionTtls: readonly number[]
   readonly systemOptions: Values
   workloadOptions(workload: Workload): Values
+  /** Numbers of keys that replace the drawn one in some runs. */
+  hotKeys(workload: Workload): readonly number[]
   /** Draws further options of a simulation. */
   readonly search?: Search
   readonly drawWorld?: Search['drawWorld']
@@ -44,6 +52,8 @@ interface FaultRanges {
   faults(workload: Workload): WantedFaults
   /** Whether the faults that change the cluster are added. */
   readonly changes: readonly boolean[]
+  /** Whether `vary` excludes a fault that changes the cluster. */
+  isExcluded(fault: string): boolean
   /** Whether the faults are scenarios. Otherwise they have fixed times. */
   readonly scenarios: readonly boolean[]
   /** The names of the only scenarios that are drawn. Default: all. */
@@ -55,15 +65,14 @@ interface FaultRanges {
 
 export interface WantedFaults {
   readonly names: readonly string[]
+  /** A few runs have one of these in addition. Default: none. */
+  readonly rare?: readonly string[]
   /** Which of them a run uses: all, as many as fit into its main phase, or a random subset. */
   readonly subset: 'all' | 'fitting' | 'random'
 }
 
 /** The longest timeout of an operation that is drawn on real processes. */
 export const longestTimeoutMs = 1000
-
-/** The faults of a campaign for a system that names none. A correct store has to survive each of them. */
-const campaignFaults = [...defaults.faults, 'power', 'weather:slow', 'weather:crawling', 'disk:slow', 'crash-point']
 
 /** A third of the runs use sessions. With the small values, they expire during a failover. */
 const sessionTtls = [10, 10, 10, 20, 50, 1000, ...Array<number>(12).fill(0)]
@@ -75,15 +84,34 @@ export function rangesOf(subject: Subject, given: PlanOptions, isVaried: boolean
     ...open,
     subject,
     given,
-    ...(nodes !== undefined && { nodes: [nodes], nodesForMembership: [nodes] }),
-    ...(workload !== undefined && { workloads: [workload] }),
+    ...(nodes !== undefined && { nodes: [nodes], nodesForMembership: [nodes], rareNodes: [] }),
+    ...(workload !== undefined && { workloads: [workload], rareWorkloads: [] }),
     ...(durationMs !== undefined && { durationsMs: [durationMs] }),
     ...(clients !== undefined && { clients: [clients] }),
     ...(opTimeoutMs !== undefined && { opTimeoutsMs: [opTimeoutMs], isTimeoutPerAttempt: false }),
     ...(sessionTtl !== undefined && { sessionTtls: [sessionTtl] }),
     ...(given.faultLengthMs !== undefined && { faultLengthMs: given.faultLengthMs }),
     ...(given.calmMs !== undefined && { calmMs: given.calmMs }),
+    ...scenarioRanges(subject, given),
   }
+}
+
+/** Throws a `UsageError` for an unknown scenario, or if the run may have none. */
+function scenarioRanges({ known }: Subject, given: PlanOptions): Partial<FaultRanges> {
+  const { hasScenarios, scenarios = [], startsWith = [] } = given
+  for (const name of scenarios) scenarioNamed(name)
+  const first = startsWith.filter((name) => !Object.hasOwn(known, nameIn(name)))
+  for (const name of first) scenarioNamed(name, known)
+  const [named] = [...scenarios, ...first]
+  if (named === undefined) return {}
+  if (hasScenarios === false) {
+    throw new UsageError({
+      given: `the scenario ${named} in a run without scenarios`,
+      expected: 'a run with scenarios',
+      type: setting('scenario', [named]),
+    })
+  }
+  return { scenarios: [true], ...(scenarios.length > 0 && { onlyScenarios: scenarios }) }
 }
 
 /** The default settings. The seed draws only the faults. */
@@ -93,7 +121,7 @@ function plainRanges({ bug, kind, preset }: Subject, given: PlanOptions): Settin
   // Faults and lengths that were chosen are played as they are.
   const isOpen = [given.faults ?? preset.faults, given.faultLengthMs, given.calmMs].every((each) => each === undefined)
   return {
-    ...{ nodes, nodesForMembership: nodes },
+    ...{ nodes, nodesForMembership: nodes, rareNodes: [], rareWorkloads: [] },
     workloads: [preset.workload ?? usualWorkloads(kind)[0] ?? defaults.workload],
     durationsMs: [preset.timeLimitS ? preset.timeLimitS * 1000 : defaults.durationMs],
     clients: [defaults.clients],
@@ -102,12 +130,14 @@ function plainRanges({ bug, kind, preset }: Subject, given: PlanOptions): Settin
     sessionTtls: [0],
     systemOptions: {},
     workloadOptions: () => ({}),
+    hotKeys: () => [],
     faults(workload) {
       const names = given.faults ?? preset.faults ?? workload.faults
       if (names === undefined && kind.usualFaults) return { names: kind.usualFaults, subset: 'fitting' }
       return { names: names ?? defaults.faults, subset: 'all' }
     },
     changes: [given.hasChanges === true && given.faults === undefined],
+    isExcluded: () => false,
     scenarios: [onlyScenarios !== undefined || (given.hasScenarios ?? (isOpen && bug === undefined))],
     onlyScenarios,
     faultLengthMs: preset.faultLengthMs,
@@ -136,12 +166,12 @@ function variedRanges(subject: Subject, given: PlanOptions): SettingRanges & Fau
     isTimeoutPerAttempt: preset.opTimeoutMs === undefined,
     sessionTtls: kind.sessions ? sessionTtls : [0],
     faults(workload) {
-      // A system that fails without any fault names an empty list. A campaign then tries all.
-      const open = preset.faults?.length ? preset.faults : (workload.faults ?? kind.usualFaults ?? campaignFaults)
-      const own = (kind.faults ?? []).map(({ name }) => name).filter((name) => !open.map(nameIn).includes(name))
-      return { names: chosen ?? [...open, ...own], subset: 'random' }
+      if (given.faults) return { names: given.faults, subset: 'random' }
+      const { rare, usual } = faultCandidates(subject, workload, { preset, vary })
+      return { names: usual, rare, subset: 'random' }
     },
     changes: chosen === undefined && needsChanges ? [true] : mayChange ? oneIn(search ? 2 : 3) : [false],
+    isExcluded: (fault) => isExcluded(vary, fault),
     // Runs with faults at fixed times acknowledge more writes, and overlap their faults in more ways.
     scenarios: given.hasScenarios === false ? [false] : oneIn(search ? 2 : 10).map((isTimed) => !isTimed),
     faultLengthMs: preset.faultLengthMs,
@@ -154,32 +184,38 @@ type VariedSettings = Omit<SettingRanges, 'isTimeoutPerAttempt' | 'sessionTtls'>
 
 function searchedSettings(subject: Subject, given: PlanOptions, search: Search): VariedSettings {
   const { nodes, durationsMs, clients, opTimeoutsMs } = search
+  const searched = workloadsWithOptions(subject.kind, Object.keys(search.workloadOptions), given.workloadOptions)
+  const { rare } = workloadCandidates(subject, given, { preset: {}, vary: {} })
   return {
     ...{ nodes, durationsMs, clients, opTimeoutsMs, search },
     nodesForMembership: roomy(nodes),
-    workloads: workloadsWithOptions(subject.kind, Object.keys(search.workloadOptions), given.workloadOptions),
+    rareNodes: [],
+    workloads: searched,
+    rareWorkloads: rare,
+    hotKeys: () => [],
     systemOptions: {},
     workloadOptions: ({ name }) => search.workloadOptions[name] ?? {},
   }
 }
 
-function variedSettings(
-  subject: Subject,
-  given: PlanOptions,
-  { preset, vary }: { readonly preset: RunSettings; readonly vary: Variations },
-): VariedSettings {
-  const { kind, mode } = subject
+function variedSettings(subject: Subject, given: PlanOptions, { preset, vary }: Limits): VariedSettings {
+  const { bug, kind, mode } = subject
   const { rates = [20, 50] } = (mode === 'sim' && kind.runtimes.sim) || {}
-  refuseUnknownOptions(subject, given, vary)
+  refuseUnknownNames(subject, given, vary)
   const nodes = vary.nodes?.length ? vary.nodes : [preset.nodes ?? kind.nodes.default]
   const isSizeOpen = vary.nodes === undefined && preset.nodes === undefined
   const open = Object.entries({ keys: [4, 16, 64], rate: rates }).filter(
     ([name]) => !(name in (preset.workloadOptions ?? {})),
   )
+  const { rare, usual } = workloadCandidates(subject, given, { preset, vary })
+  const areKeysOpen = !bug && (preset.workloadOptions?.keys ?? vary.workloadOptions?.keys) === undefined
   return {
     nodes,
+    // A majority that is computed wrongly may be right for odd sizes.
+    rareNodes: kind.hasOpenSize && !bug && kind.nodes.min <= 4 ? [4] : [],
     nodesForMembership: isSizeOpen && kind.nodes.max >= 5 ? [5] : roomy(nodes),
-    workloads: vary.workloads ?? (preset.workload === undefined ? openWorkloads(subject, given) : [preset.workload]),
+    workloads: usual,
+    rareWorkloads: rare,
     durationsMs: (vary.timeLimitS ?? [preset.timeLimitS ?? defaults.durationMs / 1000]).map((each) => each * 1000),
     clients: [defaults.clients],
     opTimeoutsMs: preset.opTimeoutMs === undefined ? [150, 300, longestTimeoutMs] : [preset.opTimeoutMs],
@@ -189,6 +225,8 @@ function variedSettings(
       ...(name !== 'transactions' && Object.fromEntries(open)),
       ...vary.workloadOptions,
     }),
+    // With few keys, conditional writes collide.
+    hotKeys: ({ operations, source }) => (areKeysOpen && source === undefined && 'cas' in operations ? [1, 2] : []),
   }
 }
 
@@ -199,28 +237,12 @@ function roomy(sizes: readonly number[]): readonly number[] {
   return weighted.length === 0 ? sizes : weighted
 }
 
-/** The workloads of a system that names none. */
-function openWorkloads({ kind }: Subject, { workloadOptions }: PlanOptions): readonly string[] {
-  const [first = defaults.workload, ...others] = usualWorkloads(kind)
-  // An operation such as `add` may mean a set or a counter. Workloads that use one run only as the default, or if listed.
-  const unambiguous = ['register', 'append', 'transactions', 'queue']
-  const hasListed = kind.listed !== undefined && kind.listed.length > 0
-  const names = [first, ...others.filter((name) => hasListed || unambiguous.includes(name))]
-  // Later writes to a register hide a lost one, so appends are drawn twice as often.
-  const usual = workloadsWithOptions(kind, names, workloadOptions).flatMap((name) =>
-    name === 'append' ? [name, name] : name,
-  )
-  const additional = additionalWorkloadsFor(hasListed ? [] : kind.operations).filter(
-    (name) =>
-      kind.workloads?.includes(name) !== false &&
-      Object.keys(workloadOptions ?? {}).every((option) => option in workloadFor(kind, name).options),
-  )
-  // Each additional workload gets half as many runs as the usual ones together.
-  return additional.length === 0 ? usual : [...usual, ...usual, ...usual.flatMap(() => additional)]
-}
-
-/** A workload ignores the options of `vary` that it lacks, so a misspelled one would go unnoticed. */
-function refuseUnknownOptions({ inline, kind, preset }: Subject, given: PlanOptions, vary: Variations): void {
+/** A misspelled exclusion would go unnoticed. So would an option, as a workload ignores those of `vary` that it lacks. */
+function refuseUnknownNames(
+  { inline, kind, known: faults, preset }: Subject,
+  given: PlanOptions,
+  vary: Variations,
+): void {
   const named = [given.workload ?? [], preset.workload ?? [], vary.workloads ?? []].flat()
   const all = [
     ...Object.values(workloads),
@@ -229,6 +251,11 @@ function refuseUnknownOptions({ inline, kind, preset }: Subject, given: PlanOpti
   ]
   const known = Object.assign({}, ...all.map(({ options }) => options))
   for (const name of Object.keys(vary.workloadOptions ?? {})) lookUp('workload option', known, name, String)
+  const excludable = {
+    ...faults,
+    ...Object.fromEntries([...named, ...all.map(({ name }) => name)].map((name) => [name, name])),
+  }
+  for (const name of Object.keys(vary.exclude ?? {})) lookUp('workload or fault', excludable, name, String)
 }
 
 function oneIn(count: number): boolean[] {

@@ -17,7 +17,7 @@ test('in a swarm, each seed draws other values for all options that are not give
   expect(distinct(({ faults, scenarios }) => [faults, scenarios])).toBe(seeds.length)
   expect(distinct(({ system }) => system.nodes)).toBeGreaterThan(2)
   expect(distinct(({ system }) => system.options)).toBeGreaterThan(50)
-  expect(distinct(({ workload }) => workload.name)).toBe(2)
+  expect(distinct(({ workload }) => workload.name)).toBe(3)
   expect(distinct(({ clients }) => clients)).toBeGreaterThan(4)
   expect(distinct(({ durationMs }) => durationMs)).toBeGreaterThan(5)
   expect(distinct(({ sweep }) => sweep)).toBe(2)
@@ -61,7 +61,7 @@ test('given options are the same for all seeds', () => {
 test.each([
   ['classic', true, ['register']],
   ['appends', 10, ['append']],
-  ['keys', 2, ['append', 'register']],
+  ['keys', 2, ['append', 'register', 'transactions']],
 ] as const)(
   'if only an option of a workload is given, a workload with that option is drawn: %s',
   (option, value, workloads) => {

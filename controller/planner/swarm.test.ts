@@ -48,7 +48,7 @@ describe('over many seeds', () => {
     ['nodes', (run) => run.system.nodes, [1, 3, 4, 5, 7]],
     ['clients', (run) => run.clients, [3, 4, 5, 6, 7, 8, 9, 10]],
     ['seconds', (run) => run.durationMs / 1000, [20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30]],
-    ['workload', (run) => run.workload.name, ['append', 'register']],
+    ['workload', (run) => run.workload.name, ['append', 'register', 'transactions']],
     ['batches', (run) => run.system.options.maxEntriesPerAppend, [1, 4, 64]],
     ['snapshots', (run) => run.system.options.snapshotEvery, [0, 20, 60, 500]],
     ['kept entries', (run) => run.system.options.keepEntries, [0, 10, 50]],
@@ -97,11 +97,6 @@ describe('given values', () => {
   test.each<[string, SwarmOptions, (run: (typeof swarm)[number]) => object]>([
     ['clients', { clients: 4 }, (run) => ({ ...run, clients: 4 })],
     [
-      'a bug',
-      { bug: 'ack-before-fsync', hasChanges: true },
-      (run) => ({ ...run, system: { ...run.system, bug: 'ack-before-fsync' } }),
-    ],
-    [
       'an option of the system',
       { systemOptions: { preVote: false } },
       (run) => ({ ...run, system: { ...run.system, options: { ...run.system.options, preVote: false } } }),
@@ -113,6 +108,16 @@ describe('given values', () => {
     ],
   ])('replace the drawn ones and change nothing else: %s', (_what, options, expected) => {
     for (const seed of seeds.slice(0, 20)) expect(draw(seed, options)).toEqual(expected(draw(seed)))
+  })
+
+  test('a bug changes nothing else, but its runs have no rare workload', () => {
+    for (const seed of seeds.slice(0, 20)) {
+      const run = draw(seed, { bug: 'ack-before-fsync', hasChanges: true })
+      const { bug: _bug, ...system } = run.system
+      const usual = draw(seed).workload.name === 'transactions' ? { workload: run.workload.name } : {}
+      expect(run.workload.name).not.toBe('transactions')
+      expect({ ...run, system }).toEqual(draw(seed, usual))
+    }
   })
 
   test('limit the faults to a subset of the list', () => {

@@ -43,19 +43,54 @@ const kindsOf = (plan: Plan) => faultsOf(plan).map(({ fault }) => fault)
 
 test('each run draws what the definition leaves open, and some runs have no scenarios', () => {
   const plans = plansOf({ system: yaml('vary: { options: { snapshots: [10, 1000] } }') })
-  expect(valuesOf(plans, ({ system }) => system.nodes)).toEqual([3, 5])
+  expect(valuesOf(plans, ({ system }) => system.nodes)).toEqual([3, 4, 5])
   expect(valuesOf(plans, ({ system }) => system.options.snapshots)).toEqual([10, 1000])
   expect(valuesOf(plans, ({ workload }) => workload.name)).toEqual(['append', 'register'])
-  expect(valuesOf(plans, ({ workload }) => workload.options.keys)).toHaveLength(3)
+  expect(valuesOf(plans, ({ workload }) => workload.options.keys)).toEqual([1, 16, 2, 4, 64])
   expect(valuesOf(plans, ({ opTimeoutMs }) => opTimeoutMs)).toHaveLength(3)
   expect(valuesOf(plans, kindsOf)).toEqual(expect.arrayContaining(['kill', 'partition', 'pause', 'weather']))
   expect(valuesOf(plans, ({ scenarios }) => scenarios === undefined)).toEqual([false, true])
 })
 
+test('the defaults of a single run do not limit a campaign, but `vary.exclude` does', () => {
+  const defaults = 'workload: append\ndefaults: { faults: [pause] }'
+  const plans = plansOf({ system: yaml(defaults) })
+  expect(valuesOf(plans, ({ workload }) => workload.name)).toEqual(['append', 'register'])
+  expect(valuesOf(plans, kindsOf)).toEqual(expect.arrayContaining(['kill', 'partition', 'pause', 'restart']))
+  const fewer = plansOf({ system: yaml(`${defaults}\nvary: { exclude: { append: a, partition: b, restart: c } }`) })
+  expect(valuesOf(fewer, ({ workload }) => workload.name)).toEqual(['register'])
+  expect(['kill', 'partition', 'restart'].filter((name) => valuesOf(fewer, kindsOf).includes(name))).toEqual(['kill'])
+})
+
+test('a cluster that already runs gets only its default faults and workload', () => {
+  const system = written(
+    `nodes: { a: '127.0.0.1:1' }
+operations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}' }, append: { request: 'POST /{key}' } }
+workload: append
+defaults: { faults: [pause] }
+${['kill', 'restart', 'pause', 'resume'].map((command) => `${command}: 'true'`).join('\n')}`,
+    'yaml',
+  )
+  const plans = plansOf({ system })
+  expect([valuesOf(plans, ({ workload }) => workload.name), valuesOf(plans, kindsOf)]).toEqual([['append'], ['pause']])
+})
+
+test.each([
+  ['etcd', 'bank lock register unique-ids watch'],
+  ['mongodb', 'append bank register transactions'],
+  ['nats', 'log register'],
+  ['postgresql', 'bank transactions'],
+  ['raft-kv', 'append register transactions'],
+  ['redis-sentinel', 'append lock log register unique-ids'],
+  ['zookeeper', 'g-set'],
+])('campaigns of %s draw %s', (system, expected) => {
+  expect(valuesOf(plansOf({ system, faults: [] }), ({ workload }) => workload.name).join(' ')).toBe(expected)
+})
+
 test('a program for Maelstrom is varied like any other', () => {
   const system = written(`protocol: maelstrom\nstart: 'true'\nvary: { faults: [pause] }`, 'yaml')
   const plans = plansOf({ system })
-  expect([valuesOf(plans, ({ system }) => system.nodes), valuesOf(plans, kindsOf)]).toEqual([[3, 5], ['pause']])
+  expect([valuesOf(plans, ({ system }) => system.nodes), valuesOf(plans, kindsOf)]).toEqual([[3, 4, 5], ['pause']])
 })
 
 test('with `kill:leader`, scenarios kill no follower', () => {
@@ -75,8 +110,8 @@ test('a varied plan says which faults the system does not support', () => {
   expect(plan?.leftOut).toEqual({ partition: 'a single node has no links to other nodes' })
 })
 
-test('what the definition or the user names is never drawn', () => {
-  const system = yaml('nodes: 4\nworkload: append\nvary: { options: { snapshots: [10] }, faults: [kill] }')
+test('what `vary` or the user names is never drawn', () => {
+  const system = yaml('nodes: 4\nvary: { workloads: [append], options: { snapshots: [10] }, faults: [kill] }')
   const given = { opTimeoutMs: 77, systemOptions: { snapshots: 5 }, workloadOptions: { keys: 2 } }
   const settings = ({ opTimeoutMs, system, workload }: Plan) =>
     [system.nodes, workload.name, opTimeoutMs, system.options.snapshots, workload.options.keys].join()
@@ -96,6 +131,9 @@ test.each([
   ['vary: { workloadOptions: { key: [2] } }', "vary.workloadOptions gives workload option 'key'"],
   ['vary: { nodes: [] }', 'vary.nodes is an empty list'],
   ['vary: { faults: [sharks] }', "vary.faults gives fault 'sharks'"],
+  ['vary: { exclude: { kil: why } }', "vary.exclude gives workload or fault 'kil'"],
+  ['vary: { exclude: { register: a, append: b } }', 'vary.exclude gives no workload'],
+  ['vary: { exclude: [kill] }', 'vary.exclude is'],
   ['vary: { nodes: [3, 99] }', 'vary.nodes gives 99; expected'],
   ['vary: { workloads: [apend] }', "vary.workloads gives workload 'apend'"],
   ['vary: { workloadOptions: { keys: [-1] } }', 'vary.workloadOptions gives keys=-1'],
@@ -112,7 +150,7 @@ test('a wrong flag is not blamed on `vary`', () => {
 
 const typed = { root, set: {}, with: {}, firstSeed: 'v2-7' }
 
-test('a campaign for a time has no end, and draws the faults of the definition', () => {
+test('a campaign for a time has no end, and draws more than the default faults', () => {
   const runs = realRuns(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }))
   const planned = Array.from({ length: 30 }, (_none, at) => runs.planned(runs.idAt(at)))
   expect(runs.count).toBe(Infinity)
@@ -122,11 +160,11 @@ test('a campaign for a time has no end, and draws the faults of the definition',
       planned.map(({ plan }) => plan),
       kindsOf,
     ),
-  ).toEqual(['kill', 'pause', 'restart'])
+  ).toEqual(expect.arrayContaining(['kill', 'partition', 'pause', 'restart']))
 })
 
 test.each<[Partial<PlanOptions>, number]>([
-  [{ system: 'etcd' }, 20],
+  [{ system: 'etcd' }, 13],
   [{ system: 'etcd', workload: 'bank' }, 0],
   [{ system: 'etcd', workloadOptions: { cas: 0 } }, 0],
   [{ system: 'raft-kv' }, 0],

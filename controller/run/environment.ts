@@ -108,6 +108,8 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   add('--nodes', options.nodes)
   add('--workload', options.workload)
   add('--faults', options.faults && (options.faults.join(',') || 'none'))
+  add('--scenario', options.scenarios?.join(',') || undefined)
+  add('--start-with', options.startsWith?.join(',') || undefined)
   add('--clients', options.clients)
   add('--time', options.durationMs === undefined ? undefined : options.durationMs / 1000)
   add('--fault-length', options.faultLengthMs === undefined ? undefined : options.faultLengthMs / 1000)

@@ -1,6 +1,7 @@
 /** A finding and the runs of a campaign, as they are stored. */
 import type { Plan } from '../../nemesis/plan.ts'
 import type { RunSituations } from '../situations/of-run.ts'
+import type { Tally } from '../situations/tally.ts'
 import type { Experiment } from '../store/experiments.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Trait } from '../store/traits.ts'
@@ -157,4 +158,6 @@ export interface CampaignRun {
   readonly repeat?: string
   /** Summaries list them only for real runs, so that a campaign can be resumed. Absent in those of older versions. */
   readonly situations?: RunSituations
+  /** Its workload, faults and scenarios. Listed like `situations`. */
+  readonly tally?: Tally
 }

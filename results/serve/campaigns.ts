@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { confirmationText, exampleText, seenText, statusText, symptomsText, titleOf } from '../findings/rows.ts'
 import { count, plural } from '../report/figures.ts'
 import { type Html, html, type Part } from '../report/html.ts'
-import { type SituationRow, situationCells, situationHeads } from '../situations/rows.ts'
+import { missingText, type Tested, tableHeads, tableRows } from '../situations/table.ts'
 import { isLocked } from '../store/disk.ts'
 import { type CampaignSummary, notSimulatedText, originText, readCampaign, timeText } from '../summaries/of-campaign.ts'
 import { summaryFiles } from '../summaries/of-run.ts'
@@ -95,7 +95,7 @@ function resultOf({ isRunning, summary }: Campaign): Html {
 /** What a campaign found, and its runs that prove little. The valid ones are in the list of runs. */
 function panels(campaign: Campaign, campaigns: string, root: string): Html {
   const { name, summary } = campaign
-  const { canary, notSimulated, findings = [], situations = [], runs = [], planned = 0, finished = 0 } = summary ?? {}
+  const { canary, notSimulated, findings = [], runs = [], planned = 0, finished = 0 } = summary ?? {}
   /** Links to a run if it is one of those that are served. */
   const linkTo = (dir: string | undefined, text: string): Part => {
     const path = resolve(campaigns, name, dir ?? '')
@@ -124,7 +124,7 @@ ${
       )
 }
 </section>
-${situations.length === 0 ? undefined : situationsPanel(situations)}
+${testedPanel(summary ?? {})}
 ${
   others.length === 0
     ? undefined
@@ -141,9 +141,12 @@ ${
 }`
 }
 
-function situationsPanel(situations: readonly SituationRow[]): Html {
+function testedPanel(tested: Tested): Html | undefined {
   const withCode = (text: string): Html =>
     html`${text.split('`').map((part, at) => (at % 2 === 1 ? html`<code>${part}</code>` : part))}`
-  const rows = situations.map((row) => situationCells(row).map(withCode))
-  return html`<section class="panel"><h2>Situations reached</h2>${tableOf(situationHeads, rows)}</section>`
+  const rows = tableRows(tested).map((row) => row.map(withCode))
+  if (rows.length === 0) return undefined
+  const missing = missingText(tested)
+  const warning = missing === undefined ? undefined : html`<p>✕ ${missing}</p>`
+  return html`<section class="panel"><h2>Coverage</h2>${warning}${tableOf(tableHeads, rows)}</section>`
 }

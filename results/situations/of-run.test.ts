@@ -6,7 +6,7 @@ import { systems } from '../../cluster/systems/index.ts'
 import { illegalRun } from '../store/examples.fixture.ts'
 import type { SituationName } from './count.ts'
 import { type RunSituations, situationsOf } from './of-run.ts'
-import { noSituations, situationCells, situationRows, withRun } from './rows.ts'
+import { noSituations, situationRows, withRun } from './rows.ts'
 
 const { definition: etcd } = systems.etcd
 const { plan } = illegalRun()
@@ -29,17 +29,18 @@ function quiet(
 
 function rowOf(name: SituationName, ...runs: RunSituations[]): string {
   const row = situationRows(runs.reduce(withRun, noSituations)).find((each) => each.name === name)
-  return situationCells(row!).slice(1).join(' | ')
+  const { advice = '', hits, runs: all, times } = row!
+  return times === undefined ? `cannot be observed | ${advice}` : `${times || 'never'} | ${hits} of ${all} | ${advice}`
 }
 
 const elections = supported(thirdPartySystem({ ...bare, logEvents: { 'leader-elected': /leads/ } }))
 
 test.each<[SituationName, RunSituations, RegExp]>([
-  ['leader-change', quiet(thirdPartySystem(bare)), /^cannot be observed \| {2}\| Add `leads` to the definition\.$/],
+  ['leader-change', quiet(thirdPartySystem(bare)), /^cannot be observed \| Add `leads` to the definition\.$/],
   ['leader-change', quiet(thirdPartySystem(bare), { nodes: 1 }), /^cannot be observed.*`leads`.*`--nodes 3`/],
   ['leader-change', quiet(systems.maelstrom), /^cannot be observed.*cannot report their leader/],
   ['leader-change', quiet(full, { nodes: 1 }), /^never.*`--nodes 3`/],
-  ['leader-change', quiet(elections), /^never.*`campaign --faults kill:leader`.*`vary.faults`/],
+  ['leader-change', quiet(elections), /^never.*`campaign --faults kill:leader`/],
   ['leader-change', quiet(supported(full, { kill: 'no' })), /--faults partition:isolate-leader/],
   ['leader-change', quiet(systems['single-copy'], { name: 'single-copy', nodes: 1 }), /only one node/],
   ['deposed-leader', quiet(elections), /^cannot be observed.*`leads`/],
@@ -53,6 +54,19 @@ test.each<[SituationName, RunSituations, RegExp]>([
   ['crash-point', quiet(supported(full, { 'crash-point': 'no strace' })), /^never.*not supported here: no strace/],
 ])('the advice for %s fits the system (%#)', (name, run, expected) => {
   expect(rowOf(name, run)).toMatch(expected)
+})
+
+test('power cuts that had to spare files get no advice about the rate', () => {
+  const spared = { timeUs: 1, type: 'node-dead', node: 'n1', wanted: true, how: 'power', spared: 'log' } as const
+  const evidence = [{ planned: { ...plan.faults[0]!, fault: 'power' }, beganUs: 1 }]
+  const run = situationsOf({ mode: 'real', kind: full, plan, evidence, events: [spared], history: [] })
+  expect(rowOf('unsynced-power-cut', run)).toMatch(/spared files(?!.*rate)/)
+})
+
+test('a situation whose fault never took effect has the advice of that fault', () => {
+  const totals = withRun(noSituations, quiet(full))
+  const rows = situationRows(totals, [{ kind: 'fault', name: 'crash-point', times: 0, advice: 'No run got to it.' }])
+  expect(rows.find(({ name }) => name === 'crash-point')?.advice).toBe('No run got to it.')
 })
 
 test('a campaign gets the advice of the run that came closest, and no advice once a run has reached the situation', () => {

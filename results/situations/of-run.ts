@@ -11,6 +11,8 @@ export type RunSituations = Readonly<Record<SituationName, number | Miss>>
 export interface Miss {
   readonly obstacle: (typeof obstacles)[number]
   readonly advice: string
+  /** The only kind of fault that leads to the situation, if there is one. */
+  readonly fault?: string
   /** The system does not report the situation, so it may have occurred. */
   readonly isUnobserved?: true
 }
@@ -111,19 +113,19 @@ function missOf(name: SituationName, run: RecordedRun): Miss {
   if (lack !== undefined) return { obstacle: 'system', advice: lackTexts[lack] }
   const { faults } = needs[name]
   if (faults.length === 0) return snapshotMiss(name, run)
+  const only = faults.length === 1 && { fault: withoutTarget(faults.join()) }
   const whyNot = (fault: string): string | undefined => kind.runtimes[mode]?.whyNot(fault, plan.system)
   const fault = faults.find((each) => whyNot(each) === undefined)
   if (fault === undefined) {
     const reasons = faults.map((each) => `The fault ${withoutTarget(each)} is not supported here: ${whyNot(each)}.`)
-    return { obstacle: 'system', advice: reasons.join(' ') }
+    return { obstacle: 'system', advice: reasons.join(' '), ...only }
   }
   const hasBegun = evidence.some(
     ({ planned, beganUs }) => beganUs !== undefined && planned.fault === withoutTarget(fault),
   )
-  if (hasBegun) return { obstacle: 'chance', advice: harderFault(name, fault, run) }
-  const vary = isDefinitionFile(plan.system.name)
+  if (hasBegun) return { obstacle: 'chance', advice: harderFault(name, fault, run), ...only }
   const advice = `This needs ${faults.length > 1 ? 'a fault such as' : 'the fault'} ${withoutTarget(fault)}. Use \`${commandWith(fault, run)}\``
-  return { obstacle: 'faults', advice: `${advice}${vary ? ', or add it to `vary.faults` in the definition' : ''}.` }
+  return { obstacle: 'faults', advice: `${advice}.`, ...only }
 }
 
 function snapshotMiss(name: SituationName, { kind, plan: { system } }: RecordedRun): Miss {
@@ -151,10 +153,12 @@ function harderFault(name: SituationName, fault: string, run: RecordedRun): stri
   if (name === 'crash-point') return 'No node passed its crash point during the fault. Use a longer `--fault-length`.'
   if (name === 'unsynced-power-cut') {
     const isUnsure = run.events.some((event) => event.type === 'node-dead' && event.spared !== undefined)
-    const doubt = isUnsure ? ', but faultline could not tell for all files what was synced' : ''
+    // No setting changes which system calls a program uses.
+    if (isUnsure)
+      return 'The power cuts spared files of which faultline could not tell what was synced. The notes of the runs name them.'
     const { rate = 0 } = run.plan.workload.options
     const more = Number(rate) > 0 && Number(rate) < 200 ? '`--with rate=200`' : 'more runs'
-    return `The power cuts found no unsynced data${doubt}. Use ${more}, so that a cut falls between a write and its sync.`
+    return `The power cuts found no unsynced data, which is normal if the system syncs each write. Use ${more}, so that a cut falls between a write and its sync.`
   }
   const longer = `use \`${commandWith(fault, run)}\` with a longer \`--fault-length\`.`
   return name === 'lagging-restart'

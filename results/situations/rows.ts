@@ -1,6 +1,6 @@
-/** The table of situations of a campaign. The terminal, the summaries and the web interface show the same rows. */
-import { count, plural } from '../report/figures.ts'
-import { type SituationName, situationNames, situationTitles } from './count.ts'
+/** Sums up the situations that the runs of a campaign have reached. */
+import { type SituationName, situationNames } from './count.ts'
+import type { CoverageRow } from './coverage.ts'
 import { type Miss, obstacles, type RunSituations } from './of-run.ts'
 
 export interface SituationRow {
@@ -46,38 +46,17 @@ function isCloser(one: Miss, other: Miss): boolean {
   return ahead === 0 ? one.advice < other.advice : ahead > 0
 }
 
-/** Empty if no run was counted. */
-export function situationRows({ runs, byName }: SituationTotals): SituationRow[] {
+/** Empty if no run was counted. If a situation needs a fault that never took effect, that fault's row has the advice. */
+export function situationRows(
+  { runs, byName }: SituationTotals,
+  coverage: readonly CoverageRow[] = [],
+): SituationRow[] {
   return situationNames.flatMap((name) => {
     const total = byName[name]
     if (total === undefined) return []
     const { times, hits, miss } = total
     if (hits > 0 || miss === undefined) return { name, times, hits, runs }
-    return { name, ...(miss.isUnobserved ? {} : { times }), hits, runs, advice: miss.advice }
-  })
-}
-
-export const situationHeads = ['situation', 'times', 'in runs', 'to reach it'] as const
-
-/** The cells below `situationHeads`. In the advice, backticks enclose code. */
-export function situationCells({
-  name,
-  times,
-  hits,
-  runs,
-  advice = '',
-}: SituationRow): [string, string, string, string] {
-  const title = situationTitles[name]
-  if (times === undefined) return [title, 'cannot be observed', '', advice]
-  return [title, times === 0 ? 'never' : count(times), `${count(hits)} of ${count(runs)}`, advice]
-}
-
-/** The table for a terminal. Advice has its own line. */
-export function situationLines(rows: readonly SituationRow[]): string[] {
-  const titleWidth = Math.max(...Object.values(situationTitles).map((title) => title.length))
-  return rows.flatMap((row) => {
-    const [title, times, , advice] = situationCells(row)
-    const share = row.hits === 0 ? '' : ` in ${count(row.hits)} of ${plural(row.runs, 'run')}`
-    return [`  ${title.padEnd(titleWidth)}  ${times}${share}`, ...(advice === '' ? [] : [`    ${advice}`])]
+    const { advice = miss.advice } = coverage.find((row) => row.kind === 'fault' && row.name === miss.fault) ?? {}
+    return { name, ...(miss.isUnobserved ? {} : { times }), hits, runs, advice }
   })
 }

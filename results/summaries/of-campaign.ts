@@ -18,7 +18,9 @@ import {
 import { count, plural } from '../report/figures.ts'
 import { asSentence } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
-import { type SituationRow, situationCells, situationHeads } from '../situations/rows.ts'
+import type { Coverage } from '../situations/coverage.ts'
+import type { SituationRow } from '../situations/rows.ts'
+import { missingText, tableHeads, tableRows } from '../situations/table.ts'
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
 import { files } from '../store/run.ts'
 import { defaultRoot, writeAtomically } from '../store/store.ts'
@@ -65,6 +67,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly findings?: readonly FindingRow[]
   /** What the runs have reached. Empty if no run has finished, and absent in summaries of older versions. */
   readonly situations?: readonly SituationRow[]
+  /** The workloads, faults and scenarios. Absent if no run has finished, and in summaries of older versions. */
+  readonly coverage?: Coverage
   readonly runs: readonly CampaignRun[]
   /** Number of further `valid` runs that are not listed in `runs`. */
   readonly onlyCounted?: number
@@ -193,17 +197,24 @@ export function campaignJunit(summary: CampaignSummary): string {
 }
 
 /** The test case of a campaign that has not passed although no run failed. Without it, the build would be green. */
-function failureOf({ name, canary, exitCode, finished }: CampaignSummary): Case {
+function failureOf(summary: CampaignSummary): Case {
+  const { name, canary, exitCode, finished } = summary
   const base = { name, group: 'faultline.campaign' }
   if (exitCode === outcomes.vacuous.exitCode)
-    return { ...base, outcome: 'none', title: `the campaign is incomplete after ${plural(finished, 'run')}` }
+    return {
+      ...base,
+      outcome: 'none',
+      title: missingText(summary) ?? `the campaign is incomplete after ${plural(finished, 'run')}`,
+    }
   const title = canary?.isCaught === false ? `canary: ${canary.text}` : 'an error ended the campaign; see its output'
   return { ...base, outcome: 'harness', title }
 }
 
 /** `root` holds the directories of the runs, as commands take it. With `artifacts`, links lead to this page. */
 export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, artifacts?: string): string {
-  const { name, passed, findings = [], situations = [], runs, planned, finished, onlyCounted = 0, canary } = summary
+  const { name, passed, findings = [], runs, planned, finished, onlyCounted = 0, canary } = summary
+  const tested = tableRows(summary).map((row) => row.map(escapeAroundCode))
+  const missing = missingText(summary)
   const rows = [...groupsOf(runs)].map(([group, members]) => [
     escapeMarkdown(group),
     String(members.length),
@@ -218,6 +229,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     `# ${passed ? '✓' : '✕'} ${escapeMarkdown(name)}: ${count(finished)} of ${plural(planned, 'run')}, ${finished === 0 ? 'no run finished' : tallyText(tallyOf(runs, onlyCounted))}`,
     ...(summary.startedAt === undefined ? [] : ['', escapeMarkdown(originText(summary))]),
     ...(planned === finished ? [] : ['', `${plural(planned - finished, 'planned run')} without a result.`]),
+    ...(missing === undefined ? [] : ['', `✕ ${escapeMarkdown(missing)}`]),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
     ...(summary.notSimulated === undefined ? [] : ['', escapeMarkdown(notSimulatedText(summary.notSimulated))]),
     ...(findings.length === 0
@@ -237,15 +249,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
         ...(row.symptoms === undefined ? [] : ['', `Symptoms: ${escapeMarkdown(symptomsText(row))}.`]),
       ]),
     ...nextCommands(findings, root, artifacts),
-    ...(situations.length === 0
-      ? []
-      : [
-          '',
-          ...table(
-            situationHeads,
-            situations.map((row) => situationCells(row).map(escapeAroundCode)),
-          ),
-        ]),
+    ...(tested.length === 0 ? [] : ['', ...table(tableHeads, tested)]),
     ...weak.flatMap(([noun, ofKind]) =>
       ofKind
         .slice(0, 1)

@@ -83,6 +83,7 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
     defaults: { workload, workloadOptions: { rate: 2 } },
     // Some programs contact other nodes only when a client reads. Stored commands of `broadcast` rely on its default of 0.
     workloadDefaults: { 'g-set': withReads, 'g-counter': withReads, 'pn-counter': withReads },
+    hasOpenSize: (definition.nodes ?? definition.vary?.nodes) === undefined,
     vary: { ...(definition.nodes === undefined && { nodes: usualSizes }), ...definition.vary },
   }
 }

@@ -1,0 +1,102 @@
+/**
+ * Gives the next run of a campaign what the earlier ones have missed. It only adds `--workload` and `--start-with`, so the
+ * printed command of the run still repeats it.
+ */
+import { UsageError } from '../../cluster/base/usage.ts'
+import { changeScenarios } from '../../nemesis/change-scenarios.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { isMembership } from '../../nemesis/registry.ts'
+import { countOf, type Offer } from '../../results/situations/coverage.ts'
+import type { Tally } from '../../results/situations/tally.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { parseSeed } from '../plan/seed.ts'
+import { planOf } from '../planner/planner.ts'
+import { repertoireOf } from '../planner/repertoire.ts'
+
+/** A run has time for about this many scenarios. */
+const mostAtStart = 3
+/** What has had no effect after this many turns is left to chance, unless the user has named it. */
+const mostTurns = 2
+
+export class Steering {
+  /** How often a run was given each offer. That includes runs without a result yet. */
+  readonly #turns = new Map<string, number>()
+
+  /** `seen` counts the finished runs. Seeds of version 1 keep their plans. */
+  steered(asked: PlanOptions, seen: Tally): PlanOptions {
+    if (parseSeed(asked.seed) === undefined) return asked
+    const chosen = this.#withWorkload(asked, seen)
+    const startsWith = this.#firstOf(chosen, seen)
+    return startsWith.length > 0 && isPossible({ ...chosen, startsWith }) ? { ...chosen, startsWith } : chosen
+  }
+
+  #withWorkload(asked: PlanOptions, seen: Tally): PlanOptions {
+    const drawn = planOf(asked).workload.name
+    const missing = this.#missing(repertoireOf(asked), seen).filter(({ kind }) => kind === 'workload')
+    const [first] = missing
+    const next = missing.find(({ name }) => name === drawn) ?? first
+    if (next === undefined) return asked
+    this.#give(next, 1)
+    return next.name === drawn ? asked : { ...asked, workload: next.name }
+  }
+
+  #firstOf(asked: PlanOptions, seen: Tally): readonly string[] {
+    const plan = planOf(asked)
+    // The share of the runs that change the cluster stays as it is.
+    const offers = repertoireOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
+    const missing = this.#missing(offers, seen).filter(({ kind }) => kind !== 'workload')
+    const named = missing.filter((offer) => offer.isRequired && mayBeMissed(offer, asked, plan))
+    const others = plan.scenarios ? missing.filter(({ isRequired }) => !isRequired) : []
+    const first = [...named, ...others].slice(0, Math.max(mostAtStart, named.length))
+    // A slow system may not get to the later ones.
+    for (const [at, offer] of first.entries()) this.#give(offer, 1 / (at + 1))
+    return [...(asked.startsWith ?? []), ...first.map(({ name }) => name)]
+  }
+
+  /** Those with the fewest turns come first. */
+  #missing(offers: readonly Offer[], seen: Tally): Offer[] {
+    const isMissing = (offer: Offer): boolean => {
+      const { effects } = countOf(offer, seen)
+      // What the user has named should take effect in about every second run.
+      if (offer.isRequired) return effects * 2 <= seen.runs
+      return offer.leftOut === undefined && seen.runs > 0 && effects === 0 && this.#turnsOf(offer) < mostTurns
+    }
+    return offers.filter(isMissing).sort((a, b) => this.#turnsOf(a) - this.#turnsOf(b) || rankOf(a) - rankOf(b))
+  }
+
+  #turnsOf({ kind, name }: Offer): number {
+    return this.#turns.get(`${kind} ${name}`) ?? 0
+  }
+
+  #give(offer: Offer, turns: number): void {
+    this.#turns.set(`${offer.kind} ${offer.name}`, this.#turnsOf(offer) + turns)
+  }
+}
+
+/** An option that this seed has drawn may rule out a fault which other runs can have. */
+function isPossible(options: PlanOptions): boolean {
+  try {
+    planOf(options)
+    return true
+  } catch (error) {
+    if (error instanceof UsageError) return false
+    throw error
+  }
+}
+
+/** Few runs can play the scenarios that change the members. The other scenarios also cover most faults. */
+function rankOf({ kind, name }: Offer): number {
+  return kind === 'fault' ? 2 : Object.hasOwn(changeScenarios, name) ? 0 : 1
+}
+
+function hasChanges(plan: Plan): boolean {
+  return faultsOf(plan).some(({ fault }) => isMembership(fault, {}) || fault === 'restart')
+}
+
+/** A run has its only fault or scenario in any case. With default settings and fixed times, it has all faults. */
+function mayBeMissed({ kind }: Offer, { faults = [], scenarios = [], seed }: PlanOptions, plan: Plan): boolean {
+  if (kind === 'scenario') return scenarios.length > 1
+  return (
+    scenarios.length > 0 || (faults.length > 1 && (plan.scenarios !== undefined || parseSeed(seed)?.isVaried === true))
+  )
+}

@@ -1,0 +1,146 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan.ts'
+import type { CampaignRun } from '../../results/findings/finding.ts'
+import { tableRows } from '../../results/situations/table.ts'
+import { tallyOf } from '../../results/situations/tally.ts'
+import { simulate } from '../batch/finished-run.ts'
+import { type PlannedRun, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
+import { type CampaignCommandOptions, campaignFrom } from '../commands/campaign.ts'
+import { plansOfCommand } from '../planner/commands.fixture.ts'
+import { CampaignCoverage } from './coverage.ts'
+import { CampaignResults } from './results.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'faultline-coverage-'))
+afterAll(() => rmSync(root, { recursive: true }))
+const newDir = (): string => mkdtempSync(join(root, 'campaign-'))
+
+/** The evidence of a run that has time for its first four scenarios. The fault `idle` never takes effect. */
+function evidenceOf(plan: Plan, idle?: string): FaultEvidence[] {
+  const played = (plan.scenarios?.list ?? []).slice(0, 4).flatMap((scenario) =>
+    faultsOf({ ...plan, scenarios: { failoverMs: 1, list: [scenario] } }).map((fault, at) => {
+      return { ...fault, id: `${scenario.id}.${at + 1}`, begin: { atMs: 0 }, forMs: 1 }
+    }),
+  )
+  return [...plan.faults, ...played].map((planned) =>
+    planned.fault === idle ? { planned, skipped: 'it was busy' } : { planned, beganUs: 0, effect: 'seen' },
+  )
+}
+
+function resultOf({ plan, ...planned }: PlannedRun, idle?: string): CampaignRun {
+  const counts = { ok: 100, fail: 5, info: 5, keys: 1 }
+  const outcome = { outcome: 'valid', verdict: 'valid', cause: 'fine', counts } as const
+  const tally = tallyOf({ plan, outcome, evidence: evidenceOf(plan, idle) })
+  return { ...planned, outcome: 'valid', cause: 'fine', seconds: 30, tally }
+}
+
+/** Does, or resumes, a campaign whose runs are only imagined. */
+function imagined(options: Partial<CampaignCommandOptions>, count: number, { dir = newDir(), idle = '' } = {}) {
+  const planned = realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1000, ...options }))
+  const results = new CampaignResults({ dir, root, system: planned.system, known: [], modes: ['real'] })
+  results.begin(planned, { isTimed: true })
+  const runs = Array.from({ length: count }, () => {
+    const run = results.next()!
+    results.add(resultOf(run, idle))
+    return run
+  })
+  const summary = results.write({ isCutShort: false })
+  const table = tableRows(summary).map((row) => row.join(' | '))
+  return { runs, summary, table, read: (file: string) => readFileSync(join(dir, file), 'utf8') }
+}
+
+test('later runs get what earlier ones have missed, and their commands repeat them', () => {
+  const { runs, table } = imagined({}, 14)
+  expect(table.filter((row) => row.startsWith('never'))).toEqual([
+    expect.stringMatching(/^never: upgrade \| Not supported/),
+  ])
+  expect(runs[0]?.repeat).toBe('npx faultline run --seed v2-1')
+  expect(runs[1]?.repeat).toContain('--start-with')
+  for (const { plan, repeat = '' } of runs) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
+})
+
+test('a resumed campaign keeps its counts, and does not ask again for what it has', () => {
+  const dir = newDir()
+  imagined({}, 14, { dir })
+  const { runs, summary } = imagined({}, 1, { dir })
+  expect(runs[0]?.repeat).toBe('npx faultline run --seed v2-15')
+  expect(summary.coverage?.operations).toBe(1500)
+})
+
+test('a named fault is in the first run', () => {
+  for (const firstSeed of ['v2-1', 'v2-2', 'v2-3', 'v2-4'])
+    expect(imagined({ firstSeed, faults: [['disk', 'kill:leader', 'partition']] }, 1).summary.exitCode).toBe(0)
+})
+
+test('a campaign does not pass if a named fault never took effect, and all its summaries say so', () => {
+  const { read, summary, table } = imagined({ faults: [['disk', 'kill']] }, 2, { idle: 'disk' })
+  expect(summary).toMatchObject({ passed: false, exitCode: 2, outcomes: { valid: 2 } })
+  expect(table).toContainEqual(expect.stringMatching(/^never: disk \| No effect in \d+ attempts: it was busy/))
+  for (const file of ['summary.md', 'junit.xml']) expect(read(file)).toContain('the fault disk never took effect')
+})
+
+test('a campaign passes if a fault that was only drawn never took effect, and soon stops asking for it', () => {
+  const { runs, summary, table } = imagined({}, 20, { idle: 'clock' })
+  expect(summary.exitCode).toBe(0)
+  expect(table).toContainEqual(expect.stringMatching(/^never: clock \| No effect/))
+  expect(runs.slice(-3).filter(({ repeat }) => repeat?.includes('--start-with'))).toEqual([])
+})
+
+test('a combination with default faults that there was no time for does not fail a campaign, but a named one does', () => {
+  expect(imagined({ seeds: 1 }, 1).summary.exitCode).toBe(0)
+  expect(imagined({ seeds: 1, faults: [['kill'], ['pause']] }, 1).summary.exitCode).toBe(2)
+})
+
+test('the table names what a definition excludes, and what goes beyond its defaults', () => {
+  const system = join(root, 'store.yaml')
+  writeFileSync(
+    system,
+    `ports: { http: both }
+start: 'true'
+operations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}' }, append: { request: 'POST /{key}' } }
+defaults: { faults: [pause] }
+vary: { exclude: { append: it is not atomic, clock: it uses leases } }`,
+  )
+  expect(imagined({ system }, 4).table).toEqual(
+    expect.arrayContaining([
+      'operations | 400 checked',
+      'workloads | register 4',
+      expect.stringMatching(/^beyond the defaults: partition, kill.*`vary.exclude`/),
+      'never: append | Excluded: it is not atomic. To run it, name it in `--workload`.',
+      'never: clock | Excluded: it uses leases. To run it, name it in `--faults`.',
+    ]),
+  )
+})
+
+test('a scenario counts only if it got to its last fault', () => {
+  const [plan] = plansOfCommand('run --scenario sleeper --faults partition,pause'.split(' '))
+  const outcome = {
+    outcome: 'valid',
+    verdict: 'valid',
+    cause: '',
+    counts: { ok: 1, fail: 0, info: 0, keys: 1 },
+  } as const
+  const { scenarios } = tallyOf({ plan: plan!, outcome, evidence: evidenceOf(plan!).slice(0, -1) })
+  expect(scenarios.sleeper).toMatchObject({ tries: 4, effects: 3 })
+})
+
+test('clusters that run side by side share their minutes', () => {
+  const run = resultOf(
+    realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1 })).planned('run v2-1'),
+  )
+  const coverage = new CampaignCoverage()
+  for (const [at, endMs] of [30_000, 30_000, 60_000].entries()) coverage.add({ ...run, id: `run ${at}` }, endMs)
+  const { faults = 0, ...pace } = coverage.tested().coverage?.real ?? {}
+  expect([faults > 0, pace]).toEqual([true, { seconds: 60, faultsPerMinute: faults }])
+})
+
+test('a simulation of one run plays all named faults', async () => {
+  const faults = ['disk', 'kill', 'partition']
+  const results = new CampaignResults({ dir: newDir(), root, system: 'raft-kv-blind', known: [], modes: ['sim'] })
+  results.begin(simulatedRuns({ system: 'raft-kv-blind', seed: 'v2-1', faults, durationMs: 10_000, clients: 3 }, 1))
+  results.add((await simulate(results.next()!)).run)
+  const { coverage, exitCode } = results.summary({ isCutShort: false })
+  expect([exitCode, coverage?.rows.filter(({ isRequired, times }) => isRequired && times > 0).length]).toEqual([0, 3])
+})

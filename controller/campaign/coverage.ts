@@ -1,0 +1,73 @@
+/** Collects what the runs of a campaign have tested, for the table in its summary. */
+import type { Mode } from '../../cluster/system/runtime.ts'
+import type { CampaignRun } from '../../results/findings/finding.ts'
+import { type Coverage, coverageRows, type Offer, paceOf } from '../../results/situations/coverage.ts'
+import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
+import { emptyTally, type Tally, withTally } from '../../results/situations/tally.ts'
+import type { PlannedRuns } from '../batch/planned-runs.ts'
+
+export class CampaignCoverage {
+  readonly #offers = new Map<Mode, readonly Offer[]>()
+  /** Simulated runs are only summed up. Real ones are kept by their ids, as a run may be repeated. */
+  #simulated = { situations: noSituations, tally: emptyTally, us: 0 }
+  readonly #real = new Map<string, CampaignRun>()
+  /** The time in which at least one cluster ran. */
+  #realSeconds = 0
+  #lastEndMs = Number.NEGATIVE_INFINITY
+
+  /** Adds the runs of an earlier process, and their time if its summary has it. */
+  resume(runs: readonly CampaignRun[], before: Coverage | undefined): void {
+    for (const run of runs) this.#real.set(run.id, run)
+    this.#realSeconds += before?.real?.seconds ?? runs.reduce((sum, run) => sum + (tallyIn(run) ? run.seconds : 0), 0)
+  }
+
+  /** Adds a run that has just ended. */
+  add(run: CampaignRun, nowMs = performance.now()): void {
+    const tally = tallyIn(run)
+    const seconds = tally === undefined ? 0 : run.seconds
+    if (run.mode === 'sim') {
+      const sum = this.#simulated
+      const situations = withRun(sum.situations, run.situations)
+      this.#simulated = { situations, tally: withTally(sum.tally, tally), us: sum.us + Math.round(seconds * 1e6) }
+      return
+    }
+    this.#real.set(run.id, run)
+    if (tally === undefined) return
+    this.#realSeconds += Math.min(seconds, (nowMs - this.#lastEndMs) / 1000)
+    this.#lastEndMs = nowMs
+  }
+
+  /** Learns what a part of the campaign can draw. Its options are valid once it has a run. */
+  offer(planned: PlannedRuns): void {
+    if (!this.#offers.has(planned.mode)) this.#offers.set(planned.mode, planned.repertoire?.() ?? [])
+  }
+
+  /** What the planned runs on real processes have tested. */
+  realTally(): Tally {
+    return [...this.#real.values()].reduce((sum, run) => withTally(sum, tallyIn(run)), emptyTally)
+  }
+
+  /** Both are empty or absent if no run was counted. */
+  tested(): { readonly situations: SituationRow[]; readonly coverage?: Coverage } {
+    const [real, sim] = [this.realTally(), this.#simulated.tally]
+    const tally = withTally(real, sim)
+    const rows = coverageRows([...this.#offers.values()].flat(), tally)
+    const totals = [...this.#real.values()].reduce(
+      (sum, run) => withRun(sum, run.situations),
+      this.#simulated.situations,
+    )
+    if (tally.runs === 0) return { situations: situationRows(totals) }
+    const coverage = {
+      operations: tally.operations,
+      ...(real.runs > 0 && { real: paceOf(real, Math.round(this.#realSeconds * 1000) / 1000) }),
+      ...(sim.runs > 0 && { sim: paceOf(sim, this.#simulated.us / 1e6) }),
+      rows,
+    }
+    return { situations: situationRows(totals, rows), coverage }
+  }
+}
+
+/** Runs without a command were found while a plan was shrunk, and are no part of the search. */
+function tallyIn({ repeat, tally }: CampaignRun): Tally | undefined {
+  return repeat === undefined ? undefined : tally
+}

@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest'
+import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { allScenarios } from '../../nemesis/scenarios.ts'
+import { plansOfCommand, runsOfCommand } from './commands.fixture.ts'
+
+const plansOf = (command: string, count = 1): Plan[] => plansOfCommand(command.split(' '), count)
+const namesIn = ({ scenarios }: Plan): string[] => scenarios?.list.map(({ name }) => name) ?? []
+
+test.each(Object.keys(allScenarios))('with --scenario %s, every seed plays only that one', (name) => {
+  const plans = [
+    ...plansOf(`simulate --scenario ${name}`, 6),
+    ...plansOf(`run --scenario ${name}`),
+    ...plansOf(`campaign --scenario ${name} --seeds 1 --workload append`),
+  ]
+  expect(plans.map((plan) => [...new Set(namesIn(plan))])).toEqual(Array(8).fill([name]))
+})
+
+test('--start-with puts scenarios and faults first, and its command repeats the run', () => {
+  const words = 'simulate --system raft-kv-blind --start-with rivals,disk,straggler'.split(' ')
+  for (const { plan, repeat } of runsOfCommand(words, 10)) {
+    expect(namesIn(plan).slice(0, 3)).toEqual(['rivals', 'single', 'straggler'])
+    expect(plan.scenarios?.list[1]?.steps).toContainEqual(expect.objectContaining({ fault: 'disk' }))
+    expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
+  }
+})
+
+test('with fixed times, --start-with keeps its faults in the random subset', () => {
+  for (const plan of plansOf('simulate --no-scenarios --faults disk,kill,pause --start-with disk', 10))
+    expect(faultsOf(plan).map(({ fault }) => fault)).toContain('disk')
+})
+
+test('a simulation that is given a fault of links draws no single node', () => {
+  expect(plansOf('simulate --faults partition', 100).filter(({ system }) => system.nodes === 1)).toEqual([])
+})
+
+test.each([
+  ['run --scenario sleper', 'Try: --scenario sleeper'],
+  ['run --start-with disc', 'Try: --start-with disk'],
+  ['run --start-with disk:wet', "fault 'disk:wet'"],
+  ['run --scenario sleeper --faults partition', 'Try: --faults partition,pause:leader'],
+  ['run --scenario rivals --nodes 3', 'expected at least 4 nodes'],
+  ['run --scenario sleeper --system single-copy', 'expected at least 3 nodes'],
+  ['run --scenario purge --system stale-replica', 'the fault membership, which this system does not support'],
+  ['run --scenario sleeper --no-scenarios', 'in a run without scenarios'],
+  ['run --scenario sleeper --seed 7', 'expected a seed with a version'],
+  ['campaign --scenario sleeper --faults kill', 'expected also partition:isolate-leader, pause:leader'],
+])('%s is refused', (command, message) => {
+  expect(() => plansOf(command)).toThrow(message)
+})

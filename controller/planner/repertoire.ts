@@ -1,0 +1,166 @@
+/** Lists what the seeds of a campaign can draw. For every other workload, fault and scenario, it gives the reason. */
+import { isDefinitionFile } from '../../cluster/systems/load.ts'
+import { nodeNames, type Plan } from '../../nemesis/plan.ts'
+import { changes, isExtra, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
+import { allScenarios, minNodesOf } from '../../nemesis/scenarios.ts'
+import { allows, type Scenario } from '../../nemesis/script.ts'
+import type { Offer } from '../../results/situations/coverage.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { workloadFor } from '../plan/parts.ts'
+import { parseSeed, withVariation } from '../plan/seed.ts'
+import { subjectOf, supportOf, type WhyNot } from '../plan/subject.ts'
+import { checkedSystem } from '../plan/validate.ts'
+import { hasOptions, keepsToDefaults, servedWorkloads } from './candidates.ts'
+import { addedChanges, changesMembers } from './draw-plan.ts'
+import { fewestNodes, wantedFaults } from './needs.ts'
+import { type Ranges, rangesOf } from './ranges.ts'
+
+/** The ranges of a campaign, with what follows from them. */
+interface Drawn {
+  readonly ranges: Ranges
+  readonly isVaried: boolean
+  /** Its largest cluster. */
+  readonly system: Plan['system']
+  readonly workloads: readonly string[]
+  /** As `NAME` or `NAME:TARGET`. The system supports them. */
+  readonly faults: readonly string[]
+  readonly whyNot: WhyNot
+}
+
+/** These need an operator's help in many correct systems, so no campaign of a third-party system draws them by itself. */
+const diskDamage = ['full', 'error', 'flip']
+
+/** The number in the seed of `given` does not matter. The faults and scenarios that it names are required. */
+export function repertoireOf(given: PlanOptions): Offer[] {
+  const seed = parseSeed(withVariation(given.seed, given.isVaried))
+  const drawn = drawnOf(given, seed?.isVaried ?? given.isVaried === true)
+  const offers = [...workloadOffers(drawn), ...faultOffers(drawn), ...scenarioOffers(drawn)]
+  if (seed !== undefined) return offers
+  const leftOut = 'A seed without a version draws only what version 0.2.0 drew. Omit `--first-seed`.'
+  return offers.map(({ isBeyondDefaults: _is, ...offer }) => (offer.isRequired ? offer : { leftOut, ...offer }))
+}
+
+function drawnOf(given: PlanOptions, isVaried: boolean): Drawn {
+  const subject = subjectOf({ ...given, ...(given.bug !== undefined && { bug: given.bug.split(',', 1).join() }) })
+  const ranges = rangesOf(subject, given, isVaried)
+  const mayChange = ranges.changes.includes(true)
+  const mayGrow = changesMembers(ranges, {
+    faults: given.faults ?? subject.kind.vary?.faults ?? [],
+    hasChanges: mayChange,
+  })
+  const sizes = [...ranges.nodes, ...ranges.rareNodes, ...(mayGrow ? ranges.nodesForMembership : [])]
+  const nodes = Math.max(fewestNodes(ranges), ...sizes)
+  const system = checkedSystem(subject, { ...given, nodes }).stored
+  const whyNot = supportOf(subject, system)
+  const workloads = [...new Set([...ranges.workloads, ...ranges.rareWorkloads])]
+  const faults = workloads.flatMap((name) => {
+    const wanted = wantedFaults(ranges, workloadFor(subject.kind, name, subject.inline))
+    return [...wanted.names, ...(wanted.rare ?? []), ...(mayChange ? addedChanges(ranges, wanted, whyNot) : [])]
+  })
+  return { ranges, isVaried, system, workloads, whyNot, faults: [...new Set(faults)].filter((each) => !whyNot(each)) }
+}
+
+function workloadOffers(drawn: Drawn): Offer[] {
+  const { given, subject } = drawn.ranges
+  const { kind, preset } = subject
+  const all = new Set([...drawn.workloads, ...(kind.listed ?? []).map(({ name }) => name), ...servedWorkloads(kind)])
+  const hasDefault = isDefinitionFile(subject.name) && preset.workload !== undefined
+  return [...all].map((name) => {
+    if (drawn.workloads.includes(name))
+      return {
+        kind: 'workload',
+        name,
+        ...(hasDefault && drawn.ranges.rareWorkloads.includes(name) && { isBeyondDefaults: true }),
+      }
+    if (given.workload !== undefined && drawn.isVaried)
+      return { kind: 'workload', name, leftOut: 'Not in `--workload`.' }
+    const lacksOption = drawn.isVaried && !hasOptions(kind, name, given)
+    return {
+      kind: 'workload',
+      name,
+      leftOut: lacksOption ? 'It lacks an option of `--with`.' : whyLeftOut(name, 'workloads', drawn),
+    }
+  })
+}
+
+function faultOffers(drawn: Drawn): Offer[] {
+  const { given, subject } = drawn.ranges
+  const offers = Object.keys(subject.known).flatMap((name): Offer[] => {
+    const named = (given.faults ?? []).filter((choice) => nameIn(choice) === name)
+    if (named.length > 0) return named.map((choice) => requiredFault(choice, drawn))
+    if (drawn.faults.map(nameIn).includes(name))
+      return [{ kind: 'fault', name, ...(isBeyondDefaults(name, drawn) && { isBeyondDefaults: true }) }]
+    return [{ kind: 'fault', name, leftOut: whyFaultLeftOut(name, drawn) }]
+  })
+  const isOpen = drawn.isVaried && given.faults === undefined && drawn.faults.includes('disk:slow')
+  const damage = diskDamage.filter(
+    (pick) => isOpen && !allows(drawn.faults, `disk:${pick}`) && !drawn.whyNot(`disk:${pick}`),
+  )
+  const leftOut = 'Many correct systems need an operator afterwards. Name it in `--faults` or `vary.faults`.'
+  return [...offers, ...damage.map((pick): Offer => ({ kind: 'fault', name: `disk:${pick}`, picks: [pick], leftOut }))]
+}
+
+function requiredFault(name: string, { ranges, system }: Drawn): Offer {
+  const { pick } = parseFault(name, { known: ranges.subject.known, names: nodeNames(system) }).fixed
+  // Scenarios choose the leader themselves.
+  const picks = pick === undefined ? undefined : ['leader', 'isolate-leader'].includes(pick) ? [pick, 'these'] : [pick]
+  return { kind: 'fault', name, isRequired: true, ...(picks && { picks }) }
+}
+
+/** Own faults and changes of the cluster were always drawn beside the defaults. */
+function isBeyondDefaults(name: string, { isVaried, ranges: { subject } }: Drawn): boolean {
+  const { faults = [] } = subject.preset
+  const isOpen = isVaried && isDefinitionFile(subject.name) && subject.kind.vary?.faults === undefined
+  return isOpen && faults.length > 0 && !isExtra(name) && !faults.map(nameIn).includes(name)
+}
+
+function whyFaultLeftOut(name: string, drawn: Drawn): string {
+  const { given, subject } = drawn.ranges
+  if (given.faults !== undefined && drawn.isVaried) return 'Not in `--faults`.'
+  if (!drawn.isVaried || drawn.ranges.isExcluded(name)) return whyLeftOut(name, 'faults', drawn)
+  const why = drawn.whyNot(name)
+  if (why !== undefined) return `Not supported: ${why}.`
+  const isChange = Object.hasOwn({ ...changes, ...restartFaults }, name)
+  if (isChange && given.hasChanges === false) return 'Left out by `--no-changes`.'
+  if (keepsToDefaults(subject) || subject.kind.vary?.faults) return whyLeftOut(name, 'faults', drawn)
+  return isChange
+    ? 'Drawn only if `kill` is. Name it in `--faults`.'
+    : 'The workload has its own faults. Name it in `--faults`.'
+}
+
+/** The reasons that workloads and faults have in common. */
+function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ranges }: Drawn): string {
+  const { bug, kind, mode } = ranges.subject
+  if (!isVaried)
+    return `Runs with default settings use only some. ${mode === 'real' ? 'Use `--for` without `--seeds`' : 'Omit `--plain`'}.`
+  const flag = field === 'faults' ? '`--faults`' : '`--workload`'
+  if (bug !== undefined) return `Not needed for the bug. Name it in ${flag}.`
+  const { exclude = {} } = kind.vary ?? {}
+  if (Object.hasOwn(exclude, name))
+    return `Excluded: ${exclude[name]?.replace(/\.$/, '')}. To run it, name it in ${flag}.`
+  if (kind.vary?.[field] !== undefined) return `Not in \`vary.${field}\` of the definition.`
+  return `A cluster that already runs gets only its defaults. Name it in \`vary.${field}\`.`
+}
+
+function scenarioOffers(drawn: Drawn): Offer[] {
+  const { scenarios: named } = drawn.ranges.given
+  return Object.entries(allScenarios).map(([name, scenario]) => {
+    if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
+    const leftOut = named ? 'Not in `--scenario`.' : whyNotPlayed(name, scenario, drawn)
+    return { kind: 'scenario', name, ...(leftOut && { leftOut }) }
+  })
+}
+
+function whyNotPlayed(name: string, scenario: Scenario, { faults, ranges, system }: Drawn): string | undefined {
+  const { onlyScenarios, scenarios, subject } = ranges
+  if (faults.length === 0) return 'The runs have no faults.'
+  if (!scenarios.includes(true)) return 'The faults of these runs have fixed times. Use `--scenario NAME`.'
+  if (onlyScenarios?.includes(name) === false) return 'Not needed for the bug. Use `--scenario NAME`.'
+  if (!scenario.needs.every((fault) => allows(faults, fault)))
+    return 'Needs a fault that these runs lack. `--scenario NAME` adds it, or says what is missing.'
+  const fewest = minNodesOf(scenario)
+  if (system.nodes >= fewest) return undefined
+  return fewest > subject.kind.nodes.max
+    ? `Needs ${fewest} nodes, which the system cannot have.`
+    : `Needs \`--nodes ${fewest}\` or more.`
+}

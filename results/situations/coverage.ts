@@ -1,0 +1,103 @@
+/** What a campaign has tested: sets what it could have run against what really ran, and says why something never did. */
+import { nameIn } from '../../nemesis/registry.ts'
+import { plural } from '../report/figures.ts'
+import { type Count, sumOf, type Tally } from './tally.ts'
+
+export type Kind = 'workload' | 'fault' | 'scenario'
+
+/** A workload, fault or scenario, and what a campaign intends for it. */
+export interface Offer {
+  readonly kind: Kind
+  /** A fault that the user has named may have a target, as in `disk:slow`. */
+  readonly name: string
+  /** The targets of a fault that count for it. Default: all. */
+  readonly picks?: readonly string[]
+  /** Why the campaign does not draw it, and how to get it. Absent if the campaign draws it. */
+  readonly leftOut?: string
+  /** The user has named it, so the campaign passes only if it took effect. */
+  readonly isRequired?: true
+  /** The user's definition has other defaults, which were the limit of campaigns up to version 0.2.0. */
+  readonly isBeyondDefaults?: true
+}
+
+export interface CoverageRow extends Pick<Offer, 'kind' | 'name' | 'isRequired' | 'isBeyondDefaults'> {
+  /** How often it took effect. A workload counts once for each run that has a verdict. */
+  readonly times: number
+  /** Why it never did, and what would help. Backticks enclose code. */
+  readonly advice?: string
+}
+
+/** The effective faults of one part of a campaign. */
+export interface Pace {
+  readonly faults: number
+  /** Simulated time, or the time in which at least one cluster ran. */
+  readonly seconds: number
+  readonly faultsPerMinute: number
+}
+
+export interface Coverage {
+  /** The successful operations that were checked. */
+  readonly operations: number
+  readonly real?: Pace
+  readonly sim?: Pace
+  readonly rows: readonly CoverageRow[]
+}
+
+/** If several offers have one name, the campaign draws it as soon as one of them says so. */
+export function coverageRows(offers: readonly Offer[], tally: Tally): CoverageRow[] {
+  const groups = Map.groupBy([...offers, ...unoffered(offers, tally)], ({ kind, name }) => `${kind} ${name}`)
+  return [...groups.values()].flatMap((group) => {
+    const offer = group.find(({ isRequired }) => isRequired) ?? group.find(({ leftOut }) => !leftOut) ?? group.at(-1)
+    return offer === undefined ? [] : rowOf(offer, countOf(offer, tally))
+  })
+}
+
+export function countOf({ kind, name, picks }: Offer, tally: Tally): Count {
+  if (kind !== 'fault')
+    return sumOf(Object.entries(tally[`${kind}s`]).flatMap(([key, count]) => (key === name ? count : [])))
+  const isMeant = (key: string): boolean =>
+    picks === undefined ? nameIn(key) === nameIn(name) : picks.some((pick) => key === `${nameIn(name)}:${pick}`)
+  return sumOf(Object.entries(tally.faults).flatMap(([key, count]) => (isMeant(key) ? count : [])))
+}
+
+export function paceOf(tally: Tally, seconds: number): Pace {
+  const faults = sumOf(Object.values(tally.faults)).effects
+  return { faults, seconds, faultsPerMinute: seconds === 0 ? 0 : Math.round((faults / seconds) * 600) / 10 }
+}
+
+/** What the user has named, and never took effect. */
+export function missingRows({ rows }: Coverage): CoverageRow[] {
+  return rows.filter(({ isRequired, times }) => isRequired && times === 0)
+}
+
+function rowOf(offer: Offer, count: Count): CoverageRow {
+  const { kind, name, isRequired, isBeyondDefaults } = offer
+  return {
+    ...{ kind, name, times: count.effects },
+    ...(isRequired && !count.isNeedless && { isRequired }),
+    ...(isBeyondDefaults && count.effects > 0 && { isBeyondDefaults }),
+    ...(count.effects === 0 && { advice: adviceFor(offer, count) }),
+  }
+}
+
+function adviceFor({ kind, leftOut, name }: Offer, { isNeedless, tries, why }: Count): string {
+  if (isNeedless) return 'The nodes sent each other no messages.'
+  if (tries === 0) return leftOut ?? 'No run got to it. Use more runs or a longer `--time`.'
+  const tried = `No effect in ${plural(tries, kind === 'workload' ? 'run' : 'attempt')}${why ? `: ${why}` : ''}.`
+  if (kind === 'workload') return `${tried} Try \`run --workload ${name} --faults none\`.`
+  return kind === 'fault'
+    ? `${tried} The report of \`run --faults ${name}\` lists each attempt.`
+    : `${tried} Try \`--scenario ${name}\` with a longer \`--time\`.`
+}
+
+/** The runs of a resumed campaign, or of an older planner, may have had more. */
+function unoffered(offers: readonly Offer[], tally: Tally): Offer[] {
+  const seen = [
+    ...Object.keys(tally.workloads).map((name) => ({ kind: 'workload' as const, name })),
+    ...Object.keys(tally.faults).map((key) => ({ kind: 'fault' as const, name: nameIn(key) })),
+    ...Object.keys(tally.scenarios).map((name) => ({ kind: 'scenario' as const, name })),
+  ]
+  const isOffered = ({ kind, name }: Offer): boolean =>
+    offers.some((offer) => offer.kind === kind && (kind === 'fault' ? nameIn(offer.name) : offer.name) === name)
+  return seen.filter((each) => !isOffered(each)).sort((a, b) => a.name.localeCompare(b.name))
+}

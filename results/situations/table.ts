@@ -1,0 +1,86 @@
+/** The table of what a campaign has tested. The terminal, `summary.md` and the web interface show the same rows. */
+import { count } from '../report/figures.ts'
+import { situationTitles } from './count.ts'
+import { type Coverage, type CoverageRow, missingRows } from './coverage.ts'
+import type { SituationRow } from './rows.ts'
+
+/** The summaries of older versions have no coverage, and the oldest ones no situations either. */
+export interface Tested {
+  readonly coverage?: Coverage | undefined
+  readonly situations?: readonly SituationRow[] | undefined
+}
+
+export const tableHeads = ['tested', 'how often it took effect, or why it never did'] as const
+
+/** The cells below `tableHeads`. Backticks enclose code. */
+export type TableRow = readonly [what: string, text: string]
+
+const beyondDefaults =
+  'Campaigns are not limited to the defaults of a definition. If your system does not claim to survive one of these, add it to `vary.exclude`.'
+
+/** What took effect comes first, in one row for each kind. The others follow, in one row for each reason. */
+export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
+  const { rows = [] } = coverage ?? {}
+  const titled = situations.map((row) => ({ ...row, name: situationTitles[row.name] }))
+  const beyond = rows.filter(({ isBeyondDefaults }) => isBeyondDefaults)
+  const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind)
+  return [
+    ...(coverage ? [['operations', `${count(coverage.operations)} checked`] as const] : []),
+    ...reached('workloads', ofKind('workload')),
+    ...reached('faults', ofKind('fault'), coverage && paceText(coverage)),
+    ...reached('scenarios', ofKind('scenario')),
+    ...reached('situations', titled),
+    ...(beyond.length > 0 ? [[`beyond the defaults: ${namesOf(beyond)}`, beyondDefaults] as const] : []),
+    ...byAdvice(
+      'never',
+      [...rows, ...titled].filter(({ times }) => times === 0),
+    ),
+    ...byAdvice(
+      'cannot be observed',
+      titled.filter(({ times }) => times === undefined),
+    ),
+  ]
+}
+
+/** The table for a terminal. A reason has its own line. */
+export function tableLines(tested: Tested): string[] {
+  const width = 'operations'.length
+  return tableRows(tested).flatMap(([what, text]) =>
+    what.length <= width ? `  ${what.padEnd(width)}  ${text}` : [`  ${what}`, `    ${text}`],
+  )
+}
+
+/** Why a campaign has not passed; `undefined` if all that the user has named took effect. */
+export function missingText({ coverage }: Tested): string | undefined {
+  const missing = coverage ? missingRows(coverage) : []
+  if (missing.length === 0) return undefined
+  return `${missing.map(({ kind, name }) => `the ${kind} ${name}`).join(' and ')} never took effect`
+}
+
+interface Item {
+  readonly name: string
+  readonly times?: number
+  readonly advice?: string
+}
+
+function reached(what: string, items: readonly Item[], more = ''): TableRow[] {
+  const counts = items.flatMap(({ name, times = 0 }) => (times === 0 ? [] : `${name} ${count(times)}`))
+  return counts.length === 0 ? [] : [[what, `${counts.join(', ')}${more}`]]
+}
+
+function paceText({ real, sim }: Coverage): string {
+  const paces = [
+    ...(real ? [`${count(Math.round(real.faultsPerMinute))} a minute`] : []),
+    ...(sim ? [`${count(Math.round(sim.faultsPerMinute))} a simulated minute`] : []),
+  ]
+  return paces.length === 0 ? '' : ` (${paces.join(', ')})`
+}
+
+function byAdvice(what: string, items: readonly Item[]): TableRow[] {
+  const groups = Map.groupBy(items, ({ advice = '' }) => advice)
+  return [...groups].map(([advice, group]) => [`${what}: ${namesOf(group)}`, advice])
+}
+
+function namesOf(items: readonly Item[]): string {
+  return items.map(({ name }) => name).join(', ')
+}

@@ -1,0 +1,103 @@
+/** Counts the workloads, faults and scenarios that really ran. One run and a whole campaign have the same counts. */
+import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
+import type { Outcome } from '../store/outcome.ts'
+
+export interface Tally {
+  readonly runs: number
+  /** The successful operations of the histories that the checker has decided. */
+  readonly operations: number
+  readonly workloads: Counts
+  /** By `NAME:TARGET`. */
+  readonly faults: Counts
+  readonly scenarios: Counts
+}
+
+type Counts = Readonly<Record<string, Count>>
+
+export interface Count {
+  readonly tries: number
+  /** The tries that took effect. */
+  readonly effects: number
+  /** Why one of the other tries did not. */
+  readonly why?: string
+  /** A fault of links met nodes that sent no messages. The run shows that they work without links. */
+  readonly isNeedless?: true
+}
+
+export const emptyTally: Tally = { runs: 0, operations: 0, workloads: {}, faults: {}, scenarios: {} }
+
+export interface CountedRun {
+  readonly plan: Plan
+  readonly outcome: Pick<Outcome, 'outcome' | 'cause' | 'verdict' | 'counts' | 'messages'>
+  readonly evidence: readonly FaultEvidence[]
+}
+
+export function tallyOf(run: CountedRun): Tally {
+  const { outcome, cause, verdict, counts } = run.outcome
+  const hasTested = !['vacuous', 'harness', 'unknown'].includes(outcome)
+  return {
+    runs: 1,
+    operations: verdict === 'valid' || verdict === 'illegal' ? counts.ok : 0,
+    workloads: { [run.plan.workload.name]: oneTry(hasTested, cause) },
+    faults: sumByName(run.evidence.map((each) => faultCount(each, run))),
+    scenarios: sumByName(scenarioCounts(run)),
+  }
+}
+
+/** The sum does not depend on the order of the runs. */
+export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
+  const both = (kind: 'workloads' | 'faults' | 'scenarios'): Counts =>
+    sumByName([...Object.entries(sum[kind]), ...Object.entries(run[kind])])
+  return {
+    runs: sum.runs + run.runs,
+    operations: sum.operations + run.operations,
+    workloads: both('workloads'),
+    faults: both('faults'),
+    scenarios: both('scenarios'),
+  }
+}
+
+export function sumOf(counts: readonly Count[]): Count {
+  const [why] = counts.flatMap((each) => each.why ?? []).sort()
+  return {
+    tries: counts.reduce((sum, { tries }) => sum + tries, 0),
+    effects: counts.reduce((sum, { effects }) => sum + effects, 0),
+    ...(why !== undefined && { why }),
+    ...(counts.some(({ isNeedless }) => isNeedless) && { isNeedless: true }),
+  }
+}
+
+type Named = readonly [name: string, count: Count]
+
+function sumByName(counts: readonly Named[]): Counts {
+  const groups = [...Map.groupBy(counts, ([name]) => name)]
+  return Object.fromEntries(groups.map(([name, group]) => [name, sumOf(group.map(([, count]) => count))]))
+}
+
+function oneTry(hasEffect: boolean, why: string | undefined): Count {
+  return { tries: 1, effects: Number(hasEffect), ...(!hasEffect && why !== undefined && { why }) }
+}
+
+function faultCount(evidence: FaultEvidence, { outcome, plan }: CountedRun): Named {
+  const { beganUs, effect, planned, refuted, skipped, unconfirmed } = evidence
+  const name = `${planned.fault}:${planned.target.pick}`
+  const isSilent = plan.system.nodes > 1 && outcome.messages?.betweenNodes === 0
+  if (effect === undefined && beganUs !== undefined && isSilent && ['partition', 'weather'].includes(planned.fault))
+    return [name, { tries: 1, effects: 0, isNeedless: true }]
+  return [name, oneTry(effect !== undefined, refuted ?? unconfirmed ?? skipped)]
+}
+
+/** A scenario took effect if it got to its last fault, and one of its faults took effect. */
+function scenarioCounts({ evidence, plan }: CountedRun): Named[] {
+  // The faults of the scenario `s3` are `s3.1`, `s3.2` …, and those of its second round `s3-2.1` …
+  const plays = Map.groupBy(evidence, ({ planned }) => planned.id.replace(/\.\d+$/, ''))
+  const list = plan.scenarios?.list ?? []
+  return [...plays].flatMap(([play, faults]): Named[] => {
+    const scenario = list.find(({ id }) => id === play) ?? list.find(({ id }) => id === play.replace(/-\d+$/, ''))
+    if (scenario === undefined) return []
+    const isComplete = faults.length === scenario.steps.filter(({ step }) => step === 'begin').length
+    const hasEffect = faults.some(({ effect }) => effect !== undefined)
+    const why = isComplete ? 'its faults had no effect' : 'a failover did not happen in time, or the main phase ended'
+    return [[scenario.name, oneTry(isComplete && hasEffect, why)]]
+  })
+}
