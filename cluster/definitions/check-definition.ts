@@ -61,11 +61,13 @@ export function definitionWarnings(value: unknown): string[] {
     ({ field, owner, similar }) =>
       `The unknown field '${field}' of ${owner} is ignored. Did you mean '${jepsenNames.get(field) ?? similar}'?`,
   )
-  return [...unknown, ...toleratedFields(value).map(({ problem }) => `In the definition, ${problem}.`)]
+  const isUnused = isObject(value) && isObject(value.audit) && value.protocol === undefined
+  const unused = isUnused ? ['The field audit is ignored without `protocol: raft`.'] : []
+  return [...unknown, ...unused, ...toleratedFields(value).map(({ problem }) => `In the definition, ${problem}.`)]
 }
 
 /**
- * Earlier versions ignored `faults`, `members`, `upgrade` and `workloads`, and most fields that are `null`. Removes such a field with a warning,
+ * Earlier versions ignored `audit`, `faults`, `members`, `upgrade` and `workloads`, and most fields that are `null`. Removes such a field with a warning,
  * unless it has something that only later versions know.
  */
 export function withoutStrayFields(value: unknown): unknown {
@@ -80,7 +82,7 @@ export function withoutStrayFields(value: unknown): unknown {
 function isStray(name: string, given: unknown): boolean {
   if (name === 'faults') return ![given].flat().some((each) => isObject(each) && 'resolve' in each)
   if (name === 'members') return !isObject(given) || !['list', 'add', 'remove'].some((field) => field in given)
-  if (name === 'workloads' || name === 'upgrade') return !isObject(given)
+  if (name === 'workloads' || name === 'upgrade' || name === 'audit') return !isObject(given)
   const isOff = given === null || (given === false && Object.hasOwn(commandFields, name))
   return isOff && !plainFields.includes(name)
 }

@@ -29,6 +29,8 @@ export interface Reproducer {
   readonly faults: readonly string[]
   /** How many operations succeeded in the failed run. Absent if that is unknown. */
   readonly operations?: number
+  /** The rule that the messages of the failed run broke. A pass must have checked it. */
+  readonly rule?: string
   /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
   readonly isFromFile?: boolean
 }
@@ -84,11 +86,12 @@ function measuredAs(mode: Mode, rate: Rate | undefined): Pick<Reproducer, 'keeps
 export function needsOf({
   evidence,
   outcome,
-}: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Pick<Reproducer, 'faults' | 'operations'> {
+}: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Pick<Reproducer, 'faults' | 'operations' | 'rule'> {
   const untilUs = outcome?.explained?.timeUs ?? Number.POSITIVE_INFINITY
   return {
     faults: effectiveKinds(evidence.filter(({ beganUs = 0 }) => beganUs <= untilUs)),
     ...(outcome && { operations: outcome.counts.ok }),
+    ...(outcome?.invariant?.lines && outcome.invariant.rule !== undefined && { rule: outcome.invariant.rule }),
   }
 }
 

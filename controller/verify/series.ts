@@ -139,7 +139,7 @@ export class Series {
 const none: Rate = { hits: 0, tries: 0 }
 
 export function judged(reproducer: Reproducer, finished: FinishedRun): Pick<Try, 'result' | 'reason'> {
-  const { finding, faults, operations = fewOks * 2, isFromFile } = reproducer
+  const { finding, faults, operations = fewOks * 2, isFromFile, rule } = reproducer
   const { outcome, effects = [] } = finished
   if (showing(finding)(finished) || (isFromFile && outcomes[outcome.outcome].exitCode === 1))
     return { result: 'failed' }
@@ -148,6 +148,8 @@ export function judged(reproducer: Reproducer, finished: FinishedRun): Pick<Try,
   const isSmall = ok < fewOks && ok * 2 >= operations && outcome.verdict === 'valid' && !outcome.isInterrupted
   if (outcome.outcome !== 'valid' && !(outcome.outcome === 'vacuous' && isSmall))
     return { result: 'neither', reason: headlineOf(outcome).title }
+  if (rule !== undefined && (!outcome.audited?.understood || outcome.audited.uncheckedRules.includes(rule)))
+    return { result: 'neither', reason: `The rule ${rule} was not checked` }
   const missing = faults.find((fault) => !effects.includes(fault))
   return missing ? { result: 'neither', reason: `The fault ${missing} had no effect` } : { result: 'passed' }
 }

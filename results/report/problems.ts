@@ -17,12 +17,16 @@ export interface ListedProblem extends Pick<Problem, 'outcome' | 'type' | 'name'
 
 /** The ranked problems of a run with their titles and examples. */
 export function listedProblems(judged: Outcome | undefined): ListedProblem[] {
-  return (judged === undefined ? [] : problemsOf(judged)).map((problem) => {
+  const problems = judged === undefined ? [] : problemsOf(judged)
+  return problems.map((problem) => {
+    const isShared =
+      problem.rule !== undefined && problems.some((other) => other !== problem && other.name === problem.name)
+    const title = `${problemTitle(problem)}${isShared ? `, rule ${problem.rule}` : ''}`
     const { outcome, type, name, count: all, isAfterFault, timesUs } = problem
     const { example, output } = headlineOf(problem)
     const [firstUs] = timesUs
     return {
-      ...{ outcome, type, name, title: problemTitle(problem), count: all },
+      ...{ outcome, type, name, title, count: all },
       ...(problem.anomaly?.damage !== undefined && { damage: problem.anomaly.damage }),
       ...(firstUs !== undefined && { firstUs }),
       ...(isAfterFault !== undefined && { isAfterFault }),

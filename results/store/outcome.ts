@@ -81,7 +81,7 @@ export interface AuditCoverage {
   readonly messages: number
   /** Those that were read as messages of Raft. */
   readonly understood: number
-  /** The rules that were off for the whole run or a part of it. The notes say why. */
+  /** The rules that were off for the whole run. The notes say why, and name those that were off for a part of it. */
   readonly uncheckedRules: readonly string[]
 }
 
@@ -116,6 +116,8 @@ export interface Problem extends Reason {
   readonly type: 'anomaly' | 'crash' | 'rule' | 'recovery'
   /** The same in all runs: the class of the anomaly, the name of the crash or the rule, or how the recovery failed. */
   readonly name: string
+  /** Which rule of the invariant `name` was broken. Absent for other problems, and for invariants without rules. */
+  readonly rule?: string
   /** How many occurrences were found. There may have been more. */
   readonly count: number
   /** When they occurred, ascending: the first, and a sample of the others. Empty if that is unknown. */

@@ -32,8 +32,8 @@ export function anomalyProblem(anomaly: Anomaly, timesUs: readonly number[] = ti
   return { outcome: 'illegal', cause: namedSentence(anomaly), type: 'anomaly', name, ...occurrences(timesUs), anomaly }
 }
 
-export function ruleProblem({ name, sentence, timeUs }: BrokenInvariant): Problem {
-  return { outcome: 'invariant', cause: sentence, type: 'rule', name, ...occurrences([timeUs]) }
+export function ruleProblem({ name, rule, sentence, timeUs }: BrokenInvariant): Problem {
+  return { outcome: 'invariant', cause: sentence, type: 'rule', name, ...(rule && { rule }), ...occurrences([timeUs]) }
 }
 
 /** The rules of member lists hold for any system. All other rules are those of Raft. */

@@ -11,6 +11,7 @@ import { changedOptions, type OptionSpec } from '../../cluster/base/settings.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { Finding } from '../findings/finding.ts'
 import { confirmationText, sizeOf, symptomsText } from '../findings/rows.ts'
+import { violationLines } from '../report/audit.ts'
 import { experimentSentences } from '../report/experiments.ts'
 import { count, moment, plural, share } from '../report/figures.ts'
 import { headlineOf } from '../report/headline.ts'
@@ -51,12 +52,14 @@ export function issueText(
   // Clients may notice much later what went wrong, and a lost write is lost by what happened after it.
   const [broke, failure] = [brokeAt(outcome, events, endUs), failureOf(outcome, events, endUs)]
   const isSimulated = environment.mode === 'sim'
+  const violation = violationLines(outcome ?? {}).slice(1)
   return `${[
     `# ${escapeMarkdown(`[${parse(system.name).name}] ${title}`)}`,
     escapeMarkdown(example),
     ...(output.length === 0 ? [] : [fenced(output)]),
     ...(cause === '' ? [] : [escapeMarkdown(cause)]),
     `**Expected:** ${escapeMarkdown(expectedOf(outcome))}`,
+    ...section('Messages between the nodes', violation.length === 0 ? [] : [fenced(violation)]),
     ...section('Requests', requestsOf(anomaly?.core ?? [], run)),
     ...section('Settings', settingsOf(run, options)),
     ...section('How the nodes were started', commandsOf(run)),

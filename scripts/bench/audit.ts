@@ -16,6 +16,7 @@ interface Options {
   readonly firstSeed: number
   readonly real?: boolean
   readonly time?: number
+  readonly clients?: number
   readonly all?: boolean
 }
 
@@ -32,6 +33,7 @@ const program = new Command('npm run bench:audit --')
   .option('--first-seed <n>', 'first of the consecutive seeds', wholeNumber, 1)
   .option('--real', 'run real processes instead of the simulation')
   .option('--time <seconds>', 'length of the faults of a run (default: drawn)', wholeNumber)
+  .option('--clients <n>', 'default: drawn', wholeNumber)
   .option('--all', 'go on after the first violation of a bug')
   .parse()
 const options = program.opts<Options>()
@@ -46,6 +48,10 @@ async function measure(bug: string | undefined): Promise<void> {
   const mode = options.real ? 'real' : 'sim'
   const counts = new Map<string, number>()
   let [runs, seconds, isOver] = [0, 0, false]
+  const printTotals = (): void => {
+    const totals = [...counts].map(([fact, count]) => `${fact} ${count}`).join(', ')
+    console.log(`${bug ?? 'no bug'}: ${runs} runs, ${Math.round(seconds)} s: ${totals}`)
+  }
   await (options.real ? doRuns : doRunsHere)({
     ...{ mode, root, jobs: 1, signal: new AbortController().signal },
     next() {
@@ -65,19 +71,20 @@ async function measure(bug: string | undefined): Promise<void> {
         )
       isOver = violation !== undefined && bug !== undefined && !options.all
       if (violation && bug === undefined) process.exitCode = 1
+      if (runs % (options.real ? 5 : 100) === 0 && runs < options.runs) printTotals()
       if (run.dir !== undefined) rmSync(run.dir, { recursive: true, force: true })
     },
   })
-  const totals = [...counts].map(([fact, count]) => `${fact} ${count}`).join(', ')
-  console.log(`${bug ?? 'no bug'}: ${runs} runs, ${Math.round(seconds)} s: ${totals}`)
+  printTotals()
 }
 
 function planFor(seed: string, bug: string | undefined) {
-  const { faults, real, set, system, time } = options
+  const { clients, faults, real, set, system, time } = options
   const asked = {
     ...{ seed, system, isSimulated: !real, isVaried: true, isAudited: true },
     systemOptions: { ...Object.fromEntries(set.map((each) => each.split('='))), ...(bug !== undefined && { bug }) },
     ...(faults !== undefined && { faults: faults.split(',') }),
+    ...(clients !== undefined && { clients }),
     ...(time !== undefined && { durationMs: time * 1000 }),
   }
   return planOf(asked)
@@ -92,7 +99,7 @@ function factsOf(outcome: Outcome): string[] {
       .slice(0, 1)
       .map(({ rule }) => `VIOLATION ${rule}`),
     ...hints.map(({ name }) => `hint ${name}`),
-    ...(outcome.audited?.uncheckedRules.length ? [`${outcome.audited.uncheckedRules.length} rules off`] : []),
+    ...(outcome.audited?.uncheckedRules.length ? ['some rules switched off'] : []),
     ...(outcome.audited?.understood ? [] : ['nothing understood']),
   ]
 }

@@ -41,7 +41,7 @@ export class MessageAudit implements WireListener {
   /** The first one of each rule and its assumptions. An excuse for it holds for all later ones. */
   readonly #suspicions = new Map<string, Suspicion>()
   readonly #listeners: OnSuspicion[] = []
-  /** What tells Raft groups apart: the group in messages and in events, and the path of appends at each receiver. */
+  /** What tells Raft groups apart: the group in messages and in events, and the path of appends on each link. */
   readonly #groups = new Map<string, string>()
   #firstFaultUs = Number.POSITIVE_INFINITY
   /** The highest index of an entry that changes the members. */
@@ -177,7 +177,8 @@ export class MessageAudit implements WireListener {
   }
 
   #appended({ fields: { entries = [], prevIndex = 0 }, wire }: RaftMessage): void {
-    if (wire.path !== undefined) this.#inGroup(wire.to, entries.length > 0 ? wire.path.split('?', 1)[0] : undefined)
+    if (wire.path !== undefined && entries.length > 0)
+      this.#inGroup(`${wire.from} ${wire.to}`, wire.path.split('?', 1)[0])
     if (prevIndex + entries.length <= this.#configurationIndex) return
     const at = entries.findLastIndex((entry) => changesMembers.test(typeOfEntry(entry)))
     if (at < 0 || prevIndex + 1 + at <= this.#configurationIndex) return

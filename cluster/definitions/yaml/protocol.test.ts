@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { runningCluster } from '../../runtimes/already-running/cluster.ts'
 import { clusterTemplate, isCluster } from '../../runtimes/already-running/definition.ts'
 import { thirdPartySystem } from '../../runtimes/third-party/system.ts'
-import { checkDefinition } from '../check-definition.ts'
+import { checkDefinition, definitionWarnings } from '../check-definition.ts'
 import { definedNodes } from '../nodes.ts'
 import { maelstromTemplate, templateDefinition } from './template.ts'
 
@@ -37,4 +37,18 @@ test.each([
   const definition = templateDefinition(`${started}leads: { command: 'echo ${response}', value: leads, term: at }`)
   const [node] = definedNodes({ definition, directory: '/', ports: { n1: { http: 1 } }, shared: {}, options: {} })
   expect(await definition.leads?.(await definition.connect(node!), node!)).toEqual(expected)
+})
+
+test('the settings of the audit reach the system, and unknown names are refused', () => {
+  const withAudit = (audit: string) => templateDefinition(`${started}protocol: raft\naudit: ${audit}`)
+  expect(thirdPartySystem(withAudit('false')).audit).toBe(false)
+  expect(thirdPartySystem(withAudit('{ fields: { term: epoch }, kinds: { append: 3 } }')).audit).toEqual({
+    fields: { term: 'epoch' },
+    kinds: { append: 3 },
+  })
+  expect(() => withAudit('{ fields: { prevLogIndex: a } }')).toThrow(/prevLogIndex.*one of type, term/s)
+  expect(() => withAudit('{ skip: [votes] }')).toThrow('one of two-leaders')
+  expect(definitionWarnings(templateDefinition(`${started}audit: { durable: false }`))).toEqual([
+    expect.stringContaining('protocol: raft'),
+  ])
 })

@@ -62,7 +62,8 @@ const usualNames: Readonly<Record<FieldRole, string>> = {
 }
 
 /** Objects that describe an entry or hold the user's data. A `term` in them is not the sender's. */
-const notEnvelopes = /^(conflict|hint|entry|log|prev|last|snapshot|chunk|leaderid|command$|value$|state$)/
+const notEnvelopes =
+  /^(conflict|hint|entry|log|prev|last|snapshot|chunk|leaderid|command$|value$|state$)(?!.*(request|response|reply|args|ote)$)/
 const maxDepth = 4
 /** Keys may be the user's data, so the number of remembered paths is limited. */
 const maxPaths = 2_000

@@ -101,7 +101,7 @@ export class RaftReader {
     const isReply = request ? true : topic && isReplyBy(label, fields, topic)
     const isReceipt = request && topic && this.#replies[topic].areSeparate && fields.term === undefined
     if (topic === undefined || isReply === undefined || isReceipt || (!isReply && fields.term === undefined)) {
-      const isOpaque = !label.isGiven && !isReceipt && mayMatter(label, fields)
+      const isOpaque = !label.isGiven && !isReceipt && mayMatter(label, fields, request)
       return {
         wire,
         kind: 'other',
@@ -192,10 +192,10 @@ function hasFlag({ granted, success }: Fields): boolean {
   return granted !== undefined || success !== undefined
 }
 
-/** Requests of clients and their responses have no term and no entries. */
-function mayMatter({ topic }: Label, { term, entries }: Fields): boolean {
+/** A client's request has no term and no entries. The response to it may name a term, but is no vote or acknowledgement. */
+function mayMatter({ topic }: Label, { term, entries }: Fields, request: RaftMessage | undefined): boolean {
   if (topic === 'snapshot' || topic === 'vote' || entries?.length) return true
-  return term !== undefined && topic !== 'other'
+  return request ? request.isOpaque : term !== undefined && topic !== 'other'
 }
 
 /** Socket.IO and similar libraries send `["name", { … }]`. */

@@ -11,6 +11,7 @@ import { TrialError } from '../../../cluster/clients/trial.ts'
 import { realClock } from '../../../cluster/processes/clock.ts'
 import type { SystemEvent } from '../../../cluster/system/system.ts'
 import { scratchRequests } from '../../../cluster/system/workload-spec.ts'
+import { systems } from '../../../cluster/systems/index.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../../nemesis/baseline.ts'
 import { nodeNames } from '../../../nemesis/plan.ts'
 import { restartFaults } from '../../../nemesis/registry.ts'
@@ -72,6 +73,8 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
   const audit = new MessageAudit(kind.audit || {})
   const system = await runtime.create({
     wire: wireTo(audit, kind),
+    // The traffic of a user's store may suggest `protocol: raft`.
+    recordsMessages: !Object.hasOwn(systems, name),
     nodes,
     options: values,
     directory,

@@ -5,7 +5,11 @@ import { moment, plural } from '../../../results/report/figures.ts'
 import type { AuditCoverage } from '../../../results/store/outcome.ts'
 
 export function coverageOf({ messages, understood, switchedOff }: MessageAuditResult): AuditCoverage {
-  return { messages, understood, uncheckedRules: switchedOff.flatMap(({ rules }) => rules) }
+  return {
+    messages,
+    understood,
+    uncheckedRules: switchedOff.flatMap(({ fromUs = 0, rules }) => (fromUs > 0 ? [] : rules)),
+  }
 }
 
 export function auditNotes(result: MessageAuditResult): string[] {

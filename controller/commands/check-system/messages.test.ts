@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest'
+import { Script } from '../../../cluster/audit/messages/script.fixture.ts'
+import { judgeMessages } from './messages.ts'
+
+test('traffic that looks like Raft suggests the protocol, and other traffic does not', () => {
+  const other = new Script()
+  other.send('n1', 'n2', { key: 'x', value: 1 }, { path: '/replicate' })
+  expect(judgeMessages(new Script().begin().audit, {})).toEqual([
+    { works: true, text: expect.stringContaining('Add `protocol: raft`') },
+  ])
+  expect(judgeMessages(other.audit, {})).toEqual([])
+})
+
+test('with the protocol, the mapping is shown, and so is what is missing in it', () => {
+  const s = new Script()
+  s.answer(s.ask('n1', 'n2', 1, '0/0'))
+  s.send('n1', 'n2', { term: 1, before: 0, entries: [{ term: 1 }] }, { path: '/append' })
+  const [mapping, ...problems] = judgeMessages(s.audit, { protocol: 'raft' })
+  expect(mapping?.text).toMatch(/^3 of 3 messages.*\n +vote +1 +term, lastIndex: lastLogIndex, lastTerm: lastLogTerm\n/)
+  expect(problems).toContainEqual({ works: false, text: expect.stringContaining('audit.fields.prevIndex') })
+})
