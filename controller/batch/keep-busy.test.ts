@@ -42,3 +42,14 @@ test.for(['a task', 'next'])('an error of %s is thrown when the other tasks have
   await expect(keepBusy(() => 2, next, stop)).rejects.toThrow('broken')
   expect(events).toEqual(['start 0', 'start 1', 'ended'])
 })
+
+test('an error of the limit is thrown when the first task has ended', async () => {
+  let asked = 0
+  const limit = (): number => {
+    // Without this bound, a loop that keeps asking would hang the test.
+    if (++asked > 100) return 0
+    throw new Error('wrong definition')
+  }
+  await expect(keepBusy(limit, () => sleep(1))).rejects.toThrow('wrong definition')
+  expect(asked).toBe(1)
+})

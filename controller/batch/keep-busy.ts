@@ -31,7 +31,7 @@ export async function keepBusy(
       try {
         task = errors.length === 0 && (running === 0 || running < limit()) ? next(running) : undefined
       } catch (error) {
-        task = Promise.reject(error)
+        fail(error)
       }
       if (task !== undefined) void watch(task)
       else if (running === 0) break
