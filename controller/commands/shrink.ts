@@ -92,9 +92,11 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   }
   const finished = finishedRun({ id: run.name, mode, group: plan.workload.name, plan }, outcome, { seconds: 0 })
   const campaign = `shrink ${run.name}`
-  storeExample({ finished, failure: sought.failure }, example, { root, campaign })
+  const kept = storeExample({ finished, failure: sought.failure }, example, { root, campaign })
   await others.store(campaign)
   console.log(resultText(sought, example, { root, run, before: sizeOf(plan, outcome) }))
+  if (kept.run !== undefined && kept.run !== example.run)
+    console.log(`The finding keeps its reproducer ${kept.run}. To use this one, pass its name instead of the finding.`)
 }
 
 function exampleFrom(run: RunWithoutHistory, sought: Sought, search: Search): Promise<Example | undefined> {

@@ -1,6 +1,6 @@
 /** Stores the findings that a command has seen outside of a campaign. Its name stands in for that of the campaign. */
 import type { RunFailure } from '../../results/findings/failures.ts'
-import type { Example, Finding } from '../../results/findings/finding.ts'
+import type { Example } from '../../results/findings/finding.ts'
 import { findingsOf } from '../../results/findings/findings.ts'
 import { findingOf, isNamedAfter } from '../../results/findings/grouping.ts'
 import { readFindings, storeFindings } from '../../results/findings/store.ts'
@@ -47,17 +47,21 @@ interface Failed {
   readonly failure: RunFailure
 }
 
-/** Stores a failure that no campaign has seen as a new finding. A known finding gets the reproducer if it is better. */
+/**
+ * Stores a failure that no campaign has seen as a new finding. A known finding gets the reproducer if it is better.
+ * Returns the reproducer that the finding has now.
+ */
 export function storeExample(
   { finished: { plan, run }, failure }: Failed,
   example: Example,
   { root, campaign }: { root: string; campaign: string },
-): void {
+): Example {
   const known = findingOf(failure, readFindings(root))
   if (known !== undefined) {
-    // Without sightings, only the example changes.
-    if (isBetter(example, known, failure)) storeFindings(root, [{ ...known, sightings: [], example }])
-    return
+    // A run with a weaker outcome or a joined cause would show the finding less well.
+    if (!isNamedAfter(failure, known) || !isBetter(example, known.example)) return known.example
+    storeFindings(root, [{ ...known, sightings: [], example }]) // Without sightings, only the example changes.
+    return example
   }
   const runs = [{ ...run, group: asWord(plan.workload.name), failures: [failure] }]
   const found = findingsOf({ name: campaign, modes: [], system: plan.system.name, runs, finished: 1 }, [])
@@ -69,14 +73,21 @@ export function storeExample(
       sightings: sightings.map((each) => ({ ...each, isFromCommand: true })),
     })),
   )
+  return example
 }
 
-/** A run with a weaker outcome or a joined cause would show the finding less well. */
-function isBetter(example: Example, known: Finding, failure: RunFailure): boolean {
-  const { secondsPerFailure: now, size, mode } = example
-  const { secondsPerFailure: before, size: sizeBefore, mode: modeBefore } = known.example
-  if (!isNamedAfter(failure, known) || now === undefined) return false
-  if (before === undefined) return true
-  const isSmaller = size !== undefined && sizeBefore !== undefined && size.faults < sizeBefore.faults
-  return mode === modeBefore && now < (isSmaller ? 1.5 * before : before)
+/** A reproducer may be this much slower if it has fewer faults, and again if its experiments explain the cause. */
+const slack = 1.5
+
+export function isBetter(example: Example, other: Example): boolean {
+  const [cost, otherCost] = [costOf(example), costOf(other)]
+  if (cost === undefined || otherCost === undefined) return cost !== undefined
+  const fewerFaults = example.size && other.size ? Math.sign(other.size.faults - example.size.faults) : 0
+  return example.mode === other.mode && cost < slack ** fewerFaults * otherCost
+}
+
+/** The seconds per failure, with a margin for few failures. One quick failure may be luck, and a proof needs a rate. */
+function costOf({ experiments, rate, secondsPerFailure }: Example): number | undefined {
+  if (secondsPerFailure === undefined || !rate?.hits) return undefined
+  return ((experiments?.length ? 1 : slack) * secondsPerFailure * rate.hits) / (rate.hits - 0.75)
 }
