@@ -1,5 +1,5 @@
 /** `faultline save FINDING|RUN FILE`: writes a reproducer as a regression test. */
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { Command } from 'commander'
 import { storedOptions } from '../../cluster/base/secrets.ts'
@@ -11,7 +11,7 @@ import { defaultRoot } from '../../results/store/run.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
 import { type Assignments, runnablePlan } from '../verify/options.ts'
 import { reproducerGiven } from '../verify/reproducer.ts'
-import { reproducerText } from '../verify/reproducer-file.ts'
+import { isReproducerText, reproducerText } from '../verify/reproducer-file.ts'
 import { Series } from '../verify/series.ts'
 import { passesNeeded } from '../verify/tries.ts'
 import { setOption } from './options.ts'
@@ -36,6 +36,15 @@ export function saveCommand(): Command {
 function save(given: string, file: string, { root, set }: SaveOptions): void {
   if (!/\.ya?ml$/.test(file))
     throw new UsageError({ given: `the file ${file}`, expected: 'the name of a YAML file', type: `${file}.yaml` })
+  // The definition of the system is a YAML file too.
+  const old = existsSync(file) ? wrapStoreError(file, () => readFileSync(file, 'utf8')) : ''
+  if (old !== '' && !isReproducerText(old)) {
+    throw new UsageError({
+      given: `the file ${file}, which exists and is no reproducer`,
+      expected: 'a new file, or one that `save` has written',
+      type: file.replace(/\.ya?ml$/, '-reproducer$&'),
+    })
+  }
   const reproducer = reproducerGiven(root, given)
   const series = new Series(reproducer, root, storedOptions(set))
   const { rate } = series.standing()

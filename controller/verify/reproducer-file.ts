@@ -10,15 +10,17 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { isPlan, planProblem } from '../../nemesis/plan-schema.ts'
 import { stepsOf } from '../../results/report/steps.ts'
 import { reasonOf } from '../../results/store/disk.ts'
+import { isFields } from '../../results/store/fields.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { subjectOf } from '../plan/subject.ts'
 import { type Reproducer, reproducerGiven } from './reproducer.ts'
 
+const marker = 'faultline-reproducer'
 const version = 1
 const count = v.pipe(v.number(), v.integer(), v.minValue(0))
 
 const schema = v.strictObject({
-  'faultline-reproducer': v.literal(version),
+  [marker]: v.literal(version),
   finding: v.string(),
   title: v.string(),
   mode: v.picklist(['real', 'sim']),
@@ -52,6 +54,7 @@ export function readReproducer(file: string): Reproducer {
   } catch (error) {
     throw wrong(reasonOf(error))
   }
+  if (!isFields(value) || !(marker in value)) throw wrong(`it has no field ${marker}`)
   const { success, output, issues } = v.safeParse(schema, value)
   if (!success) throw wrong([v.getDotPath(issues[0]) ?? [], issues[0].message].flat().join(': '))
   const { finding, title, mode, failedBefore, mustTakeEffect, operations, keepsSeed, plan } = output
@@ -65,6 +68,11 @@ export function readReproducer(file: string): Reproducer {
   }
 }
 
+/** Whether `save` has written this text, even if it was damaged later. */
+export function isReproducerText(text: string): boolean {
+  return text.split('\n').some((line) => line.startsWith(`${marker}:`))
+}
+
 /** The content of `file`. The reproducer has a rate. */
 export function reproducerText(reproducer: Reproducer, file: string): string {
   const { finding, title, mode, rate, faults, operations, keepsSeed } = reproducer
@@ -72,7 +80,7 @@ export function reproducerText(reproducer: Reproducer, file: string): string {
   const { Document, visit, isScalar, isPair } = yaml()
   const document = new Document(
     {
-      ...{ 'faultline-reproducer': version, finding: finding.signature, title, mode },
+      ...{ [marker]: version, finding: finding.signature, title, mode },
       ...{ failedBefore: rate, mustTakeEffect: faults, operations, keepsSeed, plan },
     },
     { aliasDuplicateObjects: false },
