@@ -32,11 +32,16 @@ export function setFlags(options: Options): string {
 /** The first line begins with the answer. */
 export function verificationText(reproducer: Reproducer, verification: Verification): string {
   const { answer, changes, failure, tries } = verification
-  const [failed, passed] = [countOf(tries, 'failed'), countOf(tries, 'passed')]
+  const timed = tries.filter(({ isExact }) => !isExact)
+  const [failed, passed] = [countOf(timed, 'failed'), countOf(timed, 'passed')]
+  const now = [
+    ...(timed.length < tries.length ? ['with its stored timing'] : []),
+    ...(failed + passed > 0 ? [`in ${count(failed)} of ${plural(failed + passed, 'try', 'tries')}`] : []),
+  ]
   const useless = [...Map.groupBy(tries, ({ reason }) => reason)]
   const rows: readonly Row[] = [
     ['options', setFlags(changes)],
-    ['now', failed + passed === 0 ? '' : `failed in ${count(failed)} of ${plural(failed + passed, 'try', 'tries')}`],
+    ['now', now.length === 0 ? '' : `failed ${now.join(', and ')}`],
     ...useless.map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
     ...(failure && reproducer.isFromFile ? [] : standingRows(verification)),
     ['failure', failure ? explanationOf(failure.outcome) : ''],
@@ -68,7 +73,7 @@ function countOf(tries: readonly Try[], result: Try['result']): number {
   return tries.filter((each) => each.result === result).length
 }
 
-function adviceFor({ plan, isFromFile }: Reproducer, { answer, changes, rate, tries }: Verification): string[] {
+function adviceFor({ plan, mode, isFromFile }: Reproducer, { answer, changes, rate, tries }: Verification): string[] {
   if (answer === 'fixed') return []
   if (answer === 'still failing') {
     const { bug, name, options } = plan.system
@@ -79,8 +84,19 @@ function adviceFor({ plan, isFromFile }: Reproducer, { answer, changes, rate, tr
     const all = [...(bug === undefined || 'bug' in changes ? [] : [`bug=${bug}`]), ...own]
     return all.length === 0 ? [] : [`The reproducer has its own options, unless you set them: ${all.join(', ')}.`]
   }
-  if (tries.length === 0) return ['No try ended in time.']
-  if (tries.every(({ reason }) => reason !== undefined)) return ['No try tested the bug.']
+  const last = tries.at(-1)
+  if (last === undefined) {
+    const need = ` A pass takes ${count(Math.ceil(plan.durationMs / 1000))} s, plus the start and the recovery of the nodes.`
+    return [`No try ended in time.${mode === 'real' ? need : ''}`]
+  }
+  // The files of these tries are removed, so only this text says what went wrong.
+  if (tries.every(({ reason }) => reason !== undefined)) {
+    const { outcome } = last.finished
+    return [
+      'No try tested the bug.',
+      ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
+    ]
+  }
   return [
     isFromFile ? 'It needs more time.' : 'Repeat the command, or give it more time with --for. The passes add up.',
     ...(rate.hits < 2

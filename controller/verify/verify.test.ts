@@ -55,6 +55,10 @@ test('a bug that fails is still failing', async () => {
   `)
 })
 
+test('a limit that is too short for one try says what a try takes', async () => {
+  expect((await verified(() => ({}), { tries: 0 })).text).toMatch(/^undecided: .*in time\. A pass takes 3 s, /s)
+})
+
 const few = { counts: { ok: 20, fail: 0, info: 0, keys: 1 }, outcome: 'vacuous' } as const
 
 test.each<[string, FakeOutcome]>([
@@ -67,7 +71,8 @@ test.each<[string, FakeOutcome]>([
 ])('a try that %s is no pass', async (_title, outcome) => {
   const { answer, passes, plans, text } = await verified(() => outcome)
   expect([answer, passes, plans.length]).toEqual(['undecided', 0, 5])
-  expect(text).toMatch(/not counted +.+ \(5\)\n.*\n.*\nNo try tested the bug\.$/)
+  expect(text).toMatch(/not counted +.+ \(5\)\n.*\n.*\nNo try tested the bug\.(\nThe last one: .+)?$/)
+  expect(text.includes('The last one: ')).toBe(outcome.outcome !== undefined)
 })
 
 test('a small reproducer passes with as few operations as it failed with, unless it is interrupted', async () => {
