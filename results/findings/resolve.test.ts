@@ -39,6 +39,13 @@ test.each([
   expect(() => resolveRunOrFinding(root, given)).toThrow(message)
 })
 
+test('a finding without its run can still be verified', () => {
+  const { plan } = readSmallFiles(join(root, 'found'))
+  const lost = findingOf('store/illegal/pruned', 'removed')
+  storeFindings(root, [{ ...lost, example: { ...lost.example, plan, repeat: 'run --plan removed/plan.json' } }])
+  expect(() => resolveRunOrFinding(root, lost.signature)).toThrow('npx faultline verify store/illegal/pruned')
+})
+
 test('a run opens although the findings are damaged', () => {
   writeFileSync(join(root, 'findings.json'), '{')
   expect(basename(resolveRunOrFinding(root, join(root, 'found')).dir)).toBe('found')

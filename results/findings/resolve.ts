@@ -29,12 +29,13 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
       type: `${names[0]}`,
     })
   }
-  const { run } = finding.example
+  const { plan, repeat, run } = finding.example
   if (run !== undefined && isRun(join(root, run))) return { dir: resolve(root, run), finding }
   throw new UsageError({
     given: `the finding ${finding.signature}, whose reproducer is not in ${resolve(root)}`,
     expected: 'a finding with a stored run',
-    type: finding.example.repeat ?? 'npx faultline campaign',
+    // The finding has a copy of the plan, but its command may name the file in the missing run.
+    type: plan === undefined ? (repeat ?? 'npx faultline campaign') : `npx faultline verify ${finding.signature}`,
   })
 }
 
