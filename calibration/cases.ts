@@ -237,6 +237,12 @@ const localhost = [
   ...twins(`${fixedPorts} ${slowPace} --set electionMs=5000`, 'bug=local-read'),
 ]
 
+/** Late requests, which only the audit of messages notices. */
+const lateRequests = ['duplicating', 'reordering'].flatMap((target) => {
+  const options = `--system calibration/systems/late-requests.yaml --time 6 --with rate=5 --faults weather:${target}`
+  return [correct(options), breaking('acknowledged-entry-forgotten', `${options} --set bug=truncates`)]
+})
+
 const thirdParty = [
   correct(`${redis} --time 8 --fault-length 2.5 --faults pause:all`, short),
   correct(`${redis} ${paced} --faults kill,pause,clock --workload append`),
@@ -280,5 +286,6 @@ export const cases: readonly Case[] = [
   ...membership,
   ...rules,
   ...localhost,
+  ...lateRequests,
   ...thirdParty,
 ]

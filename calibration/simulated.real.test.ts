@@ -14,3 +14,11 @@ test.each(simulated)('in simulation: $options', { tags: ['slow'] }, async ({ isC
   const { outcome } = await runSimulated(plan!, { repeats: 'never' })
   expect(outcome.outcome, outcome.cause).toBe(isCorrect ? 'valid' : 'illegal')
 })
+
+const lateRequests = cases.filter(({ options }) => /late-requests.yaml.*duplicating/.test(options))
+
+test.each(lateRequests)('in simulation: $options', { tags: ['slow'] }, async ({ options, rule }) => {
+  const [plan] = plansOfCommand(['simulate', ...options.split(' '), '--seed', 'v2-plain-1'])
+  const { outcome } = await runSimulated(plan!, { repeats: 'never' })
+  expect([outcome.outcome, outcome.invariant?.name], outcome.cause).toEqual([rule ? 'invariant' : 'valid', rule])
+})

@@ -14,8 +14,8 @@ export const hiddenByTcp: Reasons = {
 }
 
 /** Returns how to read the requests of a definition, if the weather acts on them. Otherwise `hiddenByTcp` applies. */
-export function requestMapping({ protocol, recordMessages }: SystemDefinition): RaftMapping | undefined {
-  return protocol === 'raft' && recordMessages !== false ? {} : undefined
+export function requestMapping({ audit, protocol, recordMessages }: SystemDefinition): RaftMapping | undefined {
+  return protocol === 'raft' && recordMessages !== false ? audit || {} : undefined
 }
 
 export const noLinks = 'a single node has no links to other nodes'

@@ -4,7 +4,7 @@ import { commandsOf } from '../../definitions/check-definition.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
 import { type Reasons, reasonIn, type SimulatedRuntime, SimulationRefused } from '../../system/runtime.ts'
 import type { SystemKind } from '../../system/system-kind.ts'
-import { fixedCluster, hiddenByTcp, noLinks, noPeerPort } from '../unsupported-faults.ts'
+import { fixedCluster, hiddenByTcp, noLinks, noPeerPort, requestMapping } from '../unsupported-faults.ts'
 import { programOf } from './command.ts'
 import { guestFlags } from './guest/flags.ts'
 import { simulatedNodes } from './views.ts'
@@ -31,7 +31,7 @@ export function withSimulation<Kind extends SystemKind & { readonly definition: 
       reasonIn(
         {
           ...unsimulatedFaults,
-          ...hiddenByTcp,
+          ...(requestMapping(definition) ? {} : hiddenByTcp),
           ...{ partition: noPeers, weather: noPeers },
           ...(nodes === 1 && { partition: noLinks, weather: noLinks }),
         },
