@@ -5,7 +5,7 @@
  * Each share comes from one run, so other load hardly changes it. A profile tells the share within the tester's process.
  * On real processes, the proxies are added in full, also where they would run without a recording.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import type { Profiler } from 'node:inspector'
 import { Session } from 'node:inspector/promises'
 import { tmpdir } from 'node:os'
@@ -54,10 +54,11 @@ async function measure(name: string): Promise<void> {
   const session = new Session()
   session.connect()
   await session.post('Profiler.enable')
+  await session.post('Profiler.setSamplingInterval', { interval: 2000 })
   await session.post('Profiler.start')
-  const before = cpuOf(process.pid)
+  const before = ownCpu()
   const { outcome, proxiesS, othersS } = mode === 'sim' ? await simulated(options) : await real(options)
-  const testerS = cpuOf(process.pid) - before
+  const testerS = ownCpu() - before
   const { profile } = await session.post('Profiler.stop')
   const shares = [...recordingShares(profile)].sort(([, a], [, b]) => b - a)
   const totalS = testerS + proxiesS + othersS
@@ -77,7 +78,7 @@ interface RunOptions {
 }
 
 async function simulated(options: RunOptions) {
-  const { outcome } = await simulateHere(planOf({ ...options, isSimulated: true }))
+  const { outcome } = await simulateHere(planOf({ ...options, isSimulated: true, isAudited: true }))
   return { outcome: outcome.outcome, proxiesS: 0, othersS: 0 }
 }
 
@@ -85,18 +86,22 @@ async function simulated(options: RunOptions) {
 async function real(options: RunOptions) {
   const root = mkdtempSync(join(tmpdir(), 'faultline-bench-'))
   const used = new Map<number, { readonly isProxies: boolean; readonly cpuS: number }>()
+  let pollingS = 0
   const timer = setInterval(() => {
+    const before = process.cpuUsage()
     for (const pid of processTree([process.pid]).filter((each) => each !== process.pid)) {
       const cpuS = cpuOf(pid)
       const isProxies = used.get(pid)?.isProxies || commandOf(pid).includes('link-proxies')
       if (cpuS > 0) used.set(pid, { cpuS, isProxies })
     }
+    const { user, system } = process.cpuUsage(before)
+    pollingS += (user + system) / 1e6
   }, 500)
   const { outcome } = await run({ ...options, root }).finally(() => clearInterval(timer))
   rmSync(root, { recursive: true })
   const sum = (isProxies: boolean): number =>
     [...used.values()].reduce((total, each) => total + (each.isProxies === isProxies ? each.cpuS : 0), 0)
-  return { outcome, proxiesS: sum(true), othersS: sum(false) }
+  return { outcome, proxiesS: sum(true), othersS: sum(false) - pollingS }
 }
 
 /** The share of the busy samples that have recording code on their stack, by the innermost such file. */
@@ -121,6 +126,20 @@ function recordingShares({ nodes }: Profiler.Profile): Map<string, number> {
 function cpuOf(pid: number): number {
   const [user = 0, system = 0] = fieldsOf(pid)?.slice(11, 13).map(Number) ?? []
   return (user + system) / 100
+}
+
+/** Leaves out the thread of the profiler. */
+function ownCpu(): number {
+  const threads = readdirSync('/proc/self/task').map(Number)
+  const statOf = (thread: number): string => readFileSync(`/proc/self/task/${thread}/stat`, 'latin1')
+  const [user = 0, system = 0] =
+    threads
+      .map(statOf)
+      .find((stat) => stat.includes('(v8:Prof'))
+      ?.split(' ')
+      .slice(13, 15)
+      .map(Number) ?? []
+  return cpuOf(process.pid) - (user + system) / 100
 }
 
 function commandOf(pid: number): string {
