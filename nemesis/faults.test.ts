@@ -249,3 +249,24 @@ describe('the words for power cuts', () => {
     expect(sparedNotes([death({ lostBytes: 0 }), death({ spared }), death({ spared })])).toEqual([note])
   })
 })
+
+test.each([
+  ['duplicating', { held: 0, duplicated: 2 }, 'on 1 of 1 links, 2 requests were duplicated, 90 bytes were delayed'],
+  ['reordering', { held: 1, duplicated: 0 }, 'on 1 of 1 links, 1 request was held back, 90 bytes were delayed'],
+  ['duplicating', { held: 1, duplicated: 0 }, undefined],
+  ['reordering', { held: 0, duplicated: 0 }, undefined],
+  ['slow', { held: 0, duplicated: 0 }, 'on 1 of 1 links, 90 bytes were delayed'],
+])('over TCP, weather:%s with the requests %j has the effect: %s', (pick, requests, effect) => {
+  const link = { from: 'n1', to: 'n2' }
+  const event = {
+    type: 'link-weather',
+    timeUs: 0,
+    link,
+    dropped: 0,
+    duplicated: 0,
+    delayed: 90,
+    resets: 0,
+    requests,
+  } as const
+  expect(faults.weather.effect({ nodes: [], links: [link], text: '' }, [event], { pick, draw: 0 })).toBe(effect)
+})

@@ -97,13 +97,12 @@ export class Proxies {
   }
 
   /** Without a host, it listens at all addresses. */
-  #listen(address: { host?: string; port: number }, routeOf: (socket: Socket) => Promise<Route | undefined>) {
+  #listen(address: { host?: string; port: number }, findRoute: (socket: Socket) => Promise<Route | undefined>) {
     // Connections begin paused, because their links are not known at once.
     const server = createServer({ allowHalfOpen: true, noDelay: true, pauseOnConnect: true }, (socket) => {
       socket.on('error', ignore)
-      this.#accepted = Promise.all([this.#accepted, routeOf(socket).then((route) => this.#accept(socket, route))]).then(
-        ignore,
-      )
+      const accepted = findRoute(socket).then((route) => this.#accept(socket, route))
+      this.#accepted = this.#accepted.then(() => accepted)
     })
     this.#servers.push(server)
     return new Promise<number>((resolve, reject) => {
@@ -115,9 +114,9 @@ export class Proxies {
     const { localPort = 0, remotePort = 0 } = socket
     const from = port.from ?? (await this.#owners.find({ localPort, remotePort }))
     if (from === undefined) {
-      // Its owner has closed the connection already, and may have been any node.
+      const detail = 'their connection was closed before faultline had found its node'
       socket.once('data', () => {
-        for (const other of this.#nodes) if (other !== node) this.#traffic?.gap(other, node)
+        for (const from of this.#nodes) if (from !== node) this.#traffic?.gap({ from, to: node }, detail)
       })
     }
     return { from: from ?? 'clients', to: node, targets: [{ host, port: target }] }

@@ -7,7 +7,7 @@
  */
 import type { TappedConnection, Wire } from '../messages/wire.ts'
 import { realClock } from '../processes/clock.ts'
-import type { NodeId } from '../system/system.ts'
+import type { Link, NodeId } from '../system/system.ts'
 
 export interface TrafficBatch {
   readonly type: 'traffic'
@@ -21,7 +21,7 @@ type TrafficRecord =
   | readonly [type: 'sent' | 'delivered', timeUs: number, connection: number, sender: NodeId, count: number]
   | readonly [type: 'ended', timeUs: number, connection: number, sender: NodeId]
   | readonly [type: 'close', timeUs: number, connection: number]
-  | readonly [type: 'gap', timeUs: number, from: NodeId, to: NodeId]
+  | readonly [type: 'gap', timeUs: number, from: NodeId, to: NodeId, detail: string]
 
 /** A `TappedConnection` that reads the clock itself. Calls after `close` are ignored. */
 export interface RecordedConnection {
@@ -86,10 +86,10 @@ export class TrafficWriter {
   }
 
   /** From now on, bytes may pass this link unseen. */
-  gap(from: NodeId, to: NodeId): void {
+  gap({ from, to }: Link, detail: string): void {
     if (this.#gaps.has(`${from} ${to}`)) return
     this.#gaps.add(`${from} ${to}`)
-    this.#add(['gap', clock.monotonicUs(), from, to])
+    this.#add(['gap', clock.monotonicUs(), from, to, detail])
   }
 
   flush(): void {
@@ -106,8 +106,9 @@ export class TrafficWriter {
   /** Reports a gap in both directions if it returns false. */
   #hasRoom(from: NodeId, to: NodeId): boolean {
     if (this.#output.unreadBytes() <= maxUnreadBytes) return true
-    this.gap(from, to)
-    this.gap(to, from)
+    const detail = 'they came faster than faultline could read them'
+    this.gap({ from, to }, detail)
+    this.gap({ from: to, to: from }, detail)
     return false
   }
 
@@ -141,7 +142,7 @@ export class TrafficReader {
     for (const record of batch.records) {
       const timeUs = Math.max(record[1], this.#earliestUs)
       if (record[0] === 'gap') {
-        this.#wire.listener.gap({ from: record[2], to: record[3], timeUs, why: 'not-captured' })
+        this.#wire.listener.gap({ from: record[2], to: record[3], timeUs, why: 'not-captured', detail: record[4] })
         continue
       }
       const connection = this.#connections.get(record[2])
