@@ -3,7 +3,7 @@
  * `npm run bench:recording -- [--time S] [--seed SEED] [--files] [sim:SYSTEM | real:SYSTEM…]`.
  *
  * Each share comes from one run, so other load hardly changes it. A profile tells the share within the tester's process.
- * On real processes, the proxies are added in full, also where they would run without a recording.
+ * All runs are audited. On real processes, the proxies are added in full, also where they would run without a recording.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import type { Profiler } from 'node:inspector'
@@ -97,7 +97,7 @@ async function real(options: RunOptions) {
     const { user, system } = process.cpuUsage(before)
     pollingS += (user + system) / 1e6
   }, 500)
-  const { outcome } = await run({ ...options, root }).finally(() => clearInterval(timer))
+  const { outcome } = await run({ ...options, root, isAudited: true }).finally(() => clearInterval(timer))
   rmSync(root, { recursive: true })
   const sum = (isProxies: boolean): number =>
     [...used.values()].reduce((total, each) => total + (each.isProxies === isProxies ? each.cpuS : 0), 0)
