@@ -6,10 +6,31 @@ import { exact } from './explorer.tsx'
 const repliesAtMost = 3
 const lineLength = 44
 
-/** The request of a reply, or the replies to a request. */
-export function partnersOf(diagram: Diagram, { id, requestId }: Message): Message[] {
-  const request = messageWithId(diagram, requestId)
-  return request ? [request] : diagram.messages.filter((each) => each.requestId === id).slice(0, repliesAtMost)
+/** The request of a reply, or the replies to a request. If no id or transport pairs them, the nearest that may fit. */
+export function partnersOf(diagram: Diagram, message: Message): Message[] {
+  const { messages } = diagram
+  if (message.requestId !== undefined) return [messageWithId(diagram, message.requestId) ?? []].flat()
+  const replies = messages.filter(({ requestId }) => requestId === message.id)
+  if (replies.length > 0) return replies.slice(0, repliesAtMost)
+  const nearest =
+    messages.findLast((each) => mayRespond(message, each)) ?? messages.find((each) => mayRespond(each, message))
+  return nearest ? [nearest] : []
+}
+
+function mayRespond(reply: Message, request: Message): boolean {
+  if (reply.from !== request.to || reply.to !== request.from || reply.requestId !== undefined) return false
+  const waitedUs = reply.sentUs - (request.receivedUs ?? Number.POSITIVE_INFINITY)
+  return (
+    waitedUs >= 0 &&
+    waitedUs < 1e6 &&
+    reply.type !== request.type &&
+    reply.type === request.type.replace('-request', '-reply')
+  )
+}
+
+function relationOf(partner: Message, message: Message): string {
+  if (partner.id < message.id) return partner.id === message.requestId ? '↑ Its request' : '↑ The request before it'
+  return partner.requestId === message.id ? '↓ Its reply' : '↓ The next reply'
 }
 
 interface DetailsProps {
@@ -32,7 +53,7 @@ export function MessageDetails({ selected, partners, onOpen }: DetailsProps) {
       {partners.map((partner) => (
         <MessageCard key={partner.id} message={partner}>
           <button type="button" title="Go there (r)" onClick={() => onOpen(partner)}>
-            {partner.id === message?.requestId ? '↑ Its request' : '↓ Its reply'}
+            {message && relationOf(partner, message)}
           </button>
         </MessageCard>
       ))}

@@ -1,7 +1,7 @@
 /** The message diagram with its controls. Only the rows in view are drawn. */
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { PageData } from '../report/data.ts'
-import { moment } from '../report/figures.ts'
+import { moment, plural } from '../report/figures.ts'
 import { drawHead, drawRows, rowHeight } from '../report/message-drawing.ts'
 import {
   type Diagram,
@@ -12,7 +12,7 @@ import {
   type Message,
   messageOf,
   messageWithId,
-  missingText,
+  openingOf,
   type Row,
   rowsOf,
   sentBetween,
@@ -164,7 +164,7 @@ export function Messages({ data, diagram }: { data: PageData; diagram: Diagram }
           </div>
           <p class="flow-status">
             {moment(fromUs)} to {moment(toUs)}
-            {missing > 0 && ` · ${missingText(missing)}`}
+            {missing > 0 && ` · up to ${plural(missing, 'message')} not stored`}
             {active.map(({ fault, target }) => ` · ${fault}: ${target}`)}
           </p>
         </div>
@@ -185,7 +185,7 @@ function choiceOfMessage(message: Message): Choice {
 /** The last message of the proof, or else the moment itself. What led to it is above. */
 function openingChoice(diagram: Diagram): Choice {
   const message = messageWithId(diagram, diagram.quoted.at(-1))
-  return { ...(message ? choiceOfMessage(message) : choiceOf(diagram.opening)), place: 0.75 }
+  return { ...(message ? choiceOfMessage(message) : choiceOf(openingOf(diagram))), place: 0.75 }
 }
 
 /** For a message that was not stored, it is the next one that was. */

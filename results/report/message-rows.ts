@@ -3,7 +3,7 @@
  * and `message-drawing.ts` run in the tester, for readers without scripts, and in the browser.
  */
 import type { StoredMessage } from '../store/messages.ts'
-import { duration, plural } from './figures.ts'
+import { count, duration, plural } from './figures.ts'
 import type { State } from './lane-states.ts'
 
 export interface Diagram {
@@ -14,11 +14,10 @@ export interface Diagram {
   readonly total?: number
   /** The ids of the messages that prove a violation, in the order of the proof. */
   readonly quoted: readonly number[]
-  readonly marks: readonly Mark[]
+  /** The last one is the failure at which the diagram opens. */
+  readonly marks: readonly [...Mark[], Mark]
   /** A node that is down or paused has that state first. */
   readonly states: readonly LaneState[]
-  /** Where the diagram opens. */
-  readonly opening: Mark
 }
 
 /** `cut-off`: the node can exchange messages with fewer nodes than a majority needs. */
@@ -62,6 +61,10 @@ const pauseUs = 200_000
 /** With fewer other messages than this, heartbeats are shown at first. */
 const fewMessages = 16
 
+export function openingOf({ marks }: Diagram): Mark {
+  return marks.at(-1) ?? marks[0]
+}
+
 export function firstFilter({ messages }: Diagram): Filter {
   return { showsHeartbeats: messages.filter(({ isHeartbeat }) => !isHeartbeat).length < fewMessages }
 }
@@ -97,14 +100,10 @@ export function withPauses(
       duration(row.timeUs - previous.timeUs),
       hidden.length > 0 &&
         `${plural(hidden.length, hidden.every((each) => each.isHeartbeat) ? 'heartbeat' : 'message')} hidden`,
-      missing > 0 && missingText(missing),
+      missing > 0 && `up to ${count(missing)} not stored`,
     ]
     return [{ kind: 'pause', timeUs: (previous.timeUs + row.timeUs) / 2, text: parts.filter(Boolean).join(' · ') }, row]
   })
-}
-
-export function missingText(missing: number): string {
-  return `up to ${plural(missing, 'message')} not stored`
 }
 
 function searchedText({ from, to, text, term, path, body, receivedUs }: Message): string {

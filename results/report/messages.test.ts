@@ -66,8 +66,8 @@ test('a pause counts the messages that are hidden, and those that were not store
     message({ id: 1, sentUs: 2, ...beat }),
     message({ id: 9, sentUs: 1e6 }),
   ]
-  const rows = rowsOf({ ...diagramOf({ ...run, messages })!, marks: [] }, { showsHeartbeats: false })
-  expect(rows[1]).toMatchObject({ text: '1 s · 1 heartbeat hidden · up to 7 messages not stored' })
+  const rows = rowsOf(diagramOf({ ...run, messages, events: [], evidence: [] })!, { showsHeartbeats: false })
+  expect(rows[1]).toMatchObject({ text: '1 s · 1 heartbeat hidden · up to 7 not stored' })
 })
 
 test.each([
@@ -123,6 +123,7 @@ test('a lane shows the states and events of its node, including states that had 
   })
   const said = texts(markup)
   for (const text of [
+    'links cut: n1→n2, n1→n3',
     'paused',
     'resumed',
     'log truncated from 12',

@@ -6,7 +6,7 @@ import type { Outcome } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { count, moment, plural } from './figures.ts'
 import { type Html, html } from './html.ts'
-import type { NodeEvent, State } from './lane-states.ts'
+import { nodeEvents, type State, withKnownTerms } from './lane-states.ts'
 import { drawHead, drawRows } from './message-drawing.ts'
 import {
   type Diagram,
@@ -14,6 +14,7 @@ import {
   type LaneState,
   type Mark,
   messageOf,
+  openingOf,
   type Row,
   rowsOf,
   withPauses,
@@ -22,11 +23,14 @@ import {
 /** The number of rows that a page without scripts has around the failure, and around each quoted message. */
 export const staticRows = { before: 30, after: 6, aroundQuoted: 2 }
 
+const eventsAtMost = 20_000
+/** The names of more nodes have no room side by side. */
+const fewNodes = 9
+
 /** What the page knows about a run besides its messages. */
 export interface Surroundings {
   readonly nodes: readonly string[]
   readonly states: readonly State[]
-  readonly events: readonly NodeEvent[]
   readonly bands: readonly { fault: string; target: string; fromUs: number; toUs: number }[]
   readonly broke: Failure
   readonly endUs: number
@@ -35,7 +39,7 @@ export interface Surroundings {
 /** Undefined if the run has no messages. */
 export function diagramOf(run: LoadedRun, around: Surroundings): Diagram | undefined {
   const { messages = [], outcome } = run
-  const { states, events, bands, broke } = around
+  const { states, bands, broke } = around
   const lastId = messages.at(-1)?.id
   if (messages.length === 0) return undefined
   const numbered = messages.map((message, at) => ({ ...message, id: message.id ?? at }))
@@ -57,7 +61,7 @@ export function diagramOf(run: LoadedRun, around: Surroundings): Diagram | undef
     quoted: [...new Set(ids)],
     marks: [
       ...faults,
-      ...events.map((event): Mark => ({ kind: 'event', ...event })),
+      ...eventMarks(run.events),
       ...opMarks(outcome),
       ...(cause.timeUs === opening.timeUs ? [] : [cause]),
       opening,
@@ -66,8 +70,22 @@ export function diagramOf(run: LoadedRun, around: Surroundings): Diagram | undef
       ...states.toSorted((a, b) => Number(a.state === 'leader') - Number(b.state === 'leader')),
       ...cutOffStates(run.events, around),
     ],
-    opening,
   }
+}
+
+/** A partition cuts many links at once, so these share a row. */
+function eventMarks(events: readonly SystemEvent[]): Mark[] {
+  const links = Map.groupBy(
+    events.filter((event) => 'link' in event),
+    ({ type, timeUs }) => `${type} ${Math.floor(timeUs / 5_000)}`,
+  )
+  const changes = { 'link-cut': 'cut', 'link-healed': 'healed', 'link-weather': 'back to normal' }
+  const ofLinks = [...links.values()].flatMap((group) => {
+    const names = group.map(({ link }) => `${link.from}→${link.to}`).join(', ')
+    return group.slice(0, 1).map(({ type, timeUs }) => ({ timeUs, text: `links ${changes[type]}: ${names}` }))
+  })
+  const ofNodes = nodeEvents(withKnownTerms(events).filter((event) => !('link' in event)))
+  return [...ofLinks, ...ofNodes].slice(0, eventsAtMost).map((event) => ({ kind: 'event', ...event }))
 }
 
 function cutOffStates(events: readonly SystemEvent[], { nodes, endUs }: Surroundings): LaneState[] {
@@ -106,13 +124,14 @@ function opMarks(outcome: Outcome | undefined): Mark[] {
 
 export function messagesPanel(diagram: Diagram | undefined): Html {
   if (diagram === undefined) return html``
-  const { nodes, opening } = diagram
+  const { nodes } = diagram
+  const opening = openingOf(diagram)
   const filter = firstFilter(diagram)
   const rows = excerptOf(diagram, rowsOf(diagram, filter))
-  return html`<section class="panel" id="messages" style="--nodes: ${nodes.length}">
+  return html`<section class="panel" id="messages">
 <h2>Messages between the nodes</h2>
 <p class="note">At ${moment(opening.timeUs)}, ${opening.text}.${diagram.quoted.length === 0 ? '' : ' The numbered messages prove it.'} Time runs down and is not to scale. An arrow ends in a cross if the message was lost, and in a ring if it was held up. A wide lane is a leader, a dashed one is down or paused, and a shaded one is cut off from the majority.${diagram.messages.some(({ term }) => term !== undefined) ? ' t3 is term 3, and 11/3 is index 11 of term 3.' : ''}</p>
-<div id="diagram"><div class="flow"><div class="flow-head">${drawHead(diagram, opening.timeUs)}</div><div class="flow-rows">${drawRows(diagram, { rows, first: 0, end: rows.length })}</div></div>
+<div id="diagram" class="${nodes.length > fewNodes ? 'many-nodes' : ''}" style="--nodes: ${nodes.length}"><div class="flow"><div class="flow-head">${drawHead(diagram, opening.timeUs)}</div><div class="flow-rows">${drawRows(diagram, { rows, first: 0, end: rows.length })}</div></div>
 <p class="note">This is an excerpt${filter.showsHeartbeats ? '' : ' without heartbeats'}. With JavaScript, you can move in time and open each message.</p></div>
 <p class="note">${storedText(diagram)}</p>
 </section>`
@@ -121,7 +140,7 @@ export function messagesPanel(diagram: Diagram | undefined): Html {
 /** The rows around the failure and around the quoted messages. */
 function excerptOf(diagram: Diagram, rows: readonly Row[]): Row[] {
   const { before, after, aroundQuoted } = staticRows
-  const opening = rows.indexOf(diagram.opening)
+  const opening = rows.indexOf(openingOf(diagram))
   const quoted = rows.flatMap((row, at) => (diagram.quoted.includes(messageOf(row)?.id ?? -1) ? [at] : []))
   const isKept = (at: number): boolean =>
     (at >= opening - before && at <= opening + after) || quoted.some((place) => Math.abs(at - place) <= aroundQuoted)

@@ -24,6 +24,7 @@ dd { margin: 0 }
 .flow-head, .flow-scroller { scrollbar-gutter: stable; scrollbar-width: thin; overflow: hidden }
 .flow-lanes { display: flex; text-align: center; font-size: 13.5px; line-height: 16px } .flow-lanes b { flex: 1; min-width: 0; overflow: hidden }
 .flow-lanes small { display: block; height: 16px; font-size: 11px; font-weight: 400; color: var(--bad) } .flow-lanes .is-leader { color: var(--ok) } .flow-lanes .is-cut-off { color: var(--warn) }
+.many-nodes .flow { --lanes: 48% } .many-nodes .flow-lanes b { display: flex; align-items: center; writing-mode: vertical-rl; font-size: 10px } .many-nodes .flow-lanes small { display: none }
 .flow-rows { position: relative }
 .flow-rows svg { position: absolute; top: 0; left: var(--time); width: var(--lanes); pointer-events: none }
 .flow-row { height: 24px; line-height: 24px; color: var(--way, var(--ink)) }
@@ -41,7 +42,7 @@ dd { margin: 0 }
 .life { stroke: var(--soft); opacity: 0.6 }
 .state { translate: -4px }
 .state.is-leader { fill: var(--ok-soft); stroke: var(--ok); stroke-width: 0.8 }
-.state.is-cut-off { width: 28px; translate: -14px; fill: var(--fail); opacity: 0.16 }
+.state.is-cut-off { width: 20px; translate: -10px; fill: var(--fail); opacity: 0.16 }
 .state:is(.is-paused, .is-dead) { fill: var(--card); stroke: var(--bad); stroke-dasharray: 3 2 }
 .flow .arrow { stroke: var(--way); stroke-width: 1.2 } .arrow[data-type$="-reply"] { stroke-dasharray: 5 3 } .arrow.is-heartbeat { opacity: 0.5 }
 .flow .arrow.is-quoted { stroke: var(--bad); stroke-width: 2 } .flow .arrow.is-related { stroke-width: 2.6; opacity: 1 }
