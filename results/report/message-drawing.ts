@@ -5,7 +5,16 @@
  */
 import { duration } from './figures.ts'
 import { type Html, html } from './html.ts'
-import { type Diagram, firstIndex, isLate, isMainRow, type MessageRow, messageOf, type Row } from './message-rows.ts'
+import {
+  type Diagram,
+  firstIndex,
+  isLate,
+  isMainRow,
+  type MessageRow,
+  messageOf,
+  messageWithId,
+  type Row,
+} from './message-rows.ts'
 
 export const rowHeight = 24
 /** A message that took longer was probably delayed by a fault, so its row says how long it took. */
@@ -47,9 +56,9 @@ ${diagram.nodes.map((node) => html`<line class="life" x1="${laneOf(diagram, node
 ${drawStates(diagram, shown)}${arrows}</svg>`
 }
 
-function drawText({ quoted }: Diagram, { selected, related = [] }: View, row: Row, at: number): Html {
+function drawText(diagram: Diagram, { selected, related = [] }: View, row: Row, at: number): Html {
   const message = messageOf(row)
-  const place = message ? quoted.indexOf(message.id) : -1
+  const place = message ? diagram.quoted.indexOf(message.id) : -1
   const classes = [
     `flow-row is-${row.kind}`,
     place >= 0 && 'is-quoted',
@@ -61,10 +70,11 @@ function drawText({ quoted }: Diagram, { selected, related = [] }: View, row: Ro
   const time = html`<time>${seconds.slice(0, -3)}<small>${seconds.slice(-3)}</small></time>`
   if (!('message' in row))
     return html`${start} title="${row.text}">${time}<span>${row.node && html`<i>${row.node}</i> `}${row.text}</span></div>`
-  const { id, from, to, type, term, text } = row.message
+  const { id, from, to, type, term, text, requestId } = row.message
+  const request = messageWithId(diagram, requestId)
   const number = place < 0 ? undefined : html`<b class="op-number">${place + 1}</b> `
   const fate = fateOf(row)
-  return html`${start}${isMainRow(row) ? html` id="message-${id}"` : undefined} data-type="${type}" title="${from} → ${to}: ${text}${fate && `; ${fate}`}">${time}<span>${number}<i class="way">${from}→${to}</i> ${term === undefined ? undefined : html`<i class="term">t${term}</i> `}${text}</span>${fate && html`<em>${fate}</em>`}</div>`
+  return html`${start}${isMainRow(row) ? html` id="message-${id}"` : undefined} data-type="${type}" title="${from} → ${to}: ${text}${fate && `; ${fate}`}">${time}<span>${number}<i class="way">${from}→${to}</i> ${term === undefined ? undefined : html`<i class="term">t${term}</i> `}${text}${request && html` <small>to ${request.text}</small>`}</span>${fate && html`<em>${fate}</em>`}</div>`
 }
 
 function fateOf({ kind, timeUs, message: { lost, sentUs, receivedUs = sentUs } }: MessageRow): string {

@@ -31,6 +31,7 @@ dd { margin: 0 }
 .flow time { padding-right: 6px; color: var(--soft); font-size: 11.5px; font-weight: 400; text-align: right } .flow time small { margin-left: 2px; font-size: 10px; opacity: 0.75 }
 .flow-row > span { grid-column: 3; overflow: hidden; text-overflow: ellipsis }
 .flow-row i { margin-right: 3px; color: var(--soft); font: 11.5px var(--mono) }
+.flow-row > span small { color: var(--soft); font-size: 11px; font-weight: 400 }
 .flow-row em { padding: 0 6px; color: var(--fail); font-style: normal } .is-lost em { color: var(--bad) }
 .flow-row.is-event { font-weight: 600 } .flow-row.is-op { color: var(--bad); font-weight: 600 }
 .flow-row.is-pause { color: var(--soft); font-size: 11.5px; background: radial-gradient(circle, var(--soft) 0.6px, transparent 1px) var(--time) 50% / 6px 6px repeat-x } .is-pause > span { padding: 0 6px; margin-left: -6px; background: var(--card) }

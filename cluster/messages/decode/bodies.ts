@@ -13,6 +13,9 @@ export interface Decoders {
 
 export type Side = Pick<DecodeContext, 'isFromOpener' | 'state'>
 
+/** The start of a handshake, a ping or a packet of Socket.IO. */
+const socketIoStart = /^(?:0\{|[1-6](?:probe)?(?:$|[^ -~])|4[0-6](?:$|[^ -~]|[\d{[/]))/
+
 /** Returns the messages of a frame, which is usually one. Throws `Undecodable`. */
 export function messagesIn(frame: Frame, side: Side, { decode, protobuf }: Decoders): Decoded[] {
   const { transport, exchange, contentType } = frame
@@ -30,7 +33,7 @@ export function messagesIn(frame: Frame, side: Side, { decode, protobuf }: Decod
   }
   const text = payload.toString()
   const mayBeSocketIo = transport === 'websocket' || path.includes('EIO=')
-  if (mayBeSocketIo && /^[0-6](?:$|[0-6{]|probe)/.test(text)) return text.split('\x1e').flatMap(socketIoMessage)
+  if (mayBeSocketIo && socketIoStart.test(text)) return text.split('\x1e').flatMap(socketIoMessage)
   const body = parsedJson(text)
   if (body !== undefined) return [{ body }]
   if (textOf(payload) === undefined) throw new Undecodable('a body is neither JSON nor text')
@@ -46,7 +49,14 @@ export function callDecode(decode: Decode, bytes: Buffer, context: DecodeContext
     const decoded = decode(bytes, context)
     if (decoded === undefined || decoded === null) return undefined
     const isDecoded = typeof decoded === 'object' && ('body' in decoded || 'length' in decoded)
-    if (isDecoded) return decoded.body === undefined ? decoded : { ...decoded, body: plainValue(decoded.body) }
+    if (isDecoded) {
+      const { body, type } = decoded
+      return {
+        ...decoded,
+        ...(body !== undefined && { body: plainValue(body) }),
+        ...(type !== undefined && { type: String(type) }),
+      }
+    }
     result = decoded
   } catch (error) {
     throw new Undecodable(`\`decode\` threw an exception: ${error instanceof Error ? error.message : String(error)}`)

@@ -26,9 +26,12 @@ export interface Exchange {
   readonly method: string
   readonly path: string
   status?: number
-  /** The number of messages that the opener has sent in it, and the last of them. */
+  /** The number of messages that the opener has sent in it. */
   requestCount: number
-  request?: WireMessage
+  /** The opener has not ended its side of a gRPC call, which may be a stream in both directions. */
+  isStreaming?: boolean
+  /** The opener's last message, until there is a response. */
+  request?: WireMessage | undefined
 }
 
 /** One direction of a connection, as its reader sees it. */

@@ -144,7 +144,8 @@ class StreamedBody {
   }
 
   end(): void {
-    if (this.#scanner === undefined && (this.#body.length > 0 || !this.#hasEmitted)) this.#emit(this.#body.length)
+    const isCutShort = this.#scanner !== undefined && this.#direction.input.isClosed
+    if (!isCutShort && (this.#body.length > 0 || !this.#hasEmitted)) this.#emit(this.#body.length)
   }
 
   #emitValues(): void {

@@ -44,6 +44,7 @@ export function* readHttp2(direction: Direction): Reading {
     if (hasEnded || type === types.reset) {
       streams.delete(id)
       if (!isFromOpener) exchanges.delete(id)
+      else if (stream.exchange) stream.exchange.isStreaming = false
     }
   }
 }
@@ -71,8 +72,8 @@ function* headerBlock(input: Input, first: Http2Frame): Reading<Buffer> {
 
 function openStream(direction: Direction, id: number, headers: ReadonlyMap<string, string>): Stream {
   const [method = '', path = '', contentType] = [':method', ':path', 'content-type'].map((name) => headers.get(name))
-  if (direction.isFromOpener) addExchange(direction, id, { method, path, requestCount: 0 })
   const isGrpc = contentType?.startsWith('application/grpc') ?? false
+  if (direction.isFromOpener) addExchange(direction, id, { method, path, requestCount: 0, isStreaming: isGrpc })
   return {
     isGrpc,
     contentType,

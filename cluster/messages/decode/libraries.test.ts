@@ -63,7 +63,7 @@ test.each([false, { threshold: 0 }] as const)('WebSocket, with the compression %
 
 test('events of Socket.IO have their name as the path, and acknowledgements have their request', async () => {
   const messages = await overWebSocket(false, async (socket) => {
-    for (const packet of ['2probe', '40{"sid":"a"}', '42/raft,17["vote",{"term":3}]']) {
+    for (const packet of ['2probe', '40{"sid":"a"}', '42/raft,17["vote",{"term":3}]', '12 votes']) {
       socket.send(packet)
       await once(socket, 'message')
     }
@@ -71,6 +71,8 @@ test('events of Socket.IO have their name as the path, and acknowledgements have
   expect(messages).toEqual([
     { from: 'n1', path: 'vote', body: { term: 3 } },
     { from: 'n2', request: 2, body: { term: 3 } },
+    { from: 'n1', body: '12 votes' },
+    { from: 'n2', body: '12 votes' },
   ])
 })
 

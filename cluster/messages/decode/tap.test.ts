@@ -36,7 +36,15 @@ test.each<[string, Write[], Seen[]]>([
       ['n1', post('1')],
       ['n2', `${chunked}c\r\n{"a":1}\n{"a"\r\n3\r\n:2}\r\n`],
     ],
-    [vote(1), reply(0, { a: 1 }), reply(0, { a: 2 })],
+    [vote(1), reply(0, { a: 1 }), { from: 'n2', status: 200, body: { a: 2 } }],
+  ],
+  [
+    'chunks of text that only begins like JSON',
+    [
+      ['n1', post('1')],
+      ['n2', `${chunked}3\r\n{no\r\n0\r\n\r\n`],
+    ],
+    [vote(1), reply(0, '{no')],
   ],
   [
     'gzip',

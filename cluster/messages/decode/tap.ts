@@ -3,7 +3,7 @@ import type { NodeId } from '../../system/operation.ts'
 import type { Decoded, MessageFormats } from '../formats.ts'
 import type { Tap, TappedConnection, WireListener, WireMessage } from '../wire.ts'
 import { callDecode, type Decoders, messagesIn, type Side } from './bodies.ts'
-import type { Frame } from './frame.ts'
+import type { Exchange, Frame } from './frame.ts'
 import { Framing } from './framing.ts'
 import { messageBytesAtMost, Undecodable } from './input.ts'
 import { protobufDecoder } from './protobuf.ts'
@@ -121,8 +121,7 @@ class Stream {
     const isResponse = exchange !== undefined && !isFromOpener
     const { id, replyTo } = (content.id ?? content.replyTo) === undefined ? idsIn(body) : content
     const byId = replyTo === undefined ? undefined : run.requests.take(replyTo, this.#link, state)
-    // In a stream of several requests, the transport does not say which one a response belongs to.
-    const request = isResponse && exchange.requestCount === 1 ? exchange.request : byId
+    const request = (isResponse ? takeRequest(exchange) : undefined) ?? byId
     const path = type ?? (isResponse ? undefined : exchange?.path)
     const message: Mutable<WireMessage> = { id: run.nextId++, from, to, sentUs: this.#timeUs, openedUs, body }
     if (path !== undefined) message.path = path
@@ -148,6 +147,13 @@ class Stream {
     gaps.add(key)
     listener.gap({ from, to, why, detail, timeUs: this.#timeUs })
   }
+}
+
+/** In a stream of requests or responses, the transport does not say which belong together. */
+function takeRequest(exchange: Exchange): WireMessage | undefined {
+  const { request, requestCount, isStreaming } = exchange
+  exchange.request = undefined
+  return requestCount === 1 && !isStreaming ? request : undefined
 }
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }

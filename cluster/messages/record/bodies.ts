@@ -6,8 +6,9 @@ const charactersAtMost = 2_000
 
 /** The body as JSON. In a long one, long lists and strings are cut, with a remark that says how much is missing. */
 export function shortJson(body: unknown): { json: string | undefined; isAbridged: boolean } {
-  const whole: string | undefined = JSON.stringify(body)
-  if (whole === undefined || whole.length <= charactersAtMost) return { json: whole, isAbridged: false }
+  if (body === undefined) return { json: undefined, isAbridged: false }
+  const whole = wholeJson(body)
+  if (whole !== undefined && whole.length <= charactersAtMost) return { json: whole, isAbridged: false }
   for (const limits of [
     { items: 6, fields: 40, characters: 120, depth: 8 },
     { items: 2, fields: 20, characters: 40, depth: 4 },
@@ -17,6 +18,15 @@ export function shortJson(body: unknown): { json: string | undefined; isAbridged
     if (json.length <= charactersAtMost) return { json, isAbridged: true }
   }
   return { json: '"…"', isAbridged: true }
+}
+
+/** Undefined if the body is nested too deeply. */
+function wholeJson(body: unknown): string | undefined {
+  try {
+    return JSON.stringify(body)
+  } catch {
+    return undefined
+  }
 }
 
 interface Limits {

@@ -77,6 +77,12 @@ test('a large body keeps its fields, and the ends of its lists', () => {
   })
 })
 
+test('a body that is nested very deeply is cut', () => {
+  const { recorder, send } = recording()
+  send(0, JSON.parse('['.repeat(100_000) + ']'.repeat(100_000)))
+  expect(recorder.messages(0)).toMatchObject([{ isAbridged: true, body: [[[[[[[['…']]]]]]]] }])
+})
+
 test('no part of a secret is kept', () => {
   const secret = 'correct-horse-battery'
   addSecret(secret, '{env.KEY}')

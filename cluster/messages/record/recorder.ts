@@ -116,9 +116,10 @@ export class MessageRecorder implements WireListener {
     this.#moments.add(kind, timeUs)
   }
 
-  /** Keeps the messages that prove a violation, and their surroundings. */
+  /** Keeps the messages that prove a violation, their requests, and their surroundings. */
   keep(quoted: readonly WireMessage[]): void {
-    for (const entry of quoted.flatMap((message) => this.#entryOf.get(message) ?? [])) {
+    const withRequests = quoted.flatMap((message) => (message.request ? [message.request, message] : message))
+    for (const entry of withRequests.flatMap((message) => this.#entryOf.get(message) ?? [])) {
       if (this.#quoted.size >= quotedAtMost) return
       this.#quoted.add(entry)
       this.keepAround('violation', entry.sentUs)
