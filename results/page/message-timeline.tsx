@@ -76,7 +76,7 @@ export function Timeline({ data, diagram, elections, fromUs, toUs, onPick }: Tim
   }
   return (
     <div class="timeline">
-      <svg height="30" role="img" aria-label="The whole run" onPointerDown={pick} onPointerMove={pick}>
+      <svg height="30" role="img" aria-label="Timeline" onPointerDown={pick} onPointerMove={pick}>
         {background}
         <rect class="in-view" x={x(fromUs)} width={width(Math.max(toUs - fromUs, lengthUs / 300))} y="1" height="28" />
       </svg>
