@@ -1,5 +1,5 @@
 /** Quotes a message in one line. */
-import { masked } from '../../base/secrets.ts'
+import { isSecretName, masked } from '../../base/secrets.ts'
 import type { WireMessage } from '../../messages/wire.ts'
 import type { QuotedLine } from '../../system/system.ts'
 
@@ -17,8 +17,8 @@ export function quoteOf({ body, from, id, path, sentUs, status, to }: WireMessag
 }
 
 /** Entries and snapshots are long, and the fields after them matter more. */
-function brief(_key: string, value: unknown): unknown {
-  if (typeof value === 'string') return cut(value, maxString)
+function brief(key: string, value: unknown): unknown {
+  if (typeof value === 'string') return value !== '' && isSecretName(key) ? 'PASSWORD' : cut(value, maxString)
   if (!Array.isArray(value) || value.length <= maxItems) return value
   return [value[0], `… ${value.length - 1} more`]
 }
