@@ -4,6 +4,7 @@
  */
 import { masked } from '../../base/secrets.ts'
 import type { NodeMessage } from '../../system/system.ts'
+import { MessageMap } from '../message-map.ts'
 import type { RaftReader } from '../raft/reader.ts'
 import type { Gap, WireListener, WireMessage } from '../wire.ts'
 import { bodyMasker, cut, shortJson } from './bodies.ts'
@@ -46,7 +47,7 @@ export class MessageRecorder implements WireListener {
   readonly #limits: RecorderLimits
   readonly #moments = new Moments()
   /** A dropped entry comes back if its message is delivered late, or is quoted. */
-  readonly #entryOf = new WeakMap<WireMessage, Entry>()
+  readonly #entryOf = new MessageMap<Entry>()
   readonly #quoted = new Set<Entry>()
   #entries: Entry[] = []
   #bytes = 0
