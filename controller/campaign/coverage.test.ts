@@ -69,6 +69,12 @@ test('a resumed campaign keeps its counts, and does not ask again for what it ha
   expect(summary.coverage?.operations).toBe(1500)
 })
 
+test('with --scenario, later runs get no other scenario or fault', () => {
+  const { runs, table } = imagined({ scenario: ['sleeper'] }, 4)
+  expect(runs.filter(({ repeat }) => repeat?.includes('--start-with'))).toEqual([])
+  expect(table).toContainEqual(expect.stringMatching(/^never: kill, power.*did not use it/))
+})
+
 test('a named fault is in the first run', () => {
   for (const firstSeed of ['v2-1', 'v2-2', 'v2-3', 'v2-4'])
     expect(imagined({ firstSeed, faults: [['disk', 'kill:leader', 'partition']] }, 1).summary.exitCode).toBe(0)

@@ -88,9 +88,17 @@ function faultOffers(drawn: Drawn): Offer[] {
   const offers = Object.keys(subject.known).flatMap((name): Offer[] => {
     const named = (given.faults ?? []).filter((choice) => nameIn(choice) === name)
     if (named.length > 0) return named.map((choice) => requiredFault(choice, drawn))
-    if (drawn.faults.map(nameIn).includes(name))
-      return [{ kind: 'fault', name, ...(isBeyondDefaults(name, drawn) && { isBeyondDefaults: true }) }]
-    return [{ kind: 'fault', name, leftOut: whyFaultLeftOut(name, drawn) }]
+    if (!drawn.faults.map(nameIn).includes(name))
+      return [{ kind: 'fault', name, leftOut: whyFaultLeftOut(name, drawn) }]
+    const leftOut = given.scenarios && 'The scenarios of `--scenario` did not use it.'
+    return [
+      {
+        kind: 'fault',
+        name,
+        ...(leftOut && { leftOut }),
+        ...(isBeyondDefaults(name, drawn) && { isBeyondDefaults: true }),
+      },
+    ]
   })
   const isOpen = drawn.isVaried && given.faults === undefined && drawn.faults.includes('disk:slow')
   const damage = diskDamage.filter(

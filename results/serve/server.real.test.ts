@@ -181,7 +181,7 @@ describe('campaigns', () => {
     const { body } = await get('/campaigns/night/')
     expect(body).toContain('<a href="/runs/one/">register stale 1</a>')
     expect(body.replaceAll(/ data-name="[^"]*"/g, '')).toContain(
-      '<td>leader changes</td><td>cannot be observed</td><td></td><td>Add <code>leads</code>.',
+      '<td>cannot be observed: leader changes</td><td>Add <code>leads</code>.',
     )
     for (const file of ['summary.json', 'junit.xml', 'summary.md']) expect(body).toContain(`/campaigns/night/${file}"`)
     expect((await get('/campaigns/linked/')).body).not.toContain('href="/runs/')
