@@ -228,6 +228,23 @@ const rules = [
   breaking('removed-member-returned', `${removals} --set bug=revives-member`),
 ]
 
+/** The audit of messages. The store's habits are legal, and its twin truncates its log for a late request. */
+const oddRaft = '--system calibration/systems/odd-raft.yaml --time 12 --fault-length 1.5 --calm 0.7'
+const elections = `${oddRaft} --faults partition,kill,pause`
+const audits = [
+  ...[
+    'zero+regrant+prevote',
+    'zero+lengths+blind+proto',
+    'pings+compact+everywhere+rpc',
+    'prevote+unmarked+termless+learner',
+    'grpc+zero+prevote',
+  ].map((habits) => correct(`${elections} --set habits=${habits}`)),
+  breaking(
+    'acknowledged-entry-forgotten',
+    `${oddRaft} --faults weather:reordering,weather:duplicating --set bug=truncates`,
+  ),
+]
+
 /** Fixed ports on localhost. With elections of 5 to 10 s, the settings are those that `check-system` recommends. */
 const fixedPorts = '--system calibration/systems/fixed-ports.yaml'
 const slowPace = '--time 96 --fault-length 16 --calm 8 --recovery 48000 --prefer-leader'
@@ -285,6 +302,7 @@ export const cases: readonly Case[] = [
   ...combinations,
   ...membership,
   ...rules,
+  ...audits,
   ...localhost,
   ...lateRequests,
   ...thirdParty,

@@ -41,7 +41,7 @@ export const rules: Readonly<Record<MessageRule, Rule>> = {
     section: '5.2',
     lookAt:
       'every place that sets or clears votedFor. Only a higher term may clear it, and it must be on disk before the ' +
-      'reply. Check also for an await between the test and the assignment, and for an id 0 that counts as no vote.',
+      'reply. Check also for an await between the test and the assignment, for an id 0 that counts as no vote, and for a candidate that takes the votes of an older term into a newer one.',
   },
   'leader-without-majority': {
     invariant: 'election-safety',
@@ -49,7 +49,7 @@ export const rules: Readonly<Record<MessageRule, Rule>> = {
     section: '5.2',
     lookAt:
       'how the candidate counts. Only a granted reply of the same term counts, once for each voter; a request that ' +
-      'failed or timed out does not. A candidate that has seen a higher term must stop counting.',
+      'failed or timed out does not. A node that has seen a higher term must stop counting, and stop its heartbeats if it led.',
   },
   'term-went-back': {
     invariant: 'term-went-back',

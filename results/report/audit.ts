@@ -7,6 +7,9 @@ import { type Html, html } from './html.ts'
 
 type Audited = AuditResult & Partial<Pick<Outcome, 'cause'>>
 
+const inMemory =
+  'If the store is meant to keep its state only in memory, add `audit: { durable: false }` to its definition.'
+
 interface Entry {
   /** Absent if the headline of the report has the sentence. */
   readonly sentence: string | undefined
@@ -45,7 +48,11 @@ function violations({ cause, invariant, invariants = invariant ? [invariant] : [
     return {
       sentence: sentence === cause ? undefined : `At ${moment(timeUs)}, ${sentence}.`,
       lines,
-      advice: [`${rule.demand} (Raft, section ${rule.section}; rule ${name}).`, `Look at ${rule.lookAt}`],
+      advice: [
+        `${rule.demand} (Raft, section ${rule.section}; rule ${name}).`,
+        `Look at ${rule.lookAt}`,
+        ...(name === 'term-went-back' ? [inMemory] : []),
+      ],
     }
   })
 }

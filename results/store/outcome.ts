@@ -81,6 +81,8 @@ export interface AuditCoverage {
   readonly messages: number
   /** Those that were read as messages of Raft. */
   readonly understood: number
+  /** By kind of message: the path of the field with each role. */
+  readonly mapping: Readonly<Record<string, Readonly<Partial<Record<string, string>>>>>
   /** The rules that were off for the whole run. The notes say why, and name those that were off for a part of it. */
   readonly uncheckedRules: readonly string[]
 }

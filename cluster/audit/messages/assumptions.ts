@@ -108,9 +108,9 @@ export class Assumptions {
     const unless = (holds: boolean, why: string) => (holds ? undefined : { why })
     switch (assumption) {
       case 'real-votes':
-        // Late replies and leadership transfers blur the counts, but not this far.
+        // Late replies make some elections look double, and a transfer or the first election may skip the pre-vote.
         return unless(
-          habits.doubleRounds <= 3 * habits.singleRounds,
+          habits.doubleRounds === 0 || habits.doubleRounds < habits.singleRounds,
           'candidates collect two majorities, so some vote requests seem to be pre-votes (audit.fields.isPre, audit.kinds.pre-vote)',
         )
       case 'grants':
@@ -131,7 +131,7 @@ export class Assumptions {
         return (
           unless(
             habits.hasAcknowledgements,
-            'no successful reply to an append was recognized (audit.fields.success)',
+            'no reply surely accepted an append. Name the field that says so in audit.fields.success, even if it was guessed',
           ) ??
           unless(
             4 * habits.misfits <= habits.fits,

@@ -204,6 +204,27 @@ test('acknowledged-too-much is proof only if the leader cannot tell which reques
   ])
 })
 
+test('a leader may count the end of the log that the reply to another request names', () => {
+  const s = new Script().begin()
+  const heartbeat = s.append('n1', 'n2', { term: 1, prev: '12/1', commit: 12 })
+  s.append('n1', 'n2', entry13)
+  s.answer(heartbeat, true, { storedUpTo: 13 })
+  s.append('n1', 'n3', { ...entry13, commit: 13 })
+  expect(s.audit.result().broken).toEqual([])
+})
+
+test.each([
+  { type: 'SendSnapshot', lastIncludedIndex: 12, lastIncludedTerm: 1 },
+  { type: 'AppendEntriesNack', prevLogIndex: 12, prevLogTerm: 1 },
+  { type: 'AppendEntriesStored', matchIndex: 12 },
+  { type: 'AppendEntriesAgain', prevLogIndex: 12 },
+  { type: 'Heartbeat', commitIndex: 12 },
+])('a follower that sends $type is no second leader', (body) => {
+  const s = new Script().begin()
+  s.deliver(s.send('n2', 'n1', { term: 1, ...body }))
+  expect(s.audit.result().broken).toEqual([])
+})
+
 test('every rule has a story', () => {
   expect(new Set([...stories.map(([rule]) => rule), 'acknowledged-too-much'])).toEqual(new Set(messageRules))
 })
@@ -277,6 +298,13 @@ describe('a rule switches itself off', () => {
     s.append('n1', 'n2', { term: 1, prev: '0/0', entries: [1] })
     expect(s.audit.result().broken).toEqual([])
     expect(s.audit.result().switchedOff[0]).toMatchObject({ why: expect.stringContaining('seem to be pre-votes') })
+  })
+
+  test('if a node grants a vote without entering its term', () => {
+    const s = new Script().begin()
+    s.answer(s.ask('n2', 'n3', 2, '12/1'), true, { term: 1 })
+    s.answer(s.append('n1', 'n3', entry13))
+    expect(s.audit.result().broken).toEqual([])
   })
 
   test('if replies name the next index instead of the last one', () => {

@@ -2,7 +2,7 @@
  * Audits Raft from the messages between the nodes of any store, while the run goes on. `cluster.ts` says what the order
  * of messages proves, and `assumptions.ts` when a rule switches itself off.
  */
-import { type RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
+import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import type { Gap, WireListener, WireMessage } from '../../messages/wire.ts'
 import { type AuditSettings, type MessageKind, type MessageRule, messageRules } from '../../system/audit-settings.ts'
 import type { BrokenInvariant, QuotedLine, Reading, SystemEvent } from '../../system/system.ts'
@@ -23,6 +23,8 @@ export interface MessageAuditResult {
   /** The number of messages, and of those that were read as Raft. */
   readonly messages: number
   readonly understood: number
+  /** By kind of message: the path of the field with each role. */
+  readonly mapping: Readonly<Record<string, KindSummary['fields']>>
 }
 
 /** Is called at once. A later message may still show that an assumption was wrong. */
@@ -139,8 +141,13 @@ export class MessageAudit implements WireListener {
     const kinds = this.reader.summary()
     const messages = kinds.reduce((sum, { count }) => sum + count, 0)
     const understood = messages - (kinds.find(({ kind }) => kind === 'other')?.count ?? 0)
-    const readings = this.#groups.has(several) ? [] : this.#cluster.hints.readings(quote)
-    return { broken, readings, switchedOff, messages, understood }
+    const isProven = (hint: string) =>
+      hint === 'refused-old-position' && broken.some(({ rule }) => rule === 'acknowledged-entry-forgotten')
+    const readings = this.#groups.has(several)
+      ? []
+      : this.#cluster.hints.readings(quote).filter(({ name }) => !isProven(name))
+    const mapping = Object.fromEntries(kinds.map(({ kind, fields }) => [kind, fields]))
+    return { broken, readings, switchedOff, messages, understood, mapping }
   }
 
   #checkedRules(): readonly MessageRule[] {

@@ -24,8 +24,7 @@ class Inbox {
   }
 
   /** All appends that a refusal may respond to, oldest first. Empty if they are not known. */
-  refusedBy({ fields: { refusedIndex, prevIndex, round } }: RaftMessage): RaftMessage[] {
-    const index = refusedIndex ?? prevIndex
+  refusedBy({ fields: { refusedIndex: index, round } }: RaftMessage): RaftMessage[] {
     if (index === undefined || (index <= this.#droppedIndex && (round ?? none) <= this.#droppedRound)) return []
     return this.appends.filter(({ fields }) => fields.prevIndex === index && fields.round === (round ?? fields.round))
   }
@@ -50,10 +49,8 @@ export class Followers {
     part.firstRequestUs ??= timeUs
     if (kind === 'snapshot') {
       node.lastSnapshotUs = timeUs
-      node.knownCommit = Math.max(
-        node.knownCommit,
-        Math.min(end, Math.max(cluster.committed + 1, fields.snapshotIndex ?? none)),
-      )
+      // A snapshot has only committed entries.
+      node.knownCommit = Math.max(node.knownCommit, fields.snapshotIndex ?? cluster.node(wire.from).knownCommit)
       node.anyEntries.add(none, end)
       return
     }
@@ -64,7 +61,8 @@ export class Followers {
     for (let at = 0; at < entryTerms.length; at++) {
       const [index, entryTerm] = [fields.prevIndex + 1 + at, entryTerms[at]]
       const ranges = entryTerm === fields.term ? part.received : cluster.term(entryTerm)?.of(wire.to).received
-      ;(ranges ?? node.anyEntries).add(index, index)
+      if (ranges) ranges.add(index, index)
+      else node.anyEntries.add(index, index)
     }
   }
 
@@ -106,7 +104,7 @@ export class Followers {
       } as const
       return cluster.suspect(broken, [request, reply])
     }
-    const index = Math.min(previous.index + count, match ?? Number.POSITIVE_INFINITY)
+    const index = Math.min(previous.index + count, match ?? reply.fields.lastIndex ?? Number.POSITIVE_INFINITY)
     if (index > (part.acknowledgements.at(-1)?.index ?? none)) pushRecent(part.acknowledgements, { index, reply }, 16)
   }
 
@@ -167,7 +165,14 @@ export class Followers {
     )
       return
     const sentence = `${from} acknowledged entry ${held.index} in term ${leader.term}, and ${node.since(held.reply, reply)} refused a request of the same leader that follows ${entryText(previous)}`
-    const quoted = [held.reply, request, reply]
+    // The usual cause is a request that ends before the entry, and has arrived late.
+    const late = inbox.appends.findLast(
+      (each) =>
+        endOf(each) < previous.index &&
+        (each.deliveredUs ?? none) > (held.reply.request?.deliveredUs ?? held.reply.wire.sentUs) &&
+        (each.deliveredUs ?? none) < madeAfterUs,
+    )
+    const quoted = [held.reply, ...(late ? [late] : []), request, reply]
     if (previous.index < node.knownCommit) return cluster.hints.add('refused-old-position', () => sentence, quoted)
     cluster.suspect(
       { rule: 'acknowledged-entry-forgotten', term: leader.term, index: previous.index, sentence },

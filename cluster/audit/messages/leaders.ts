@@ -8,9 +8,10 @@ import { checkTerm, elected, lastOf } from './votes.ts'
 /** After this many commit indexes that were exactly right, the store is known to count as its appends do. */
 const manyCommits = 10
 
-/** Only a leader sends appends and snapshots. A separate heartbeat proves nothing, as followers may send them too. */
+/** Only a leader sends appends. A snapshot or a separate heartbeat proves no leadership, as followers may send them too. */
 export function leaderSent(cluster: Cluster, message: RaftMessage, term: Term): void {
   const { fields, kind, wire } = message
+  if (kind === 'snapshot' && term.leader?.node !== wire.from) return
   checkTerm(cluster, message)
   const conflict = term.election.led(wire.from, message)
   const isFirst = term.leader === undefined
@@ -107,16 +108,12 @@ function checkCommitted(cluster: Cluster, leader: Leader, entry: Position, messa
 
 /** Counts a delivered reply as generously as a correct leader could. */
 export function acknowledgementDelivered(cluster: Cluster, reply: RaftMessage): void {
-  const { fields, kind, request, wire } = reply
+  const { request, wire } = reply
   const node = cluster.node(wire.to)
   const term = cluster.terms.get((request && termOf(reply)) ?? node.led)
   const leader = term?.leader
   if (term === undefined || leader?.node !== wire.to) return
-  const { covered } = term.of(wire.from)
-  const claimed = Math.min(fields.match ?? none, covered)
-  const isExact = kind === 'append-reply' || kind === 'heartbeat-reply'
-  const isKnown = isExact && (request !== undefined || fields.match !== undefined || kind === 'heartbeat-reply')
-  const index = isKnown ? Math.max(claimed, request ? endOf(request) : none) : covered
+  const index = Math.max(request ? endOf(request) : none, Math.min(claimOf(reply), term.of(wire.from).covered))
   if (index <= (leader.acknowledged.get(wire.from)?.index ?? none)) return
   leader.acknowledged.set(wire.from, { index, reply })
   if (index <= leader.committable) return
@@ -128,6 +125,14 @@ export function acknowledgementDelivered(cluster: Cluster, reply: RaftMessage): 
     isOld ? storedBy(leader, cluster.voters.size - 1) : leader.onMajority,
   )
   node.knownCommit = Math.max(node.knownCommit, leader.committable)
+}
+
+/** The highest index that a reply may name. Any number in it may be the end of the follower's log. */
+function claimOf({ fields, kind, request }: RaftMessage): number {
+  const { match, lastIndex, otherNumber } = fields
+  const isBare = kind === 'append-reply' && request === undefined && match === undefined
+  if (isBare || (kind !== 'append-reply' && kind !== 'heartbeat-reply')) return Number.POSITIVE_INFINITY
+  return match ?? Math.max(lastIndex ?? none, otherNumber ?? none)
 }
 
 /** The highest index that this many followers have acknowledged. */

@@ -99,6 +99,11 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
     return
   }
   habits.hasGrants ||= reply.isYes === true
+  if (reply.isYes && (reply.fields.term ?? Number.NaN) < (reply.request?.fields.term ?? Number.NaN)) {
+    const why =
+      'a node granted a vote without entering its term, so some vote requests seem to be pre-votes (audit.fields.isPre, audit.kinds.pre-vote)'
+    cluster.assumptions.end('real-votes', { why })
+  }
   // A reply that has neither a request nor a mark may be that to a pre-vote.
   const mayBePre = reply.request === undefined && habits.hasPreVotes && !habits.marksPreVoteReplies
   const term = cluster.term(termOf(reply))

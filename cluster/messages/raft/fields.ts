@@ -27,6 +27,10 @@ export interface Fields {
   envelope: string
   /** The highest number in a field whose name has no role, but mentions a commit. */
   otherCommit: number | undefined
+  /** The highest number in any field without a role. */
+  otherNumber: number | undefined
+  /** A field without a role is `false`, or a word such as `rejected`. */
+  mayRefuse: boolean
 }
 
 /**
@@ -64,6 +68,7 @@ const usualNames: Readonly<Record<FieldRole, string>> = {
 /** Objects that describe an entry or hold the user's data. A `term` in them is not the sender's. */
 const notEnvelopes =
   /^(conflict|hint|entry|log|prev|last|snapshot|chunk|leaderid|command$|value$|state$)(?!.*(request|response|reply|args|ote)$)/
+const refusals = /^(no$|not|reject|den|refus|fail|mismatch|conflict|stale)/i
 const maxDepth = 4
 /** Keys may be the user's data, so the number of remembered paths is limited. */
 const maxPaths = 2_000
@@ -127,6 +132,9 @@ export class FieldFinder {
       const value = (object as Readonly<Record<string, unknown>>)[key]
       const path = parent.children.get(key) ?? this.#newPath(parent, key)
       if (path.role !== undefined && this.#take(path, value, fields)) continue
+      fields.mayRefuse ||= value === false || (typeof value === 'string' && refusals.test(value))
+      const number = wholeNumber(value)
+      if (number !== undefined) fields.otherNumber = Math.max(number, fields.otherNumber ?? number)
       if (typeof value !== 'object' || value === null || path.names.length >= maxDepth) continue
       // The arguments of JSON-RPC and the events of Socket.IO are short lists.
       if (!Array.isArray(value) || (value.length <= 2 && /^(params|args|arguments)$/i.test(key)))
@@ -209,7 +217,7 @@ function isTerm(key: string): boolean {
 }
 
 /** Protobuf's JSON has 64-bit numbers as strings. */
-export function wholeNumber(value: unknown): number | undefined {
+function wholeNumber(value: unknown): number | undefined {
   const number = typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value
   return typeof number === 'number' && Number.isSafeInteger(number) ? number : undefined
 }
@@ -243,5 +251,7 @@ function noFields(): Fields {
     snapshotTerm: none,
     envelope: '',
     otherCommit: none,
+    otherNumber: none,
+    mayRefuse: false,
   }
 }

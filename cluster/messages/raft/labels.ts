@@ -21,7 +21,8 @@ const topics: readonly (readonly [Topic | 'other', RegExp])[] = [
   ['heartbeat', /heart ?beat|\b(ping|pong)\b/],
 ]
 const preWords = /\bpre ?(vote|elect|candida|request)|requestprevote|\b(straw|dry ?run|probe|trial)\b/
-const replyWords = /reply|response|result|\b(resp?|rsp|ack|ok|pong|granted|denied|rejected|answer)\b/
+const replyWords =
+  /reply|response|result|\b(resp?|rsp|ack|ok|pong|granted|denied|answer|nack|done|error|(reject|accept|fail|success)\w*)\b/
 const requestWords = /request|entries|install|\b(req|args)\b/
 /** Paths may contain the user's keys, so the number of remembered labels is limited. */
 const maxLabels = 1_000

@@ -63,11 +63,25 @@ test.each<[string, unknown[], string[]]>([
   ],
   ['a bare ok may be a receipt', [{ ok: true }, { ok: false }, { ok: true }], ['reply', 'refused', 'granted']],
   ['the flag of an envelope is no vote', [{ ok: true, result: { term: 3, agrees: false } }], ['reply']],
+  [
+    'another field may be the answer',
+    [
+      { ok: true, term: 3, agree: false },
+      { ok: true, term: 3, vote: 'denied' },
+      { ok: true, term: 3, agree: true },
+    ],
+    ['reply', 'reply', 'granted'],
+  ],
   ['the inner flag counts', [{ success: true, data: { term: 3, success: false } }], ['refused']],
 ])('responses: %s', (_, bodies, expected) => {
   const reader = new RaftReader()
   const texts = bodies.map((body) => described(wire(body, { request: wire(vote), status: 200 }), reader))
   expect(texts).toEqual(expected.map((answer) => `3: vote ${answer}`))
+})
+
+test('a flag that the definition names is trusted at once', () => {
+  const reader = new RaftReader({ fields: { success: 'success' } })
+  expect(described(wire({ success: true }, { request: wire(append), status: 200 }), reader)).toBe('3: append ok')
 })
 
 test('if replies are requests of their own, a response is only a receipt', () => {

@@ -116,7 +116,13 @@ export class RaftReader {
     const isPre = topic === 'vote' && (request ? request.kind === 'pre-vote' : label.isPre || fields.isPre)
     return {
       wire,
-      kind: isPre ? (isReply ? 'pre-vote-reply' : 'pre-vote') : isReply ? replyKinds[topic] : topic,
+      kind: isPre
+        ? isReply
+          ? 'pre-vote-reply'
+          : 'pre-vote'
+        : isReply
+          ? replyKinds[topic]
+          : requestKind(topic, fields),
       fields,
       request,
       isYes: isReply ? this.#isYes(wire, fields, topic, request !== undefined) : undefined,
@@ -135,15 +141,21 @@ export class RaftReader {
     // Some encodings omit `false`.
     if (flag === undefined) return replies.hasYes && (hasTerm || status >= 400) ? false : undefined
     replies.hasNo ||= !flag && status < 400
-    // `{ "ok": true }` may only mean that the request has arrived, until another reply says `false`.
-    if (flag && granted === undefined && !replies.hasNo && (!hasTerm || this.#isFlagOutside(fields))) return undefined
+    if (flag && granted === undefined && this.#mayBeReceipt(fields, replies)) return undefined
     replies.hasYes ||= flag
     return flag
   }
 
-  /** Whether `success` is in the envelope of the message that was read last. */
-  #isFlagOutside({ envelope }: Fields): boolean {
-    return this.#finder.found.some((path) => path.role === 'success' && path.envelope.length < envelope.length)
+  /**
+   * Whether `success` in the message that was read last may only say that the request has arrived. It is trusted if the
+   * definition names it, or once it has been `false`. `ok` is too vague for that if another field may be the answer.
+   */
+  #mayBeReceipt({ envelope, mayRefuse, term }: Fields, { hasNo }: Replies): boolean {
+    if (term !== undefined && !mayRefuse && envelope === '') return false
+    const path = this.#finder.found.find(({ role }) => role === 'success')
+    if (path === undefined || path.isGiven) return false
+    if (hasNo) return mayRefuse && path.names.at(-1) === 'ok'
+    return mayRefuse || term === undefined || path.envelope.length < envelope.length
   }
 
   #count({ kind, wire, isOpaque }: RaftMessage): void {
@@ -179,6 +191,7 @@ function isReplyBy({ isGiven, isReply }: Label, fields: Fields, topic: Topic): b
   const { granted, success, prevIndex, lastTerm, entries } = fields
   if (granted || success) return true
   if (!hasFlag(fields)) {
+    if (fields.match !== undefined && entries === undefined) return true
     // With omitted zeros, a refusal is only a term.
     const isRequest =
       topic === 'vote' ? lastTerm !== undefined : topic !== 'append' || (entries ?? prevIndex) !== undefined
@@ -186,6 +199,11 @@ function isReplyBy({ isGiven, isReply }: Label, fields: Fields, topic: Topic): b
   }
   const hasAllFields = prevIndex !== undefined && lastTerm !== undefined
   return hasAllFields ? (fields.isReply ?? isReply) : true
+}
+
+/** Only a leader sends an append, so one that shows nothing of the log is not taken for it. */
+function requestKind(topic: Topic, { entries, prevTerm }: Fields): MessageKind {
+  return topic === 'append' && entries === undefined && prevTerm === undefined ? 'heartbeat' : topic
 }
 
 function hasFlag({ granted, success }: Fields): boolean {

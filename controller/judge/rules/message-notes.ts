@@ -4,10 +4,11 @@ import { messageRules } from '../../../cluster/system/audit-settings.ts'
 import { moment, plural } from '../../../results/report/figures.ts'
 import type { AuditCoverage } from '../../../results/store/outcome.ts'
 
-export function coverageOf({ messages, understood, switchedOff }: MessageAuditResult): AuditCoverage {
+export function coverageOf({ mapping, messages, understood, switchedOff }: MessageAuditResult): AuditCoverage {
   return {
     messages,
     understood,
+    mapping,
     uncheckedRules: switchedOff.flatMap(({ fromUs = 0, rules }) => (fromUs > 0 ? [] : rules)),
   }
 }
