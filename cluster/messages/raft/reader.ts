@@ -3,6 +3,7 @@
  * the audit can take the reading that blames no correct store.
  */
 import type { FieldRole, MessageKind, RaftMapping } from '../../system/audit-settings.ts'
+import { MessageMap } from '../message-map.ts'
 import type { WireMessage } from '../wire.ts'
 import { FieldFinder, type Fields } from './fields.ts'
 import { type Label, Labels, type Topic } from './labels.ts'
@@ -64,7 +65,7 @@ const noTerms: readonly number[] = []
 export class RaftReader {
   readonly #finder: FieldFinder
   readonly #labels: Labels
-  readonly #read = new WeakMap<WireMessage, RaftMessage>()
+  readonly #read = new MessageMap<RaftMessage>()
   readonly #seen = new Map<MessageKind, Seen>()
   readonly #replies = { vote: noReplies(), append: noReplies(), snapshot: noReplies(), heartbeat: noReplies() }
 
