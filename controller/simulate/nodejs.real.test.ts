@@ -96,6 +96,16 @@ test.each([
   expect((await runSimulated(plan, { repeats: 'always' })).outcome.outcome).toBe(expected)
 })
 
+// Not in a guest test: HTTP/2 turns the real event loop, whose callbacks would then belong to the program.
+test('an HTTP/2 session does not connect to a closed port', async () => {
+  const system = primaryWith(
+    (code) => `${code}const session = process.getBuiltinModule('http2').connect('http://127.0.0.1:7000')
+      session.on('connect', () => console.log('connected')).on('error', ({ code }) => console.log(code))`,
+  )
+  const { logs } = await simulate(system, { faults: [], durationMs: 500 })
+  expect(logs?.n1?.match(/connected|ECONNREFUSED/g)).toEqual(['ECONNREFUSED'])
+})
+
 test('earlier runs in the same process do not change a run', async () => {
   const digest = async () => (await simulate(join(stores, 'raft.yaml'), { faults: [], durationMs: 2000 })).digest
   expect(await digest()).toBe(await digest())

@@ -30,6 +30,12 @@ export function simulateRandomness(): void {
   const webCrypto = Object.getPrototypeOf(crypto.webcrypto)
   replace(webCrypto, 'getRandomValues', (self, bytes: Bytes) => fill(self, bytes))
   for (const owner of [crypto, webCrypto]) replace(owner, 'randomUUID', uuid)
+  replace(crypto, 'randomUUIDv7', (self) => {
+    const time = Date.now().toString(16).padStart(12, '0')
+    return `${time.slice(0, 8)}-${time.slice(8)}-7${uuid(self).slice(15)}`
+  })
+  for (const { prototype } of [crypto.ECDH, crypto.DiffieHellman, crypto.DiffieHellmanGroup])
+    replace(prototype, 'generateKeys', (self) => refuse(self, 'lets OpenSSL generate a key'))
   refuseOtherJobs()
 }
 
@@ -136,7 +142,16 @@ export function hideMachine(): void {
   const memory = { rss: 8e7, heapTotal: 2e7, heapUsed: 1e7, external: 1e6, arrayBuffers: 1e5 }
   replace(process.memoryUsage, 'rss', () => memory.rss)
   replace(process, 'memoryUsage', () => ({ ...memory }))
-  replace(process, 'cpuUsage', () => ({ user: 0, system: 0 }))
+  for (const name of ['cpuUsage', 'threadCpuUsage']) replace(process, name, () => ({ user: 0, system: 0 }))
+  const withFigures = (owner: object, name: string, figures: object): void => {
+    const zeros = (all: object) => Object.fromEntries(Object.keys(all).map((key) => [key, 0]))
+    const real: Original = replace(owner, name, () => ({ ...zeros(real() as object), ...figures }))
+  }
+  withFigures(process, 'resourceUsage', { maxRSS: memory.rss / 1000 })
+  const v8 = builtin<object>('node:v8')
+  const heap = { total_heap_size: memory.heapTotal, used_heap_size: memory.heapUsed, heap_size_limit: 2 ** 32 }
+  withFigures(v8, 'getHeapStatistics', heap)
+  replace(v8, 'getHeapSpaceStatistics', () => [])
   replace(process, 'availableMemory', () => 2 ** 32)
   const os = builtin<object>('node:os')
   const cpu = () => ({ model: 'simulated', speed: 1000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } })

@@ -1,12 +1,13 @@
 /** Drives the scheduler of a simulation from the real event loop, and starts its processes. */
+import type { Socket } from 'node:net'
 import { SimulationRefused } from '../../../system/runtime.ts'
 import { Scheduler } from '../../sim/scheduler.ts'
 import { SharedObjects } from './globals.ts'
-import { binding } from './internals.ts'
+import { binding, builtin } from './internals.ts'
 import { runProgram } from './modules.ts'
 import { type Host, Process, type ProcessOptions } from './process.ts'
 import { refuseUnknownResources } from './refusals.ts'
-import { outside } from './replace.ts'
+import { type Original, outside, replace } from './replace.ts'
 import { progress } from './watchdog.ts'
 
 /** A native write can plan another one. */
@@ -105,4 +106,16 @@ export function noticeHttp2(): void {
       return Reflect.construct(Real, given)
     },
   })
+  // A session wraps each socket that is not native. The wrapper reads at once, and would claim to be connected.
+  const read: Original = replace(
+    builtin<{ prototype: object }>('internal/js_stream_socket').prototype,
+    'read',
+    function (this: Socket & { readonly stream?: Socket }, _self, ...given: unknown[]) {
+      if (this.stream?.connecting && !this.connecting) {
+        Reflect.set(this, 'connecting', true)
+        this.stream.once('connect', () => Object.assign(this, { connecting: false }).emit('connect'))
+      }
+      return read.apply(this, given)
+    },
+  )
 }

@@ -23,6 +23,8 @@ export function separateModules(): void {
   perProgram(loader, 'loadCache', () => new LoadCache())
   perProgram(Module, '_cache', () => Object.create(null))
   perProgram(Module, '_extensions', () => Object.assign(Object.create(null), extensions))
+  // It would write to the real disk.
+  replace(Module, 'enableCompileCache', () => ({ status: Module.constants.compileCacheStatus.DISABLED }))
   shareCompiledCode()
   bypassResolveCache()
   // The hooks of the tester must not see the modules of programs.

@@ -20,6 +20,8 @@ describe('time', () => {
         Date.parse(new Date().toISOString()),
         performance.now(),
         Number(process.hrtime.bigint()) / 1e6,
+        Date.parse(new Intl.DateTimeFormat('en-US', { dateStyle: 'short', timeStyle: 'medium' }).format()),
+        Reflect.get(globalThis, 'Temporal')?.Now.zonedDateTimeISO().epochMilliseconds ?? Date.now(),
       ]
       const before = read()
       setTimeout(
@@ -32,7 +34,7 @@ describe('time', () => {
         86_400_000,
       )
     })
-    expect(output).toBe('86400,86400,86400,86400\n')
+    expect(output).toBe('86400,86400,86400,86400,86400,86400\n')
   })
 
   test('loops that wait for the clock end', async () => {
@@ -67,6 +69,11 @@ test('the seed decides all random numbers and times', async () => {
     console.log(Math.random(), randomBytes(4), randomInt(1e9), crypto.randomUUID(), performance.now())
     console.log(crypto.getRandomValues(new Uint32Array(1)), require('node:fs').statSync('a').mtimeMs)
     console.log(process.memoryUsage().heapUsed, require('node:os').freemem())
+    console.log(
+      process.resourceUsage(),
+      require('node:v8').getHeapStatistics(),
+      Reflect.get(require('node:crypto'), 'randomUUIDv7')?.(),
+    )
   }
   const { output } = await simulated(main, 'a')
   expect((await simulated(main, 'a')).output).toBe(output)
@@ -194,6 +201,8 @@ test.each([
   ["require('fs').symlinkSync('a', 'b')", 'uses the file operation symlink'],
   ["require('fs').readFileSync('/dev/zero')", 'opens /dev/zero'],
   ["require('crypto').generateKeyPairSync('ed25519')", 'lets OpenSSL generate a key'],
+  ["require('crypto').createECDH('prime256v1').generateKeys()", 'lets OpenSSL generate a key'],
+  ["process.report.writeReport(__dirname + '/report')", 'writes a diagnostic file'],
   ["crypto.subtle.digest('SHA-1', new Uint8Array(1))", 'uses asynchronous cryptography'],
   ["new (require('node:sqlite').DatabaseSync)(':memory:')", 'uses node:sqlite'],
   ["process.kill(process.pid, 'SIGCONT')", 'sends a signal'],

@@ -64,6 +64,9 @@ export function refuseTheRealWorld(): void {
   const queries = Object.getOwnPropertyNames(resolver).filter((name) => /^(query|getHostByAddr)/.test(name))
   refuseAll('asks a name server', resolver, queries)
   refuseAll('opens a port for a debugger', binding('inspector'), ['open'])
+  refuseAll('writes a diagnostic file', binding('report'), ['writeReport'])
+  refuseAll('writes a diagnostic file', builtin('node:v8'), ['writeHeapSnapshot', 'setHeapSnapshotNearHeapLimit'])
+  refuseAll('changes its user', process, ['setuid', 'seteuid', 'setgid', 'setegid', 'setgroups', 'initgroups'])
   replace(process, 'dlopen', (self, _module: unknown, path: string) => refuse(self, `loads the native addon ${path}`))
   refuseNativeModules()
 }

@@ -105,12 +105,35 @@ function uptimeUs(self: Process): number {
   return self.uptimeUs
 }
 
+/** V8 reads the real clock for these. */
+function simulateCalendars(): void {
+  const formats = Intl.DateTimeFormat.prototype
+  const { get: formatOf } = Object.getOwnPropertyDescriptor(formats, 'format') ?? {}
+  Object.defineProperty(formats, 'format', {
+    get() {
+      const format = formatOf?.call(this)
+      return (date = Date.now()) => format(date)
+    },
+  })
+  const toParts: Original = replace(formats, 'formatToParts', function (_self, date: unknown = Date.now()) {
+    return toParts.call(this, date)
+  })
+  const { Instant, Now } = Reflect.get(globalThis, 'Temporal') ?? {}
+  if (Now === undefined) return
+  const zoned = (zone = Now.timeZoneId()) => Now.instant().toZonedDateTimeISO(zone)
+  replace(Now, 'instant', (self) => new Instant(BigInt(Math.round(wallUs(self))) * 1000n))
+  replace(Now, 'zonedDateTimeISO', (_self, zone?: string) => zoned(zone))
+  for (const part of ['DateTime', 'Date', 'Time'])
+    replace(Now, `plain${part}ISO`, (_self, zone?: string) => zoned(zone)[`toPlain${part}`]())
+}
+
 export function simulateClocks(): void {
   replace(Date, 'now', (self) => Math.floor(wallUs(self) / 1000))
   globalThis.Date = Date.prototype.constructor = new Proxy(Date, {
     construct: (real, given, target) => Reflect.construct(real, given.length > 0 ? given : [real.now()], target),
     apply: (real) => new real(real.now()).toString(),
   })
+  simulateCalendars()
   const performances = Object.getPrototypeOf(performance)
   const { timeOrigin } = performance
   replace(performances, 'now', (self) => uptimeUs(self) / 1000)
