@@ -224,9 +224,9 @@ describe('a simulation is refused', () => {
     })
   })
 
-  test('for an endless loop', { tags: ['slow'] }, async () => {
+  test.each(['', 'await 0'])('for the endless loop `for (;;) %s`', { tags: ['slow'] }, async (body) => {
     vi.stubEnv('FAULTLINE_LOOP_LIMIT', '2')
-    const system = primaryWith((code) => `setTimeout(() => { for (;;); }, 2000)\n${code}`)
+    const system = primaryWith((code) => `setTimeout(async () => { for (;;) ${body}; }, 2000)\n${code}`)
     await expect(simulate(system, {})).rejects.toThrow(/n\d has run for 2 s .* at .*primary.mjs:1;/)
   })
 

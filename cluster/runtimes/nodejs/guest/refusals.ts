@@ -28,7 +28,7 @@ export function describe({ machine }: Process, what: string): string {
 }
 
 /** The files and lines of the current callback, without those of Node.js and of the simulator. */
-function callers(): string[] {
+export function callers(): string[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   Object.assign(Error, { prepareStackTrace: undefined, stackTraceLimit: 100 })
   const { stack = '' } = new Error()
