@@ -34,7 +34,7 @@ export async function simulate(planned: PlannedRun, signal?: AbortSignal): Promi
   const signaturesOf = (outcome: Outcome): string[] =>
     failuresOf(plan.system.name, outcome).map(({ signature }) => signature)
   const repeats = (outcome: Outcome): boolean => signaturesOf(outcome).some((each) => !repeated.has(each))
-  const run = await runSimulated(plan, { repeats, signal })
+  const run = await runSimulated(plan, { repeats, signal, isDiscarded: true })
   for (const each of signaturesOf(run.outcome)) repeated.add(each)
   const situations = situationsOf({ ...run, mode: 'sim', plan, kind: systemNamed(plan.system.name) })
   const finished = finishedRun(planned, run.outcome, {

@@ -25,11 +25,12 @@ for (let job = receive(); job !== undefined; job = receive()) {
 }
 process.exit(0)
 
-async function simulate({ plan, failFast, inspect, isObserved }: Job): Promise<Response> {
+async function simulate({ plan, failFast, inspect, isDiscarded, isObserved }: Job): Promise<Response> {
   const observed: Observed[] = []
   const { responses, ...run } = await simulateHere(plan, {
     failFast,
     inspect,
+    isDiscarded,
     hashes: true,
     ...(isObserved && {
       onTrace: (...trace) => observed.push({ trace }),

@@ -9,6 +9,7 @@ import type { SimulatedRun } from './simulate-here.ts'
 export interface Job {
   readonly plan: Plan
   readonly failFast: boolean
+  readonly isDiscarded: boolean | undefined
   /** Whether the response has `observed`. */
   readonly isObserved: boolean
   readonly inspect: Inspection | undefined

@@ -35,9 +35,9 @@ const repeated = new Set<string>()
  * `Interrupted` as soon as the signal is aborted.
  */
 export async function simulateIsolated({ plan, flags }: Isolated, options: SimulateOptions): Promise<SimulatedRun> {
-  const { onTrace, onSystem, failFast = false, inspect, signal } = options
+  const { onTrace, onSystem, failFast = false, inspect, isDiscarded, signal } = options
   const { repeats = ({ outcome }: Outcome) => isFailure(outcome) } = options
-  const job = { plan, failFast, inspect, isObserved: onTrace !== undefined || onSystem !== undefined }
+  const job = { plan, failFast, inspect, isDiscarded, isObserved: onTrace !== undefined || onSystem !== undefined }
   const key = JSON.stringify([flags, process.cwd(), process.env])
   let simulator = (!inspect && takeIdle(key)) || new Simulator(flags, key)
   const inNewProcess = (again: Job): Promise<Simulated> => {

@@ -40,12 +40,14 @@ export interface SimulateOptions extends Observers {
   /** Compute `digest`, which makes the run a little slower. */
   readonly hashes?: boolean
   /**
-   * Record the messages, above all those around these times of the simulation's clock. The user's programs are always
-   * recorded. Built-in nodes are so fast that it is cheaper to repeat the few runs that are stored.
+   * Record the messages, above all those around these times of the simulation's clock. The user's programs are recorded
+   * without it. Built-in nodes are so fast that it is cheaper to repeat the few runs that are stored.
    */
   readonly keepsMessagesAt?: readonly number[]
   /** Freeze the nodes and end the run as soon as the history is illegal. */
   readonly failFast?: boolean
+  /** The run will not be stored, so it needs no messages and no logs. They take a sixth of its time. Default: false. */
+  readonly isDiscarded?: boolean | undefined
   /** When a run of the user's programs is repeated in a new process, and compared. Default: if it fails. */
   readonly repeats?: 'always' | 'never' | ((outcome: Outcome) => boolean) | undefined
   /** Ends a run of the user's programs, which may take minutes. Other simulations always finish. */
@@ -60,6 +62,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     failFast = false,
     repeats,
     signal,
+    isDiscarded,
     keepsMessagesAt,
     ...observers
   } = options
@@ -73,7 +76,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
   const { seed = plan.seed, ...world } = plan.world ?? {}
   const runtime = runtimeOf(plan.system.name, kind, 'sim')
   const audit = auditOf(plan, kind)
-  const traffic = (keepsMessagesAt ?? runtime.isolation) && new RunWire(kind, audit)
+  const traffic = !isDiscarded && (keepsMessagesAt ?? runtime.isolation) ? new RunWire(kind, audit) : undefined
   for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
   const simulation = await runtime.create({
     ...setupOf(plan, workload),
@@ -124,7 +127,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       startUs: startUs ?? 0,
       digest: hash?.digest('hex').slice(0, 16) ?? '',
       ...(traffic && { messages: traffic.messagesOf(outcome, result, startUs ?? 0) }),
-      ...(simulation.logs && { logs: simulation.logs(startUs ?? 0) }),
+      ...(!isDiscarded && simulation.logs && { logs: simulation.logs(startUs ?? 0) }),
     }
   } finally {
     ignoreUncaught()

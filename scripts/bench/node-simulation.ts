@@ -65,7 +65,7 @@ async function simulated(system: string, seeds: readonly string[]): Promise<Meas
   let beforeS = usage().cpuS
   for (const seed of seeds) {
     const plan = planOf({ system, seed, isSimulated: true, systemOptions, workloadOptions, ...duration })
-    const { digest, outcome, seconds } = await runSimulated(plan, { repeats: 'never' })
+    const { digest, outcome, seconds } = await runSimulated(plan, { repeats: 'never', isDiscarded: true })
     const failures = failuresOf(system, outcome).map(({ signature }) => signature)
     const { cpuS, megabytes } = usage()
     const results = failures.length > 0 ? failures : [outcome.outcome]
