@@ -12,6 +12,9 @@ const channel = 3
 const maxBytes = 300e6
 const defaultLoopLimitS = 10
 
+// A terminal signals the whole process group, but the tester decides which runs end.
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
+
 const { simulateHere } = await import('./simulate-here.ts')
 startWatchdog(Number(process.env.FAULTLINE_LOOP_LIMIT ?? defaultLoopLimitS), (refusal) => {
   send({ refusal })

@@ -136,7 +136,6 @@ class Simulator {
     this.#child = spawn(process.execPath, [...flags, '--no-warnings', '--max-semi-space-size=16', entry], {
       stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
       env: { ...(cache && { NODE_COMPILE_CACHE: dirname(cache) }), ...process.env },
-      detached: true, // This process decides what a Ctrl-C ends.
     })
     const [, , errors, channel] = this.#child.stdio as unknown as Socket[]
     if (errors === undefined || channel === undefined) throw new Error('the simulating process has no pipes')
