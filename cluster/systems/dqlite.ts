@@ -12,6 +12,7 @@ import { changesOf, type Transfer } from './requests.ts'
 
 /** Only one transaction can write at a time. Another one waits this often for this long. */
 const lockWaits = { count: 20, ms: 5 }
+const electionMs = 1000
 const bootstrapMs = 20_000
 
 /** If it hits the leader, a random voter takes over. If it hits a follower, that one does. */
@@ -29,8 +30,12 @@ const moveLeader = defineFault<DqliteClient>({
     const successor = voters[draw % voters.length]
     if (successor === undefined) return undefined
     await withClient(leader, (client) => client.transfer(successor.id))
-    const hasMoved = await withClient(successor.node, (client) => leads(client, successor.node))
-    return hasMoved && `${successor.node.id} took over from ${leader.id}`
+    // The leader responds when it steps down, which may be before the successor has won its election.
+    const untilElected = async (client: DqliteClient): Promise<void> => {
+      while (!(await leads(client, successor.node))) await sleep(10)
+    }
+    await withClient(successor.node, untilElected, electionMs)
+    return `${successor.node.id} took over from ${leader.id}`
   },
 })
 
