@@ -225,6 +225,12 @@ test.each([
   expect(s.audit.result().broken).toEqual([])
 })
 
+test('vote requests that the definition calls appends prove no leadership', () => {
+  const s = new Script(true, { kinds: { append: '/vote' } }).begin()
+  s.send('n2', 'n3', { term: 1, lastLogIndex: 12, lastLogTerm: 1 }, { path: '/vote' })
+  expect(s.audit.result().broken).toEqual([])
+})
+
 test('every rule has a story', () => {
   expect(new Set([...stories.map(([rule]) => rule), 'acknowledged-too-much'])).toEqual(new Set(messageRules))
 })

@@ -25,6 +25,8 @@ export interface MessageAuditResult {
   readonly understood: number
   /** By kind of message: the path of the field with each role. */
   readonly mapping: Readonly<Record<string, KindSummary['fields']>>
+  /** The roles for which the definition names a field that no message had. */
+  readonly unseenRoles: readonly string[]
 }
 
 /** Is called at once. A later message may still show that an assumption was wrong. */
@@ -147,7 +149,9 @@ export class MessageAudit implements WireListener {
       ? []
       : this.#cluster.hints.readings(quote).filter(({ name }) => !isProven(name))
     const mapping = Object.fromEntries(kinds.map(({ kind, fields }) => [kind, fields]))
-    return { broken, readings, switchedOff, messages, understood, mapping }
+    const given = Object.entries(this.#settings.fields ?? {}).flatMap(([role, names]) => (names === false ? [] : role))
+    const unseenRoles = given.filter((role) => !this.reader.givenRolesSeen().includes(role))
+    return { broken, readings, switchedOff, messages, understood, mapping, unseenRoles }
   }
 
   #checkedRules(): readonly MessageRule[] {

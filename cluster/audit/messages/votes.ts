@@ -77,7 +77,7 @@ function checkLastPosition(cluster: Cluster, request: RaftMessage, term: number)
   const held = surelyHeld(cluster, from, { timeUs: node.startOf(request), term: isReal ? term : none })
   // A candidate may lose its new term in a crash, and then follow the old leader while its request is still on its way.
   if (held === undefined || !isBehind(last, held) || node.startOf(held.reply) > node.startOf(request)) return
-  const sentence = `${from} acknowledged ${entryText(held)}, and ${node.since(held.reply, request)} its log ended at ${entryText(last)}`
+  const sentence = `${from} acknowledged ${entryText(held)}, and ${node.since(held.reply, request)} its log ${last.term > 0 ? `ended at ${entryText(last)}` : 'was empty'}`
   const broken = { rule: 'acknowledged-entry-forgotten', term, index: held.index, sentence } as const
   cluster.suspect(broken, [held.reply, request], ['last-position', 'real-votes'])
 }

@@ -93,6 +93,13 @@ export class RaftReader {
     })
   }
 
+  /** The roles that a message had under the name that the definition gives. */
+  givenRolesSeen(): string[] {
+    const paths = [...this.#seen.values()].flatMap(({ paths }) => [...paths])
+    const ofEntries = this.#finder.entryTermName === undefined ? [] : ['entryTerm']
+    return [...paths.flatMap(({ isGiven, role }) => (isGiven && role ? role : [])), ...ofEntries]
+  }
+
   #interpret(wire: WireMessage, paired: RaftMessage | undefined): RaftMessage {
     const fields = this.#finder.fieldsOf(wire.body)
     const label = this.#labels.of(wire.path, fields.type ?? eventOf(wire.body), fields.envelope)

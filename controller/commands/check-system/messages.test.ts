@@ -19,3 +19,10 @@ test('with the protocol, the mapping is shown, and so is what is missing in it',
   expect(mapping?.text).toMatch(/^3 of 3 messages.*\n +vote +1 +term, lastIndex: lastLogIndex, lastTerm: lastLogTerm\n/)
   expect(problems).toContainEqual({ works: false, text: expect.stringContaining('audit.fields.prevIndex') })
 })
+
+test('a correction that matches no field is reported', () => {
+  const { audit } = new Script(true, { fields: { granted: 'voteGrnted', term: 'term' } }).begin()
+  expect(judgeMessages(audit, { protocol: 'raft' }).slice(1)).toEqual([
+    { works: false, text: 'no message of Raft had the field that audit.fields.granted names' },
+  ])
+})

@@ -6,7 +6,7 @@ import { messageKinds } from '../../../cluster/system/audit-settings.ts'
 import type { SystemKind } from '../../../cluster/system/system-kind.ts'
 import { count, plural } from '../../../results/report/figures.ts'
 import { visible } from '../../../results/report/html.ts'
-import { switchedOffNotes } from '../../judge/rules/message-notes.ts'
+import { mappingNotes } from '../../judge/rules/message-notes.ts'
 
 export interface Verdict {
   readonly works: boolean
@@ -30,7 +30,7 @@ export function judgeMessages(audit: MessageAudit, kind: Pick<SystemKind, 'proto
   const advice = 'If a kind or a field is wrong or missing, correct it with `audit` (docs/audit.md)'
   return [
     { works: understood > 0, text: [`${share}. ${advice}:`, ...kinds.map(rowOf)].join('\n') },
-    ...(understood > 0 ? switchedOffNotes(result).map((text) => ({ works: false, text })) : []),
+    ...(understood > 0 ? mappingNotes(result).map((text) => ({ works: false, text })) : []),
     ...broken.map(({ rule, sentence }) => ({
       works: false,
       text: `${sentence}. If the messages were read correctly, that breaks the rule ${rule}, and a run will report it`,

@@ -20,13 +20,16 @@ export function auditNotes(result: MessageAuditResult): string[] {
     return [
       `the audit understood none of ${plural(messages, 'message')} between the nodes. \`check-system\` shows them`,
     ]
-  return switchedOffNotes(result)
+  return mappingNotes(result)
 }
 
-export function switchedOffNotes({ switchedOff }: MessageAuditResult): string[] {
-  return switchedOff.map(({ fromUs, rules, why }) => {
+/** The corrections of the definition that matched nothing, and the rules that were switched off. */
+export function mappingNotes({ switchedOff, unseenRoles }: MessageAuditResult): string[] {
+  const unseen = unseenRoles.map((role) => `no message of Raft had the field that audit.fields.${role} names`)
+  const off = switchedOff.map(({ fromUs, rules, why }) => {
     const which = rules.length === messageRules.length ? 'any rule' : rules.join(', ')
     const when = fromUs === undefined || fromUs < 0 ? '' : `from ${moment(fromUs)} on, `
     return `${when}the audit of messages did not check ${which}, because ${why}`
   })
+  return [...unseen, ...off]
 }
