@@ -29,7 +29,7 @@ export interface Fields {
   otherCommit: number | undefined
   /** The highest number in any field without a role. */
   otherNumber: number | undefined
-  /** A field without a role is `false`, or a word such as `rejected`. */
+  /** A field without a role is a boolean, which may be inverted, or a word such as `rejected`. */
   mayRefuse: boolean
 }
 
@@ -132,7 +132,7 @@ export class FieldFinder {
       const value = (object as Readonly<Record<string, unknown>>)[key]
       const path = parent.children.get(key) ?? this.#newPath(parent, key)
       if (path.role !== undefined && this.#take(path, value, fields)) continue
-      fields.mayRefuse ||= value === false || (typeof value === 'string' && refusals.test(value))
+      fields.mayRefuse ||= typeof value === 'boolean' || (typeof value === 'string' && refusals.test(value))
       const number = wholeNumber(value)
       if (number !== undefined) fields.otherNumber = Math.max(number, fields.otherNumber ?? number)
       if (typeof value !== 'object' || value === null || path.names.length >= maxDepth) continue

@@ -68,9 +68,9 @@ test.each<[string, unknown[], string[]]>([
     [
       { ok: true, term: 3, agree: false },
       { ok: true, term: 3, vote: 'denied' },
-      { ok: true, term: 3, agree: true },
+      { ok: true, term: 3, rejected: true },
     ],
-    ['reply', 'reply', 'granted'],
+    ['reply', 'reply', 'reply'],
   ],
   ['the inner flag counts', [{ success: true, data: { term: 3, success: false } }], ['refused']],
 ])('responses: %s', (_, bodies, expected) => {
