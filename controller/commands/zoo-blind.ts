@@ -8,6 +8,7 @@ import { headlineOf } from '../../results/report/headline.ts'
 import { emptyTally, withTally } from '../../results/situations/tally.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { doRuns, doRunsHere } from '../batch/do-runs.ts'
+import { keepBusy } from '../batch/keep-busy.ts'
 import { type PlannedRuns, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
 import { switchesFor } from '../planner/v1/planner.ts'
 
@@ -16,6 +17,10 @@ export interface BlindOptions {
   readonly simulatedFor: number
   readonly realFor: number
   readonly firstSeed: string
+  /** Also audits the messages between the nodes. */
+  readonly audit?: boolean
+  /** The number of bugs that are searched at once on real processes. Default: 1. */
+  readonly jobs?: number
   readonly root: string
   readonly signal: AbortSignal
 }
@@ -26,22 +31,40 @@ interface Search {
   readonly finding?: Outcome
 }
 
+const notRun: Search = { runs: 0, seconds: 0 }
+
 /** `bugs` maps each name to the value of the option `bug`. Returns the rows of a table. */
 export async function blindRows(bugs: ReadonlyMap<string, string>, options: BlindOptions): Promise<string[][]> {
-  const { firstSeed, realFor, signal, simulatedFor } = options
-  const rows: (readonly [name: string, simulated: Search, real: Search])[] = []
+  const { audit, firstSeed, jobs = 1, realFor, signal, simulatedFor } = options
+  const commonOf = (bug: string) => ({
+    ...{ system: 'raft-kv-blind', systemOptions: { bug }, ...(audit && { isAudited: true }) },
+    ...switchesFor(firstSeed, { hasChanges: true }),
+  })
+  const switches = switchesFor(firstSeed, { isVaried: true, hasScenarios: true })
+  const rows: [name: string, simulated: Search, real: Search][] = []
+  // All simulations come first, because they would delay the clients of a real run.
   for (const [name, bug] of bugs) {
-    const common = { system: 'raft-kv-blind', systemOptions: { bug }, ...switchesFor(firstSeed, { hasChanges: true }) }
-    const switches = switchesFor(firstSeed, { isVaried: true, hasScenarios: true })
-    const seeds = simulatedRuns({ ...common, ...switches, seed: firstSeed }, Number.POSITIVE_INFINITY)
+    const seeds = simulatedRuns({ ...commonOf(bug), ...switches, seed: firstSeed }, Number.POSITIVE_INFINITY)
     const simulated = await search(seeds, simulatedFor, options)
-    const real = await search(realRuns({ campaign: 1, runs: [], open: { firstSeed, common } }), realFor, options)
     if (signal.aborted) break
-    console.log(
-      `${name}: in simulation ${textOf(simulated) || 'not run'}; on real processes ${textOf(real) || 'not run'}`,
-    )
-    rows.push([name, simulated, real])
+    if (simulatedFor > 0) console.log(`${name}: in simulation ${textOf(simulated) || 'not run'}`)
+    rows.push([name, simulated, notRun])
   }
+  const left = realFor > 0 ? [...rows] : []
+  const searchReal = async (row: (typeof rows)[number]): Promise<void> => {
+    const common = commonOf(bugs.get(row[0]) ?? '')
+    const real = await search(realRuns({ campaign: 1, runs: [], open: { firstSeed, common } }), realFor, options)
+    if (signal.aborted) return
+    console.log(`${row[0]}: on real processes ${textOf(real) || 'not run'}`)
+    row[2] = real
+  }
+  await keepBusy(
+    () => jobs,
+    () => {
+      const row = signal.aborted ? undefined : left.shift()
+      return row && searchReal(row)
+    },
+  )
   const total = (column: 1 | 2): string =>
     rows.every((row) => row[column].runs === 0)
       ? ''
@@ -52,11 +75,11 @@ export async function blindRows(bugs: ReadonlyMap<string, string>, options: Blin
 /** Runs one seed after the other until the first finding. A run that ends after the time is over does not count. */
 async function search(planned: PlannedRuns, forMs: number, { root, signal }: BlindOptions): Promise<Search> {
   const { mode } = planned
-  let found: Search = { runs: 0, seconds: 0 }
+  let found = notRun
   let seen = emptyTally
   let isOver = forMs === 0
   await (mode === 'sim' ? doRunsHere : doRuns)({
-    ...{ mode, root, signal },
+    ...{ mode, root, signal, jobs: 1 },
     next: () => (isOver || signal.aborted ? undefined : planned.planned(planned.idAt(found.runs), seen)),
     onFinished({ outcome, run }) {
       if (mode === 'real') console.log(`  ${run.id}: ${outcome.outcome}: ${headlineOf(outcome).title} (${run.dir})`)
@@ -73,6 +96,7 @@ async function search(planned: PlannedRuns, forMs: number, { root, signal }: Bli
 
 /** `35 s: stale read`, or `nothing in 36 runs`. */
 function textOf({ finding, runs, seconds }: Search): string {
-  if (finding !== undefined) return `${Math.round(seconds)} s: ${finding.anomaly?.class ?? finding.outcome}`
+  if (finding !== undefined)
+    return `${Math.round(seconds)} s: ${finding.anomaly?.class ?? finding.invariant?.name ?? finding.outcome}`
   return runs === 0 ? '' : `nothing in ${plural(runs, 'run')}`
 }

@@ -15,7 +15,7 @@ import { firstSeed, seedAfter, withVariation } from '../plan/seed.ts'
 import { switchesFor } from '../planner/v1/planner.ts'
 import { showProgress } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
-import { above0, countedSeed, duration, whole } from './options.ts'
+import { above0, countedSeed, duration, jobCount, whole } from './options.ts'
 import { blindRows } from './zoo-blind.ts'
 
 interface ZooOptions {
@@ -59,6 +59,19 @@ export function zooCommand(): Command {
     )
     .addOption(timeOption('--simulated-for', 'simulated time', 20))
     .addOption(timeOption('--real-for', 'time on real processes', 5))
+    .addOption(
+      new Option(
+        '--audit',
+        'for --blind, also audit the messages between the nodes (default: only the clients)',
+      ).implies({
+        blind: true,
+      }),
+    )
+    .addOption(
+      new Option('--jobs <n>', 'number of bugs that --blind searches at once on real processes (default: 1)')
+        .argParser(jobCount)
+        .implies({ blind: true }),
+    )
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action(async (names: readonly string[], options: ZooOptions) => {
       process.exitCode = await zoo(names.length > 0 ? names : Object.keys(bugs), options)
