@@ -89,7 +89,7 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
       '--audit',
       'check the rules of Raft on the messages between the nodes (default: for a definition with protocol: raft)',
     )
-    .option('--no-audit', 'do not check the messages between the nodes')
+    .option('--no-audit', 'do not check the messages between the nodes (default: see --audit)')
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
 }
 

@@ -116,6 +116,11 @@ test('a write that failed is not said to be acknowledged', () => {
   expect(explained('value of a failed write', history, [0, 1], { events }).why).toBe('The cause is unknown.')
 })
 
+test('a stuck run whose final reads succeeded claims no outage', () => {
+  const origin = originOf({ type: 'recovery', timesUs: [] }, { operations: [read(2, 1)], events: [], faults: [] })
+  expect(explain({ type: 'recovery', origin }).why).toContain('Some other requests still succeeded at 2.000 s.')
+})
+
 test('a stuck run says since when nothing succeeded, and what each node last reported', () => {
   const { invocation } = read(9, 1)
   const refused: Matched = { invocation, completion: { ...invocation, type: 'fail', error: 'no leader', timeUs: 9e6 } }

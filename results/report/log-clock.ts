@@ -11,6 +11,15 @@ export interface Stamp {
   readonly isCoarse: boolean
 }
 
+export type StampOf = (line: string) => Stamp | undefined
+
+/** In the log of a simulated node, each line begins with its seconds on the history's clock. */
+export function virtualStamp(line: string): Stamp | undefined {
+  const [seconds] = /^ *-?\d+\.\d{6}(?= |$)/.exec(line) ?? []
+  if (seconds === undefined) return undefined
+  return { timeUs: Math.round(Number(seconds) * 1e6), end: seconds.length, isCoarse: false }
+}
+
 /** Time zones differ by multiples of this. */
 const quarterMs = 15 * 60_000
 /** Times are compared on a clock of twelve hours, which some programs use. */
@@ -22,7 +31,7 @@ const [stampsForZone, linesForZone] = [9, 10_000]
  * Returns a function for the timestamp of each line, to be called in the order of the lines. `lines` are those of the
  * same log, which begins with the run. `beganMs` is the Unix time at which the history began, or NaN.
  */
-export function logClock(lines: Iterable<string>, beganMs: number): (line: string) => Stamp | undefined {
+export function logClock(lines: Iterable<string>, beganMs: number): StampOf {
   const zeroMs = beganMs % turnMs
   const offsets: number[] = []
   let read = 0

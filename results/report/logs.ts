@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { fileLines } from '../../cluster/base/file-pieces.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { plural, shortened } from './figures.ts'
-import { logClock, type Stamp } from './log-clock.ts'
+import { logClock, type Stamp, type StampOf, virtualStamp } from './log-clock.ts'
 
 export interface LogLine {
   readonly node: string
@@ -44,14 +44,19 @@ export function readLogs(
   untilUs = aroundUs,
 ): Logs {
   // An unfinished run has not recorded when its history began. Its logs can still be merged with each other.
-  const isAligned = outcome?.clientsBeganAt !== undefined
+  const isSimulated = environment.mode === 'sim'
+  const isAligned = isSimulated || outcome?.clientsBeganAt !== undefined
   const zeroMs = Date.parse(outcome?.clientsBeganAt ?? environment.startedAt)
   const logs = files
     .filter((file) => file.startsWith('logs/') && file.endsWith('.log'))
     // A run may come from elsewhere: a link could lead outside of its directory, and reading a pipe could block.
     .filter((file) => lstatSync(join(dir, file), { throwIfNoEntry: false })?.isFile())
-    .map((file) =>
-      readLog(join(dir, file), zeroMs, { aroundUs: isAligned ? aroundUs : Number.POSITIVE_INFINITY, untilUs }),
+    .map((file) => join(dir, file))
+    .map((path) =>
+      readLog(path, isSimulated ? virtualStamp : logClock(linesOf(path), zeroMs), {
+        aroundUs: isAligned ? aroundUs : Number.POSITIVE_INFINITY,
+        untilUs,
+      }),
     )
     .filter(({ lines }) => lines.length > 0)
   const placeOf = ({ timeUs = Number.MAX_SAFE_INTEGER }: LogLine) => timeUs
@@ -71,11 +76,11 @@ interface Entry {
 }
 
 /** Reads a file up to its last line that is needed, and holds only a few thousand entries at a time. */
-function readLog(path: string, zeroMs: number, { aroundUs, untilUs }: { aroundUs: number; untilUs: number }) {
+function readLog(path: string, stampOf: StampOf, { aroundUs, untilUs }: { aroundUs: number; untilUs: number }) {
   const node = basename(path, '.log')
   const kept: Entry[] = []
   let [all, later] = [0, 0]
-  for (const entry of entriesOf(path, zeroMs)) {
+  for (const entry of entriesOf(path, stampOf)) {
     all++
     const timeUs = entry.stamp?.timeUs ?? Number.NEGATIVE_INFINITY
     if (later >= (timeUs > untilUs ? linesAfter : linesInPeriod)) break
@@ -103,8 +108,7 @@ function readLog(path: string, zeroMs: number, { aroundUs, untilUs }: { aroundUs
 }
 
 /** Joins each line that has a timestamp with those that continue it. The tester writes `$ COMMAND` at each start. */
-function* entriesOf(path: string, zeroMs: number): Generator<Entry> {
-  const stampOf = logClock(linesOf(path), zeroMs)
+function* entriesOf(path: string, stampOf: StampOf): Generator<Entry> {
   let entry: Entry | undefined
   for (const line of linesOf(path)) {
     const isCommand = line.startsWith('$ ')

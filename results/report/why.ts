@@ -101,6 +101,8 @@ function sentencesOf(fact: Fact): string[] {
     case 'outage': {
       const { lastOkUs, endUs } = fact
       if (lastOkUs === undefined) return ['No operation ever succeeded']
+      // The final reads follow the check of the recovery, which may also write.
+      if (endUs - lastOkUs < 100_000) return [`Some other requests still succeeded at ${moment(lastOkUs)}`]
       return [`No operation succeeded after ${moment(lastOkUs)}, for the last ${duration(endUs - lastOkUs)} of the run`]
     }
     case 'last-reports':
