@@ -119,7 +119,10 @@ describe('a campaign with a known bug', () => {
     const night = async (name: string, ...more: readonly string[]) => {
       const args = 'simulate --plain --time 10 --first-seed 2 --runs 2 --jobs 1 --root nights'.split(' ')
       const { code, out } = await typed(...args, ...more, '--name', name)
-      return [code, out.match(/^(?:new|known|back|gone|not seen) +raft-kv\/.*$/gm)?.map((line) => line.replace(/,.*/, ''))]
+      return [
+        code,
+        out.match(/^(?:new|known|back|gone|not seen) +raft-kv\/.*$/gm)?.map((line) => line.replace(/,.*/, '')),
+      ]
     }
     const bug = ['--bug', 'leader-local-read']
     const finding = 'raft-kv/illegal/stale-read-from-deposed-leader'
