@@ -13,7 +13,10 @@ export interface MessageFormats {
  * Over the other transports, `bytes` is one whole body, and `undefined` leaves it to the built-in decoders.
  * The function must be synchronous, and must not keep or change `bytes`.
  */
-export type Decode = (bytes: Buffer, context: DecodeContext) => Decoded | undefined
+export type Decode = (bytes: Bytes, context: DecodeContext) => Decoded | undefined
+
+/** A `Buffer`. A project without the types of Node.js sees its base class. */
+type Bytes = typeof globalThis extends { Buffer: { isBuffer(value: unknown): value is infer Type } } ? Type : Uint8Array
 
 export interface DecodeContext {
   readonly transport: 'tcp' | 'http' | 'websocket' | 'grpc'

@@ -93,6 +93,11 @@ test('the fix in docs/reproducing.md deletes one line of its store', () => {
   expect(page('example/raft.mjs').match(new RegExp(pattern, 'g'))).toHaveLength(1)
 })
 
+test('the bug that docs/reproducing.md adds changes one line of its store', () => {
+  const [, pattern = ''] = /sed -i 's\/(.*?)\.\*\//.exec(page('reproducing.md')) ?? []
+  expect(page('example/raft.mjs').split(pattern)).toHaveLength(2)
+})
+
 test('each definition in docs/running-cluster.md is valid', () => {
   const blocks = [...page('running-cluster.md').matchAll(/```yaml\n(nodes:.*?)```/gs)].map(([, text = '']) => text)
   expect(blocks).toHaveLength(4)

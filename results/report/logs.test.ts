@@ -135,7 +135,7 @@ test('a line that no string can hold is shortened', { tags: ['slow'] }, () => {
 
 test('the logs of simulated nodes are merged by their virtual times, and not by those that they print', () => {
   const files = [log('n1', '  -3.152988 started', '   2.000000 00:00:01.000 leads'), log('n2', '   1.500000 voted')]
-  const { lines } = readLogs({ dir, environment: { ...environment, mode: 'sim' }, files, outcome: undefined }, 0)
+  const { lines } = readLogs({ dir, environment: { ...environment, mode: 'sim' }, files }, 0)
   expect(lines.map(({ node, timeUs }) => [node, timeUs])).toEqual([
     ['n1', -3_152_988],
     ['n2', 1_500_000],
