@@ -218,6 +218,10 @@ const forms: readonly (readonly [string, Check])[] = [
       )
     },
   ],
+  [
+    'Some other requests still succeeded at TIME',
+    ([time], { run: { history } }) => isAt(time, history.findLast(({ type }) => type === 'ok')?.timeUs ?? Number.NaN),
+  ],
   ['NODE ((?:reported|last|had been (?:dead|paused) since|ended its) .+)', isLastReport],
 ]
 
