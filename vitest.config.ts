@@ -83,9 +83,8 @@ export default defineConfig({
         test: {
           ...common,
           name: 'clusters',
-          // These tests mostly wait, so more of them run at once than there are cores. Build servers are often busier
-          // than they look, so fewer run there.
-          maxWorkers: process.env.CI ? 2 : 3,
+          // These tests mostly wait, so more of them run at once than there are cores.
+          maxWorkers: 3,
           maxConcurrency: 3,
           sequence: { groupOrder: 1 },
           include: ['**/*.real.test.ts'],
