@@ -6,7 +6,7 @@ import { planOf } from '../planner/planner.ts'
 import { doRuns, type RunsOptions } from './do-runs.ts'
 import type { FinishedRun } from './finished-run.ts'
 import type { PlannedRun } from './planned-runs.ts'
-import { clustersAtOnce } from './real-runs.ts'
+import { clustersAtOnce, doReal } from './real-runs.ts'
 
 let root = ''
 beforeEach(() => {
@@ -59,6 +59,21 @@ test('an error in a child process keeps its kind, and ends the other runs', { ta
     name: 'UsageError',
     usage: { given: expect.stringContaining('no-such-workload') },
   })
+})
+
+test('a child process that ends in a run is named, and is not taken for a bug of faultline', {
+  tags: ['slow'],
+}, async () => {
+  const long = planned('single-copy', 600_000)
+  const system = join(root, 'exits.mjs')
+  writeFileSync(system, 'process.exit(7)')
+  const exiting = { ...long, id: 'second', plan: { ...long.plan, system: { ...long.plan.system, name: system } } }
+  const options = { root, signal: AbortSignal.timeout(600_000), jobs: 2 }
+  const interrupt = new AbortController()
+  const first = doReal(long, { ...options, signal: interrupt.signal })
+  await expect(doReal(exiting, options)).rejects.toThrow('the run second, whose process ended with exit code 7')
+  interrupt.abort()
+  await first
 })
 
 test('a cluster that already runs gets one run at a time', () => {

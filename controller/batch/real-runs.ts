@@ -103,7 +103,11 @@ async function inChild(planned: PlannedRun, options: RealOptions): Promise<Finis
   const response = await responseOf(child).finally(() => signal.removeEventListener('abort', abort))
   if (response === undefined) {
     if (signal.aborted) return undefined // Ctrl-C has reached it before it could ignore that.
-    throw new Error(`the process of the run ${planned.id} exited with ${child.signalCode ?? child.exitCode}`)
+    throw new UsageError({
+      given: `the run ${planned.id}, whose process ended with ${child.signalCode ?? `exit code ${child.exitCode}`}`,
+      expected: 'enough memory for all clusters, and a definition that does not end the process',
+      type: setting('jobs', 1),
+    })
   }
   for (const warning of response.warnings) {
     if (!printedWarnings.has(warning)) warn(warning)
