@@ -1,6 +1,6 @@
 /**
  * The rules that several kinds of evidence can break: traces, reported leaders and messages. Each audit establishes the
- * facts in its own way, and passes them here. `Evidence` is whatever shows a fact.
+ * facts in its own way, and passes them here. `Evidence` is the record that shows a fact, such as a message.
  */
 import type { Break } from './rules.ts'
 

@@ -15,7 +15,7 @@ import { repertoireOf } from '../planner/repertoire.ts'
 
 /** A run has time for about this many scenarios. */
 const mostAtStart = 3
-/** What has had no effect after this many turns is left to chance, unless the user has named it. */
+/** After this many turns without effect, a fault or scenario is no longer put first, unless the user has named it. */
 const mostTurns = 2
 
 export class Steering {

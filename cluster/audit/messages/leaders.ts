@@ -119,7 +119,7 @@ export function acknowledgementDelivered(cluster: Cluster, reply: RaftMessage): 
   if (index <= leader.committable) return
   leader.onMajority = storedBy(leader, cluster.majority - 1)
   const isOld = (cluster.termAt(leader.term, leader.onMajority) ?? leader.term) < leader.term
-  // An entry that every voter has is safe, whatever its term. Raft 5.4.2.
+  // An entry that every voter has may be committed, even if it is from an older term. Raft 5.4.2.
   leader.committable = Math.max(
     leader.committable,
     isOld ? storedBy(leader, cluster.voters.size - 1) : leader.onMajority,

@@ -1,5 +1,5 @@
 /**
- * Reads the messages of any store as those of Raft (figure 2 of the paper). What is unclear stays `undefined`, so that
+ * Reads the messages of any store as those of Raft (figure 2 of the paper). An unclear field stays `undefined`, so that
  * the audit can take the reading that blames no correct store.
  */
 import type { FieldRole, MessageKind, RaftMapping } from '../../system/audit-settings.ts'
@@ -37,7 +37,7 @@ export interface KindSummary {
 interface Replies {
   hasYes: boolean
   hasNo: boolean
-  /** They are sent as messages of their own, so the response to a request is only a receipt. */
+  /** Replies are sent as separate messages, so the response to a request is only a receipt. */
   areSeparate: boolean
 }
 
