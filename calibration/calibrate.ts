@@ -26,6 +26,7 @@ const { positionals: words, values } = parseArgs({
   },
 })
 const chosen = cases.filter(({ options }) => words.every((word) => options.includes(word)))
+if (chosen.length === 0) throw new Error(`no case contains all of these words: ${words.join(' ')}`)
 const runs: Run[] = Array.from({ length: Number(values.rounds) }, (_none, round) =>
   chosen.map((each, at) => ({
     ...each,
