@@ -50,7 +50,10 @@ function fill<Filled extends Bytes>(self: Process, target: Filled, offset = 0, s
     : new Uint8Array(target)
   const width = 'BYTES_PER_ELEMENT' in target ? Number(target.BYTES_PER_ELEMENT) : 1
   const end = size === undefined ? all.length : (offset + size) * width
-  for (let at = offset * width; at < end; at++) all[at] = self.random.uint32()
+  for (let at = offset * width, bits = 0; at < end; at++, bits >>>= 8) {
+    if ((at - offset * width) % 4 === 0) bits = self.random.uint32()
+    all[at] = bits
+  }
   return target
 }
 

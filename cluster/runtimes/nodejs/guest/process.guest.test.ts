@@ -1,5 +1,7 @@
 import { existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
 import { Machines, type Main, projectWith, simulated, sourceOf } from './programs.fixture.ts'
 
@@ -260,4 +262,26 @@ describe('TypeScript', () => {
       expect(started.output).toBe('1 {}\n')
     },
   )
+})
+
+test('a process that is killed with an open HTTP connection leaves the memory', async () => {
+  const main: Main = (require) => {
+    const http = require('node:http')
+    http.createServer(() => console.log('request')).listen(80, () => http.get('http://127.0.0.1:80'))
+  }
+  const killed = async (): Promise<WeakRef<object>> => {
+    const machines = new Machines()
+    const started = machines.start(join(projectWith({ 'main.cjs': sourceOf(main) }), 'main.cjs'))
+    await machines.run(1)
+    expect(started.output).toBe('request\n')
+    started.process.kill()
+    machines.start(join(projectWith({ 'empty.cjs': '' }), 'empty.cjs'))
+    await machines.run()
+    return new WeakRef(started.process)
+  }
+  const reference = await killed()
+  await killed() // Node.js keeps the main module that it has loaded last.
+  setFlagsFromString('--expose-gc')
+  await runInNewContext('gc')({ execution: 'async' })
+  expect(reference.deref()).toBeUndefined()
 })

@@ -2,7 +2,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import { resolve } from 'node:path'
 import type { Address, Socket } from '../machine/network.ts'
-import { binding, errno, type Request, unload } from './internals.ts'
+import { binding, builtin, errno, type Request, unload } from './internals.ts'
 import { exited, Process, type Resource } from './process.ts'
 import { refuse } from './refusals.ts'
 import { replace } from './replace.ts'
@@ -229,6 +229,8 @@ class TcpHandle implements Resource {
   release(): void {
     this.#stopListening?.()
     this.#socket?.close()
+    // Not at once, because the process may have died within a callback of the parser.
+    if (this.owner.isDead) this.owner.machine.clock.after(0, () => freeHttpParser(this))
   }
 
   getsockname(out: object): number {
@@ -279,6 +281,12 @@ class PipeHandle extends TcpHandle {
   override connect(request: Request, path: string): number {
     return super.connect(request, '', resolve(this.owner.cwd, path))
   }
+}
+
+/** Native code holds a parser until its socket is closed. The parser would keep all modules of a dead process in memory. */
+function freeHttpParser(handle: TcpHandle): void {
+  const { parser } = Reflect.get(handle, binding<{ owner_symbol: symbol }>('symbols').owner_symbol) ?? {}
+  if (parser) builtin<{ freeParser(parser: object): void }>('_http_common').freeParser(parser)
 }
 
 function describeAddress(given: Address | undefined, out: object): number {
