@@ -1,7 +1,6 @@
 /** Runs a node's program in this process, with a real Env, and serves its clients over HTTP. */
 import { openSync, writeSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
-import { buffer } from 'node:stream/consumers'
 import { type Random, seededRandom } from '../../base/random.ts'
 import { type DiskState, type RealDiskOptions, realDisk } from '../../disk/disk.ts'
 import { MachineClock } from '../../faults/clock.ts'
@@ -128,23 +127,26 @@ function tracer(file: string, node: string): Env['trace'] {
 
 /** Creates a server that passes every well-formed request to `handle`. It is not listening yet. */
 export function apiServer(handle: (request: ApiRequest, reply: (answer: ApiAnswer) => void) => void): Server {
-  const server = createServer(async (request, response) => {
+  const server = createServer((request, response) => {
     response.on('error', () => response.destroy()) // The client has disconnected before it got its answer.
     const reply = ({ status, body }: ApiAnswer): void => {
       const text = JSON.stringify(body)
       response.writeHead(status, { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) })
       response.end(text)
     }
-    const bytes = await buffer(request).catch(() => undefined)
-    if (bytes === undefined) return // The client has disconnected within its request.
-    let body: unknown
-    try {
-      body = bytes.length === 0 ? undefined : JSON.parse(utf8.decode(bytes))
-    } catch (cause) {
-      const message = `the body is not JSON: ${cause instanceof Error ? cause.message : cause}`
-      return reply({ status: 400, body: { error: 'bad_request', message } })
-    }
-    handle({ method: request.method ?? 'GET', path: request.url ?? '/', body }, reply)
+    const chunks: Buffer[] = []
+    request.on('data', (chunk: Buffer) => chunks.push(chunk))
+    // A request whose client disconnects within it never ends.
+    request.on('end', () => {
+      let body: unknown
+      try {
+        body = chunks.length === 0 ? undefined : JSON.parse(utf8.decode(Buffer.concat(chunks)))
+      } catch (cause) {
+        const message = `the body is not JSON: ${cause instanceof Error ? cause.message : cause}`
+        return reply({ status: 400, body: { error: 'bad_request', message } })
+      }
+      handle({ method: request.method ?? 'GET', path: request.url ?? '/', body }, reply)
+    })
   })
   // No time-outs: after a pause or a cut, the server must not close connections because of slow clients.
   server.keepAliveTimeout = 0
