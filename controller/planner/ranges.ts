@@ -3,7 +3,7 @@
  * one. The command line comes first, then `vary`, then the settings of the bug or the system, and last the defaults.
  */
 
-import type { Variations } from '../../cluster/base/settings.ts'
+import type { RunSettings, Variations } from '../../cluster/base/settings.ts'
 import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
 import type { Search } from '../../cluster/system/runtime.ts'
 import { changes, nameIn } from '../../nemesis/registry.ts'
@@ -13,7 +13,7 @@ import { workloads } from '../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../plan/options.ts'
 import { usualWorkloads, workloadFor, workloadsWithOptions } from '../plan/parts.ts'
 import type { Subject } from '../plan/subject.ts'
-import { faultCandidates, isExcluded, type Limits, workloadCandidates } from './candidates.ts'
+import { faultCandidates, isExcluded, keepsToDefaults, type Limits, workloadCandidates } from './candidates.ts'
 
 type Values = Readonly<Record<string, readonly unknown[]>>
 
@@ -221,13 +221,24 @@ function variedSettings(subject: Subject, given: PlanOptions, { preset, vary }: 
     opTimeoutsMs: preset.opTimeoutMs === undefined ? [150, 300, longestTimeoutMs] : [preset.opTimeoutMs],
     systemOptions: vary.options ?? {},
     // A transaction over many keys rarely meets another one.
-    workloadOptions: ({ name }) => ({
-      ...(name !== 'transactions' && Object.fromEntries(open)),
+    workloadOptions: (workload) => ({
+      ...(workload.name !== 'transactions' && Object.fromEntries(open)),
+      ...(!keepsToDefaults(subject) && raisedWeights(workload, preset)),
       ...vary.workloadOptions,
     }),
     // With few keys, conditional writes collide.
     hotKeys: ({ operations, source }) => (areKeysOpen && source === undefined && 'cas' in operations ? [1, 2] : []),
   }
+}
+
+/** A default that makes writes rare would hide their bugs, so half of the runs have the usual weight. 0 stays 0. */
+function raisedWeights({ operations, options }: Workload, { workloadOptions: defaults = {} }: RunSettings): Values {
+  return Object.fromEntries(
+    Object.values(operations).flatMap(({ weight = '' }) => {
+      const [given, usual] = [Number(defaults[weight]), Number(options[weight]?.default)]
+      return given > 0 && given < usual ? [[weight, [given, usual]]] : []
+    }),
+  )
 }
 
 /** Of five nodes, four are members much of the time. Most mistakes in changing members need that even size. */

@@ -52,6 +52,19 @@ test('each run draws what the definition leaves open, and some runs have no scen
   expect(valuesOf(plans, ({ scenarios }) => scenarios === undefined)).toEqual([false, true])
 })
 
+test('an operation that the defaults make rare has its usual weight in half of the runs, unless it is switched off', () => {
+  const weights = (more: string, workloadOptions = {}) =>
+    valuesOf(
+      plansOf({ system: yaml(more), workload: 'register', workloadOptions }),
+      (plan) => plan.workload.options.writes,
+    )
+  const rare = 'workload: register\ndefaults: { workloadOptions: { writes: 5 } }'
+  expect(weights(rare)).toEqual([30, 5])
+  expect(weights(rare.replace('5', '0'))).toEqual([0])
+  expect(weights(rare, { writes: 5 })).toEqual([5])
+  expect(weights(`${rare}\nvary: { workloadOptions: { writes: [5] } }`)).toEqual([5])
+})
+
 test('the defaults of a single run do not limit a campaign, but `vary.exclude` does', () => {
   const defaults = 'workload: append\ndefaults: { faults: [pause] }'
   const plans = plansOf({ system: yaml(defaults) })
