@@ -6,7 +6,14 @@
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 import { setDeadline } from '../cluster/base/clock.ts'
 import type { Reply, Request } from '../cluster/system/operation.ts'
-import { type Connection, type NodeId, type NodeStatus, type System, servingNodesOf } from '../cluster/system/system.ts'
+import {
+  type Connection,
+  type NodeId,
+  type NodeStatus,
+  type System,
+  type SystemEvent,
+  servingNodesOf,
+} from '../cluster/system/system.ts'
 import type { Recovery } from './plan.ts'
 
 export interface RecoveryOptions {
@@ -33,11 +40,31 @@ export interface RecoveryOptions {
 const statusTimeoutMs = 500
 const retryUs = 20_000
 const pollUs = 50_000
+/** The longest retransmission timeout of Linux. */
+const maxBackoffUs = 120_000_000
 
 /** Starts the check. Must be called right after the heal, because all times are measured from here. Returns `cancel`. */
 export function checkRecovery(options: RecoveryOptions): Cancel {
   const check = new Check(options)
   return () => check.cancel()
+}
+
+/**
+ * For how much longer a connection may be silent although its link is healed, rounded up to whole seconds. TCP doubles
+ * its timeout after each lost packet, so the next retransmission can come as long after the heal as the cut has lasted.
+ */
+export function remainingBackoffMs(events: readonly SystemEvent[], nowUs: number): number {
+  const cutSinceUs = new Map<string, number>()
+  let untilUs = nowUs
+  for (const event of events) {
+    if (event.type !== 'link-cut' && event.type !== 'link-healed') continue
+    const link = `${event.link.from} ${event.link.to}`
+    const sinceUs = cutSinceUs.get(link) ?? event.timeUs
+    if (event.type === 'link-cut') cutSinceUs.set(link, sinceUs)
+    else if (cutSinceUs.delete(link) && (event.isByFirewall || event.isByCommand))
+      untilUs = Math.max(untilUs, event.timeUs + Math.min(event.timeUs - sinceUs, maxBackoffUs))
+  }
+  return 1000 * Math.ceil((untilUs - nowUs) / 1e6)
 }
 
 class Check {

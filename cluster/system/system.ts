@@ -124,6 +124,8 @@ export type SystemEvent = { readonly timeUs: number } & (
       readonly link: Link
       readonly held: number
       readonly destroyed: number
+      /** The cut dropped packets, which TCP must send again. */
+      readonly isByFirewall?: boolean
       /** A command of the definition cut the link. It does not count what the link lost. */
       readonly isByCommand?: boolean
     }

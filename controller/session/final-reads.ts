@@ -48,13 +48,13 @@ export class FinalReads {
     this.#isInterrupted = isInterrupted
   }
 
-  /** The whole final phase. `baseline` says how many nodes refused requests before the first fault. */
-  run(baseline: Baseline | undefined, done: () => void): void {
-    const { clock, plan, kind } = this.#options
+  /** The whole final phase. `baseline` says how many nodes refused requests before the first fault. Failed reads are repeated for `boundMs`. */
+  run({ baseline, boundMs }: { baseline: Baseline | undefined; boundMs: number }, done: () => void): void {
+    const { clock, kind } = this.#options
     const { final, readsEveryNode = false } = this.#workload
     const { events, opsByKey } = this.#clients.history
     const [before, wanted] = [events.length, [...opsByKey.keys()]]
-    const untilUs = clock.monotonicUs() + plan.recoveryMs * 1000
+    const untilUs = clock.monotonicUs() + boundMs * 1000
     const readRound = (round: number, of = events): void =>
       this.#readAll(round === 1 ? 'final' : `final ${round}`, of, this.#timeoutMs(), () => afterRound(round))
     const afterRound = (round: number): void => {

@@ -14,6 +14,7 @@ import { probeValue } from '../../cluster/system/workload-spec.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
 import type { PlannedFault, Recovery } from '../../nemesis/plan.ts'
+import { remainingBackoffMs } from '../../nemesis/recovery.ts'
 import { isAcknowledgedWrite, Schedule } from '../../nemesis/schedule.ts'
 import type { Traffic } from '../../results/store/outcome.ts'
 import { History } from '../../workloads/clients/history.ts'
@@ -259,7 +260,7 @@ export class Session {
   #final(): void {
     const reads = this.#finalReads
     this.#enter('final')
-    reads?.run(this.#baseline, () => this.#sweep(reads))
+    reads?.run({ baseline: this.#baseline, boundMs: this.#recoveryMs() }, () => this.#sweep(reads))
   }
 
   #probes(): ReturnType<typeof probesOf> {
@@ -298,7 +299,7 @@ export class Session {
   }
 
   #awaitRecovery(done: (recovery: Recovery) => void): void {
-    const { plan, system, clock } = this.#options
+    const { system, clock } = this.#options
     if (this.#phase !== 'recover') this.#enter('recover')
     const { probes, timeoutMs } = this.#probes()
     const awaitOp = probes(1).length > 0 ? undefined : this.#clients?.awaitOp.bind(this.#clients)
@@ -308,7 +309,7 @@ export class Session {
         : checkFullRecovery({
             system,
             clock,
-            boundMs: plan.recoveryMs,
+            boundMs: this.#recoveryMs(),
             probes,
             awaitOp,
             timeoutMs,
@@ -316,6 +317,11 @@ export class Session {
             unsettled: () => this.#schedule?.unsettled() ?? [],
             done,
           })
+  }
+
+  #recoveryMs(): number {
+    const { clock, plan } = this.#options
+    return plan.recoveryMs + remainingBackoffMs(this.#log.events, clock.monotonicUs() - this.#startUs)
   }
 
   /** Requests the status of all nodes, and then ends the run. */

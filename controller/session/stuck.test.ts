@@ -16,6 +16,8 @@ interface Cluster extends Partial<Pick<Script, 'nodes' | 'status' | 'hasOneLeade
   readonly servingNodes?: readonly string[]
   /** Calls with a shorter timeout get no response. The plan then has a timeout of half this time. */
   readonly latencyMs?: number
+  /** A link is cut for so long, until the main phase ends after 40 s. */
+  readonly cut?: { readonly seconds: number; readonly isByFirewall: boolean }
   /** Replaces the response of the single copy behind all nodes. */
   readonly instead?: (call: Call) => Answer | undefined
 }
@@ -30,6 +32,7 @@ function run(describe: (isLate: () => boolean) => Cluster) {
     instead,
     latencyMs = 0,
     servingNodes,
+    cut,
     ...script
   } = describe(() => isLate)
   const stored = new Map<string, unknown[]>()
@@ -61,10 +64,21 @@ function run(describe: (isLate: () => boolean) => Cluster) {
       },
     }
   }
-  const drawn = planOf({ seed: '1', faults: [], durationMs: 5000, ...(latencyMs && { opTimeoutMs: latencyMs / 2 }) })
+  const drawn = planOf({
+    seed: '1',
+    faults: [],
+    durationMs: cut ? 40_000 : 5000,
+    ...(latencyMs && { opTimeoutMs: latencyMs / 2 }),
+  })
   const { options } = workloadNamed(workload)
   const defaults = Object.fromEntries(Object.entries(options).map(([name, spec]) => [name, spec.default]))
   const plan = { ...drawn, workload: { name: workload, options: defaults } }
+  if (cut) {
+    const link = { from: 'n1', to: 'n3' }
+    const healed = { type: 'link-healed', link, held: 1, destroyed: 0, isByFirewall: cut.isByFirewall } as const
+    scheduler.after(40e6 - cut.seconds * 1e6, () => system.emit({ type: 'link-cut', link }))
+    scheduler.after(40e6, () => system.emit(healed))
+  }
   let result: SessionResult | undefined
   new Session({
     parts: { workload: workloadNamed(workload), faults },
@@ -152,6 +166,22 @@ test.each(['append', 'g-set'])('a healthy cluster that is slower than the timeou
   expect(outcome, cause).toBe('vacuous')
   expect(cause).toContain('The timeout of 150 ms may be too short')
 })
+
+test.each([
+  ['valid', 38, true, ['n3']],
+  ['valid', 38, true, ['n1', 'n2', 'n3']],
+  ['stuck', 5, true, ['n3']],
+  ['stuck', 38, false, ['n1', 'n2', 'n3']],
+])(
+  'nodes that return 50 s after a heal are %s: cut of %d s, by a firewall: %s',
+  (expected, seconds, isByFirewall, late) => {
+    const { outcome, cause } = run(() => ({
+      ...{ workload: 'g-set', cut: { seconds, isByFirewall } },
+      instead: ({ node, timeUs }) => (late.includes(node) && timeUs > 39e6 && timeUs < 90e6 ? refusal : undefined),
+    }))
+    expect(outcome, cause).toBe(expected)
+  },
+)
 
 test('a node that serves no clients gets no request', () => {
   const { outcome, notes, asked } = run(() => ({
