@@ -11,6 +11,8 @@ export interface PowerLoss {
   readonly spared?: string
 }
 
+export const noLoss: PowerLoss = { lostBytes: 0 }
+
 /** The files of a node. All methods are called only while the node has no process, and one at a time. */
 export interface VulnerableFiles {
   /** Removes data that was not synced. */

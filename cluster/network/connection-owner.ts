@@ -5,7 +5,7 @@
  * Reading a table, or looking for the processes of one node, takes several milliseconds. So all connections that wait
  * share one lookup, and processes are searched only for a socket that is open and that no known process has.
  */
-import { closeSync, openSync, readdirSync, readlinkSync, readSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, readlinkSync, readSync } from 'node:fs'
 import { processTree } from '../processes/process-tree.ts'
 import type { Endpoint, NodeId } from '../system/system.ts'
 
@@ -27,12 +27,19 @@ interface Question {
   answer(owner: Endpoint | undefined): void
 }
 
+/** A lookup stops all proxies, so the next one waits this many times its duration. Its connections wait too. */
+const pauseFactor = 4
+const maxPauseMs = 40
+
 export class ConnectionOwners {
   /** Each node with the processes that were found when they were last looked up. */
   readonly #nodes = new Map<NodeId, NodeProcesses & { tree: readonly number[] }>()
   #waiting: Question[] = []
   /** The table that had the last socket comes first. Java uses sockets of IPv6 for all connections. */
   #tables = ['tcp', 'tcp6']
+  #nextLookupMs = 0
+  /** Whether a connection was closed before it was found. Lookups must then be as early as possible. */
+  #hasMissed = false
 
   /** Replaces the earlier processes of the node. */
   set(node: NodeId, { directory, pids }: NodeProcesses): void {
@@ -44,17 +51,24 @@ export class ConnectionOwners {
     return [...this.#nodes.values()].flatMap(({ directory, pids }) => processTree(pids, directory))
   }
 
+  /** Whether a process that was started for the node has ended, which ends the node. */
+  isDead(node: NodeId): boolean {
+    return this.#nodes.get(node)?.pids.some((pid) => !existsSync(`/proc/${pid}`)) ?? false
+  }
+
   /** Returns `clients` for a process outside the system, and `undefined` if the connection was closed already. */
   find({ localPort, remotePort }: PortPair): Promise<Endpoint | undefined> {
     return new Promise((answer) => {
       // Node.js accepts one connection in each turn of its loop. The timer lets it accept all that wait.
       if (this.#waiting.push({ row: `${hex(remotePort)} ${hex(localPort)}`, answer }) === 1)
-        setTimeout(() => this.#answerAll(), 1)
+        setTimeout(() => this.#answerAll(), this.#hasMissed ? 1 : Math.max(1, this.#nextLookupMs - performance.now()))
     })
   }
 
   #answerAll(): void {
+    const startMs = performance.now()
     const strangers = this.#answerKnown(this.#waiting.splice(0))
+    this.#nextLookupMs = performance.now() + Math.min(pauseFactor * (performance.now() - startMs), maxPauseMs)
     if (strangers.length === 0) return
     for (const each of this.#nodes.values()) each.tree = processTree(each.pids, each.directory)
     for (const { answer } of this.#answerKnown(strangers)) answer('clients')
@@ -73,6 +87,7 @@ export class ConnectionOwners {
       // The parent is the controller, whose clients may follow a redirect to a proxy.
       const owner = owners.get(inode) ?? (socketsOf(process.ppid).includes(inode) ? 'clients' : undefined)
       if (owner === undefined && inode !== closed) return true
+      if (owner === undefined) this.#hasMissed = true
       answer(owner)
       return false
     })
@@ -80,13 +95,18 @@ export class ConnectionOwners {
 
   #inodesOf(rows: readonly string[]): Map<string, string> {
     const inodes = new Map<string, string>()
-    const missing = new Set(rows)
+    // The state 06 is TIME_WAIT.
+    const wanted = new RegExp(
+      `:(${rows.map((row) => row.replace(' ', ' \\w+:')).join('|')}) (?!06)(?:\\S+ +){6}(\\d+) `,
+      'g',
+    )
     for (const table of this.#tables) {
-      for (const [, local, remote, inode = closed] of rowsOf(table)) {
-        const row = `${local} ${remote}`
-        if (!missing.delete(row)) continue
-        inodes.set(row, inode)
-        if (missing.size > 0) continue
+      for (const lines of linesOf(table)) {
+        for (const [, ports = '', inode = closed] of lines.matchAll(wanted)) {
+          const row = ports.replace(/ \w+:/, ' ')
+          if (!inodes.has(row)) inodes.set(row, inode)
+        }
+        if (!rows.every((row) => inodes.has(row))) continue
         if (table !== this.#tables[0]) this.#tables = this.#tables.toReversed()
         return inodes
       }
@@ -98,8 +118,8 @@ export class ConnectionOwners {
 /** The inode of a socket that no process has. */
 const closed = '0'
 
-/** Reads one of the kernel's tables only as far as the caller asks. Skips the state 06, which is TIME_WAIT. */
-function* rowsOf(table: string): Generator<RegExpExecArray> {
+/** Reads one of the kernel's tables only as far as the caller asks, many lines at a time. */
+function* linesOf(table: string): Generator<string> {
   let file: number
   try {
     file = openSync(`/proc/net/${table}`, 'r')
@@ -112,7 +132,7 @@ function* rowsOf(table: string): Generator<RegExpExecArray> {
     for (let count = readSync(file, buffer); count > 0; count = readSync(file, buffer)) {
       const text = rest + buffer.toString('latin1', 0, count)
       const end = text.lastIndexOf('\n') + 1
-      yield* text.slice(0, end).matchAll(/^ *\d+: \w+:(\w+) \w+:(\w+) (?!06)(?:\S+ +){6}(\d+) /gm)
+      yield text.slice(0, end)
       rest = text.slice(end)
     }
   } finally {

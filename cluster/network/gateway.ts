@@ -4,6 +4,7 @@
  * of the bridge and the ports of the servers on the tester's machine; connections to these go to the tester.
  */
 import { once } from 'node:events'
+import module from 'node:module'
 import { createServer, type Server, type TcpNetConnectOpts } from 'node:net'
 import { relay } from './relay.ts'
 
@@ -32,3 +33,4 @@ for (const port of ports.map(Number)) {
   await once(server.listen(port, bridge), 'listening')
 }
 process.send?.('ready')
+module.flushCompileCache?.()

@@ -2,9 +2,11 @@
  * Entry of the child process that runs all link proxies of a system. In a separate process, they are not delayed by a
  * busy controller, which would look like a network fault.
  */
+import module from 'node:module'
 import { createInterface } from 'node:readline'
 import { Proxies } from './proxy.ts'
 
+module.flushCompileCache?.()
 const proxies = new Proxies({
   write: (line) => process.stdout.write(`${JSON.stringify(line)}\n`),
   unreadBytes: () => process.stdout.writableLength,

@@ -110,7 +110,10 @@ export class Proxies {
     })
   }
 
-  async #routeTo({ node, target, ...port }: SharedPort, socket: Socket): Promise<Route> {
+  async #routeTo({ node, target, ...port }: SharedPort, socket: Socket): Promise<Route | undefined> {
+    // Peers try a dead node again and again. Without a cut, the result is a reset for each of them.
+    const isCut = ({ isCut, link }: ProxyLink): boolean => isCut && (link.from === node || link.to === node)
+    if (this.#owners.isDead(node) && ![...this.#links.values()].some(isCut)) return undefined
     const { localPort = 0, remotePort = 0 } = socket
     const from = port.from ?? (await this.#owners.find({ localPort, remotePort }))
     if (from === undefined) {

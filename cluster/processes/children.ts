@@ -57,10 +57,7 @@ export interface Child {
 
 /** Starts a script of this project with Node.js. */
 export function startChild({ entry, name, prefix = [], ...options }: ChildOptions): Child {
-  return startProcess([...prefix, process.execPath, entry, name], {
-    ...options,
-    env: { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? compileCache() },
-  })
+  return startProcess([...prefix, process.execPath, entry, name], { ...options, env: compileCache() })
 }
 
 /** Starts any command as the leader of a new session. */
@@ -140,9 +137,13 @@ export function orphanGuard(): string[] {
   return hasSetpriv() ? ['setpriv', '--pdeathsig', 'KILL'] : []
 }
 
-/** Node's cache of compiled code, which cuts the start-up time to a third. One directory per user, as it holds code. */
-function compileCache(): string {
-  return join(tmpdir(), `faultline-compile-cache-${process.getuid?.()}`)
+/**
+ * The variable for Node's cache of compiled code, which cuts the start-up time to a third. There is one directory per user,
+ * as it holds code. Node.js writes the cache only at a normal exit, so a script that ends by SIGKILL must flush it.
+ */
+export function compileCache(): { readonly NODE_COMPILE_CACHE: string } {
+  const { NODE_COMPILE_CACHE = join(tmpdir(), `faultline-compile-cache-${process.getuid?.()}`) } = process.env
+  return { NODE_COMPILE_CACHE }
 }
 
 /** The pipe breaks when the child dies, which `onExit` reports. */

@@ -1,5 +1,5 @@
 /** Finds the processes that belong to a program: wrappers, workers and daemons included. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 
 /** The environment variable of a node's processes that holds the directory of the node. */
 export const nodeVariable = 'FAULTLINE_NODE'
@@ -11,12 +11,10 @@ export const tracerPids = new Set<number>()
  * Returns the roots and all their descendants that are alive. Each root leads its own session, so a process is found
  * even after its parent has ended. With the directory of a node, this also finds the daemons of that node, which have
  * left both parent and session, but have inherited its environment or work in this directory: Redis overwrites the
- * environment.
+ * environment. Only processes that were started after this one are found.
  */
 export function processTree(roots: readonly number[], nodeDirectory?: string): number[] {
-  const all = readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .flatMap((name) => processOf(Number(name)) ?? [])
+  const all = youngerProcesses()
   const isRoot = ({ pid, session }: Process): boolean =>
     roots.includes(pid) || roots.includes(session) || (nodeDirectory !== undefined && isOfNode(pid, nodeDirectory))
   const found = new Set(all.filter(isRoot).map(pidOf))
@@ -59,14 +57,41 @@ interface Process {
   readonly pid: number
   readonly parent: number
   readonly session: number
+  /** In ticks since the machine was booted. */
+  readonly started: number
+}
+
+/** The processes that are older than this one, with the inode of their folder in `/proc`. A reused id has another inode. */
+const older = new Map<number, number>()
+
+/** Most processes of a machine are old, and reading them takes several times as long as recognizing them. */
+function youngerProcesses(): Process[] {
+  const since = processOf(process.pid)?.started ?? 0
+  return readdirSync('/proc').flatMap((name) => {
+    const pid = Number(name)
+    const inode = pid > 0 ? inodeOf(pid) : undefined
+    const found = inode === undefined || older.get(pid) === inode ? undefined : processOf(pid)
+    if (inode === undefined || found === undefined) return []
+    if (found.started < since) older.set(pid, inode)
+    return found.started < since ? [] : found
+  })
 }
 
 const pidOf = ({ pid }: Process): number => pid
 
 /** Returns `undefined` for a process that has ended, even if it is still in the table of processes (a zombie). */
 function processOf(pid: number): Process | undefined {
-  const [state, parent, , session] = fieldsOf(pid) ?? []
-  return state === undefined || state === 'Z' ? undefined : { pid, parent: Number(parent), session: Number(session) }
+  const { 0: state, 1: parent, 3: session, 19: started } = fieldsOf(pid) ?? []
+  if (state === undefined || state === 'Z') return undefined
+  return { pid, parent: Number(parent), session: Number(session), started: Number(started) }
+}
+
+function inodeOf(pid: number): number | undefined {
+  try {
+    return statSync(`/proc/${pid}`).ino
+  } catch {
+    return undefined // It has ended, or is hidden from this user.
+  }
 }
 
 function isOfNode(pid: number, directory: string): boolean {

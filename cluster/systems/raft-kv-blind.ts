@@ -5,6 +5,7 @@
 import { fileURLToPath } from 'node:url'
 import { type HttpBody, type HttpClient, HttpError, http } from '../clients/http.ts'
 import { type DefinedNode, defineSystem, SurelyFailed } from '../definitions/definition.ts'
+import { compileCache } from '../processes/children.ts'
 import { attemptsPerTimeout } from '../program/session-client.ts'
 import type { NodePlace } from '../runtimes/local/host.ts'
 import { processRuntime, thirdPartySystem } from '../runtimes/third-party/system.ts'
@@ -21,7 +22,10 @@ export const blindDefinition = defineSystem({
   options: { bug: { summary: 'the name of a known bug', default: '' } },
   ports: { client: 'clients', peer: 'peers' },
   parallel: true,
-  start: (node) => [process.execPath, entry, JSON.stringify(placeOf(node))],
+  start: (node) => [
+    ...['env', `NODE_COMPILE_CACHE=${compileCache().NODE_COMPILE_CACHE}`],
+    ...[process.execPath, entry, JSON.stringify(placeOf(node))],
+  ],
   connect: ({ address }) => http(address),
   operations: {
     read: async (client, key) => (await call(client, 'GET', `/kv/${key}`))?.value,

@@ -1,9 +1,11 @@
 /** The thread that `worker.ts` starts. From the command `begin` on, it scans the node's directory again and again. */
+import module from 'node:module'
 import { parentPort, workerData } from 'node:worker_threads'
 import { seededRandom } from '../../base/random.ts'
+import { noLoss } from '../damage.ts'
 import type { FileEvent } from './strace.ts'
 import { UnsyncedData } from './unsynced-data.ts'
-import { type Command, noLoss, type WorkerSetup } from './worker.ts'
+import type { Command, WorkerSetup } from './worker.ts'
 
 /** The pause after a scan is this many times its duration, so scans take at most a twentieth of a core. */
 const pauseFactor = 19
@@ -11,6 +13,7 @@ const minPauseMs = 50
 /** A scan that had much to copy says little about the next one. */
 const maxPauseMs = 1000
 
+module.flushCompileCache?.()
 const { directory, seed }: WorkerSetup = workerData
 const data = new UnsyncedData(directory, seededRandom(seed))
 let lastJob: Promise<void> = Promise.resolve()

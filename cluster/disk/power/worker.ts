@@ -1,6 +1,7 @@
 /** Runs `UnsyncedData` in a thread, because scans and copies would make the tester's event loop run late. */
 import { Worker } from 'node:worker_threads'
-import type { PowerLoss } from '../damage.ts'
+import { compileCache } from '../../processes/children.ts'
+import { noLoss, type PowerLoss } from '../damage.ts'
 import type { FileEvent } from './strace.ts'
 
 export interface WorkerSetup {
@@ -11,8 +12,6 @@ export interface WorkerSetup {
 /** The thread responds to each command with a `PowerLoss`, in order. It handles a command after all events before it. */
 export type Command = 'begin' | 'lose-power'
 
-export const noLoss: PowerLoss = { lostBytes: 0 }
-
 export class DiskWorker {
   readonly #worker: Worker
   readonly #waiting: (() => void)[] = []
@@ -21,7 +20,8 @@ export class DiskWorker {
   #error: unknown
 
   constructor(setup: WorkerSetup) {
-    this.#worker = new Worker(new URL('./worker-thread.ts', import.meta.url), { workerData: setup })
+    const env = { ...process.env, ...compileCache() }
+    this.#worker = new Worker(new URL('./worker-thread.ts', import.meta.url), { workerData: setup, env })
     this.#worker.on('message', (response: PowerLoss) => {
       this.#response = response
       this.#waiting.shift()?.()

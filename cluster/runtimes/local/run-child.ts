@@ -71,7 +71,7 @@ function start(config: NodeConfig, program: NodeProgram | undefined): (faults: M
         `${config.setup.id} serves clients on port ${result.clientPort} and peers on port ${result.peerPort}; start ${config.incarnation}`,
       )
       report({ event: 'ready' })
-      // Node.js writes this cache only at a normal exit, but most nodes end by SIGKILL.
+      // See `compileCache`.
       module.flushCompileCache?.() // Node.js 20 has no such cache.
     },
   )
