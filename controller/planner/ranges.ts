@@ -203,7 +203,7 @@ function variedSettings(subject: Subject, given: PlanOptions, { preset, vary }: 
   const { rates = [20, 50] } = (mode === 'sim' && kind.runtimes.sim) || {}
   refuseUnknownNames(subject, given, vary)
   const nodes = vary.nodes?.length ? vary.nodes : [preset.nodes ?? kind.nodes.default]
-  const isSizeOpen = vary.nodes === undefined && preset.nodes === undefined
+  const isSizeOpen = (kind.hasOpenSize || vary.nodes === undefined) && preset.nodes === undefined
   const open = Object.entries({ keys: [4, 16, 64], rate: rates }).filter(
     ([name]) => !(name in (preset.workloadOptions ?? {})),
   )
