@@ -7,7 +7,7 @@ import { changeScenarios } from '../../nemesis/change-scenarios.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { isMembership } from '../../nemesis/registry.ts'
 import { countOf, type Offer } from '../../results/situations/coverage.ts'
-import type { Tally } from '../../results/situations/tally.ts'
+import { sumOf, type Tally } from '../../results/situations/tally.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed } from '../plan/seed.ts'
 import { planOf } from '../planner/planner.ts'
@@ -15,8 +15,10 @@ import { repertoireOf } from '../planner/repertoire.ts'
 
 /** A run has time for about this many scenarios. */
 const mostAtStart = 3
-/** After this many turns without effect, a fault or scenario is no longer put first, unless the user has named it. */
+/** A fault or scenario is put first this many times for each of its effects, and before the first. Named ones have no limit. */
 const mostTurns = 2
+/** A scenario is put first while it has taken effect less often than this share of the average. */
+const fairShare = 0.75
 
 export class Steering {
   /** How often a run was given each offer. That includes runs without a result yet. */
@@ -55,11 +57,15 @@ export class Steering {
 
   /** Those with the fewest turns come first. */
   #missing(offers: readonly Offer[], seen: Tally): Offer[] {
+    const played = Object.values(seen.scenarios)
+    const meanEffects = sumOf(played).effects / Math.max(1, played.length)
     const isMissing = (offer: Offer): boolean => {
       const { effects } = countOf(offer, seen)
       // What the user has named should take effect in about every second run.
       if (offer.isRequired) return effects * 2 <= seen.runs
-      return offer.leftOut === undefined && seen.runs > 0 && effects === 0 && this.#turnsOf(offer) < mostTurns
+      // Most scenarios expose a bug in only some of their tries, so one try is not enough.
+      const isRare = effects === 0 || (offer.kind === 'scenario' && effects < meanEffects * fairShare)
+      return offer.leftOut === undefined && seen.runs > 0 && isRare && this.#turnsOf(offer) < mostTurns * (effects + 1)
     }
     return offers.filter(isMissing).sort((a, b) => this.#turnsOf(a) - this.#turnsOf(b) || rankOf(a) - rankOf(b))
   }
