@@ -31,6 +31,7 @@ const launcher = 'controller/launch.js'
 const testerCommand = /^(\S*strace |\S*node \S*\/(launch|proxy-child|gateway|cleaner)\.[jt]s)/
 const ticksPerSecond = 100
 const sampleMs = 250
+const lastRunMs = 60_000
 
 const program = new Command('npm run bench:faults --')
   .description("Measures the tester's CPU time per fault in `run --vary --scenarios --no-changes`.")
@@ -75,7 +76,9 @@ async function measure(checkout: string, system: string, seed: number): Promise<
   try {
     if (campaign !== undefined) {
       const args = ['campaign', ...common, '--for', `${campaign / 1000}s`, '--name', 'bench']
-      await execa(process.execPath, [...faultline, ...args], { reject: false })
+      // Version 0.2.0 shrinks its findings after the time is over.
+      const limit = { timeout: campaign + lastRunMs, killSignal: 'SIGINT', forceKillAfterDelay: false } as const
+      await execa(process.execPath, [...faultline, ...args], { reject: false, ...limit })
       return campaignIn(join(scratch, 'campaigns/bench'))
     }
     const args = ['run', ...common, '--vary', '--scenarios', '--no-changes', '--seed', String(seed)]
