@@ -61,11 +61,17 @@ test('later runs get what earlier ones have missed, and their commands repeat th
   for (const { plan, repeat = '' } of runs) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
 })
 
+test('a scenario that few runs can play still gets its turns after its first one', () => {
+  const { summary } = imagined({}, 45)
+  const times = summary.coverage?.rows.filter(({ kind }) => kind === 'scenario').map(({ times }) => times) ?? []
+  expect(Math.min(...times)).toBeGreaterThanOrEqual(5)
+})
+
 test('a resumed campaign keeps its counts, and does not ask again for what it has', () => {
   const dir = newDir()
   imagined({}, 14, { dir })
   const { runs, summary } = imagined({}, 1, { dir })
-  expect(runs[0]?.repeat).toBe('npx faultline run --seed v2-15')
+  expect(runs[0]?.repeat).toBe('npx faultline run --start-with backlog,rivals,relapse --seed v2-15') // These are rare.
   expect(summary.coverage?.operations).toBe(1500)
 })
 
@@ -91,7 +97,8 @@ test('a campaign passes if a fault that was only drawn never took effect, and so
   const { runs, summary, table } = imagined({}, 20, { idle: 'clock' })
   expect(summary.exitCode).toBe(0)
   expect(table).toContainEqual(expect.stringMatching(/^never: clock \| No effect/))
-  expect(runs.slice(-3).filter(({ repeat }) => repeat?.includes('--start-with'))).toEqual([])
+  expect(runs.slice(0, -3).some(({ repeat }) => repeat?.includes('clock'))).toBe(true)
+  expect(runs.slice(-3).filter(({ repeat }) => repeat?.includes('clock'))).toEqual([])
 })
 
 test('a combination with default faults that there was no time for does not fail a campaign, but a named one does', () => {

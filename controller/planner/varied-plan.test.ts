@@ -65,6 +65,11 @@ test('an operation that the defaults make rare has its usual weight in half of t
   expect(weights(`${rare}\nvary: { workloadOptions: { writes: [5] } }`)).toEqual([5])
 })
 
+test('the runs of a third-party system that change its members have five nodes', () => {
+  const changing = plansOf({ system: 'raft-kv-blind' }).filter((plan) => kindsOf(plan).includes('membership'))
+  expect(valuesOf(changing, ({ system }) => system.nodes)).toEqual([5])
+})
+
 test('the defaults of a single run do not limit a campaign, but `vary.exclude` does', () => {
   const defaults = 'workload: append\ndefaults: { faults: [pause] }'
   const plans = plansOf({ system: yaml(defaults) })
