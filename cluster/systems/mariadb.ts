@@ -98,6 +98,11 @@ export const galeraSystem = thirdPartySystem(
     startsInOrder: true,
     // Its anomalies need no fault. A node that was killed is back after 22 s.
     defaults: { faults: [], recoveryMs: 60_000, calmMs: 25_000 },
+    vary: {
+      exclude: {
+        restart: 'if a node shuts down during a partition, an operator may have to bootstrap the cluster again',
+      },
+    },
     // A node that joins answers, but refuses all queries until it has the data.
     async ready(node) {
       const client = await connect(node)
