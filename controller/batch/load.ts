@@ -9,12 +9,16 @@ export interface Machine {
   freeBytes(): number
 }
 
-/** On full cores, more clusters finish more runs, but fewer of their faults take effect. */
-const targetShare = 0.85
+/** The share of the processors that the clusters are planned to need. A further one costs less than the average. */
+const plannedShare = 1.05
+/** On full cores, more clusters finish more runs, but fewer of their faults take effect. So less is planned for a while. */
+const fullShare = 0.93
+const cautiousShare = 0.85
+const cautiousMs = 600_000
 /** The start of a cluster needs more processor time than its main phase, and a new limit must show both. */
 const settleMs = 6_000
 /** Older load loses its weight over this time. */
-const memoryMs = 60_000
+const memoryMs = 30_000
 const mostPerCore = 3
 const spareBytes = 2 ** 30
 
@@ -23,12 +27,14 @@ export class Load {
   #running = 0
   #limit = 1
   #last: { readonly nowMs: number; readonly busyMs: number } | undefined
-  /** The recent busy time, and the time of all clusters in which it accrued. */
+  /** The recent busy time, and the time in which it accrued: on the clock, and summed over all clusters. */
   #busyMs = 0
+  #passedMs = 0
   #clusterMs = 0
   /** How long clusters have run since the limit changed, and how long as many as it allows. */
   #sinceChangeMs = 0
   #atLimitMs = 0
+  #cautiousUntilMs = -Infinity
 
   constructor(machine = thisMachine) {
     this.#machine = machine
@@ -44,12 +50,15 @@ export class Load {
     this.#running += change
   }
 
-  /** The load of other programs is charged to the clusters, so the limit settles where both together reach the target. */
+  /** The load of other programs is charged to the clusters, so the limit settles where both together fill the machine. */
   limit(): number {
     this.#measure()
     if (this.#sinceChangeMs < settleMs) return this.#limit
     const { cores } = this.#machine
-    const fitting = Math.floor((targetShare * cores * this.#clusterMs) / Math.max(1, this.#busyMs))
+    const nowMs = this.#machine.nowMs()
+    if (this.#busyMs > fullShare * cores * this.#passedMs) this.#cautiousUntilMs = nowMs + cautiousMs
+    const share = nowMs < this.#cautiousUntilMs ? cautiousShare : plannedShare
+    const fitting = Math.floor((share * cores * this.#clusterMs) / Math.max(1, this.#busyMs))
     const mayRise = this.#atLimitMs >= settleMs && this.#machine.freeBytes() > spareBytes
     // It rises in steps, because the cost of a cluster varies with its plan.
     const highest = mayRise ? this.#limit + Math.ceil(this.#limit / 2) : this.#limit
@@ -67,6 +76,7 @@ export class Load {
     const passedMs = now.nowMs - last.nowMs
     const kept = Math.exp(-passedMs / memoryMs)
     this.#busyMs = kept * this.#busyMs + now.busyMs - last.busyMs
+    this.#passedMs = kept * this.#passedMs + passedMs
     this.#clusterMs = kept * this.#clusterMs + this.#running * passedMs
     this.#sinceChangeMs += passedMs
     if (this.#running >= this.#limit) this.#atLimitMs += passedMs
