@@ -27,6 +27,9 @@ type Simulated = Extract<Response, { run: unknown }>
 /** The signal of a simulation was aborted before its end. */
 export class Interrupted extends Error {}
 
+/** By default, V8 lets the garbage grow to three times the live objects, which would reach the limit in `child.ts`. */
+const heapFlags = ['--max-semi-space-size=16', '--heap-growing-percent=150']
+
 /** The hashes of the runs that a new process has repeated. */
 const repeated = new Set<string>()
 
@@ -133,7 +136,7 @@ class Simulator {
     this.key = key
     const entry = fileURLToPath(new URL('./child.ts', import.meta.url))
     const cache = module.getCompileCacheDir?.()
-    this.#child = spawn(process.execPath, [...flags, '--no-warnings', '--max-semi-space-size=16', entry], {
+    this.#child = spawn(process.execPath, [...flags, '--no-warnings', ...heapFlags, entry], {
       stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
       env: { ...(cache && { NODE_COMPILE_CACHE: dirname(cache) }), ...process.env },
     })
