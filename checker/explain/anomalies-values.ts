@@ -227,7 +227,13 @@ function nothingCanHaveWritten(written: KvValue): string {
 function isLost({ before: change, later }: Outdated, { history, initial }: Evidence): boolean {
   const value = writtenValue(change)
   const { version } = change.output ?? {}
-  if (version === undefined && history.some((each) => isAckedChange(each) && each.call > change.return)) return false
+  const seenLater = new Set(history.filter((each) => each.return > later.return).map(observedValue))
+  for (const ambiguous of [undefined, observedValue(later)]) seenLater.delete(ambiguous)
+  // A write without a response took effect if its value was seen.
+  const hides = (each: RecordedOperation) =>
+    each.call > change.return &&
+    (isAckedChange(each) || (each.output === undefined && seenLater.has(writtenValue(each))))
+  if (version === undefined && history.some(hides)) return false
   const shows = (each: RecordedOperation) => {
     const shown = each.output?.version
     return observedValue(each) === value || (version !== undefined && shown !== undefined && shown >= version)

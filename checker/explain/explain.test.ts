@@ -145,6 +145,22 @@ const more: Record<string, { model: KvModel; lines: readonly Line[]; kind: strin
     kind: 'lost update',
     text: 'lost update: c2 got the acknowledgement of a write of 3 to k7 at 0.005 s, which replaced 1. Yet c1 changed k7 from 1 to 2 at 0.006 s, and later reads returned that value.',
   },
+  'stale reads before a write that timed out, but was read': {
+    model: casRegister,
+    lines: [
+      anEvent(1, 1, 'invoke', 'write', 1),
+      anEvent(2, 1, 'ok', 'write', {}),
+      anEvent(3, 2, 'invoke', 'read'),
+      anEvent(4, 2, 'ok', 'read', { value: null }),
+      anEvent(5, 3, 'invoke', 'read'),
+      anEvent(6, 3, 'ok', 'read', { value: null }),
+      anEvent(7, 1, 'invoke', 'write', 2),
+      anEvent(8, 4, 'invoke', 'read'),
+      anEvent(9, 4, 'ok', 'read', { value: 2 }),
+    ],
+    kind: 'stale read',
+    text: 'stale read: c1 got the acknowledgement of a write of 1 to k7 at 0.002 s. Afterwards c2 found k7 absent at 0.004 s. Nothing deleted it.',
+  },
   'a write that reads saw at first and then never again': {
     model: casRegister,
     lines: [
