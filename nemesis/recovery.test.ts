@@ -6,7 +6,7 @@ import { register } from '../workloads/built-in/kv.ts'
 import { type Answer, type Call, type Script, ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
 import { probeKey, probesOf } from './baseline.ts'
 import type { Recovery } from './plan.ts'
-import { checkRecovery } from './recovery.ts'
+import { checkRecovery, remainingBackoffMs } from './recovery.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 
@@ -158,4 +158,35 @@ test('a cancelled check sends no more requests and reports no result', () => {
   const asked = system.calls.length
   at(20_000)
   expect([results, system.calls.length]).toEqual([[], asked])
+})
+
+test.each([
+  ['one cut', 10, [[20, 30]]],
+  ['a cut whose backoff is over', 0, [[0, 10]]],
+  [
+    'a cut within the backoff of another',
+    27,
+    [
+      [3, 18],
+      [25, 30],
+    ],
+  ],
+  [
+    'a cut after the backoff of another',
+    5,
+    [
+      [3, 8],
+      [25, 30],
+    ],
+  ],
+  ['a very long cut', 120, [[-600, 30]]],
+])('at second 30, TCP may stay silent after %s for %d s', (_title, seconds, cuts) => {
+  const events = cuts.flatMap(([fromS = 0, toS = 0], at) => {
+    const link = at === 0 ? { from: 'n1', to: 'n2' } : { from: 'n2', to: 'n1' }
+    return [
+      { type: 'link-cut', link, timeUs: fromS * 1e6 },
+      { type: 'link-healed', link, timeUs: toS * 1e6, held: 1, destroyed: 0, isByFirewall: true },
+    ] as const
+  })
+  expect(remainingBackoffMs(events, 30e6)).toBe(seconds * 1000)
 })

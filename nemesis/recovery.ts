@@ -52,18 +52,23 @@ export function checkRecovery(options: RecoveryOptions): Cancel {
 /**
  * For how much longer a connection may be silent although its link is healed, rounded up to whole seconds. TCP doubles
  * its timeout after each lost packet, so the next retransmission can come as long after the heal as the cut has lasted.
+ * A cut that begins within that time continues the earlier one. So does a cut of the other direction.
  */
 export function remainingBackoffMs(events: readonly SystemEvent[], nowUs: number): number {
-  const cutSinceUs = new Map<string, number>()
-  let untilUs = nowUs
+  const pairs = new Map<string, { sinceUs: number; untilUs: number; readonly cutFrom: Set<string> }>()
   for (const event of events) {
     if (event.type !== 'link-cut' && event.type !== 'link-healed') continue
-    const link = `${event.link.from} ${event.link.to}`
-    const sinceUs = cutSinceUs.get(link) ?? event.timeUs
-    if (event.type === 'link-cut') cutSinceUs.set(link, sinceUs)
-    else if (cutSinceUs.delete(link) && (event.isByFirewall || event.isByCommand))
-      untilUs = Math.max(untilUs, event.timeUs + Math.min(event.timeUs - sinceUs, maxBackoffUs))
+    const { link, timeUs } = event
+    const name = [link.from, link.to].sort().join()
+    const pair = pairs.get(name) ?? { sinceUs: timeUs, untilUs: -Infinity, cutFrom: new Set() }
+    pairs.set(name, pair)
+    if (event.type === 'link-cut') {
+      if (pair.cutFrom.size === 0 && timeUs > pair.untilUs) pair.sinceUs = timeUs
+      pair.cutFrom.add(link.from)
+    } else if (pair.cutFrom.delete(link.from) && (event.isByFirewall || event.isByCommand))
+      pair.untilUs = timeUs + Math.min(timeUs - pair.sinceUs, maxBackoffUs)
   }
+  const untilUs = Math.max(nowUs, ...Array.from(pairs.values(), (pair) => pair.untilUs))
   return 1000 * Math.ceil((untilUs - nowUs) / 1e6)
 }
 
