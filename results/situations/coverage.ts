@@ -80,14 +80,14 @@ function rowOf(offer: Offer, count: Count): CoverageRow {
   }
 }
 
-function adviceFor({ kind, leftOut, name }: Offer, { isNeedless, tries, why }: Count): string {
+function adviceFor({ isRequired, kind, leftOut, name }: Offer, { isNeedless, tries, why }: Count): string {
   if (isNeedless) return 'The nodes sent each other no messages.'
   if (tries === 0) return leftOut ?? 'No run got to it. Use more runs or a longer `--time`.'
   const tried = `No effect in ${plural(tries, kind === 'workload' ? 'run' : 'attempt')}${why ? `: ${why}` : ''}.`
   if (kind === 'workload') return `${tried} Try \`run --workload ${name} --faults none\`.`
-  return kind === 'fault'
-    ? `${tried} The report of \`run --faults ${name}\` lists each attempt.`
-    : `${tried} Try \`--scenario ${name}\` with a longer \`--time\`.`
+  if (kind === 'fault') return `${tried} The report of \`run --faults ${name}\` lists each attempt.`
+  const next = isRequired ? 'Try a longer `--time`' : `Try \`--scenario ${name}\` with a longer \`--time\``
+  return `${tried} ${next}, unless the system never fails over.`
 }
 
 /** The runs of a resumed campaign, or of an older planner, may have had more. */
