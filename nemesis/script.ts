@@ -27,6 +27,8 @@ export interface DrawScenariosOptions extends FaultNames {
   readonly overlapping?: readonly string[]
   /** The names of the scenarios that may be drawn. Default: all. */
   readonly among?: readonly string[] | undefined
+  /** Seeds of version 1 keep the steps that were released. Default: false. */
+  readonly isVersion1?: boolean
   /** The share of scenarios during which all links are slow. */
   readonly slowShare: number
   /** Faults of all links, one of which lasts through each of half of the other scenarios. Default: none. */
@@ -55,12 +57,14 @@ export class Script {
   readonly steps: Step[] = []
   readonly random: Random
   readonly nodes: number
+  readonly isVersion1: boolean
   readonly #options: DrawScenariosOptions
 
   constructor(options: DrawScenariosOptions) {
     this.#options = options
     this.random = options.random
     this.nodes = options.nodes
+    this.isVersion1 = options.isVersion1 === true
   }
 
   /** The size of the largest minority, or 1 if partitions may only isolate the leader. */

@@ -45,7 +45,16 @@ export function fixedPlan(subject: Subject, options: PlanOptions): Plan {
   return {
     ...plan,
     ...((options.hasScenarios || only) && faults.length > 0
-      ? { scenarios: drawScenarios({ ...drawn, faults: supported, only, among: scenarioNames, slowShare: 0.3 }) }
+      ? {
+          scenarios: drawScenarios({
+            ...drawn,
+            faults: supported,
+            only,
+            among: scenarioNames,
+            isVersion1: true,
+            slowShare: 0.3,
+          }),
+        }
       : { faults: plannedFaults(drawn) }),
     ...leftOutOf(wanted, support.whyNot),
   }
