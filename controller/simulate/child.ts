@@ -9,7 +9,7 @@ import { frameOf, frameReader, type Job, type Observed, type Response } from './
 
 const channel = 3
 /** Programs leak memory into the objects that they share, and V8 returns little of it. */
-const maxBytes = 335e6
+const maxBytes = 315e6
 const defaultLoopLimitS = 10
 
 // A terminal signals the whole process group, but the tester decides which runs end.
