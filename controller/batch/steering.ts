@@ -15,7 +15,7 @@ import { repertoireOf } from '../planner/repertoire.ts'
 
 /** A run has time for about this many scenarios. */
 const mostAtStart = 3
-/** A fault or scenario is put first this many times for each of its effects, and before the first. Named ones have no limit. */
+/** A fault or scenario is put first at most this many times per effect. Those that the user has named have no limit. */
 const mostTurns = 2
 /** A scenario is put first while it has taken effect less often than this share of the average. */
 const fairShare = 0.75
