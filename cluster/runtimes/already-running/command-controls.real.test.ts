@@ -87,7 +87,9 @@ test('the end of a run heals links while a restart waits for them', async () => 
   restart()
   stop.abort()
   await faults.endAll()
-  expect([broken(), events]).toEqual([[], ['link-cut', 'node-dead', 'link-healed', 'node-started']])
+  // The restart can succeed only after the heal has taken effect, but either command may exit first.
+  expect([broken(), events.splice(0, 2)]).toEqual([[], ['link-cut', 'node-dead']])
+  expect(events.sort()).toEqual(['link-healed', 'node-started'])
 })
 
 test('a restart that fails during an own fault is tried again after it', async () => {
