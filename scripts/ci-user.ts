@@ -1,12 +1,14 @@
 /**
  * The step of CI that runs as an ordinary user, on a copy of the clone: the tests that make namespaces, and the commands
- * of the README. The kernel allows such a user less than root. Prints each problem, and then exits with 1.
+ * of the README. The kernel allows such a user less than root. `npm test` sees no optional program. Prints each problem,
+ * and then exits with 1.
  */
 import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import type { JsonTestResults } from 'vitest/node'
 import { $ } from 'zx'
 import { whyNoNamespaces } from '../cluster/fixtures/namespaces.ts'
+import { onBareMachine } from './bare-machine.ts'
 
 const isRoot = process.getuid?.() === 0
 /** This id has no passwd entry, as in many containers. */
@@ -25,7 +27,7 @@ const env = {
 const sh = $({ cwd: clone, env, nothrow: true, quiet: true, timeout: '5m' })
 
 await copyClone()
-const problems = await findProblems()
+const problems = [...(await findProblems()), ...(await testWithOnlyNode())]
 for (const problem of problems) console.log(`as an ordinary user: ${problem}`)
 if (problems.length === 0) rmSync(home, { recursive: true, force: true })
 else console.log(`the copy and its runs are kept in ${home}`)
@@ -83,6 +85,13 @@ async function readmeCommands(mayUseProxies: boolean): Promise<string[]> {
   const [environment = ''] = globSync(join(root, '*/environment.json'))
   const { network } = JSON.parse(readFileSync(environment, 'utf8'))
   return network === 'each node has its own host, in Linux namespaces' ? builtIn : [...builtIn, `etcd: ${network}`]
+}
+
+async function testWithOnlyNode(): Promise<string[]> {
+  const prefix = onBareMachine({ folder: join(home, 'bare'), nodeFolder: join(home, 'bin'), asUser })
+  const { ok, stdall } = await sh`${prefix} npm test`
+  console.log(`\n$ npm test    # as an ordinary user, with only Node.js\n${stdall}`)
+  return ok ? [] : ['npm test failed on a machine that has only Node.js']
 }
 
 /** Runs a command as the user. Returns a problem if it fails. */
