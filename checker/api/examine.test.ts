@@ -93,7 +93,9 @@ test('batches change neither the verdict nor the partitions, and each anomaly is
   )
 })
 
-test('a violation in the last batch of a long history is found, and only that batch is kept', () => {
+test('a violation in the last batch of a long history is found, and only that batch is kept', {
+  tags: ['slow'],
+}, () => {
   const rows = Array.from({ length: opsPerBatch }, (_, place): Row => ['read', `k${place % 1000}`, 0])
   const { anomalies, input } = examine(historyOf('counter', [...rows, ['read', 'last', 7]]))
   expect(anomalies).toMatchObject([{ key: 'last', shown: [{ id: 2 * opsPerBatch }] }])

@@ -101,7 +101,9 @@ test.each([
   expect(() => checked(requests, [record])).toThrow(new RegExp(`client-2/watch.json: .*${message}`))
 })
 
-test('each end of a legal history is valid, and the whole one is illegal without any inner event', () => {
+test('each end of a legal history is valid, and the whole one is illegal without any inner event', {
+  tags: ['slow'],
+}, () => {
   let damaged = 0
   for (let seed = 0; seed < caseCount(2400); seed++) {
     const draw = chances(seed)

@@ -71,7 +71,7 @@ test('errors of the model, and a missing model, reject the promise', async () =>
   await expect(checkInWorker({ module, export: 'missing' }, one)).rejects.toThrow('has no export named missing')
 })
 
-test('a check in a worker reports progress and returns the annotations', async () => {
+test('a check in a worker reports progress and returns the annotations', { tags: ['slow'] }, async () => {
   const many = Array.from({ length: 70_000 }, (_, i) => write(i, i, 2 * i, 2 * i + 1))
   const seen: Progress[] = []
   const annotations = [{ tag: 'faults', start: 0, text: 'a pause' }]

@@ -120,7 +120,7 @@ test.each<[IsolationLevel, boolean]>([
   expect(verdictOf(level, [...history, ...fork], 10_000)).toBe('illegal')
 })
 
-test('with any budget, a history that is valid at one level is valid at all weaker ones', () => {
+test('with any budget, a history that is valid at one level is valid at all weaker ones', { tags: ['slow'] }, () => {
   const below = chances(3)
   let helped = 0
   for (let round = 0; round < 6; round++) {

@@ -22,7 +22,7 @@ for (const { client, needs, build = [] } of [
 ]) {
   const isPossible = needs.every(isInstalled)
   const title = `the documented client \`${client}\` reads and writes (needs ${needs.join(' and ')})`
-  test.skipIf(!isPossible)(title, { tags: build.length > 0 ? ['slow'] : [] }, () => readsAndWrites(client, build))
+  test.skipIf(!isPossible)(title, { tags: ['slow'] }, () => readsAndWrites(client, build))
 }
 
 async function readsAndWrites(client: string, build: readonly string[]): Promise<void> {

@@ -30,7 +30,9 @@ async function sideBySide(runs: PlannedRun[], options: Partial<RunsOptions> = {}
 const histories = () =>
   readdirSync(root).filter((name) => name !== 'latest' && existsSync(join(root, name, 'history.jsonl')))
 
-test('a run finishes beside one that is still in progress, and an interrupt ends the other', async () => {
+test('a run finishes beside one that is still in progress, and an interrupt ends the other', {
+  tags: ['slow'],
+}, async () => {
   const interrupt = new AbortController()
   const seen: FinishedRun[] = []
   const onFinished = (finished: FinishedRun) => seen.push(finished) && interrupt.abort()

@@ -37,7 +37,9 @@ async function campaign(name: string, onRun = (): void => undefined): Promise<nu
   return running.end()
 }
 
-test('the first failure of each finding is on disk at once, and a known finding keeps its example', async () => {
+test('the first failure of each finding is on disk at once, and a known finding keeps its example', {
+  tags: ['slow'],
+}, async () => {
   const runs = join(root, 'runs')
   const exitCode = await campaign('one', () => {
     expect(readFindings(runs)).toMatchObject([{ sightings: [{ status: 'new' }], example: { run: listRuns(runs)[0] } }])
@@ -49,7 +51,7 @@ test('the first failure of each finding is on disk at once, and a known finding 
   expect(readFindings(runs)[0]?.sightings).toMatchObject([{ campaign: 'one' }, { campaign: 'two', status: 'known' }])
 })
 
-test('a run whose controller was killed is judged from its history', async () => {
+test('a run whose controller was killed is judged from its history', { tags: ['slow'] }, async () => {
   await campaign('one')
   const runs = join(root, 'runs')
   const dir = join(runs, listRuns(runs)[0] ?? '')

@@ -61,7 +61,7 @@ test('later runs get what earlier ones have missed, and their commands repeat th
   for (const { plan, repeat = '' } of runs) expect(plansOfCommand(repeat.split(' ').slice(2))).toEqual([plan])
 })
 
-test('a scenario that few runs can play still gets its turns after its first one', () => {
+test('a scenario that few runs can play still gets its turns after its first one', { tags: ['slow'] }, () => {
   const { summary } = imagined({}, 45)
   const times = summary.coverage?.rows.filter(({ kind }) => kind === 'scenario').map(({ times }) => times) ?? []
   expect(Math.min(...times)).toBeGreaterThanOrEqual(5)

@@ -48,7 +48,7 @@ test('a night goes on with real processes if the store leaves the simulation', {
   }
 })
 
-test('a database that cannot be used does not take the name of the night', { timeout }, async () => {
+test('a database that cannot be used does not take the name of the night', { timeout, tags: ['slow'] }, async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'faultline-night-'))
   try {
     const database = `postgres://localhost/none?host=${cwd}` // Its socket would be in this directory.

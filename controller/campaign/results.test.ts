@@ -350,7 +350,9 @@ function withoutTimes(text: string): string {
   return text.replace(/\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:[\d.]+Z)?/g, 'TIME')
 }
 
-test('simulated runs reach all situations, also those runs that the summary only counts', async () => {
+test('simulated runs reach all situations, also those runs that the summary only counts', {
+  tags: ['slow'],
+}, async () => {
   const systemOptions = { snapshotEvery: 20, keepEntries: 0 }
   const faults = ['pause:leader', 'power', 'disk:slow', 'crash-point']
   const planned = simulatedRuns({ isVaried: false, nodes: 3, faults, systemOptions, seed: '1' }, 3)

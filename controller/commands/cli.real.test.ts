@@ -389,7 +389,7 @@ describe('report', () => {
   }
 })
 
-test('a command ends when the npm that started it is killed', async () => {
+test('a command ends when the npm that started it is killed', { tags: ['slow'] }, async () => {
   const launcher = join(import.meta.dirname, '..', 'launch.js')
   // npm starts a shell like this one.
   const script = `"${process.execPath}" "${launcher}" serve --port 0 --root runs; true`
@@ -404,7 +404,7 @@ test('a command ends when the npm that started it is killed', async () => {
 describe('on a Node.js version that cannot run TypeScript', () => {
   const noOlder = 'the PATH has no Node.js older than 24'
 
-  test('the launcher uses the Node.js that npm has installed', async ({ skip }) => {
+  test('the launcher uses the Node.js that npm has installed', { tags: ['slow'] }, async ({ skip }) => {
     const node = olderNode() ?? skip(noOlder)
     const { exitCode, stdout } = await launch(['check', join(fixtures, 'illegal-stale-read.jsonl')], { cwd, node })
     expect([exitCode, stdout]).toEqual([1, expect.stringContaining('illegal as ')])

@@ -95,7 +95,7 @@ describe('with --simulate, the failure of a real run', () => {
     expect(exitCode).toBe(1) // The simulated runs had another failure, an anomaly.
   })
 
-  test('must exist: a valid run is refused', async () => {
+  test('must exist: a valid run is refused', { tags: ['slow'] }, async () => {
     const { exitCode, stderr } = await typed('replay', asIf('valid', {}), '--simulate')
     expect([exitCode, stderr]).toEqual([254, expect.stringMatching(/^given: .*which was valid\n/)])
   })

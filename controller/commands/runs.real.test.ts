@@ -19,7 +19,7 @@ test('an invalid option exits with 254', async () => {
   expect(stderr).toContain('valid, illegal')
 })
 
-test('faultline serve prints its address, serves until Ctrl-C, and exits with 0', async () => {
+test('faultline serve prints its address, serves until Ctrl-C, and exits with 0', { tags: ['slow'] }, async () => {
   const child = launch(['serve', '--port', '0'], { cwd })
   let out = ''
   child.stdout?.on('data', (piece: Buffer) => {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { faults } from '../../nemesis/registry.ts'
-import { caseCount } from '../../scripts/case-count.ts'
+import { caseCount, sampled } from '../../scripts/case-count.ts'
 import { kvWorkloads } from '../../workloads/index.ts'
 import { planOf } from '../planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -14,8 +14,10 @@ const seeds = ['1', '2', '3'].slice(0, caseCount(3))
 const durationMs = 8_000
 
 describe.each(workloadNames)('%s', (workload) => {
+  const options = sampled(workloadNames.indexOf(workload))
   test.each(faultSets.map((set) => [set.join('+') || 'no fault', set] as const))(
     'single-copy is valid under %s, and every fault takes effect',
+    options,
     async (_name, set) => {
       for (const seed of seeds) {
         const { outcome } = await runSimulated(
@@ -29,6 +31,7 @@ describe.each(workloadNames)('%s', (workload) => {
 
   test.each(faultSets.map((set) => [set.join('+') || 'no fault', set] as const))(
     'raft-kv is valid under %s, and recovers',
+    options,
     async (_name, set) => {
       for (const seed of seeds) {
         const { outcome } = await runSimulated(planOf({ isSimulated: true, seed, workload, faults: set, durationMs }))
@@ -51,16 +54,22 @@ describe.each(workloadNames)('%s', (workload) => {
 /** Most third-party systems run only as real processes. */
 const simulated = Object.entries<SystemKind>(systems).flatMap(([name, { runtimes }]) => (runtimes.sim ? [name] : []))
 
-test.each(simulated)('%s: the same seed gives the same history, and another seed another one', async (system) => {
-  // The system `maelstrom` needs a program from the user, so this test supplies one.
-  const program = system === 'maelstrom' && { system: 'calibration/systems/maelstrom.yaml', workload: 'g-counter' }
-  const run = async (seed: string) =>
-    await runSimulated(planOf({ isSimulated: true, seed, system, durationMs: 5_000, ...program }), { repeats: 'never' })
-  const [first, second, other] = [await run('7'), await run('7'), await run('8')]
-  expect(second.history).toEqual(first.history)
-  expect(second.events).toEqual(first.events)
-  expect(other.history).not.toEqual(first.history)
-})
+test.each(simulated)(
+  '%s: the same seed gives the same history, and another seed another one',
+  { tags: ['slow'] },
+  async (system) => {
+    // The system `maelstrom` needs a program from the user, so this test supplies one.
+    const program = system === 'maelstrom' && { system: 'calibration/systems/maelstrom.yaml', workload: 'g-counter' }
+    const run = async (seed: string) =>
+      await runSimulated(planOf({ isSimulated: true, seed, system, durationMs: 5_000, ...program }), {
+        repeats: 'never',
+      })
+    const [first, second, other] = [await run('7'), await run('7'), await run('8')]
+    expect(second.history).toEqual(first.history)
+    expect(second.events).toEqual(first.events)
+    expect(other.history).not.toEqual(first.history)
+  },
+)
 
 test('op k of client c is the same under all faults', async () => {
   const invocations = async (faultNames: readonly string[]): Promise<string[][]> => {

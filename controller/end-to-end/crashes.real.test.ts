@@ -51,7 +51,9 @@ async function run(store: string, moreFields = '', flags: readonly string[] = []
   return { outcome: readSmallFiles(dir).outcome, stdout, stored }
 }
 
-test('a crash before the clients begin is a failure of the system, with its error and its log', async () => {
+test('a crash before the clients begin is a failure of the system, with its error and its log', {
+  tags: ['slow'],
+}, async () => {
   const { outcome, stdout } = await run(storeWith("throw new Error('no entry ' + process.pid)"))
   expect(outcome?.outcome).toBe('node-crash')
   expect(outcome?.problems).toMatchObject([{ type: 'crash', name: 'Error: no entry N in Server.serve' }])
@@ -75,7 +77,7 @@ test.each([
   expect(stored).not.toContain('status 200')
 })
 
-test('the example of an anomaly shows its raw responses, without secrets', async () => {
+test('the example of an anomaly shows its raw responses, without secrets', { tags: ['slow'] }, async () => {
   const refusal = `'{"success":false,"sessionToken":"' + 'hid' + 'den-9f"}'`
   const { outcome, stdout, stored } = await run(storeWith(`if (writes > 20) return response.end(${refusal})`))
   expect(outcome?.outcome).toBe('illegal')

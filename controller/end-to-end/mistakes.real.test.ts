@@ -74,7 +74,9 @@ async function storedBy(mistake: string, command: string): Promise<string[]> {
 
 const uncaught = expect.stringMatching(/^harness: an error was not caught: Error: socket closed \(.+parts.mjs:\d+\)$/)
 
-test('an error in a callback ends the run as harness, and the command exits although a timer is left', async () => {
+test('an error in a callback ends the run as harness, and the command exits although a timer is left', {
+  tags: ['slow'],
+}, async () => {
   expect(await storedBy('callback throws', 'run --faults none')).toEqual([uncaught])
 })
 

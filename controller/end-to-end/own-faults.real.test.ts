@@ -19,7 +19,9 @@ const operations = `operations:
   read: { request: 'GET /{key}' }
   write: { request: 'PUT /{key}', body: '{value}' }`
 
-test.concurrent('a fault that throws on our own nodes ends the run as harness, with its history and all faults ended', async () => {
+test.concurrent('a fault that throws on our own nodes ends the run as harness, with its history and all faults ended', {
+  tags: ['slow'],
+}, async () => {
   const seen: string[] = []
   const wrong = defineFault<HttpClient>({
     name: 'wrong',

@@ -17,7 +17,9 @@ operations:
   write: { request: 'PUT /{key}' }
 `
 
-test('reports quote the command and the log of a node unchanged, also in a run of an older release', async () => {
+test('reports quote the command and the log of a node unchanged, also in a run of an older release', {
+  tags: ['slow'],
+}, async () => {
   const cwd = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-quoted-')))
   onTestFinished(() => {
     killAll(cwd)

@@ -204,7 +204,9 @@ test('a report that cannot be written does not change the outcome', { tags: ['sl
   expect(stdout).toContain('The report could not be written: ')
 })
 
-test('if a node cannot start, the outcome is harness with the end of its log, and no process is left', async () => {
+test('if a node cannot start, the outcome is harness with the end of its log, and no process is left', {
+  tags: ['slow'],
+}, async () => {
   const definition = `start: sh -c "sleep 1000 & echo cannot open my data; exit 1"
 ports: { http: clients }
 operations: { read: { request: 'GET /{key}' }, write: { request: 'PUT /{key}', body: '{value}' } }`

@@ -32,6 +32,7 @@ test('a run of nodes with a bug is frozen within a second after the first violat
 
 test.each(['register', 'append'])(
   'checking the history of a correct run of %s during the run does not change it',
+  { tags: ['slow'] },
   async (workload) => {
     const plan = planOf({ workload, isVaried: true, durationMs: 8_000, seed: '7', isSimulated: true })
     const [plain, watched] = [await runSimulated(plan), await runSimulated(plan, { failFast: true })]

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
+import { sampled } from '../../scripts/case-count.ts'
 import { guaranteeOf } from '../../workloads/definition/guarantee.ts'
 import { workloadNamed } from '../../workloads/index.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
@@ -34,7 +35,7 @@ describe.each(files)('%s', (file) => {
   const regression = read(file)
   const { plan } = regression
 
-  test('has the expected outcome', async () => {
+  test('has the expected outcome', sampled(files.indexOf(file)), async () => {
     const run = await runSimulated(plan)
     expect([run.outcome.outcome, run.outcome.cause]).toEqual([regression.expect.outcome, expect.any(String)])
     expect(run.outcome.invariant?.name).toBe(regression.expect.invariant)

@@ -74,7 +74,7 @@ describe('a campaign with a known bug', () => {
 
   const first = /^new {7}raft-kv\/illegal\/stale-read-from-deposed-leader {2}1 of (\d+) runs?, first in seed (\d+): /m
 
-  test('stops at the first failure, prints its seed and cause, and stores it', async () => {
+  test('stops at the first failure, prints its seed and cause, and stores it', { tags: ['slow'] }, async () => {
     const { code, out } = await campaign
     expect(code).toBe(1)
     expect(out).toMatch(/^ {2}Stale read on key k\d+\n {2}.+\. Afterwards c\d .+\. .*n\d.* had been .+\.$/m)
@@ -132,7 +132,7 @@ describe('a campaign with a known bug', () => {
   })
 })
 
-test('with --for, a campaign begins no run after that time', async () => {
+test('with --for, a campaign begins no run after that time', { tags: ['slow'] }, async () => {
   const startMs = performance.now()
   const { code, out } = await typed('simulate', '--for', '1s', '--jobs', '1', ...calmCampaign)
   expect(performance.now() - startMs).toBeLessThan(20_000)

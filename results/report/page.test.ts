@@ -145,7 +145,7 @@ test('planned faults without evidence are distinguished from no planned faults',
   expect(textOf(reportHtml(calm))).toContain('No faults were planned')
 })
 
-test('the page of a run with 50,000 ops is smaller than 3 MB', () => {
+test('the page of a run with 50,000 ops is smaller than 3 MB', { tags: ['slow'] }, () => {
   const page = reportHtml(validRun({ ops: 50_000, clients: 20, meanGapUs: 4_000 }))
   expect(Buffer.byteLength(page)).toBeLessThan(3_000_000)
 })

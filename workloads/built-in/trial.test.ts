@@ -100,13 +100,12 @@ test.each<[string, Partial<Operations<unknown>>, RegExp]>([
     { txn: () => 'ok' as never },
     /txn returned "ok" in the workload transactions: expected its parts/,
   ],
-  [
-    'a read that looks at the wrong place',
-    { read: () => null },
-    /\d was written, but 3 s later a read still finds nothing/,
-  ],
 ])('%s is refused', async (_title, operations, message) => {
   await expect(trial(operations)).rejects.toThrow(message)
+})
+
+test('a read that looks at the wrong place is refused', { tags: ['slow'] }, async () => {
+  await expect(trial({ read: () => null })).rejects.toThrow(/\d was written, but 3 s later a read still finds nothing/)
 })
 
 test('a counter for all keys is refused, because the trial would change what a run then expects', async () => {

@@ -129,7 +129,9 @@ assert libc.syscall(425, 8, ctypes.create_string_buffer(120)) == -1 and ctypes.g
       expect(await disk.losePower()).toEqual({ lostBytes: 0, spared: 'log (the last lines of strace did not arrive)' })
     })
 
-    test('keeps a synced file if the tracer is killed before it prints the result of a rename', async () => {
+    test('keeps a synced file if the tracer is killed before it prints the result of a rename', {
+      tags: ['slow'],
+    }, async () => {
       const { begin, disk, path, read, start } = newDisk()
       await begin([])
       await sleep(30) // The file is clearly born after the begin.
@@ -142,7 +144,7 @@ assert libc.syscall(425, 8, ctypes.create_string_buffer(120)) == -1 and ctypes.g
       expect(read('log')).toBe('new')
     })
 
-    test('changes no file outside the directory', async () => {
+    test('changes no file outside the directory', { tags: ['slow'] }, async () => {
       const { begin, directory, disk, outside, run } = newDisk()
       const untouched = linkToOutside(directory, outside)
       await begin([])

@@ -48,6 +48,7 @@ test.for([
   [false, 3],
 ] as const)(
   'a large file that was just synced is copied unless the scan is routine (%s)',
+  { tags: ['slow'] },
   async ([isRoutine, lostBytes]) => {
     const { data, overwrite, path } = await begin({ log: 'old' })
     fs.truncateSync(path('log'), 500 * 2 ** 20)

@@ -137,7 +137,9 @@ operations:
   expect(readFileSync(join(directory, 'logs/a.log'), 'utf8')).toMatch(/^since 20/)
 })
 
-test('the next start ends the faults of a tester that died, but not those of one that still runs', async () => {
+test('the next start ends the faults of a tester that died, but not those of one that still runs', {
+  tags: ['slow'],
+}, async () => {
   const fault = (name: string) => ({ what: `the cut ${name}`, end: ['touch', `${name}-ended`], directory })
   leave(fault('left'))
   const forget = writeDown(fault('own'))
@@ -172,7 +174,7 @@ test.each(['', '{"what":"the cut from a to b","end":["touch', 'null', '{}'])(
   },
 )
 
-test('a cut whose command failed halfway stays on record until heal has succeeded', async () => {
+test('a cut whose command failed halfway stays on record until heal has succeeded', { tags: ['slow'] }, async () => {
   const definition = clusterTemplate(
     `nodes: { a: '127.0.0.1:1', b: '127.0.0.1:1' }
 cut: sh -c 'touch half-cut; exit 1'
