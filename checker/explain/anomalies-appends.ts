@@ -52,7 +52,7 @@ export const readOfFailedAppend: Anomaly = (evidence) => {
 
 /**
  * At least two reads that began after the return of an append lack it, and no later read shows it again. (After a stale
- * read, the next ones usually do.)
+ * read, the next ones usually do.) The last read must lack it too, without a write or delete that may have replaced it.
  */
 export const lostAppend: Anomaly = (evidence) =>
   firstOf(readsIn(evidence.core), (read) => {
@@ -60,8 +60,8 @@ export const lostAppend: Anomaly = (evidence) =>
     if (append === undefined) return undefined
     const reads = readsIn(evidence.history)
     if (reads.some((each) => precedes(read, each) && shownBy(each).includes(textOf(append)))) return undefined
-    const isLackingToo = (each: RecordedOperation) =>
-      each !== read && precedes(append, each) && missingFrom(each, evidence) !== undefined
+    if (!lacks(reads.at(-1) ?? read, append, evidence)) return undefined
+    const isLackingToo = (each: RecordedOperation) => each !== read && lacks(each, append, evidence)
     return reads.some(isLackingToo) ? missing(evidence, append, read, 'lost acknowledged write') : undefined
   })
 
@@ -73,13 +73,15 @@ export const staleAppendRead: Anomaly = (evidence) =>
   })
 
 /** The last append that must be in the value of a read but is missing there. */
-function missingFrom(read: RecordedOperation, { history }: Evidence): RecordedOperation | undefined {
-  if (read.output?.value === undefined) return undefined
-  return history.findLast((append) => {
-    if (append.input.f !== 'append' || append.output === undefined || !precedes(append, read)) return false
-    if (shownBy(read).includes(append.input.value)) return false
-    return !history.some((each) => isReset(each) && each.return >= append.call && each.call <= read.return)
-  })
+function missingFrom(read: RecordedOperation, evidence: Evidence): RecordedOperation | undefined {
+  return evidence.history.findLast((append) => lacks(read, append, evidence))
+}
+
+function lacks(read: RecordedOperation, append: RecordedOperation, { history }: Evidence): boolean {
+  if (read.output?.value === undefined) return false
+  if (append.input.f !== 'append' || append.output === undefined || !precedes(append, read)) return false
+  if (shownBy(read).includes(append.input.value)) return false
+  return !history.some((each) => isReset(each) && each.return >= append.call && each.call <= read.return)
 }
 
 function shownBy({ output }: RecordedOperation): string {

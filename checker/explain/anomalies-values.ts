@@ -29,6 +29,7 @@ import {
   precedes,
   writersOf,
 } from './evidence.ts'
+import { endsWithout, isLost } from './loss.ts'
 
 /** Two acknowledged compare-and-sets changed the same value, although the key had that value only once. */
 export const splitBrainCas: Anomaly = ({ core, history, key, initial, did }) => {
@@ -54,7 +55,7 @@ export const splitBrainCas: Anomaly = ({ core, history, key, initial, did }) => 
   })
 }
 
-/** Only so many of the last operations, and of those after a change, are examined. This is fast in long histories. */
+/** Only so many of the last operations are examined. This is fast in long histories. */
 const maxExamined = 40
 
 /** An operation that saw an outdated value, with the proof that the value had been replaced. */
@@ -76,7 +77,7 @@ interface Outdated {
 export const lostWrite: Anomaly = (evidence) =>
   firstOf([...evidence.core, ...evidence.history.slice(-maxExamined)], (later) => {
     const found = outdated(later, evidence, 'change')
-    if (found === undefined || !isLost(found, evidence)) return undefined
+    if (found === undefined || !isLost(found.before, evidence)) return undefined
     return sentence(evidence, found, 'lost acknowledged write')
   })
 
@@ -95,7 +96,8 @@ export const lostAfterRead: Anomaly = (evidence) => {
     const found = outdated(later, evidence, 'any')
     if (found === undefined) return undefined
     const value = isAckedChange(found.before) ? writtenValue(found.before) : observedValue(found.before)
-    const showing = history.filter((each) => value !== undefined && observedValue(each) === value)
+    if (value === undefined) return undefined
+    const showing = history.filter((each) => observedValue(each) === value)
     // The very last read shows the same loss as the one before it.
     const fromTime = Math.min(later.call, ...final.map(({ call }) => call))
     const since = history.filter((each) => each === later || each.return >= fromTime)
@@ -106,6 +108,7 @@ export const lostAfterRead: Anomaly = (evidence) => {
     const hasLost = (node: string | undefined) =>
       since.some((each) => each.node === node && observedValue(each) === old)
     if (nodes.length > 1 && !nodes.every(hasLost)) return undefined
+    if (!endsWithout(value, evidence)) return undefined
     const reason = `${found.reason}, and the last reads still lack the newer value`
     return sentence(evidence, { ...found, reason }, 'lost acknowledged write')
   })
@@ -217,42 +220,6 @@ function whyNotWrittenAgain({ before, later }: Pick<Outdated, 'before' | 'later'
 
 function nothingCanHaveWritten(written: KvValue): string {
   return written === null ? 'Nothing can have deleted it' : `Nothing can have written ${JSON.stringify(written)} again`
-}
-
-/**
- * Whether at least two operations saw the old value after the return of the change, and none saw the change or a later
- * one since the first answer without it. If several nodes had shown the change, these reads may only be stale. So they
- * may be if there are no versions and a later change hides that this one took effect.
- */
-function isLost({ before: change, later }: Outdated, { history, initial }: Evidence): boolean {
-  const value = writtenValue(change)
-  const { version } = change.output ?? {}
-  const seenLater = new Set(history.filter((each) => each.return > later.return).map(observedValue))
-  for (const ambiguous of [undefined, observedValue(later)]) seenLater.delete(ambiguous)
-  // A write without a response took effect if its value was seen.
-  const hides = (each: RecordedOperation) =>
-    each.call > change.return &&
-    (isAckedChange(each) || (each.output === undefined && seenLater.has(writtenValue(each))))
-  if (version === undefined && history.some(hides)) return false
-  const shows = (each: RecordedOperation) => {
-    const shown = each.output?.version
-    return observedValue(each) === value || (version !== undefined && shown !== undefined && shown >= version)
-  }
-  const lacking = history.filter(
-    (each) => each.call > change.return && observedValue(each) !== undefined && !shows(each),
-  )
-  const [first = later] = lacking
-  const showing = history.filter((each) => each !== change && each.return >= change.call && shows(each))
-  if (new Set(showing.map(({ node }) => node)).size > 1) return false
-  if (showing.some((each) => each.return >= first.call)) return false
-  let witnesses = 0
-  for (const each of lacking.slice(0, maxExamined)) {
-    const seen = observedValue(each)
-    const isPhantom = seen !== undefined && seen !== initial && writersOf(seen, history).length === 0
-    if (!isPhantom && findContradiction(each, [change], history) !== undefined) witnesses++
-    if (witnesses > 1) return true
-  }
-  return false
 }
 
 function sentence(evidence: Evidence, found: Outdated, kind: NamedKind): Explanation {

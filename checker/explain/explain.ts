@@ -19,6 +19,7 @@
  *   later change replaced the value.) An append is lost if at least two later reads lack it, without any that shows it
  *   again. If nothing else has a name, a version that counts fewer changes than were acknowledged shows that one is lost.
  *   A write that a read had returned counts as acknowledged, if the last two reads of the key still lack it.
+ *   `loss.ts` has the argument.
  * - **lost update**: an acknowledged compare-and-set changed a value that had certainly been replaced: before it began,
  *   or meanwhile, if later operations show that the compare-and-set came last.
  * - **stale read**: a read or a refused compare-and-set saw the key as it was before an acknowledged change, although
