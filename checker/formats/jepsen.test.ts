@@ -235,3 +235,25 @@ test('the joined histories of two tests are refused, but not those of two client
   expect(verdictOf(write(0, 0) + write(1, 0))).toBe('valid')
   expect(verdictOf(write(0, 0) + write(0, 4) + write(0, 2))).toBe('valid')
 })
+
+test.each([
+  ['0x1a40', 6720],
+  ['-0XFFN', -255],
+])('the hexadecimal number %s is read by its value', (written, value) => {
+  expect(readHistory(`{:process 0, :type :invoke, :f :write, :value ${written}}`).events[0]?.value).toBe(value)
+})
+
+test('a hexadecimal number is never rounded', () => {
+  expect(() => readHistory('[0 :invoke :write 0xffffffffffffffff]')).toThrow('cannot be represented exactly')
+})
+
+test.each([
+  [4050, [expect.stringContaining('event 2 follows event 1, but has an earlier time')]],
+  [4100, []],
+])('a note says if times and lines disagree: a call at %i follows a return at 4100', (time, notes) => {
+  const text = `{:type :invoke, :f :write, :value 6, :process 0, :time 3000}
+    {:type :ok, :f :write, :value 6, :process 0, :time 4100}
+    {:type :invoke, :f :read, :value nil, :process 1, :time ${time}}
+    {:type :ok, :f :read, :value nil, :process 1, :time 5000}`
+  expect(readHistory(text).notes).toEqual(notes)
+})

@@ -98,3 +98,9 @@ test.each([
 test('a transaction with an unknown field is not called a line to remove', () => {
   expect(refusalOf('{"start":1,"end":2,"shard":7,"value":[["w","x",1]]}')).not.toContain('remove it')
 })
+
+test.each([':write 8', ':read 7'])('an excerpt that begins with the response %s lacks an invocation', (response) => {
+  expect(refusalOf(`[3 :ok ${response}] [7 :invoke :read nil] [7 :ok :read 7]`)).toMatch(
+    /the invocation of this \w+ is missing/,
+  )
+})

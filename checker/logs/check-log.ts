@@ -7,7 +7,7 @@ import { groupBy } from '../group-by.ts'
 import type { LogRules } from '../object-model.ts'
 import { type Log, logsOf } from './entries.ts'
 import type { LogOperation } from './operations.ts'
-import { completeness, order, tail } from './read-rules.ts'
+import { completeness, order, requestedKeys, tail } from './read-rules.ts'
 import { proofOf } from './sentences.ts'
 import { type Damage, type LogAnomalyKind, logAnomalyKinds, type Violation } from './violation.ts'
 import { divergence, origins, producerOrder, realTimeOrder } from './write-rules.ts'
@@ -72,7 +72,15 @@ function checkKey(log: Log, rules: LogRules): { damage: readonly Damage[]; laggi
   const { damage: unseen, lagging } = tail(written, (rules.unseenAfterMs ?? defaultUnseenAfterMs) * 1000)
   const late = rules.realTimeOrder ? realTimeOrder(log) : producerOrder(log)
   return {
-    damage: [...damage, ...divergence(log), ...order(log), ...completeness(written), ...late, ...unseen],
+    damage: [
+      ...damage,
+      ...divergence(log),
+      ...order(log),
+      ...completeness(written),
+      ...late,
+      ...unseen,
+      ...requestedKeys(log),
+    ],
     lagging,
   }
 }

@@ -22,6 +22,7 @@ test.each<[string, Step[]]>([
   ['a value that was sent twice', [send('a', 1), send('a', 'info'), poll(0, [a, [2, 'a']])]],
   ['a poll whose start is not known', [...sends, poll(null, [b, c]), all]],
   ['a poll of several keys', [send('a', 1), { ...send('b', 2), key: 'j' }, poll({ k: 0, j: 0 }, { j: [b] }), poll({ k: 0 }, { k: [a] })]],
+  ['a further key without entries', [send('a', 1), poll({ k: 0 }, { k: [a], j: [] })]],
   ['a tail that arrives late', [...sends, poll(0, [a, b]), ...waiting(3), poll(3, [c])]],
   ['positions against real time', [send('b', 2), send('a', 1), poll(0, [a, b])]],
 ])('a log is valid with %s', (_, steps) => {
@@ -48,6 +49,7 @@ const illegal: [string, Step[], number[]][] = [
   ['skipped entry', [send('a', 1), poll(0, [a]), poll(2, { removedBefore: 9 }), send('b', 2)], [2, 3]],
   ['unseen tail', [...sends, poll(0, [a]), ...waiting(2)], [1, 9]],
   ['unseen tail', [...sends, all, poll(0, [a, b], 'n2'), ...waiting(3, 'n2')], [2, 10]],
+  ['unrequested key', [send('a', 1), poll({ j: 0 }, { k: [a] })], [1]],
 ]
 
 test.each(illegal)('%s is named, with the operations that prove it (%#)', (kind, steps, proof) => {

@@ -96,6 +96,7 @@ const damageNames: Readonly<Record<LogAnomalyKind, string>> = {
   'reordered writes': 'placed before an earlier write of the same client',
   'order against real time': 'ordered against real time',
   'unseen tail': 'unseen',
+  'unrequested key': 'returned by a poll of other keys',
 }
 
 function entriesText(count: number): string {

@@ -93,7 +93,7 @@ function batchesOf({ f, from, hasSeveralKeys }: Poll, output: Json): readonly Ba
   if (!hasSeveralKeys) return from.map(([key, start]) => batchOf(f, key, start, output))
   if (!isFields(output)) return throwUnexpected('an object with the entries of each key as its result', f, output)
   const starts = new Map(from)
-  // A response may leave out keys, and may have further ones.
+  // A response may leave out keys. The rules judge further ones.
   const keys = new Set([...starts.keys(), ...Object.keys(output)])
   return Array.from(keys, (key) =>
     batchOf(f, key, starts.get(key) ?? null, Object.hasOwn(output, key) ? (output[key] ?? []) : []),

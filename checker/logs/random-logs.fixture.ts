@@ -90,7 +90,9 @@ export function legalSketch(chance: Chance): Sketch {
 }
 
 /** Each plants one anomaly, and returns false if the history has no place for it. */
-export const plants: Readonly<Record<LogAnomalyKind, (sketch: Sketch, chance: Chance) => boolean>> = {
+export const plants: Readonly<
+  Record<Exclude<LogAnomalyKind, 'unrequested key'>, (sketch: Sketch, chance: Chance) => boolean>
+> = {
   'phantom entry': (sketch, chance) => insert(sketch, chance, () => 'new'),
   'aborted read': (sketch, chance) =>
     insert(sketch, chance, ({ key }) => {

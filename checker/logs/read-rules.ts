@@ -24,6 +24,19 @@ export function order({ reads }: Log): readonly Damage[] {
   return Array.from(found.values(), ({ positions, example }) => ({ count: positions.size, example }))
 }
 
+/** A poll that names its keys returns entries of no other key. */
+export function requestedKeys({ key, reads }: Log): readonly Damage[] {
+  const found = new Map<number, Violation>()
+  for (const read of reads) {
+    const { input } = read.poll
+    if (read.from !== null || input.kind !== 'poll') continue
+    if (input.from.length === 0 || input.from.some(([name]) => name === key)) continue
+    for (const pair of read.pairs)
+      if (!found.has(pair[0])) found.set(pair[0], { kind: 'unrequested key', read, pair, previous: undefined })
+  }
+  return damageTo([...found.values()], (first) => first)
+}
+
 /**
  * A read contains every known entry between its start and its last position. An entry that a read leaves out is lost if
  * a final read went past it and none returned its value. Otherwise it was skipped.

@@ -30,6 +30,8 @@ export function sentenceOf(violation: Violation, key: string, at: At): string {
   }
   if ('pair' in violation) {
     const { kind, read, pair, previous } = violation
+    if (kind === 'unrequested key')
+      return `${readText(read, '')} did not ask for key ${key}, but returned its position ${pair[0]} ${at(read.poll.return)}.`
     const start = `${readText(read, ofKey)} returned position ${pair[0]}`
     if (kind === 'duplicate entry') return `${start} twice ${at(read.poll.return)}.`
     const fault = previous === undefined ? ', which lies before its start,' : ` after position ${previous[0]}`

@@ -14,6 +14,7 @@ export const logAnomalyKinds = [
   'reordered writes',
   'order against real time',
   'unseen tail',
+  'unrequested key',
 ] as const
 export type LogAnomalyKind = (typeof logAnomalyKinds)[number]
 
@@ -23,9 +24,9 @@ export type Violation =
   | { readonly kind: 'aborted read'; readonly entry: Entry; readonly write: LogOperation }
   | { readonly kind: 'lost write' | 'skipped entry'; readonly entry: Entry; readonly read: Read }
   | { readonly kind: 'divergence' | 'duplicate entry'; readonly entry: Entry; readonly other: Entry }
-  /** Without `previous`, the pair lies before the start of the read. */
+  /** Without `previous`, the read did not ask for the pair. */
   | {
-      readonly kind: 'reordered entries' | 'duplicate entry'
+      readonly kind: 'reordered entries' | 'duplicate entry' | 'unrequested key'
       readonly read: Read
       readonly pair: Pair
       readonly previous: Pair | undefined

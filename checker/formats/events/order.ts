@@ -44,7 +44,24 @@ export function ofLog(
     event.process = process
     if (process !== client) event.client = client
   })
+  notes.push(...disorderNotes(events))
   return events
+}
+
+/** Says if times and lines disagree on whether one operation ended before another began, as the verdict may depend on it. */
+function disorderNotes(events: readonly HistoryEvent[]): string[] {
+  const latest: { invocation?: HistoryEvent; response?: HistoryEvent } = {}
+  for (const event of events) {
+    if (event.type !== 'invoke' && event.type !== 'ok') continue
+    const other = event.type === 'ok' ? latest.invocation : latest.response
+    if (other !== undefined && event.timeUs < other.timeUs) {
+      const example = `event ${event.index} follows event ${other.index}, but has an earlier time`
+      return [`the times and the order of the lines disagree (${example}). The verdict rests on the times`]
+    }
+    const kind = event.type === 'ok' ? 'response' : 'invocation'
+    if (event.timeUs >= (latest[kind] ?? event).timeUs) latest[kind] = event
+  }
+  return []
 }
 
 export interface Timed {

@@ -80,6 +80,9 @@ test.each<[string, string, Row[]]>([
   ['unseen tail', 'the final polls wait in vain', [...sends, ...ending(a), ...Array.from({ length: 7 }, () => poll(9, '{}'))]],
   ['valid', 'one consumer is stuck after another has read everything', [...sends, rewind(1), poll(1, `{7 [${a}]}`), ...ending(), ...Array.from({ length: 7 }, () => poll(1, '{}'))]],
   ['unseen tail', 'one consumer waits in vain while another fails', [...sends, rewind(1), ...ending(a), ...Array.from({ length: 4 }, () => [poll(9, '{}'), poll(1, 'nil', 'fail')]).flat()]],
+  ['valid', 'a poll shows the offset that an acknowledgement lacks', [[0, 'send', '[[:send 7 1]]', '[[:send 7 [nil 1]]]'], [0, 'send', '[[:send 7 2]]'], ...ending(`${a} ${b}`)]],
+  ['reordered writes', 'such an offset goes back', [send(2, 1), [0, 'send', '[[:send 7 1]]'], ...ending(`${a} ${b}`)]],
+  ['valid', 'a consumer receives a key whose assignment was not recorded', [...sends, assign(1, '[8]'), poll(1, `{7 [${b}]}`), ...ending()]],
   ['unknown', 'there are no final polls', [...sends, assign(1), poll(1, `{7 [${a}]}`)]],
 ])('a history of Kafka is judged as %s if %s', (expected, _, rows) => {
   const history = readHistory(edn(rows))
@@ -98,6 +101,7 @@ test.each<[Row, string]>([
   [[1, 'poll', '[[:poll]]', '[[:poll {}]]', 'ok', ':rebalance-log [{:keys [7]}]'], 'consumer groups are not supported'],
   [[1, 'seek', '[7]'], 'but not "seek"'],
   [[1, 'send', '[[:send 7 5]]', '[[:send 7 [nil 5]]]'], 'should have its offset'],
+  [[1, 'send', '[[:send 7 1]]'], 'sent several times'],
   [[1, 'send', '[[:send 7 5]]', '[[:send 7 [9 6]]]'], 'another key or value'],
   [[1, 'send', '[[:send 7 5]]', '[[:send 7 [0.5 5]]]'], 'send needs a position'],
   [[1, 'send', '[[:poll]]'], 'should be [[:send key value]]'],

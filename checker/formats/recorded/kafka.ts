@@ -7,6 +7,7 @@ import { plural } from '../../plural.ts'
 import { plainName } from '../events/functions.ts'
 import type { Draft } from '../events/order.ts'
 import type { Op } from './answers.ts'
+import { inferOffsets, type UnplacedSend } from './kafka-offsets.ts'
 import { inferRewinds } from './kafka-rewinds.ts'
 import type { RawRecord, Records } from './records.ts'
 
@@ -70,6 +71,7 @@ export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaC
   const starts = new Map<number, Starts>()
   const events: Draft[] = []
   const times: Op['time'][] = []
+  const unplaced: UnplacedSend[] = []
   let others = 0
   let withoutResult = 0
   for (const op of ops) {
@@ -84,8 +86,10 @@ export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaC
     if (f === 'send' || f === 'poll') {
       const event: Draft = { index, timeUs: Number.NaN, process, type, f }
       if (error !== undefined) event.error = error
-      if (f === 'send') readSend(event, op, invocation, failHere)
-      else {
+      if (f === 'send') {
+        const value = readSend(event, op, invocation, failHere)
+        if (type === 'ok' && event.output === undefined) unplaced.push({ event, value, fail: failHere })
+      } else {
         if (type === 'invoke') starts.set(process, startsOf(consumer))
         readPoll(event, op, { consumer, from: starts.get(process) ?? {} }, failHere)
       }
@@ -99,6 +103,10 @@ export function kafkaEvents(ops: readonly Op[], { rewinds, notes, fail }: KafkaC
     if (type !== 'invoke') invocations.delete(process)
     // The client is replaced by a new one.
     if (type === 'info' || (f === 'crash' && type === 'ok')) consumers.delete(process)
+  }
+  if (unplaced.length > 0) {
+    inferOffsets(unplaced, events)
+    notes.push(`the polls gave the missing offset of ${plural(unplaced.length, 'acknowledged send')}`)
   }
   if (rewinds === undefined) inferRewinds(events)
   if (others > 0) notes.push(`the start of polls was taken from ${plural(others, 'operation')} (assign, crash)`)
@@ -123,18 +131,20 @@ function partOf({ f, value }: Op, fail: Fail): readonly Json[] {
   return fail(`the value of a ${f} should be ${f === 'send' ? '[[:send key value]]' : '[[:poll]]'}`)
 }
 
-function readSend(event: Draft, op: Op, invocation: Op, fail: Fail): void {
+/** Returns the value that was sent. */
+function readSend(event: Draft, op: Op, invocation: Op, fail: Fail): Json {
   const [key, value = null] = partOf(invocation, fail)
   event.key = nameOf(key, fail)
   if (op.type === 'invoke') event.value = value
-  if (op.type !== 'ok') return
-  const [answeredKey, answer] = partOf(op, fail)
-  const [offset = null, answeredValue]: readonly Json[] = Array.isArray(answer) && answer.length === 2 ? answer : []
-  if (offset === null) fail('an acknowledged send should have its offset, as in [[:send key [offset value]]]')
+  if (op.type !== 'ok') return value
+  const [answeredKey, answer = null] = partOf(op, fail)
+  const [offset = null, answeredValue]: readonly Json[] =
+    Array.isArray(answer) && answer.length === 2 ? answer : [null, answer]
   if (answeredKey !== key || JSON.stringify(answeredValue) !== JSON.stringify(value)) {
     fail('this send has another key or value than its invocation')
   }
-  event.output = { value: offset }
+  if (offset !== null) event.output = { value: offset }
+  return value
 }
 
 function readPoll(event: Draft, op: Op, { consumer, from }: { consumer: Consumer; from: Starts }, fail: Fail): void {
@@ -159,7 +169,8 @@ function readPoll(event: Draft, op: Op, { consumer, from }: { consumer: Consumer
       offsets.reduce((a, b) => Math.min(a, b)),
     )
     const next = 1 + offsets.reduce((a, b) => Math.max(a, b))
-    if (consumer.has(key)) from[key] = start
+    // Such a poll names no keys, and its consumer may have an assignment that was not recorded.
+    from[key] = start
     // After a poll that failed or went back, some clients continue after its entries, and others where they were.
     const mayStay = op.type !== 'ok' || next < (start ?? 0)
     consumer.set(

@@ -90,6 +90,8 @@ export function meaningOf(
       if ((value !== null && f !== 'read') || (model === 'log' && isPoll(f))) event.value = value
       return event
     }
+    if (type === 'ok' && !isCompletionsOnly && !arguments_.has(process))
+      fail(`the invocation of this ${f} is missing; check the whole history, not an excerpt`, at)
     const isArgument = !arguments_.has(process) || isRepeated(value, arguments_.get(process))
     if (isStore && f !== 'read' && value !== null && isArgument) event.value = value
     if (isCompletionsOnly && f !== 'read' && value !== null) event.value = value

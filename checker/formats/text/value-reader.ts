@@ -33,6 +33,8 @@ const notations = {
     escaped: /\\/,
   },
 }
+/** EDN has no such numbers, but Clojure reads them. */
+const hexadecimal = /^([+-]?)(0[xX][\da-fA-F]+)N?$/
 const ratio = /^[+-]?\d+\/0*[1-9]\d*$/
 const closingOf: Readonly<Record<string, string>> = { '(': ')', '[': ']', '{': '}' }
 const characters: Readonly<Record<string, string>> = {
@@ -200,8 +202,7 @@ export class ValueReader {
   }
 
   /** Notes why the current value has no counterpart in JSON. Returns its text. */
-  #refuse(message: string, at: number): string {
-    const text = this.#slice(at, this.at)
+  #refuse(message: string, at: number, text = this.#slice(at, this.at)): string {
     const [, digits] = /^\+?(-?[1-9]\d{15,})N?$/.exec(text) ?? []
     this.#flaw ??= { message, at, isOnlyLong: true }
     if (digits === undefined) this.#flaw.isOnlyLong = false
@@ -372,6 +373,11 @@ export class ValueReader {
       return exactNumber(word.replace(/[NM]$/, '')) ?? (word.endsWith('M') ? word : other())
     }
     if (!isEdn) return this.#refuse('a JSON value was expected here', start)
+    const [, sign, hex] = hexadecimal.exec(word) ?? []
+    if (hex !== undefined) {
+      const digits = String(sign === '-' ? -BigInt(hex) : BigInt(hex))
+      return exactNumber(digits) ?? this.#refuse(`${word} cannot be represented exactly as a double`, start, digits)
+    }
     if (word === '...') return this.#refuse('Clojure has shortened this value; print it without *print-length*', start)
     return /^[+-]?\d/.test(word) && !ratio.test(word) ? this.#refuse(`${word} is not a number`, start) : word
   }
