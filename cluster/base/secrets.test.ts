@@ -18,6 +18,24 @@ test('a secret is masked in each form in which programs print it', () => {
   expect(maskedBytes(Buffer.from(`ü ${secret}\0`)).toString()).toBe(`ü ${'*'.repeat(13)}\0`)
 })
 
+test.each(['base64', 'base64url'] as const)(
+  'a secret is masked at each alignment in %s of a longer string',
+  (encoding) => {
+    const secret = 'ö???>>>"phrase'
+    use('INSIDE', secret)
+    for (const before of ['', 'a', 'a:', 'ab:', 'node:']) {
+      for (const plain of [before + secret, `${before}${secret}@host`, JSON.stringify([before, secret])]) {
+        const text = Buffer.from(plain).toString(encoding)
+        expect(masked(text)).toContain('{env.INSIDE|base64}')
+        expect(masked(encodeURIComponent(text))).toContain('{env.INSIDE|base64}')
+        expect(maskedBytes(Buffer.from(text)).toString()).toContain('*'.repeat(19))
+      }
+    }
+    const other = Buffer.from('node:another phrase').toString(encoding)
+    expect(masked(other)).toBe(other)
+  },
+)
+
 test.each([
   ['1', 'n1 read 1', 'n1 read 1'],
   ['2379', 'index 2379', 'index 2379'],

@@ -12,6 +12,9 @@ const secrets = new Map<string, string>()
 const spellings = new Map<string, string>()
 let textPattern: RegExp | undefined
 
+/** Shorter values occur by chance inside other words. */
+const shortestInWord = 6
+
 /** Begins the names of the variables that hold secrets which the user wrote out. */
 const ownPrefix = 'FAULTLINE_'
 
@@ -37,9 +40,10 @@ export function addSecret(value: string, placeholder: string): void {
   if (isTooCommon(value) || secrets.has(value)) return
   secrets.set(value, placeholder)
   for (const spelling of spellingsOf(value)) if (!isTooCommon(spelling)) spellings.set(spelling, placeholder)
+  const encoded = placeholder.replace(/^(\{env\.\w+)\}$/, '$1|base64}')
+  for (const part of spellingsOf(value).flatMap(base64PartsOf)) spellings.set(part, encoded)
   textPattern = undefined
-  if (/^\{env\.\w+\}$/.test(placeholder))
-    addSecret(Buffer.from(value).toString('base64'), placeholder.replace('}', '|base64}'))
+  if (encoded !== placeholder) addSecret(Buffer.from(value).toString('base64'), encoded)
 }
 
 export function knownSecrets(): readonly (readonly [value: string, placeholder: string])[] {
@@ -161,6 +165,20 @@ function spellingsOf(value: string): string[] {
 }
 
 /**
+ * The characters that a value becomes inside Base64 or base64url of a longer string. Three bytes make four characters, so
+ * there are three alignments. A character at either end that also depends on a neighbouring byte is left out.
+ */
+function base64PartsOf(value: string): string[] {
+  if (value.length < shortestInWord) return []
+  return [0, 1, 2].flatMap((offset) => {
+    const bytes = Buffer.from(' '.repeat(offset) + value)
+    const partIn = (encoding: BufferEncoding): string =>
+      bytes.toString(encoding).slice(Math.ceil((offset * 4) / 3), Math.floor((bytes.length * 4) / 3))
+    return [partIn('base64'), partIn('base64url'), encodeURIComponent(partIn('base64'))]
+  })
+}
+
+/**
  * Matches the longest of the values. Numbers and short values must stand alone, so `test` is not found in `latest`. It also
  * matches placeholders, so that no value is found inside of one.
  */
@@ -170,7 +188,7 @@ function patternOf(values: readonly string[]): RegExp {
     .map((value) => {
       const exact = value.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
       if (/^\d+$/.test(value)) return `(?<!\\d)${exact}(?!\\d)`
-      return value.length < 6 ? `(?<![a-zA-Z\\d])${exact}(?![a-zA-Z\\d])` : exact
+      return value.length < shortestInWord ? `(?<![a-zA-Z\\d])${exact}(?![a-zA-Z\\d])` : exact
     })
   return new RegExp(['\\{env\\.[\\w|]+\\}', ...alternatives].join('|'), 'g')
 }
