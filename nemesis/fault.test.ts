@@ -214,3 +214,26 @@ test('the pick `these` chooses nodes by name, and a partition separates them fro
     'n3-n2',
   ])
 })
+
+test.each(Object.values(builtInFaults))('each pick of $name hits the node that its target names', (fault) => {
+  for (const pick of Object.keys(fault.picks)) {
+    const { nodes, links } = fault.resolve({ pick, draw: 0, nodes: ['n4'] }, peers(5, 'n2'))
+    // A ring consists of all nodes, and a transfer begins at the leader.
+    if (pick === 'majorities-ring' || fault.name === 'move-leader') expect(nodes).toContain('n4')
+    else {
+      expect(nodes, pick).toEqual(['n4'])
+      for (const { from, to } of links) expect([from, to].includes('n4'), pick).toBe(pick !== 'bridge')
+    }
+  }
+})
+
+test('a one-way cut and weather reach only from the named nodes to those of `from`', () => {
+  const target = { pick: 'one-way', draw: 0, nodes: ['n1'], from: ['n3'] }
+  const [out, back] = [
+    { from: 'n1', to: 'n3' },
+    { from: 'n3', to: 'n1' },
+  ]
+  expect(resolveCut(target, peers(3, 'n2'))).toEqual({ nodes: ['n1'], links: [out], text: 'n1 cannot send to n3' })
+  expect(resolveCut({ ...target, draw: 1 }, peers(3, 'n2')).links).toEqual([back])
+  expect(resolveLinks({ ...target, pick: 'slow' }, peers(3, 'n2')).links).toEqual([out, back])
+})

@@ -153,11 +153,18 @@ function linksOf(view: ClusterView): { readonly links: readonly Link[]; readonly
   return peers.length > 0 ? { links: peers, hasPeers: true } : { links: view.links, hasPeers: false }
 }
 
-/** Returns all links, or only those of the leader. */
+/** Returns all links, or only those of the named nodes or the leader. */
 export function resolveLinks(target: Target, view: ClusterView): ResolvedTarget {
   const { links, hasPeers } = linksOf(view)
   const kind = hasPeers ? 'links between nodes' : 'client links'
   if (links.length === 0) return { nodes: [], links: [], text: 'no link to disturb' }
+  const named = namedNodes(target, view)
+  if (named !== undefined) {
+    const own = links.filter((link) => [link, reversed(link)].some((each) => connects(each, named, target.from)))
+    if (own.length === 0) return { nodes: [], links: [], text: 'no link to disturb' }
+    const peers = target.from === undefined ? '' : ` with ${target.from.join(', ')}`
+    return { nodes: named, links: own, text: `${kind} of ${named.join(', ')}${peers}` }
+  }
   if (placeOf(target, weatherPlaces) !== 'leader') return { nodes: view.nodes, links, text: `all ${kind}` }
   const { node, text } = leaderOf(target, view)
   const own = links.filter(({ from, to }) => from === node || to === node)
@@ -171,7 +178,9 @@ export function resolveLinks(target: Target, view: ClusterView): ResolvedTarget 
 export function resolveCut(target: Target, view: ClusterView): ResolvedTarget {
   const these = namedNodes(target, view)
   const { links: all, hasPeers } = linksOf(view)
-  const cut = these ? namedCut(these, target.from) : drawnCut(knownPick(cutPicks, target.pick), target, view, hasPeers)
+  const cut = these
+    ? namedCut(these, target, view, hasPeers)
+    : drawnCut(knownPick(cutPicks, target.pick), target, view, hasPeers)
   const links = all.filter(cut.isCut)
   if (links.length === 0) return { nodes: [], links: [], text: 'no link to cut' }
   return { nodes: view.nodes.filter((node) => cut.nodes.includes(node)), links, text: cut.text }
@@ -208,26 +217,50 @@ function drawnCut(pick: keyof typeof cutPicks, target: Target, view: ClusterView
     case 'majorities-ring':
       return ring(order)
     case 'bridge':
-      return bridge(order, view.nodes)
+      return bridge(order.slice(0, 1), order.slice(1), view.nodes)
     case 'one-way': {
       const { node, text } = leaderOf(target, view)
-      const [mute, deaf] = hasPeers
-        ? ['can receive but not send', 'can send but not receive']
-        : ['cannot send to the clients', 'cannot receive from the clients']
-      return target.draw % 2 === 0
-        ? { nodes: [node], text: `${text} ${mute}`, isCut: ({ from }) => from === node }
-        : { nodes: [node], text: `${text} ${deaf}`, isCut: ({ to }) => to === node }
+      return oneWay([node], text, target, hasPeers)
     }
     default:
       return pick satisfies never
   }
 }
 
-function namedCut(nodes: readonly NodeId[], others: readonly NodeId[] | undefined): Cut {
-  if (others === undefined) return separate(nodes, `${nodes.join(', ')} from all other nodes`)
-  const isCut = ({ from, to }: Link): boolean =>
-    (nodes.includes(from) && others.includes(to)) || (others.includes(from) && nodes.includes(to))
-  return { nodes, text: `${nodes.join(', ')} from ${others.toSorted().join(', ')}`, isCut }
+/** The pick gives the shape of the cut, and the named nodes take the place of those that it would choose. */
+function namedCut(nodes: readonly NodeId[], target: Target, view: ClusterView, hasPeers: boolean): Cut {
+  const { pick, from: others } = target
+  const names = nodes.join(', ')
+  const rest = shuffled(target, view.nodes).filter((node) => !nodes.includes(node))
+  const hasShape = hasPeers && nodes.length > 0
+  if (pick === 'one-way') return oneWay(nodes, names, target, hasPeers)
+  if (pick === 'bridge' && hasShape) return bridge(nodes, rest, view.nodes)
+  if (pick === 'majorities-ring' && hasShape) return ring([...nodes, ...rest])
+  if (others === undefined) return separate(nodes, `${names} from all other nodes`)
+  const isCut = (link: Link): boolean => connects(link, nodes, others) || connects(reversed(link), nodes, others)
+  return { nodes, text: `${names} from ${others.toSorted().join(', ')}`, isCut }
+}
+
+/** Cuts the links from these nodes to the others if the draw is even, and otherwise the links to them. */
+function oneWay(nodes: readonly NodeId[], names: string, { draw, from }: Target, hasPeers: boolean): Cut {
+  const others = hasPeers ? from?.join(', ') : 'the clients'
+  const [mute, deaf] =
+    others === undefined
+      ? ['can receive but not send', 'can send but not receive']
+      : [`cannot send to ${others}`, `cannot receive from ${others}`]
+  const leaves = (link: Link): boolean => connects(link, nodes, from) && !nodes.includes(link.to)
+  return draw % 2 === 0
+    ? { nodes, text: `${names} ${mute}`, isCut: leaves }
+    : { nodes, text: `${names} ${deaf}`, isCut: (link) => leaves(reversed(link)) }
+}
+
+/** Whether a link leads from one of these nodes to one of the others, which are by default all. */
+function connects({ from, to }: Link, nodes: readonly NodeId[], others: readonly NodeId[] | undefined): boolean {
+  return nodes.includes(from) && (others?.includes(to) ?? true)
+}
+
+function reversed({ from, to }: Link): Link {
+  return { from: to, to: from }
 }
 
 /** Cuts both directions of all links between these nodes and the others. */
@@ -257,16 +290,15 @@ function ring(order: readonly NodeId[]): Cut {
   }
 }
 
-/** Splits the nodes into two sides that are connected only through one node. */
-function bridge(order: readonly NodeId[], nodes: readonly NodeId[]): Cut {
-  const [between, ...rest] = order
+/** Splits `rest` into two sides that are connected only through the nodes `between`. */
+function bridge(between: readonly NodeId[], rest: readonly NodeId[], nodes: readonly NodeId[]): Cut {
   const side = rest.slice(0, Math.floor(rest.length / 2))
   const other = rest.slice(side.length)
   const names = (group: readonly NodeId[]): string => nodes.filter((node) => group.includes(node)).join(', ')
-  if (between === undefined || side.length === 0) return separate(order.slice(0, 1), `${order.join(' | ')}`)
+  if (side.length === 0) return separate(between, [between.join(', '), ...rest].join(' | '))
   return {
-    nodes: [between],
-    text: `${names(side)} | ${names(other)}, with ${between} as the bridge`,
+    nodes: between,
+    text: `${names(side)} | ${names(other)}, with ${between.join(', ')} as the bridge`,
     isCut: ({ from, to }) => (side.includes(from) && other.includes(to)) || (other.includes(from) && side.includes(to)),
   }
 }

@@ -35,7 +35,7 @@ export interface BeginStep {
   readonly as: string
   readonly fault: string
   readonly target: Target
-  /** The nodes of the pick `these`. For `membership`: the node that gets the requests. */
+  /** The nodes to hit, in place of those that the target would choose. For `membership`: the node that gets the requests. */
   readonly on?: Label
   /** For a partition: the nodes from which those of `on` are cut off. Default: all others. For `membership`: the nodes to remove. */
   readonly from?: Label

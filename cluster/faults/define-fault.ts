@@ -90,7 +90,7 @@ export function ownFault<Client>(named: Named, code: FaultCode<Client>): OwnFaul
         return resolveNodes(target, candidates.length === 0 ? view : { ...view, nodes: candidates })
       }
       const isName = target.pick !== 'these' && !nodePicks.some((pick) => pick === target.pick)
-      const resolved = resolveNodes(isName ? { ...target, pick: 'these', nodes: [target.pick] } : target, view)
+      const resolved = resolveNodes(isName ? { nodes: [target.pick], ...target } : target, view)
       return resolved.nodes.length > 0 ? resolved : { ...resolved, text: 'the system has no such node' }
     },
   }

@@ -17,7 +17,7 @@ export interface Target {
    * fault is. Equal numbers choose the same node in every fault.
    */
   readonly draw: number
-  /** Nodes by name: for the pick `these`, or in place of `at`. */
+  /** Nodes by name, in place of those that `pick` or `at` would choose. The pick `these` needs them. */
   readonly nodes?: readonly NodeId[]
   /** The nodes from which a partition separates `nodes`. Default: all others. */
   readonly from?: readonly NodeId[]

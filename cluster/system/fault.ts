@@ -115,7 +115,7 @@ export const nodePicks = Object.keys(sizes) as readonly NodePick[]
 
 /** Returns the nodes of a target, in the order of the cluster. */
 export function resolveNodes(target: Target, view: ClusterView): ResolvedTarget {
-  if (target.pick === 'leader') {
+  if (target.pick === 'leader' && target.nodes === undefined) {
     const { node, text } = leaderOf(target, view)
     return { nodes: [node], links: [], text }
   }
@@ -125,13 +125,13 @@ export function resolveNodes(target: Target, view: ClusterView): ResolvedTarget 
 
 /** Chooses the nodes for a pick that says only what happens to them, such as `slow` for disks. */
 export function resolveAt(target: Target, view: ClusterView, places: readonly Place[]): ResolvedTarget {
-  if (target.nodes !== undefined) return resolveNodes({ ...target, pick: 'these' }, view)
-  return resolveNodes({ pick: placeOf(target, places), draw: target.draw }, view)
+  return resolveNodes({ ...target, pick: placeOf(target, places) }, view)
 }
 
-/** Returns the nodes that a plan lists by name (pick `these`), in the order of the cluster. */
-export function namedNodes({ pick, nodes = [] }: Target, view: ClusterView): readonly NodeId[] | undefined {
-  return pick === 'these' ? (view.pool ?? view.nodes).filter((node) => nodes.includes(node)) : undefined
+/** Returns the nodes that a plan lists by name, in the order of the cluster. They replace those that a pick would choose. */
+export function namedNodes({ pick, nodes }: Target, view: ClusterView): readonly NodeId[] | undefined {
+  if (nodes === undefined && pick !== 'these') return undefined
+  return (view.pool ?? view.nodes).filter((node) => nodes?.includes(node))
 }
 
 export function leaderOf(target: Target, view: ClusterView): { readonly node: NodeId; readonly text: string } {
