@@ -94,9 +94,13 @@ export function isSilent({ error }: Refusal): boolean {
 const noResponse =
   /^(time-out|connection (refused|reset)|socket hang up)$|\bE(CONN(REFUSED|RESET)|(HOST|NET)UNREACH|NOTFOUND|AI_AGAIN|TIMEDOUT)\b/
 
+export function isResponse(error: string): boolean {
+  return !noResponse.test(error)
+}
+
 /** Describes a node at which no operation succeeded. Only a node that never responded may have a wrong address. */
 export function unservedNote(node: NodeId, errors: readonly string[]): string {
-  const response = errors.findLast((error) => !noResponse.test(error))
+  const response = errors.findLast(isResponse)
   return response === undefined
     ? `${node} never responded (${errors.at(-1)}). Check its address in the definition`
     : `no operation succeeded at ${node} (${response})`

@@ -177,4 +177,16 @@ export interface Recovery {
     /** Commands of the definition had to bring them back, so the system may not be to blame. */
     readonly isByCommand: boolean
   }
+  /** Absent if no node of a black box has stopped responding. */
+  readonly hung?: HungNodes
+  /** The clients' operations that succeeded after the heal although the check failed. Absent if there were none. */
+  readonly stillServed?: { readonly nodes: readonly NodeId[]; readonly functions: readonly string[] }
+}
+
+/** Nodes that had responded earlier in the run, and let all requests time out after the final reads. */
+export interface HungNodes {
+  readonly nodes: readonly NodeId[]
+  readonly forMs: number
+  /** The run does not show that healthy followers of this system respond. */
+  readonly mayBeNormal: boolean
 }

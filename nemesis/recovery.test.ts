@@ -123,7 +123,7 @@ test('a system gets more time to recover if the tester itself runs late', () => 
     at(10_000)
     return results[0]
   })
-  expect(punctual).toEqual({ behind: [expect.stringContaining('no node served a request')], boundMs: 5000 })
+  expect(punctual).toEqual({ behind: [expect.stringContaining("no node served the probe's write")], boundMs: 5000 })
   expect(late).toEqual({ servedMs: expect.any(Number), behind: [], boundMs: 5000 })
 })
 
@@ -134,7 +134,7 @@ test('a system that answers writes but no reads has not recovered', () => {
   at(10_000)
   expect(results).toEqual([
     {
-      behind: [expect.stringMatching(/^no node served a request \(last error: n\d: time-out\)$/)],
+      behind: [expect.stringMatching(/^no node served the probe's read \(last error: n\d: time-out\)$/)],
       boundMs: 5000,
     },
   ])

@@ -82,6 +82,8 @@ class Check {
   #attempt = 0
   #node = 0
   #lastError = 'no response yet'
+  /** The most requests of one attempt that were served. */
+  #mostServed = 0
   #servedMs: number | undefined
   /** The commit index of each group when the system first served again. Its nodes must apply the log up to there. */
   readonly #targets = new Map<string | undefined, number>()
@@ -111,9 +113,14 @@ class Check {
   #probe(): void {
     const { awaitOp, probes } = this.#options
     if (awaitOp !== undefined) return awaitOp(() => this.#isOver || this.#served())
-    const send = ([request, ...others]: readonly Request[]): void =>
-      request === undefined ? this.#served() : this.#call(request, () => send(others))
-    send(probes(++this.#attempt))
+    const requests = probes(++this.#attempt)
+    const send = (served: number): void => {
+      const request = requests[served]
+      this.#mostServed = Math.max(this.#mostServed, served)
+      if (request === undefined) this.#served()
+      else this.#call(request, () => send(served + 1))
+    }
+    send(0)
   }
 
   #served(): void {
@@ -208,10 +215,10 @@ class Check {
   }
 
   #finish(caughtUpMs?: number): void {
-    const { awaitOp, boundMs, done } = this.#options
+    const { awaitOp, boundMs, done, probes } = this.#options
     const unserved = awaitOp
       ? 'no client operation succeeded'
-      : `no node served a request (last error: ${this.#lastError})`
+      : `no node served the probe's ${probes(1)[this.#mostServed]?.f} (last error: ${this.#lastError})`
     const servedMs = this.#servedMs
     this.cancel()
     done({

@@ -98,7 +98,16 @@ export class NodeMonitor {
     const { leads } = followed
     const role = leads === undefined ? 'unknown' : leads ? 'leader' : 'follower'
     const term = this.#terms.get(node) ?? 0
-    const known = { node: node.id, role, term, leader: undefined, counters: {}, commit: applied, applied }
+    const known = {
+      node: node.id,
+      role,
+      term,
+      leader: undefined,
+      counters: {},
+      commit: applied,
+      applied,
+      isPartial: true,
+    }
     return group === undefined ? known : { ...known, group }
   }
 

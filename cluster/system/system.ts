@@ -325,6 +325,8 @@ export interface NodeStatus {
   readonly leader: NodeId | undefined
   readonly commit: number
   readonly applied: number
+  /** The node reported only `applied` and whether it leads. `commit` repeats `applied`, and `term` may be a count. */
+  readonly isPartial?: boolean
   readonly counters: Readonly<Record<string, number>>
 }
 

@@ -214,6 +214,18 @@ test('a node without a successful operation is named, and its address is doubted
   expect(notes({ ...refusal, error: 'not_leader' })).toEqual([])
 })
 
+test.each([
+  ['n1', 'status 409', []],
+  ['n2', 'status 409', ['no operation succeeded at n3 (status 409)']],
+  ['n1', 'time-out', [expect.stringContaining('n3 never responded')]],
+])('a follower may refuse all requests if only the leader serves: %s leads, %s', (node, error, notes) => {
+  const history = [...events, ...refused(1)].map((each) =>
+    each.error ? { ...each, node: 'n3', error } : { ...each, node: 'n1' },
+  )
+  const elected = { type: 'trace', node, timeUs: 0, event: { type: 'role', role: 'leader', term: 1 } } as const
+  expect(judge(plan, workloads.register, left({ history, events: [elected] }), calm).notes).toEqual(notes)
+})
+
 describe('a node that never came back is not valid', () => {
   const started = [{ timeUs: 1, node: 'n2', type: 'node-started' }] as const
   const flipped = [{ timeUs: 1, node: 'n2', type: 'disk-broken', how: 'flip' }] as const

@@ -99,7 +99,10 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const warnings =
     outcome === 'valid' && result.baseline !== undefined
       ? warningsOf({
-          ...{ counts: verdict.counts, evidence, nodes: plan.system.nodes },
+          counts: verdict.counts,
+          evidence,
+          events: result.events,
+          nodes: plan.system.nodes,
           changes: recorded.filter(({ invocation }) => !workload.operations[invocation.f]?.readOnly),
         })
       : []

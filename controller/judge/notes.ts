@@ -1,7 +1,7 @@
 /** The notes of a run: what it did not test, and what may point to a mistake in its setup. They change no outcome. */
 import { crashText, failedExitsIn, joinNotes } from '../../cluster/system/crashes.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
-import { baselineNotes, unservedNote } from '../../nemesis/baseline.ts'
+import { baselineNotes, isResponse, unservedNote } from '../../nemesis/baseline.ts'
 import { sparedNotes } from '../../nemesis/node-faults.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { stopNotes } from '../../nemesis/restart-faults.ts'
@@ -11,7 +11,8 @@ import type { Problem } from '../../results/store/problems.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
 import type { SessionResult } from '../session/result.ts'
 import { expectedCrashNotes } from './crashes.ts'
-import { needlessFaults } from './reasons.ts'
+import { hungNotes, needlessFaults } from './reasons.ts'
+import { electionsIn } from './warnings.ts'
 
 /** Loopback rarely splits or merges segments, so such a failure may look impossible. */
 export function segmentNotes({ world }: Plan): string[] {
@@ -32,6 +33,7 @@ export function notesOf(plan: Plan, result: SessionResult): string[] {
     ...needlessFaults(plan, result).map(
       (kind) => `the nodes sent each other no message, so the fault ${kind} could not affect them`,
     ),
+    ...hungNotes(result),
     ...silentNotes(result),
     ...sparedNotes(events),
     ...stopNotes(events),
@@ -61,6 +63,9 @@ export function lagNotes(lagMs = 0): string[] {
 function silentNotes({ events, history }: SessionResult): string[] {
   const errors = new Map<string, Set<string>>()
   const explained = new Set(events.flatMap((event) => (event.type === 'node-dead' ? event.node : [])))
+  const leaders = new Set(electionsIn(events).map(({ node }) => node))
+  // If only leaders served requests, the refusals of the other nodes are normal.
+  const isLeaderOnly = leaders.size > 0 && history.every(({ node = '', type }) => type !== 'ok' || leaders.has(node))
   const asked = new Map<number, string>()
   for (const { type, process, node, error } of history) {
     if (node === undefined) continue
@@ -69,6 +74,7 @@ function silentNotes({ events, history }: SessionResult): string[] {
     if (type === 'ok') explained.add(asked.get(process) ?? node)
     if (error !== undefined) errors.set(node, (errors.get(node) ?? new Set<string>()).add(error))
     if (type === 'ok' || error === 'not_leader') explained.add(node)
+    if (isLeaderOnly && !leaders.has(node) && type === 'fail' && isResponse(error ?? '')) explained.add(node)
   }
   return [...errors].filter(([node]) => !explained.has(node)).map(([node, seen]) => unservedNote(node, [...seen]))
 }

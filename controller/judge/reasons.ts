@@ -2,9 +2,10 @@
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { TrialError } from '../../cluster/clients/trial.ts'
 import type { NodeId, SystemEvent } from '../../cluster/system/system.ts'
-import { type FaultEvidence, faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { type FaultEvidence, faultsOf, type HungNodes, type Plan } from '../../nemesis/plan.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { outcomeTitles } from '../../results/report/headline.ts'
+import { stillServedText } from '../../results/report/why.ts'
 import type { OutcomeName, SetupError } from '../../results/store/outcome.ts'
 import type { Problem, Reason } from '../../results/store/problems.ts'
 import type { Guarantee } from '../../workloads/definition/guarantee.ts'
@@ -105,7 +106,34 @@ function isStarting(node: NodeId, events: readonly SystemEvent[]): boolean {
   return lives.findLast((event) => 'node' in event && event.node === node)?.type === 'node-started'
 }
 
-export function recoveryProblems({ recovery, unread }: SessionResult): Problem[] {
+/** A hung node may also be behind or unreadable. That is one problem, so the hang is then only a note. */
+export function recoveryProblems(result: SessionResult): Problem[] {
+  const problems = serviceProblems(result)
+  const { hung } = result.recovery ?? {}
+  if (problems.length > 0 || hung === undefined || excuseFor(hung, result) !== undefined) return problems
+  return [stuck('hung node', hungText(hung), `${hung.nodes.join(', ')} stopped responding`)]
+}
+
+/** Names the hung nodes that are not a problem of their own. */
+export function hungNotes(result: SessionResult): string[] {
+  const { hung } = result.recovery ?? {}
+  if (hung === undefined) return []
+  if (serviceProblems(result).length > 0) return [hungText(hung)]
+  const excuse = excuseFor(hung, result)
+  return excuse === undefined ? [] : [`${hungText(hung)}. This does not count as stuck, because ${excuse}`]
+}
+
+function hungText({ forMs, nodes }: HungNodes): string {
+  return `${nodes.join(', ')} had responded earlier, but let every request time out for ${forMs / 1000} s at the end of the run`
+}
+
+function excuseFor({ mayBeNormal, nodes }: HungNodes, { crashes, events }: SessionResult): string | undefined {
+  if (mayBeNormal) return 'healthy followers of this system may ignore requests'
+  if (crashes.length > 0) return 'a crash may explain it'
+  return nodes.every((node) => hasDamagedFiles(node, events)) ? 'faultline had damaged files there' : undefined
+}
+
+function serviceProblems({ recovery, unread }: SessionResult): Problem[] {
   if (!recovery) return []
   if (unread.length > 0 && recovery.servedMs !== undefined) {
     const some = unread.slice(0, 3).join(', ')
@@ -117,13 +145,14 @@ export function recoveryProblems({ recovery, unread }: SessionResult): Problem[]
       ),
     ]
   }
-  const { servedMs, caughtUpMs, behind, boundMs } = recovery
+  const { servedMs, caughtUpMs, behind, boundMs, stillServed } = recovery
   if (servedMs === undefined) {
+    const others = stillServed ? `. ${stillServedText(stillServed)}` : ''
     return [
       stuck(
         'no service',
-        `${boundMs / 1000} s after the last fault, ${behind.join('; ')}`,
-        `no service within ${boundMs / 1000} s`,
+        `${boundMs / 1000} s after the last fault, ${behind.join('; ')}${others}`,
+        `no ${stillServed ? 'full ' : ''}service within ${boundMs / 1000} s`,
       ),
     ]
   }

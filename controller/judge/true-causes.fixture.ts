@@ -290,6 +290,7 @@ function isLastReport([node, text = '']: readonly string[], { run }: Reader): bo
     `reported ${status?.role} in term ${status?.term}, with ${status?.applied} of ${status?.commit} committed entries applied`,
     `reported ${status?.role}, with ${status?.applied} of ${status?.commit} committed entries applied`,
     `last reported ${role?.role} in term ${role?.term} at ${at(role?.us)}`,
+    `last reported ${role?.role} at ${at(role?.us)}`,
     `had been dead since ${at(eventsOf(run, node, 'node-dead').at(-1))}`,
     type === 'ok'
       ? `last served an operation at ${at(timeUs)}`

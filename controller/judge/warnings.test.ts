@@ -55,7 +55,7 @@ test.each([
   ['a system that needs no failover', [writes('n2', 0, 10)], [fault('n1', 2, 5)], false],
   ['a workload without writes', [], [fault('n1', 2, 5)], false],
 ])('%s', (_name, changes, evidence, isWarned) => {
-  expect(warningsOf({ counts: many, changes: changes.flat(), evidence, nodes: 3 })).toEqual(
+  expect(warningsOf({ counts: many, changes: changes.flat(), evidence, events: [], nodes: 3 })).toEqual(
     isWarned ? [{ kind: 'no-failover', longestFaultUs: 3e6 }] : [],
   )
 })
@@ -65,16 +65,32 @@ test.each([
   [90, 10, false],
   [2000, 8000, false],
 ])('%i successful and %i failed operations are few: %s', (ok, fail, isWarned) => {
-  expect(warningsOf({ counts: { ok, fail, info: 0 }, changes: [], evidence: [], nodes: 3 })).toEqual(
+  expect(warningsOf({ counts: { ok, fail, info: 0 }, changes: [], evidence: [], events: [], nodes: 3 })).toEqual(
     isWarned ? [{ kind: 'few-successes', ok, total: ok + fail }] : [],
   )
 })
 
 test('the headline names the warnings', () => {
   const counts = { ok: 90, fail: 906, info: 0 }
-  const warnings = warningsOf({ counts, changes: stalled.flat(), evidence: [fault('n1', 2, 5)], nodes: 3 })
+  const warnings = warningsOf({ counts, changes: stalled.flat(), evidence: [fault('n1', 2, 5)], events: [], nodes: 3 })
   expect(headlineOf({ outcome: 'valid', cause: '', warnings })).toMatchObject({
     title: 'No anomaly found, but few operations succeeded and no failover was tested',
     cause: expect.stringMatching(/^Only 90 of 996 operations succeeded.* Faults of up to 3.0 s stopped all writes/),
   })
+})
+
+test.each([
+  [2.23, 'although n2 became leader during one'],
+  [6, 'no other node was seen to take over'],
+])('the warning agrees with an election at %d s', (seconds, text) => {
+  const event = { type: 'role', role: 'leader', term: 2 } as const
+  const events = [{ type: 'trace', node: 'n2', timeUs: seconds * 1e6, event }] as const
+  const warnings = warningsOf({
+    counts: many,
+    changes: stalled.flat(),
+    evidence: [fault('n1', 2, 5)],
+    events,
+    nodes: 3,
+  })
+  expect(headlineOf({ outcome: 'valid', cause: '', warnings }).cause).toContain(text)
 })

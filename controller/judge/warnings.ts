@@ -3,7 +3,7 @@
  * fixed primary never fails over. The warnings become part of its headline.
  */
 import type { Matched } from 'porcupine-ts/formats'
-import type { NodeId } from '../../cluster/system/system.ts'
+import type { NodeId, SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { isAcknowledgedWrite } from '../../nemesis/schedule.ts'
 import type { Outcome, Warning } from '../../results/store/outcome.ts'
@@ -13,6 +13,7 @@ export interface ValidRun {
   /** The operations that can change data, in the order of their invocations. */
   readonly changes: readonly Matched[]
   readonly evidence: readonly FaultEvidence[]
+  readonly events: readonly SystemEvent[]
   readonly nodes: number
 }
 
@@ -51,7 +52,7 @@ interface Fault extends Period {
 }
 
 /** Warns if the loss of a minority has stopped all writes until the fault ended, and no fault shows a failover. */
-function failoverWarnings({ changes, evidence, nodes }: ValidRun): Warning[] {
+function failoverWarnings({ changes, events, evidence, nodes }: ValidRun): Warning[] {
   const writes = changes.flatMap(({ invocation, completion }): Write[] =>
     completion && isAcknowledgedWrite(completion)
       ? [{ fromUs: invocation.timeUs, untilUs: completion.timeUs, node: completion.node ?? invocation.node }]
@@ -64,7 +65,7 @@ function failoverWarnings({ changes, evidence, nodes }: ValidRun): Warning[] {
   )
   const healthy = writes.slice(0, firstFrom(Math.min(...faults.map(({ fromUs }) => fromUs)), writes))
   const hasOneWriter = new Set(healthy.map(({ node }) => node)).size === 1
-  const stallsUs: number[] = []
+  const stalls: Fault[] = []
   for (const fault of faults.filter(({ name }) => outages.includes(name))) {
     const resumedUs = resumptionUs(fault, writes)
     const before = writes.slice(firstFrom(fault.fromUs - shortestFaultUs, writes), firstFrom(fault.fromUs, writes))
@@ -76,10 +77,20 @@ function failoverWarnings({ changes, evidence, nodes }: ValidRun): Warning[] {
     const lengthUs = fault.untilUs - fault.fromUs
     const overlapping = faults.filter(({ fromUs, untilUs }) => fromUs < fault.untilUs && untilUs > fault.fromUs)
     const isMinority = new Set(overlapping.flatMap((each) => each.nodes)).size * 2 < nodes
-    if (resumedUs === undefined && isMinority && lengthUs >= shortestFaultUs) stallsUs.push(lengthUs)
+    if (resumedUs === undefined && isMinority && lengthUs >= shortestFaultUs) stalls.push(fault)
   }
-  if (writes.length === 0 || stallsUs.length === 0) return []
-  return [{ kind: 'no-failover', longestFaultUs: Math.max(...stallsUs) }]
+  if (writes.length === 0 || stalls.length === 0) return []
+  const longestFaultUs = Math.max(...stalls.map(({ fromUs, untilUs }) => untilUs - fromUs))
+  const elected = electionsIn(events).find(({ node, timeUs }) =>
+    stalls.some((fault) => fault.fromUs <= timeUs && timeUs <= fault.untilUs && !fault.nodes.includes(node)),
+  )
+  return [{ kind: 'no-failover', longestFaultUs, ...(elected && { elected: elected.node }) }]
+}
+
+export function electionsIn(events: readonly SystemEvent[]): { readonly node: NodeId; readonly timeUs: number }[] {
+  return events
+    .filter((each) => each.type === 'trace')
+    .filter(({ event }) => event.type === 'role' && event.role === 'leader')
 }
 
 /** When the first write succeeded that was sent during the fault to a node that it did not hit. Absent if none did in time. */

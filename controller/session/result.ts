@@ -65,6 +65,15 @@ export function requestStatuses(system: System, done: (statuses: readonly NodeSt
   }
 }
 
+/** Adds to a failed recovery what the clients were served after the heal, because the probe is no part of the history. */
+export function withLaterService(recovery: Recovery, history: readonly HistoryEvent[], healedUs: number): Recovery {
+  if (recovery.servedMs !== undefined) return recovery
+  const served = history.filter(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)
+  if (served.length === 0) return recovery
+  const nodes = [...new Set(served.flatMap(({ node }) => node ?? []))].sort()
+  return { ...recovery, stillServed: { nodes, functions: [...new Set(served.map(({ f }) => f))].sort() } }
+}
+
 /** Counts the messages that the system has carried since `before`, for the ops of this history. */
 export function trafficSince(
   before: MessageCounts | undefined,

@@ -187,7 +187,7 @@ describe('a cluster that does not recover is stuck, and gets no sweep', () => {
     expect(run.phases).toEqual(['start', 'main', 'recover', 'final', 'over'])
     expect(result.recovery).toMatchObject({
       boundMs: 4_000,
-      behind: [expect.stringContaining('no node served a request')],
+      behind: [expect.stringContaining("no node served the probe's write")],
     })
     expect(result.recovery?.servedMs).toBeUndefined()
     expect(result.nodes).toHaveLength(2)

@@ -13,6 +13,7 @@ import type { MessageCounts, NodeStatus, SystemEvent } from '../../cluster/syste
 import { probeValue } from '../../cluster/system/workload-spec.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
+import { checkHungNodes, suspectsOf } from '../../nemesis/hung-nodes.ts'
 import type { PlannedFault, Recovery } from '../../nemesis/plan.ts'
 import { remainingBackoffMs } from '../../nemesis/recovery.ts'
 import { isAcknowledgedWrite, Schedule } from '../../nemesis/schedule.ts'
@@ -26,7 +27,7 @@ import { Clients } from './clients.ts'
 import { EventLog } from './event-log.ts'
 import { FailFast } from './fail-fast.ts'
 import { FinalReads, type FinalReadsOptions } from './final-reads.ts'
-import { requestStatuses, type SessionResult, trafficSince } from './result.ts'
+import { requestStatuses, type SessionResult, trafficSince, withLaterService } from './result.ts'
 import { sweep } from './sweep.ts'
 import { type Alarm, type Watcher, watcherIfAny } from './watcher.ts'
 
@@ -65,6 +66,8 @@ export class Session {
   #shortened: SessionResult['shortened']
   #baseline: Baseline | undefined
   #recovery: Recovery | undefined
+  /** When the last check of the recovery began, on the history's clock. */
+  #healedUs = 0
   #startError: Error | undefined
   #messagesBefore: MessageCounts | undefined
   #traffic: Traffic | undefined
@@ -260,7 +263,39 @@ export class Session {
   #final(): void {
     const reads = this.#finalReads
     this.#enter('final')
-    reads?.run({ baseline: this.#baseline, boundMs: this.#recoveryMs() }, () => this.#sweep(reads))
+    reads?.run({ baseline: this.#baseline, boundMs: this.#recoveryMs() }, () =>
+      this.#findHungNodes(() => this.#sweep(reads)),
+    )
+  }
+
+  /** Sends no request if the final reads got a response from every node. The status of built-in nodes shows a hang. */
+  #findHungNodes(then: () => void): void {
+    const { clock, kind, plan, system } = this.#options
+    const { probes, timeoutMs } = this.#probes()
+    const recovery = this.#recovery
+    if (!kind.isBlackBox || this.#isInterrupted || !recovery || recovery.absent || probes(1).length === 0) return then()
+    const history = this.history?.events ?? []
+    const healedUs = this.#healedUs
+    // If no node serves clients, the failed recovery says it all.
+    if (!history.some(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)) return then()
+    const faultsUs = (this.#schedule?.evidence() ?? []).flatMap(({ beganUs }) => beganUs ?? [])
+    const healthyUntilUs = Math.min(plan.durationMs * 1000, ...faultsUs)
+    const options = { system, clock, probes, timeoutMs, history, healedUs, healthyUntilUs, boundMs: this.#recoveryMs() }
+    const suspects = suspectsOf(options)
+    if (suspects.length === 0) return then()
+    const cancel = checkHungNodes(suspects, {
+      ...options,
+      done: (hung) => {
+        this.#cancelTimer = () => undefined
+        if (hung) this.#recovery = { ...recovery, hung }
+        then()
+      },
+    })
+    // No client runs now whose end would finish an interrupted session.
+    this.#cancelTimer = () => {
+      cancel()
+      clock.after(0, () => this.#collectStatuses())
+    }
   }
 
   #probes(): ReturnType<typeof probesOf> {
@@ -302,6 +337,7 @@ export class Session {
     const { system, clock } = this.#options
     if (this.#phase !== 'recover') this.#enter('recover')
     const { probes, timeoutMs } = this.#probes()
+    this.#healedUs = clock.monotonicUs() - this.#startUs
     const awaitOp = probes(1).length > 0 ? undefined : this.#clients?.awaitOp.bind(this.#clients)
     this.#cancelTimer =
       system.hasOpenFaults?.() || this.#schedule?.hasOpenFaults()
@@ -350,7 +386,7 @@ export class Session {
       events: this.#log.events,
       evidence: this.#schedule?.evidence() ?? [],
       ...(this.#baseline && { baseline: this.#baseline }),
-      recovery: this.#recovery,
+      recovery: this.#recovery && withLaterService(this.#recovery, this.history?.events ?? [], this.#healedUs),
       nodes,
       unread: this.#finalReads?.unread ?? [],
       crashes,
@@ -400,7 +436,7 @@ export class Session {
 }
 
 function hasRecovered(recovery: Recovery | undefined): boolean {
-  return recovery?.servedMs !== undefined && recovery.behind.length === 0
+  return recovery?.servedMs !== undefined && recovery.behind.length === 0 && recovery.hung?.mayBeNormal !== false
 }
 
 /** The exit of a node whose membership has changed may turn out to be no crash. */

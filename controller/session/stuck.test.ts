@@ -18,6 +18,7 @@ interface Cluster extends Partial<Pick<Script, 'nodes' | 'status' | 'hasOneLeade
   readonly latencyMs?: number
   /** A link is cut for so long, until the main phase ends after 40 s. */
   readonly cut?: { readonly seconds: number; readonly isByFirewall: boolean }
+  readonly interruptAtUs?: number
   /** Replaces the response of the single copy behind all nodes. */
   readonly instead?: (call: Call) => Answer | undefined
 }
@@ -33,6 +34,7 @@ function run(describe: (isLate: () => boolean) => Cluster) {
     latencyMs = 0,
     servingNodes,
     cut,
+    interruptAtUs,
     ...script
   } = describe(() => isLate)
   const stored = new Map<string, unknown[]>()
@@ -80,13 +82,15 @@ function run(describe: (isLate: () => boolean) => Cluster) {
     scheduler.after(40e6, () => system.emit(healed))
   }
   let result: SessionResult | undefined
-  new Session({
+  const session = new Session({
     parts: { workload: workloadNamed(workload), faults },
     ...{ plan, system, clock: scheduler, kind: { isBlackBox: true, operations } },
     ...{ onHistory: () => undefined, onSystem: () => undefined },
     onPhase: (phase) => (isLate ||= phase === 'recover'),
     done: (ended) => (result = ended),
-  }).start()
+  })
+  session.start()
+  if (interruptAtUs) scheduler.after(interruptAtUs, () => session.interrupt())
   while (result === undefined && scheduler.step());
   return { ...judge(plan, workloadNamed(workload), result!), asked: new Set(system.calls.map(({ node }) => node)) }
 }
@@ -154,6 +158,25 @@ test.each<[string, (isLate: () => boolean) => Cluster, string?]>([
       instead: ({ node, timeUs }) => (node !== 'n2' && timeUs > 4e6 && timeUs < 13e6 ? refusal : undefined),
     }),
   ],
+  [
+    'a node that served at first refuses',
+    (isLate) => ({ workload: 'append', instead: ({ node }) => (node === 'n3' && isLate() ? refusal : undefined) }),
+  ],
+  [
+    'a node hangs for 12 s after the faults',
+    () => ({
+      workload: 'append',
+      instead: ({ node, timeUs }) => (node === 'n3' && timeUs > 4e6 && timeUs < 17e6 ? 'silent' : undefined),
+    }),
+  ],
+  [
+    'only the leader responds, and it changes',
+    (isLate) => ({
+      workload: 'append',
+      instead: ({ node }) => (node === (isLate() ? 'n2' : 'n1') ? undefined : 'silent'),
+    }),
+    'n1 had responded earlier',
+  ],
 ])('a healthy cluster is not stuck if %s', (_title, cluster, note) => {
   const { outcome, cause, notes } = run(cluster)
   expect(outcome, cause).toBe('valid')
@@ -210,6 +233,19 @@ test.each<[string, (isLate: () => boolean) => Cluster, string]>([
     () => ({ workload: 'g-set', instead: ({ node }) => (node === 'n3' ? 'silent' : undefined) }),
     'set at n3',
   ],
+  [
+    'a node that served at first hangs',
+    (isLate) => ({ workload: 'append', instead: ({ node }) => (node === 'n3' && isLate() ? 'silent' : undefined) }),
+    'n3 had responded earlier, but let every request time out',
+  ],
+  [
+    'all followers hang that refused at first',
+    (isLate) => ({
+      workload: 'append',
+      instead: ({ node }) => (node === 'n1' ? undefined : isLate() ? 'silent' : refusal),
+    }),
+    'n2, n3 had responded earlier',
+  ],
   ['a second leader stays', (isLate) => ({ workload: 'append', hasOneLeader: () => !isLate() }), 'one leader'],
   [
     'a node falls behind the others of its shard',
@@ -229,4 +265,23 @@ test.each<[string, (isLate: () => boolean) => Cluster, string]>([
   ],
 ])('a cluster is stuck if %s', (_title, cluster, text) => {
   expect(run(cluster)).toMatchObject({ outcome: 'stuck', cause: expect.stringContaining(text) })
+})
+
+test('a failed recovery names what the history shows to be served', () => {
+  const { cause, notes, title } = run((isLate) => ({
+    workload: 'append',
+    instead: ({ node, request }) => (isLate() && (node === 'n3' || request.f !== 'read') ? 'silent' : undefined),
+  }))
+  expect(title).toContain('no full service')
+  expect(cause).toMatch(/no node served the probe's append .* Other operations \(read\) later succeeded at n1, n2$/)
+  expect(notes.join()).toContain('n3 had responded earlier')
+})
+
+test('an interrupt ends the wait for a hung node', () => {
+  const outcome = run((isLate) => ({
+    workload: 'append',
+    interruptAtUs: 18e6,
+    instead: ({ node }) => (node === 'n3' && isLate() ? 'silent' : undefined),
+  }))
+  expect(outcome).toMatchObject({ outcome: 'vacuous', isInterrupted: true })
 })

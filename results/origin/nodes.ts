@@ -120,20 +120,33 @@ export function lastReports(
     return {
       node,
       ...(stopped && { stopped }),
-      ...(status && {
-        status: { role: status.role, term: status.term, commit: status.commit, applied: status.applied },
-      }),
+      ...(status && { status: reportedPart(status, events) }),
       ...(role && { role }),
       ...(last && { operation: { timeUs: last.timeUs, ...(error !== undefined && { error }) } }),
     }
   })
 }
 
+/** Leaves out the fields that the tester has filled in. A node that does not lead may also be a candidate. */
+function reportedPart(status: NodeStatus, events: readonly SystemEvent[]): NonNullable<LastReport['status']> {
+  const { applied, commit, isPartial, node, role, term } = status
+  if (!isPartial) return { role, term, commit, applied }
+  const isTermReported = lastRole(node, events)?.term === term
+  return { role: role === 'follower' ? 'non-leader' : role, term: isTermReported ? term : 0, applied }
+}
+
 function lastRole(node: string, events: readonly SystemEvent[]): LastReport['role'] {
-  const last = events.findLast((each) => each.type === 'trace' && each.node === node && each.event.type === 'role')
-  if (last?.type !== 'trace' || last.event.type !== 'role') return undefined
-  const { role, term, isAmbiguous } = last.event
-  return { role, ...(term > 0 && !isAmbiguous && { term }), timeUs: last.timeUs }
+  const roles = events.flatMap((each) =>
+    each.type === 'trace' && each.node === node && each.event.type === 'role'
+      ? { ...each.event, timeUs: each.timeUs }
+      : [],
+  )
+  const [before, last] = [roles.at(-2), roles.at(-1)]
+  if (last === undefined) return undefined
+  const { role, term, isAmbiguous, timeUs } = last
+  // A polled leader that steps down gives no term, so the event repeats the one in which it led.
+  const isRepeated = role !== 'leader' && before?.role === 'leader' && before.term === term
+  return { role, ...(term > 0 && !isAmbiguous && !isRepeated && { term }), timeUs }
 }
 
 function startedNodes(events: readonly SystemEvent[]): ReadonlySet<string> {

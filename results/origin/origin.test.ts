@@ -4,6 +4,7 @@ import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { explain } from '../report/why.ts'
 import { shownOperation } from '../store/operations.ts'
+import { lastReports } from './nodes.ts'
 import { type Observed, originOf } from './origin.ts'
 
 const nodes = ['n1', 'n2', 'n3']
@@ -172,3 +173,25 @@ function fault(name: string, beganS: number, endedS: number): FaultEvidence {
 function idle({ effect: _effect, ...evidence }: FaultEvidence): FaultEvidence {
   return evidence
 }
+
+test.each([
+  ['leader', false, { role: 'leader', term: 2, applied: 258 }],
+  ['leader', true, { role: 'leader', term: 0, applied: 258 }],
+  ['follower', true, { role: 'non-leader', term: 0, applied: 258 }],
+])(
+  'the last report of a polled %s has only what it reported; its term is counted: %s',
+  (role, isAmbiguous, reported) => {
+    const node = 'n1'
+    const events = [
+      { type: 'node-started', node, timeUs: 0 },
+      {
+        type: 'trace',
+        node,
+        timeUs: 1,
+        event: { type: 'role', role: 'leader', term: 2, ...(isAmbiguous && { isAmbiguous }) },
+      },
+    ] as const
+    const status = { node, role, term: 2, leader: undefined, commit: 258, applied: 258, counters: {}, isPartial: true }
+    expect(lastReports({ events, operations: [], statuses: [status] }, 2)[0]?.status).toEqual(reported)
+  },
+)

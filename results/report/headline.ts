@@ -41,10 +41,16 @@ const warningTitles: Readonly<Record<Warning['kind'], string>> = {
 }
 
 function warningText(warning: Warning): string {
-  return warning.kind === 'few-successes'
-    ? `Only ${count(warning.ok)} of ${plural(warning.total, 'operation')} succeeded, so bugs are easily missed.`
-    : `Faults of up to ${(warning.longestFaultUs / 1e6).toFixed(1)} s stopped all writes, and no other node took over. ` +
-        'If the system should fail over, use longer faults. `check-system` measures how long they must be.'
+  if (warning.kind === 'few-successes')
+    return `Only ${count(warning.ok)} of ${plural(warning.total, 'operation')} succeeded, so bugs are easily missed.`
+  const successor =
+    warning.elected === undefined
+      ? 'and no other node was seen to take over'
+      : `although ${warning.elected} became leader during one`
+  return (
+    `Faults of up to ${(warning.longestFaultUs / 1e6).toFixed(1)} s stopped all writes, ${successor}. ` +
+    'If the system should fail over, use longer faults. `check-system` measures how long they must be.'
+  )
 }
 
 /** The lines of a headline below its title. */

@@ -17,6 +17,7 @@ import { notesOf } from './notes.ts'
 import { listedProblems, problemLines } from './problems.ts'
 import { responseLines } from './responses.ts'
 import { upgradeOf, upgradeText } from './versions.ts'
+import { stillServedText } from './why.ts'
 
 const barWidth = 40
 const textWidth = 34
@@ -221,10 +222,14 @@ function recoveryText({ outcome, evidence, operations }: LoadedRun): string {
 }
 
 /** How soon the system recovered after the last heal. */
-function recoverySentence({ servedMs, caughtUpMs, behind, boundMs }: Recovery): string {
+function recoverySentence({ servedMs, caughtUpMs, behind, boundMs, hung, stillServed }: Recovery): string {
   const bound = duration(boundMs * 1000)
-  if (servedMs === undefined) return `After the last heal, no client was served within ${bound}.`
+  if (servedMs === undefined) {
+    const others = stillServed ? ` ${stillServedText(stillServed)}.` : ''
+    return `After the last heal, the system did not recover within ${bound}.${others}`
+  }
   const served = `After the last heal, requests were served within ${duration(servedMs * 1000)}`
+  if (hung && behind.length === 0) return `${served}, but ${hung.nodes.join(', ')} no longer responded.`
   if (caughtUpMs !== undefined) return `${served}, and every node had caught up after ${duration(caughtUpMs * 1000)}.`
   if (behind.length === 0) return `${served}.`
   return `${served}, but not every node caught up within ${bound} (${behind.join('; ')}).`

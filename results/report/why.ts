@@ -1,4 +1,5 @@
 /** Writes the cause in the headline of a run from the facts of its origin. */
+import type { Recovery } from '../../nemesis/plan.ts'
 import type { Cut, Deaths, Election, Fact, LastReport, Loss, NearEvent, Response } from '../store/origin.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
@@ -220,9 +221,14 @@ function faultSentence({ response, fault: named, isOwn }: Extract<Fact, { type: 
   return `The fault ${fault} on ${target} ${when} ${responseText(response)} (${effect})`
 }
 
+export function stillServedText({ functions, nodes }: NonNullable<Recovery['stillServed']>): string {
+  return `Other operations (${functions.join(', ')}) later succeeded at ${nodes.join(', ')}`
+}
+
 function reportSentence({ node, stopped, status, role, operation }: LastReport): string {
   const inTerm = (term = 0): string => (term > 0 ? ` in term ${term}` : '')
-  const progress = status && `${status.applied} of ${status.commit} committed entries applied`
+  const ofCommitted = status?.commit === undefined ? '' : ` of ${status.commit} committed`
+  const progress = `${status?.applied}${ofCommitted} entries applied`
   const parts = [
     stopped && `had been ${stopped.state} since ${moment(stopped.sinceUs)}`,
     status && `reported ${status.role === 'unknown' ? '' : `${status.role}${inTerm(status.term)}, with `}${progress}`,

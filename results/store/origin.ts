@@ -171,7 +171,7 @@ export interface LastReport {
   readonly node: string
   readonly stopped?: { readonly state: string; readonly sinceUs: number }
   /** Its response to the status request at the end of the run. */
-  readonly status?: Pick<NodeStatus, 'role' | 'term' | 'commit' | 'applied'>
+  readonly status?: Pick<NodeStatus, 'role' | 'term' | 'applied'> & { readonly commit?: number }
   /** Its last change of role, if it gave no status. */
   readonly role?: { readonly role: string; readonly term?: number; readonly timeUs: number }
   /** The result of the last operation that was sent to it. `error` is absent if that succeeded. */

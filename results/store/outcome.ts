@@ -136,7 +136,12 @@ export interface Problem extends Reason {
 export type Warning =
   | { readonly kind: 'few-successes'; readonly ok: number; readonly total: number }
   /** Faults of a minority stopped all writes until they ended, and no fault led to a failover. */
-  | { readonly kind: 'no-failover'; readonly longestFaultUs: number }
+  | {
+      readonly kind: 'no-failover'
+      readonly longestFaultUs: number
+      /** A node that became leader during such a fault, although no write succeeded. */
+      readonly elected?: string
+    }
 
 export interface Outcome extends AuditResult {
   readonly outcome: OutcomeName
