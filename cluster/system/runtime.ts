@@ -169,14 +169,42 @@ export interface Search {
   drawWorld(random: Random, nodes: number): World
 }
 
-/** Why faults do not work, by `NAME` or `NAME:TARGET`. A function is a trial, which runs only if its fault is wanted. */
+/**
+ * Why faults do not work, by `NAME` or `NAME:TARGET`. A function is a trial on this machine, which runs only if its fault
+ * is wanted. All other reasons must hold on every machine.
+ */
 export type Reasons = Readonly<Record<string, string | undefined | (() => string | undefined)>>
+
+/** The reasons of the trials that fail on a machine, by the name of the fault. */
+export type FailedTrials = Readonly<Record<string, string>>
+
+let assumed: FailedTrials | undefined
+
+/** Makes all runtimes respond as on a machine where only these trials fail, until the returned function is called. */
+export function assumeMachine(failed: FailedTrials): () => void {
+  const before = assumed
+  assumed = failed
+  return () => {
+    assumed = before
+  }
+}
+
+/** The same for the duration of one synchronous call. */
+export function onMachine<Result>(failed: FailedTrials, call: () => Result): Result {
+  const restore = assumeMachine(failed)
+  try {
+    return call()
+  } finally {
+    restore()
+  }
+}
 
 /** Implements `whyNot` with a table. The reason for a name applies to all its targets. */
 export function reasonIn(reasons: Reasons, fault: string): string | undefined {
   const lookUp = (key = ''): string | undefined => {
     const reason = Object.hasOwn(reasons, key) ? reasons[key] : undefined
-    return typeof reason === 'function' ? reason() : reason
+    if (typeof reason !== 'function') return reason
+    return assumed ? assumed[key] : reason()
   }
   return lookUp(fault) ?? lookUp(fault.split(':', 1)[0])
 }

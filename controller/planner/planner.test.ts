@@ -1,8 +1,10 @@
-import { expect, test } from 'vitest'
-import { whyNoTracing } from '../../cluster/disk/tracer/traced-disk.ts'
+import { beforeAll, expect, test } from 'vitest'
+import { assumeMachine } from '../../cluster/system/runtime.ts'
 import { faultsOf } from '../../nemesis/plan.ts'
 import { parseSeed } from '../plan/seed.ts'
 import { plansOfCommand, runsOfCommand } from './commands.fixture.ts'
+
+beforeAll(() => assumeMachine({}))
 
 const runsOf = (command: string, count?: number) => runsOfCommand(command.split(' '), count)
 
@@ -65,13 +67,7 @@ test.for([
   ['v2-plain-1', 3, true],
   ['v2-plain-1', 2, false],
   ['1', 3, false],
-] as const)(
-  'with seed %s and %s nodes of a third-party system, disk:flip is drawn: %s',
-  ([seed, nodes, is], { skip }) => {
-    skip(whyNoTracing() !== undefined, whyNoTracing())
-    const [plan] = plansOfCommand(
-      `run --system etcd --faults disk --time 300 --nodes ${nodes} --seed ${seed}`.split(' '),
-    )
-    expect(faultsOf(plan!).some(({ target }) => target.pick === 'flip')).toBe(is)
-  },
-)
+] as const)('with seed %s and %s nodes of a third-party system, disk:flip is drawn: %s', ([seed, nodes, is]) => {
+  const [plan] = plansOfCommand(`run --system etcd --faults disk --time 300 --nodes ${nodes} --seed ${seed}`.split(' '))
+  expect(faultsOf(plan!).some(({ target }) => target.pick === 'flip')).toBe(is)
+})

@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { assumeMachine } from '../../cluster/system/runtime.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
@@ -12,6 +13,8 @@ import type { PlanOptions } from '../plan/options.ts'
 import { readPlan } from '../plan/read-plan.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { planOf } from './planner.ts'
+
+beforeAll(() => assumeMachine({}))
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-vary-'))
 afterAll(() => rmSync(root, { recursive: true }))

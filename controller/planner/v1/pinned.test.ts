@@ -1,15 +1,15 @@
 /** The seeds of 0.2.0 give the plans and the simulated runs that they gave there. Never edit the stored hashes. */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import { whyNoPower } from '../../../cluster/disk/power/power-cuts.ts'
-import { whyNoTracing } from '../../../cluster/disk/tracer/traced-disk.ts'
-import { whyNoHosts } from '../../../cluster/runtimes/third-party/hosts.ts'
+import { assumeMachine } from '../../../cluster/system/runtime.ts'
 import { runSimulated } from '../../simulate/simulate.ts'
 import { plansOfCommand } from '../commands.fixture.ts'
 import { planOf } from '../planner.ts'
-import { hashOf, pinnedPart, pinnedRuns, portableSystems, withSeeds } from './fixtures/pinned.ts'
+import { hashOf, pinnedPart, pinnedRuns, withSeeds } from './fixtures/pinned.ts'
+
+beforeAll(() => assumeMachine({}))
 
 const stored = (name: string) => JSON.parse(readFileSync(new URL(`fixtures/${name}`, import.meta.url), 'utf8'))
 const { hashes, optionNames } = stored('plans.json')
@@ -29,10 +29,7 @@ function hashOfCommand(command: string): string {
 
 const bySystem = Map.groupBy(Object.keys(hashes), (command) => /--system (\S+)/.exec(command)?.[1] ?? 'known bugs')
 
-test.for([...bySystem])('the plans of %s are those of 0.2.0', ([system, commands], { skip }) => {
-  const isPortable = system === 'known bugs' || portableSystems.includes(system)
-  const missing = isPortable ? undefined : (whyNoTracing() ?? whyNoPower() ?? whyNoHosts())
-  skip(missing !== undefined, missing)
+test.for([...bySystem])('the plans of %s are those of 0.2.0', ([, commands]) => {
   expect(commands.filter((command) => hashOfCommand(command) !== hashes[command])).toEqual([])
 })
 
