@@ -7,7 +7,7 @@ import { outcomes } from '../results/store/outcome.ts'
 import { DamagedRunError, StoreError } from '../results/store/store.ts'
 import { helpLayout, loadCommand } from './commands/help.ts'
 import { commands } from './commands/index.ts'
-import { usageOf } from './commands/parse-error.ts'
+import { usageIn, usageOf } from './commands/parse-error.ts'
 import { allowUserModules } from './plan/user-modules.ts'
 import { version } from './run/environment.ts'
 import { handleUncaught } from './terminal/uncaught.ts'
@@ -107,7 +107,12 @@ function explain(error: unknown): number {
     return exitUsage
   }
   if (error instanceof UsageError) {
-    printUsage(error.usage)
+    printUsage(
+      usageIn(
+        program.commands.find((each) => each.name() === typed),
+        error,
+      ),
+    )
     return exitUsage
   }
   if (error instanceof DamagedRunError) {

@@ -72,7 +72,7 @@ export function storedCounts(dir: string): Pick<CampaignRun, 'situations' | 'tal
 }
 
 export function finishedRun(
-  { id, mode, group, plan, repeat }: PlannedRun,
+  { id, mode, group, plan, repeat, isSteered }: PlannedRun,
   outcome: Outcome,
   more: Pick<CampaignRun, 'seconds' | 'dir' | 'systemVersion' | 'situations' | 'tally'>,
 ): FinishedRun {
@@ -90,6 +90,7 @@ export function finishedRun(
     ...(bug === undefined ? {} : { bug }),
     ...more,
     ...(repeat === undefined ? {} : { repeat }),
+    ...(isSteered && { isSteered }),
   }
   return { run, plan, outcome }
 }

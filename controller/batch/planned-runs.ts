@@ -12,11 +12,10 @@ import type { Outcome } from '../../results/store/outcome.ts'
 import { defaults, type PlanOptions } from '../plan/options.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { numberOf, seedAfter, seedText } from '../plan/seed.ts'
-import { planOf } from '../planner/planner.ts'
+import { planOf, repeatablePlan } from '../planner/planner.ts'
 import { longestTimeoutMs } from '../planner/ranges.ts'
 import { repertoireOf } from '../planner/repertoire.ts'
 import { switchesFor, withCampaignChoices } from '../planner/v1/planner.ts'
-import { repeatCommand } from '../run/environment.ts'
 import { Steering } from './steering.ts'
 
 /** One run, ready to be done on any machine. */
@@ -29,6 +28,8 @@ export interface PlannedRun {
   readonly plan: Plan
   /** The command that repeats the run; absent if it is not a part of the campaign's plan. */
   readonly repeat?: string
+  /** The campaign has added options, so the seed alone draws another plan. Default: false. */
+  readonly isSteered?: boolean
 }
 
 /** Runs in order. Their plans are drawn when they are needed, as there may be millions of them. */
@@ -65,11 +66,16 @@ export function simulatedRuns(options: PlanOptions, count: number, workloads: re
       const open = withCampaignChoices({ ...options, ...(workload && { workload }), seed, isSimulated: true })
       // The results must not depend on the order in which threads finish. So only the first run gets the named faults.
       const asked = seen && seed === options.seed ? new Steering().steered(open, emptyTally) : open
-      const plan = planOf(asked)
-      return { id, mode: 'sim', group: asWord(plan.workload.name), plan, repeat: repeatCommand(asked) }
+      return drawnRun(id, asked, asked !== open)
     },
     repertoire: () => repertoireOfAll({ ...options, isSimulated: true }, { workloads }),
   }
+}
+
+function drawnRun(id: string, asked: PlanOptions, isSteered: boolean): ReturnType<PlannedRuns['planned']> {
+  const { plan, repeat } = repeatablePlan(asked)
+  const mode = asked.isSimulated ? 'sim' : 'real'
+  return { id, mode, group: asWord(plan.workload.name), plan, repeat, ...(isSteered && { isSteered }) }
 }
 
 /** The content of `campaign.json`. */
@@ -127,7 +133,7 @@ export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): 
     planned(id) {
       const asked = options.get(id)
       if (asked === undefined) throw new Error(`the campaign has no run ${id}`)
-      return { id, mode: 'real', group: groupOf(id), plan: planOf(asked), repeat: repeatCommand(asked) }
+      return { id, mode: 'real', group: groupOf(id), ...repeatablePlan(asked) }
     },
     repertoire() {
       const groups = new Map(runs.map(({ id, asked }) => [groupOf(id), asked]))
@@ -164,8 +170,7 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
       const drawn = withCampaignChoices({ ...common, ...named, seed, ...switches })
       const open = seen ? steering.steered(drawn, seen) : drawn
       const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
-      const plan = planOf(asked)
-      return { id, mode: 'real', group: asWord(plan.workload.name), plan, repeat: repeatCommand(asked) }
+      return drawnRun(id, asked, asked !== drawn)
     },
     repertoire: () => repertoireOfAll({ ...common, ...switches, seed: String(firstSeed) }, { workloads, faultSets }),
     learn({ opTimeoutMs }, { counts, outcome }) {

@@ -12,6 +12,8 @@ const leastMs = { sim: 0, real: 60_000 }
 const retestShare = 0.01
 /** The runs keep at least this share of the time. */
 const runsShare = 0.5
+/** A campaign that ends this much before its limit says why. */
+const noticeableMs = 5_000
 
 /** The number of findings that wait for each kind of work. */
 export interface Pending {
@@ -60,6 +62,13 @@ export class Budget {
   hasTimeForRun({ shrinks, retests, confirmations = 0 }: Pending): boolean {
     const neededMs = (shrinks + confirmations) * this.#usualMs('shrinks') + retests * this.#usualMs('retests')
     return this.leftMs > this.#longestRunMs + Math.min(neededMs, this.#forMs * (1 - runsShare))
+  }
+
+  /** Explains an early end; `undefined` if hardly any time is left, or enough for a run. */
+  unusedText(): string | undefined {
+    const { leftMs } = this
+    if (leftMs < noticeableMs || leftMs > this.#longestRunMs) return undefined
+    return `ending ${Math.floor(leftMs / 1000)} s early, because a run takes up to ${Math.ceil(this.#longestRunMs / 1000)} s with its start and recovery; a shorter --time fits more runs`
   }
 
   /** The time for the next finding. If the time is too short for all, the first ones get enough for a few runs. */

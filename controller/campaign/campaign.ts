@@ -6,6 +6,7 @@
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
+import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { isExplained } from '../../results/findings/findings.ts'
@@ -98,6 +99,8 @@ export class Campaign {
       mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(this.#pending(mode))
       mayGoOn &&= mode === 'real' || this.results.notSimulated === undefined
     }
+    const unused = this.results.left > 0 && !this.#options.signal.aborted ? budget.unusedText() : undefined
+    if (unused !== undefined) console.log(unused)
   }
 
   #pending(mode: Mode): Pending {
@@ -187,8 +190,9 @@ export class Campaign {
       removeRun(root, readRow(root, basename(run.dir)))
     if (run.mode === 'sim' && !isFirst) return undefined
     const cause = run.outcome === 'valid' && run.title === undefined ? '' : `\n  ${run.cause}`
+    const name = run.isSteered ? `${run.id} (steered)` : run.id
     return (
-      `${run.id.padEnd(48)} ${run.outcome.padEnd(10)} ${run.seconds.toFixed(1)} s  ${run.dir ?? ''}`.trimEnd() + cause
+      `${name.padEnd(48)} ${run.outcome.padEnd(10)} ${run.seconds.toFixed(1)} s  ${run.dir ?? ''}`.trimEnd() + cause
     )
   }
 
@@ -199,10 +203,11 @@ export class Campaign {
   end(next?: string): number {
     const { root, signal, dir } = this.#options
     const { left } = this.results
-    if (next !== undefined && left > 0 && (signal.aborted || Number.isFinite(left)))
-      console.log(
-        `${Number.isFinite(left) ? `${count(left)} more were not run` : 'interrupted'}; continue with ${next}`,
-      )
+    // A refused command would be refused again.
+    if (next !== undefined && left > 0 && !(this.#crash instanceof UsageError)) {
+      const rest = signal.aborted ? 'interrupted' : 'later seeds were not run'
+      console.log(`${Number.isFinite(left) ? `${count(left)} more were not run` : rest}; continue with ${next}`)
+    }
     const summary = this.#write({ isOver: true })
     const counts = Object.entries(summary.outcomes).map(([outcome, times]) => `${times} ${outcome}`)
     console.log(`${plural(summary.finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}`)

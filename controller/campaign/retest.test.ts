@@ -101,3 +101,14 @@ test('a new finding reserves time for shrinking, but at most half of it', () => 
     300_000, 93_000, 60_000,
   ])
 })
+
+test('a campaign says why it ends early only if the next run would not fit', () => {
+  let nowMs = 0
+  const budget = new Budget({ mode: 'real', system: 'raft-kv' }, 180_000, () => nowMs)
+  budget.addRun(61)
+  expect(budget.unusedText()).toBeUndefined()
+  nowMs += 123_000
+  expect(budget.unusedText()).toMatch(/^ending 57 s early, because a run takes up to 61 s/)
+  nowMs += 56_000
+  expect(budget.unusedText()).toBeUndefined()
+})

@@ -7,7 +7,7 @@ const topics: Readonly<Record<string, string>> = {
   Runs: '--runs --seeds --first-seed --for --seed --world --plan --vary --plain --keep-going --resume',
   System: '--system --nodes --set --bug',
   Workload: '--workload --workloads --with --clients --time --op-timeout --sessions',
-  Faults: '--faults --fault-length --calm --scenarios --no-scenarios --changes --no-changes',
+  Faults: '--faults --without --fault-length --calm --scenarios --no-scenarios --changes --no-changes',
   Checks: '--recovery --availability',
   Debugging: '--fail-fast --keep-running --trace --from --until',
   Output: '--root --name --limit --quiet --json',

@@ -4,11 +4,11 @@ import { Command } from 'commander'
 import { masked, storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
-import { failuresOf, focusedOn, type RunFailure } from '../../results/findings/failures.ts'
+import { failuresOf, type RunFailure } from '../../results/findings/failures.ts'
 import type { Finding } from '../../results/findings/finding.ts'
 import { workloadsOf } from '../../results/findings/findings.ts'
-import { findingOf, isOwn } from '../../results/findings/grouping.ts'
-import { resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
+import { findingOf } from '../../results/findings/grouping.ts'
+import { headedBy, resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
 import { readFindings, storeIssue } from '../../results/findings/store.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { defaultRoot, readRun } from '../../results/store/store.ts'
@@ -65,9 +65,7 @@ function remember(root: string, { signature, sightings }: Finding, known: string
 
 function print(finding: Finding | undefined, run: LoadedRun): void {
   const { name, options } = run.plan.system
-  // The run may have other failures too, and one of them as its headline.
-  const outcome = finding && run.outcome && focusedOn(name, run.outcome, (failure) => isOwn(failure, finding))
-  const text = issueText(finding, outcome ? { ...run, outcome } : run, optionsOf(name))
+  const text = issueText(finding, finding ? headedBy(finding, run) : run, optionsOf(name))
   // Runs of version 0.1.0 have stored their passwords.
   const hasPasswords = !isDeepStrictEqual(storedOptions(options), options)
   process.stdout.write(safeJson(hasPasswords ? masked(text) : text))

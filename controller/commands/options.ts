@@ -10,6 +10,7 @@ import { firstSeed, parseSeed, randomSeed } from '../plan/seed.ts'
 export interface SetupOptions {
   readonly workload?: string
   readonly faults?: readonly string[]
+  readonly without?: readonly string[]
   readonly bug?: string
   readonly seed?: string
   readonly system?: string
@@ -252,6 +253,7 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.nodes === undefined ? {} : { nodes: options.nodes }),
     ...(options.workload === undefined ? {} : { workload: options.workload }),
     ...(options.faults === undefined ? {} : { faults: options.faults }),
+    ...(options.without && { without: options.without }),
     ...(options.clients === undefined ? {} : { clients: options.clients }),
     ...(options.time === undefined ? {} : { durationMs: Math.max(1, Math.round(options.time * 1000)) }),
     ...(options.faultLength === undefined ? {} : { faultLengthMs: Math.ceil(options.faultLength * 1000) }),

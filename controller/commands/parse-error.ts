@@ -1,6 +1,6 @@
 /** Converts errors of the command-line parser to the format of all usage errors. */
-import type { CommanderError } from 'commander'
-import type { Usage } from '../../cluster/base/usage.ts'
+import type { Command, CommanderError } from 'commander'
+import { phraseParts, type Usage, type UsageError } from '../../cluster/base/usage.ts'
 
 /** `command`: the first argument on the command line. */
 export function usageOf(
@@ -24,4 +24,13 @@ export function usageOf(
     expected: `the usage that ${help} shows`,
     type: nearest === undefined ? help : isCommand ? nearest : `npx faultline ${nearest}`,
   }
+}
+
+/** Leaves out a suggested flag that the command lacks. The planner's checks also serve commands that take a stored plan. */
+export function usageIn(command: Command | undefined, { facts, usage }: UsageError): Usage {
+  const flags = command?.options.flatMap(({ long, short }) => [long, short]) ?? []
+  const fits = phraseParts(facts.type ?? []).every(
+    (part) => typeof part === 'string' || flags.includes(`--${part.flag}`),
+  )
+  return fits ? usage : { given: usage.given, expected: usage.expected }
 }

@@ -27,6 +27,7 @@ import {
 } from '../../results/store/outcome.ts'
 import type { LoadedRun, RunWithoutHistory } from '../../results/store/run.ts'
 import { defaultRoot, files, readRun, readWithoutHistory } from '../../results/store/store.ts'
+import { commandOn, quoted } from '../../results/summaries/markdown.ts'
 import { doRuns } from '../batch/do-runs.ts'
 import { showing, type Trials, type TryOptions, tryPlans } from '../batch/try-plans.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
@@ -116,13 +117,15 @@ function replay(replayed: Replayed, options: ReplayOptions): Promise<number> {
   const { run, changes } = replayed
   if (options.inspect !== undefined) return replaySimulated(readRun(run.dir), options)
   if (run.environment.mode !== 'sim') return (options.simulate ? searchSimulation : replayReal)(replayed, options)
-  return Object.keys(changes).length > 0 ? simulateChanged(replayed, options) : replaySimulated(readRun(run.dir))
+  return Object.keys(changes).length > 0
+    ? simulateChanged(replayed, options)
+    : replaySimulated(readRun(run.dir), options)
 }
 
 /** Throws a `UsageError` if an option was given that has no effect on this kind of run. */
 function refuseUnusedOptions(
   run: RunWithoutHistory,
-  { simulate }: ReplayOptions,
+  { simulate, root }: ReplayOptions,
   isTyped: (name: string) => boolean,
 ): void {
   const isReal = run.environment.mode !== 'sim'
@@ -135,14 +138,18 @@ function refuseUnusedOptions(
     expected: isReal
       ? '--times without --simulate, or --runs and --jobs with --simulate'
       : 'a run on real processes, because a simulated run replays exactly',
-    type: `npx faultline replay ${run.name}${isReal && simulate ? ' --simulate' : ''}`,
+    type: `${commandOn('replay', run.name, root)}${isReal && simulate ? ' --simulate' : ''}`,
   })
 }
 
 /** Repeats a simulated run and prints any difference: a bug in the simulation, or the run is of another version. */
-async function replaySimulated(run: LoadedRun, debugging?: InspectOptions): Promise<number> {
-  const inspect = debugging && (await inspectionOf(run, debugging))
-  const again = await runSimulated(run.plan, { inspect, repeats: 'never' })
+async function replaySimulated(run: LoadedRun, options: ReplayOptions): Promise<number> {
+  const inspect = options.inspect === undefined ? undefined : await inspectionOf(run, options)
+  const again = await runSimulated(run.plan, {
+    inspect,
+    repeats: 'never',
+    failFast: run.environment.hasFailedFast === true,
+  })
   const { faultline, fingerprint, git, node } = run.environment
   const bytes = fingerprint && differing('the fingerprint of the sent bytes', fingerprint, again.digest)
   const different = [...differences(run, again), ...(bytes ? [bytes] : [])]
@@ -158,7 +165,7 @@ async function replaySimulated(run: LoadedRun, debugging?: InspectOptions): Prom
       const why =
         node === process.version ? 'The store or its definition may have changed' : `It ran on Node.js ${node}`
       console.log(
-        `${why}. This time the outcome was ${again.outcome.outcome}. To test a fix, run npx faultline verify ${run.name}`,
+        `${why}. This time the outcome was ${again.outcome.outcome}. To test a fix, run ${commandOn('verify', run.name, options.root)}`,
       )
     }
     return outcomes.harness.exitCode
@@ -185,7 +192,7 @@ async function simulateChanged({ run, changes }: Replayed, { root }: ReplayOptio
   const simulated = await runSimulated(plan)
   const { outcome } = simulated.outcome
   console.log(coloured((await storeSimulated(plan, simulated, { root })).text, outcome))
-  if (outcome === 'valid' && run.outcome && isFailure(run.outcome.outcome)) printVerifyHint(run, changes)
+  if (outcome === 'valid' && run.outcome && isFailure(run.outcome.outcome)) printVerifyHint(run, changes, root)
   return outcomes[outcome].exitCode
 }
 
@@ -207,7 +214,7 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     others?.isKept(finished)
   }
   const trials: Trials = { mode: 'real', root, signal: interruptSignal().signal, isKept: () => true }
-  const plan = runnablePlan(run.plan, 'real', changes)
+  const plan = runnablePlan(run.plan, 'real', changes, join(run.dir, files.plan))
   const { hits, tries } = await tryPlans(series?.plans() ?? Array<Plan>(times).fill(plan), trials, {
     isHit: isSame,
     isOver: ({ tries }) => tries >= times,
@@ -224,7 +231,7 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
     // A reproducer that the search has seen fail is focused already.
     const plans = series?.reproducer.rate?.hits ? [] : focusedPlans({ ...run, plan }, sought).slice(0, -1)
     await tryFocused(plans.slice(0, Math.min(times, mostFocused)), trials, { isHit: isSame, onTry })
-    if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes)
+    if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes, root)
   }
   await others?.store(`replay ${run.name}`)
   // Of a focused plan, only a failure of the system counts.
@@ -240,9 +247,9 @@ async function tryFocused(plans: readonly Plan[], trials: Trials, options: TryOp
     console.log(`reproduced by a focused plan: ${repeatPlan('real', `${hit.run.dir}/${files.plan}`)}`)
 }
 
-function printVerifyHint({ name }: RunWithoutHistory, changes: Options): void {
+function printVerifyHint({ name }: RunWithoutHistory, changes: Options, root: string): void {
   console.log(
-    `Unfixed code can pass too. To test a fix, run npx faultline verify ${name} ${setFlags(changes)}`.trimEnd(),
+    `Unfixed code can pass too. To test a fix, run ${commandOn('verify', name, root)} ${setFlags(changes)}`.trimEnd(),
   )
 }
 
@@ -261,7 +268,7 @@ async function searchSimulation(replayed: Replayed, { runs, jobs, root }: Replay
   const { run, changes } = replayed
   const { name } = run.plan.system
   runtimeOf(name, systemNamed(name), 'sim') // Throws if there is none.
-  const { signature: wanted, isSame } = wantedIn(replayed, failureOf(run), root)
+  const { signature: wanted, isSame } = wantedIn(replayed, failureOf(run, root), root)
   const seen: OutcomeName[] = []
   const { signal } = interruptSignal()
   const progress = showProgress(() => `looking for ${wanted}: ${plural(seen.length, 'run')}`)
@@ -306,13 +313,13 @@ function wantedIn(
   }
 }
 
-function failureOf(run: RunWithoutHistory): Outcome {
+function failureOf(run: RunWithoutHistory, root: string): Outcome {
   const outcome = outcomeOf(run)
   if (outcome.outcome !== 'valid') return outcome
   throw new UsageError({
     given: `--simulate with ${run.name}, which was valid`,
     expected: 'a run that failed',
-    type: `npx faultline replay ${run.name}`,
+    type: commandOn('replay', run.name, root),
   })
 }
 
@@ -321,7 +328,7 @@ function outcomeOf(run: RunWithoutHistory): Outcome {
   throw new UsageError({
     given: `run ${run.name}, which has no outcome`,
     expected: 'a run that was checked',
-    type: `npx faultline check ${run.dir}`,
+    type: `npx faultline check ${quoted(run.dir)}`,
   })
 }
 

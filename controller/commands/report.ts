@@ -1,5 +1,6 @@
 import { Command } from 'commander'
-import { resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
+import { headedBy, resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
+import { reportText } from '../../results/report/text.ts'
 import { outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/store.ts'
 import { writeReport } from '../../results/summaries/of-run.ts'
@@ -12,10 +13,13 @@ export function reportCommand(): Command {
     .argument('[run]', runOrFinding, 'latest')
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
     .action((given: string, { root }: { root: string }) => {
-      const dir = resolveRunOrFinding(root, given).dir
+      const { dir, finding } = resolveRunOrFinding(root, given)
       const run = readJudged(dir)
-      const text = writeReport(dir, run)
-      console.log(run.outcome === undefined ? text : coloured(text, run.outcome.outcome))
+      const stored = writeReport(dir, run)
+      // The files keep the headline of the run, which may be that of another finding.
+      const shown = finding ? headedBy(finding, run) : run
+      const text = shown.outcome === run.outcome ? stored : reportText(shown)
+      console.log(shown.outcome === undefined ? text : coloured(text, shown.outcome.outcome))
       process.exitCode = run.outcome ? outcomes[run.outcome.outcome].exitCode : outcomes.unknown.exitCode
     })
 }

@@ -18,6 +18,7 @@ import {
   type SetupOptions,
   scenarioOption,
   settings,
+  someNames,
   startWithOption,
 } from './options.ts'
 
@@ -41,6 +42,11 @@ export function runCommand(): Command {
       '--faults <names>',
       `comma-separated faults, or none (default: set by the system or bug, or a random choice from all; ${defaults.faults.join(',')} for third-party systems)`,
       nameList,
+    )
+    .option(
+      '--without <names>',
+      'comma-separated faults to leave out of a drawn or stored plan, as on a machine that lacks them (default: none)',
+      someNames,
     )
     .option('--bug <name>', 'enable a known bug, with the settings that expose it (default: none)')
     .option('--seed <text>', 'seed for the plan and the operations, such as v2-7 (default: random)')
@@ -73,7 +79,7 @@ export function runCommand(): Command {
 async function runInTerminal(options: RunCommandOptions): Promise<number> {
   const { plan, root, failFast, yes, json = false, quiet = false, keepRunning = false } = options
   const interrupt = interruptSignal()
-  const settings = plan === undefined ? planOptionsFrom(options) : { plan }
+  const settings = plan === undefined ? planOptionsFrom(options) : { plan, without: options.without }
   const onEnded = async (ended: EndedRun, { system }: Plan): Promise<void> => {
     if (json) return void process.stdout.write(safeJson(`${JSON.stringify(ended.summary, undefined, 2)}\n`))
     console.log(`\n${coloured(ended.text, ended.outcome.outcome)}`)

@@ -4,11 +4,12 @@ import { dirname } from 'node:path'
 import { Command } from 'commander'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
+import { onMachine } from '../../cluster/system/runtime.ts'
 import { runOrFinding } from '../../results/findings/resolve.ts'
 import { plural } from '../../results/report/figures.ts'
 import { wrapStoreError } from '../../results/store/disk.ts'
 import { defaultRoot } from '../../results/store/run.ts'
-import { quoted } from '../../results/summaries/markdown.ts'
+import { commandOn, quoted } from '../../results/summaries/markdown.ts'
 import { type Assignments, runnablePlan } from '../verify/options.ts'
 import { reproducerGiven } from '../verify/reproducer.ts'
 import { isReproducerText, reproducerText } from '../verify/reproducer-file.ts'
@@ -52,10 +53,11 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     throw new UsageError({
       given: `${given}, whose reproducer has not failed again yet`,
       expected: 'a reproducer with a measured rate, because that decides how many tries must pass',
-      type: `npx faultline verify ${quoted(given)}, with the code that has the bug`,
+      type: `${commandOn('verify', given, root)}, with the code that has the bug`,
     })
   }
-  const plan = runnablePlan(reproducer.plan, reproducer.mode, series.changes)
+  // Saving runs nothing, so this machine does not need to support the faults.
+  const plan = onMachine({}, () => runnablePlan(reproducer.plan, reproducer.mode, series.changes))
   const text = reproducerText({ ...reproducer, plan, rate }, file)
   wrapStoreError(file, () => {
     mkdirSync(dirname(file), { recursive: true })

@@ -14,16 +14,20 @@ import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { experimentSentences } from '../../results/report/experiments.ts'
 import { plural } from '../../results/report/figures.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
-import type { RunWithoutHistory } from '../../results/store/run.ts'
+import { type RunWithoutHistory, versionText } from '../../results/store/run.ts'
 import { defaultRoot, files, readWithoutHistory } from '../../results/store/store.ts'
+import { commandOn } from '../../results/summaries/markdown.ts'
 import { finishedRun } from '../batch/finished-run.ts'
 import type { Trials } from '../batch/try-plans.ts'
 import { findingMs } from '../campaign/budget.ts'
 import { realExample, simulatedExample, soughtIn } from '../findings/example.ts'
 import { progressText, type Search } from '../findings/shrink.ts'
 import { requireObjects } from '../plan/parts.ts'
+import { describeEnvironment } from '../run/environment.ts'
+import { isIsolated } from '../simulate/simulate.ts'
 import { showProgress } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
+import { runnablePlan } from '../verify/options.ts'
 import { duration, jobsOption } from './options.ts'
 import { OtherFindings, storeExample } from './store-findings.ts'
 
@@ -71,6 +75,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
     })
   }
   const sought = options.finding === undefined ? headline : soughtByName(options.finding, { ...run, outcome }, root)
+  if (mode === 'real') runnablePlan(plan, mode, {}, join(run.dir, files.plan)) // Refuses faults that this machine lacks.
   let work = 'starting'
   const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
   const others = new OtherFindings(root, sought.finding, progress.print)
@@ -85,9 +90,9 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   const example = await exampleFrom(run, sought, search).finally(progress.stop)
   if (example === undefined) {
     throw new UsageError({
-      given: `${run.name}, which no longer fails`,
-      expected: 'a run of this version of faultline',
-      type: `npx faultline replay ${run.name}`,
+      given: `${run.name}, which no longer fails in the same way`,
+      expected: `a failure that still occurs. ${changeSince(run)}`,
+      type: commandOn('verify', given, root),
     })
   }
   const finished = finishedRun({ id: run.name, mode, group: plan.workload.name, plan }, outcome, { seconds: 0 })
@@ -97,6 +102,14 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   console.log(resultText(sought, example, { root, run, before: sizeOf(plan, outcome) }))
   if (kept.run !== undefined && kept.run !== example.run)
     console.log(`The finding keeps its reproducer ${kept.run}. To use this one, pass its name instead of the finding.`)
+}
+
+/** Says what may have changed a simulated run. */
+function changeSince({ plan, environment }: RunWithoutHistory): string {
+  const recorded = versionText(environment)
+  const isSameVersion = recorded === versionText(describeEnvironment('sim'))
+  const changed = isIsolated(plan.system.name) ? 'The store or its definition' : 'The store'
+  return `${changed} may have changed since the run${isSameVersion ? '' : `, which was made by faultline ${recorded}`}`
 }
 
 function exampleFrom(run: RunWithoutHistory, sought: Sought, search: Search): Promise<Example | undefined> {

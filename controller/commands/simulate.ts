@@ -155,7 +155,7 @@ export function simulatedOptionsFrom(options: SimulateOptions): PlanOptions {
 async function simulateOne(options: SimulateOptions): Promise<number> {
   const { plan: file, root, trace, from = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = options
   const planOptions = simulatedOptionsFrom(options)
-  const plan = file === undefined ? planOf(planOptions) : readPlan(file)
+  const plan = file === undefined ? planOf(planOptions) : readPlan(file, { mode: 'sim' })
   if (trace) {
     console.log(await traceTable(plan, { fromS: from, untilS: until }))
     return 0

@@ -2,8 +2,9 @@
 import { faultsOf } from '../../nemesis/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import type { Experiment, Variation } from '../../results/store/experiments.ts'
+import { withoutKind } from '../plan/fewer-faults.ts'
 import { type Attempts, type Counting, type Tally, untried } from './attempts.ts'
-import { canRun, changed, type Loop, withoutFaults, withoutSteps, withScenarios } from './loop.ts'
+import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop.ts'
 
 /** A kill keeps the unsynced data that a power cut removes. A pause keeps the memory that a kill removes. */
 const milder: Readonly<Record<string, string>> = { power: 'kill', kill: 'pause' }
@@ -16,7 +17,11 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
   if (faultsOf(loop.plan).length === 0) return [{ type: 'no-faults', ...rate }]
   const needsMore = ({ hits, passes, tries }: Tally): boolean =>
     tries < mostTries && (attempts.mode === 'sim' || (hits === 0 && passes === tries && !isBeyondChance(passes, rate)))
-  const all = variationsOf(loop).map(({ variation, varied }) => ({ variation, loop: varied, tally: untried }))
+  const all = variationsOf(loop, attempts.mode).map(({ variation, varied }) => ({
+    variation,
+    loop: varied,
+    tally: untried,
+  }))
   const measure = async (counting: Counting): Promise<void> => {
     for (let hasTime = true; hasTime && needsMore(counting.tally); ) hasTime = await attempts.add(counting)
   }
@@ -40,14 +45,14 @@ export function isBeyondChance(passes: number, { hits, tries }: Rate): boolean {
 }
 
 /** One for each kind of fault. Those with a milder fault say most, so they come first. */
-export function variationsOf(loop: Loop): { readonly variation: Variation; readonly varied: Loop }[] {
+function variationsOf(loop: Loop, mode: Attempts['mode']): { readonly variation: Variation; readonly varied: Loop }[] {
   const kinds = [...new Set(faultsOf(loop.plan).map(({ fault }) => fault))]
   const all = kinds.map((fault): { variation: Variation; varied: Loop } => {
     const replacement = Object.hasOwn(milder, fault) ? milder[fault] : undefined
     const varied = replacement === undefined ? undefined : replaced(loop, fault, replacement)
-    return replacement !== undefined && varied !== undefined && canRun(varied)
+    return replacement !== undefined && varied !== undefined && canRun(varied, mode)
       ? { variation: { type: 'instead', fault, replacement }, varied }
-      : { variation: { type: 'without', fault }, varied: without(loop, fault) }
+      : { variation: { type: 'without', fault }, varied: { ...loop, plan: withoutKind(loop.plan, fault) } }
   })
   const isMilder = ({ variation }: (typeof all)[number]): number => Number(variation.type === 'instead')
   const isImplied = all.length === 1 && all[0]?.variation.type === 'without'
@@ -63,15 +68,4 @@ function replaced(loop: Loop, kind: string, fault: string): Loop {
   }))
   const timed = faults.map((each) => (each.fault === kind ? { ...each, fault } : each))
   return withScenarios(changed(loop, { faults: timed }), list)
-}
-
-function without(loop: Loop, kind: string): Loop {
-  const { faults, scenarios } = loop.plan
-  const list = (scenarios?.list ?? []).map((scenario) =>
-    withoutSteps(
-      scenario,
-      scenario.steps.flatMap((step) => (step.step === 'begin' && step.fault === kind ? step.as : [])),
-    ),
-  )
-  return withScenarios(changed(loop, { faults: faults.filter(({ fault }) => fault !== kind) }), list)
 }

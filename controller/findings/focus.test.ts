@@ -5,9 +5,10 @@ import { failuresOf } from '../../results/findings/failures.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
 import { validRun } from '../../results/store/examples.fixture.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
+import { withoutSteps } from '../plan/fewer-faults.ts'
 import { planOf } from '../planner/planner.ts'
 import { candidatesOf, focusedPlans } from './focus.ts'
-import { unrolled, withoutSteps } from './loop.ts'
+import { unrolled } from './loop.ts'
 import { finePasses, mainPasses } from './smaller.ts'
 
 const scripted = planOf({

@@ -1,7 +1,9 @@
 /** The plans of a search. Each one repeats a few faults until the system fails, so a longer run fails more often. */
 import { UsageError } from '../../cluster/base/usage.ts'
+import type { Mode } from '../../cluster/system/runtime.ts'
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
+import { withOnlyScenarios } from '../plan/fewer-faults.ts'
 import { checkedPlan } from '../plan/read-plan.ts'
 
 export interface Loop {
@@ -30,9 +32,9 @@ function inRound(fault: PlannedFault, round: number): PlannedFault {
 }
 
 /** Whether the system accepts the plan. It may need more nodes, or lack a fault. */
-export function canRun(loop: Loop): boolean {
+export function canRun(loop: Loop, mode: Mode): boolean {
   try {
-    checkedPlan(unrolled(loop))
+    checkedPlan(unrolled(loop), { mode })
     return true
   } catch (error) {
     if (error instanceof UsageError) return false
@@ -45,28 +47,11 @@ export function changed(loop: Loop, changes: Partial<Plan>): Loop {
 }
 
 export function withScenarios(loop: Loop, all: readonly PlannedScenario[]): Loop {
-  const { scenarios, ...plan } = loop.plan
-  const list = all.filter(({ steps }) => steps.some(({ step }) => step === 'begin'))
-  return { ...loop, plan: scenarios && list.length > 0 ? { ...plan, scenarios: { ...scenarios, list } } : plan }
+  return { ...loop, plan: withOnlyScenarios(loop.plan, all) }
 }
 
 export function withoutFaults({ plan }: Loop): Loop {
   return withScenarios({ plan: { ...plan, faults: [] } }, [])
-}
-
-/** Removes the faults that a scenario begins under these names, and the choices of nodes that no step needs any more. */
-export function withoutSteps(scenario: PlannedScenario, names: readonly string[]): PlannedScenario {
-  const left = scenario.steps.filter((step) =>
-    step.step === 'begin' ? !names.includes(step.as) : !('fault' in step && names.includes(step.fault)),
-  )
-  const used = new Set<string | undefined>()
-  const needed = left.toReversed().filter((step) => {
-    if (step.step === 'choose' && !used.has(step.as)) return false
-    for (const label of step.step === 'begin' ? [step.on, step.from] : 'outside' in step ? step.outside : [])
-      used.add(label)
-    return true
-  })
-  return { ...scenario, steps: needed.reverse() }
 }
 
 /** The earliest time at which a fault may begin. */

@@ -32,7 +32,7 @@ export async function reduce(found: Measured, attempts: Attempts, options: Reduc
   const proposing = (): Loop => (mode === 'real' ? fitted(smallest, mode, 1.75) : result().loop)
   const inTime: Pass = (loop) => (isRare || 2 * smallest.tally.earlyHits < smallest.tally.hits ? shorter(loop) : [])
   const seen = new Set<string>()
-  const isNew = (loop: Loop): boolean => seen.size < seen.add(JSON.stringify(loop)).size && canRun(loop)
+  const isNew = (loop: Loop): boolean => seen.size < seen.add(JSON.stringify(loop)).size && canRun(loop, mode)
   for (let before: Measured | undefined; before !== smallest; ) {
     before = smallest
     for (const pass of [inTime, ...mainPasses, ...(mode === 'sim' ? finePasses : [])]) {

@@ -1,9 +1,10 @@
 /** The ways to make a loop smaller. */
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import type { PlannedScenario, Step } from '../../nemesis/scenario.ts'
+import { withoutSteps } from '../plan/fewer-faults.ts'
 import { defaults } from '../plan/options.ts'
 import { partsOf } from '../plan/parts.ts'
-import { beginMs, changed, type Loop, roundedMs, shifted, withoutFaults, withoutSteps, withScenarios } from './loop.ts'
+import { beginMs, changed, type Loop, roundedMs, shifted, withoutFaults, withScenarios } from './loop.ts'
 
 /** Lists the loops that are smaller in one respect, the smallest first. */
 export type Pass = (loop: Loop) => readonly Loop[]

@@ -11,9 +11,10 @@ import type { PlanOptions } from '../plan/options.ts'
 import { partsOf } from '../plan/parts.ts'
 import { checkedPlan, readPlan } from '../plan/read-plan.ts'
 import { randomSeed } from '../plan/seed.ts'
-import { planOf } from '../planner/planner.ts'
+import type { PlanUse } from '../plan/validate.ts'
+import { repeatablePlan } from '../planner/planner.ts'
 import type { DirectoryOptions } from '../run/directory.ts'
-import { repeatCommand, repeatPlan } from '../run/environment.ts'
+import { repeatPlan } from '../run/environment.ts'
 import { type EndedRun, runReal } from '../run/run.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
@@ -57,8 +58,10 @@ async function runChecked(options: CheckedOptions, terminal?: Terminal): Promise
   const { plan, repeat } =
     stored === undefined
       ? drawn(names, { ...settings, ...(isSimulated && { isSimulated }) })
-      : read(stored, names, settings)
-  if (isSimulated) return simulated(plan, { root, failFast, repeat: stored === undefined ? repeat : undefined })
+      : read(stored, names, { ...settings, ...(isSimulated && { isSimulated }) })
+  // `simulate` has no flag for `without`.
+  if (isSimulated)
+    return simulated(plan, { root, failFast, repeat: (stored ?? settings.without) === undefined ? repeat : undefined })
   const ended = await runReal(plan, {
     parts: partsOf(plan, names.inline),
     root,
@@ -112,17 +115,18 @@ function drawn(names: Named, settings: Settings): Planned {
     seed: String(settings.seed ?? randomSeed()),
     systemOptions: storedOptions(settings.systemOptions ?? {}),
   }
-  return { plan: planOf(options), repeat: repeatCommand(options) }
+  return repeatablePlan(options)
 }
 
-function read(stored: string | Plan, names: Named, settings: Settings): Planned {
+function read(stored: string | Plan, names: Named, { isSimulated, without = [], ...settings }: Settings): Planned {
   const [setting] = Object.keys(settings)
   if (setting !== undefined)
     throw new UsageError({
       given: `plan with ${setting}`,
       expected: 'either a plan or settings, because a plan contains all settings',
     })
-  const plan = typeof stored === 'string' ? readPlan(stored, names.inline) : checkedPlan(stored, names.inline)
+  const use: PlanUse = { mode: isSimulated ? 'sim' : 'real', inline: names.inline, without }
+  const plan = typeof stored === 'string' ? readPlan(stored, use) : checkedPlan(stored, use)
   for (const part of ['system', 'workload'] as const) {
     const [given, planned] = [names[part], plan[part].name]
     if (given !== undefined && given !== planned)
@@ -131,5 +135,5 @@ function read(stored: string | Plan, names: Named, settings: Settings): Planned 
         expected: `the plan's ${part}, '${planned}'`,
       })
   }
-  return { plan, repeat: typeof stored === 'string' ? repeatPlan('real', stored) : undefined }
+  return { plan, repeat: typeof stored === 'string' && without.length === 0 ? repeatPlan('real', stored) : undefined }
 }

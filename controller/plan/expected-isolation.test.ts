@@ -54,7 +54,7 @@ test('the report says which level was expected, and why', () => {
 
 test('a given level overrides the promise, also in a stored plan', () => {
   const plan = transactionsPlan({ system: 'mariadb', workloadOptions: { isolation: 'strict-serializable' } })
-  expect(readPlan(written('plan.json', plan))).toEqual(plan)
+  expect(readPlan(written('plan.json', plan), { mode: 'real' })).toEqual(plan)
   expect(notesOf(plan).join()).toMatch(/strict-serializable was expected because --with.*promise read-committed/)
 })
 

@@ -17,6 +17,8 @@ export interface PlanOptions {
   readonly nodes?: number
   readonly workload?: string
   readonly faults?: readonly string[]
+  /** Kinds of faults that are left out, as on a machine that lacks them. Default: none. */
+  readonly without?: readonly string[]
   readonly clients?: number
   readonly durationMs?: number
   readonly faultLengthMs?: number

@@ -38,7 +38,7 @@ test.each([
   for (const hasScenarios of [false, true]) {
     const options = { seed: '1', isSimulated: true, nodes: 3, clients: 2, durationMs: 6000, hasScenarios }
     const plan = planOf({ ...options, faults: [choice], workloadOptions: { rate: 5 } })
-    expect(checkedPlan(JSON.parse(JSON.stringify(plan)))).toEqual(plan)
+    expect(checkedPlan(JSON.parse(JSON.stringify(plan)), { mode: 'real' })).toEqual(plan)
     for (const planned of faultsOf(plan)) expect(planned.target).toMatchObject(target)
     const { evidence, events } = await runSimulated(plan)
     const [{ beganUs = 0, resolved } = {}] = evidence
@@ -69,7 +69,7 @@ test('an own fault is drawn with its targets, or with the one that is chosen, an
   const picks = (choice: string) =>
     seeds.flatMap((seed) => {
       const plan = planOf({ seed, system, faults: [choice] })
-      expect(checkedPlan(plan)).toEqual(plan)
+      expect(checkedPlan(plan, { mode: 'real' })).toEqual(plan)
       return plan.faults.map(({ target }) => target.nodes?.join() ?? target.pick)
     })
   expect(new Set(picks('flush'))).toEqual(new Set(['leader', 'n3']))
@@ -78,7 +78,7 @@ test('an own fault is drawn with its targets, or with the one that is chosen, an
 
 test('campaigns draw the faults of a definition, and scenarios begin them during other faults', () => {
   const plans = seeds.map((seed) => planOf({ seed, system, isVaried: true, hasScenarios: true }))
-  for (const plan of plans) expect(checkedPlan(plan)).toEqual(plan)
+  for (const plan of plans) expect(checkedPlan(plan, { mode: 'real' })).toEqual(plan)
   const overlapped = plans
     .flatMap(({ scenarios }) => scenarios?.list ?? [])
     .flatMap(({ steps }) => {

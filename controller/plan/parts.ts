@@ -17,6 +17,7 @@ import { systems } from '../../cluster/systems/index.ts'
 import { defaultExportOf, isDefinitionFile, loadDefinition, withSecrets } from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { faultsWith } from '../../nemesis/registry.ts'
+import { quoted } from '../../results/summaries/markdown.ts'
 import { readWorkload } from '../../workloads/definition/read-workload.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { usualWorkloadsFor, workloadNamed, workloads } from '../../workloads/index.ts'
@@ -189,12 +190,12 @@ export function runtimeOf<Of extends Mode>(
           given: `a simulation of ${name}`,
           expected:
             'a built-in store, or a definition whose nodes are Node.js programs; other systems run only on real processes',
-          type: `npx faultline run --system ${name}`,
+          type: `npx faultline run --system ${quoted(name)}`,
         }
       : {
           given: `a run of ${name} on real processes`,
           expected: 'a simulation, as this system has no other runtime',
-          type: `npx faultline simulate --system ${name}`,
+          type: `npx faultline simulate --system ${quoted(name)}`,
         },
   )
 }
@@ -208,7 +209,7 @@ export class NotSimulated extends UsageError {
     super({
       given: `a simulation of ${name}, but ${why}`,
       expected: 'Node.js programs within the limits of docs/node-simulation.md',
-      type: `npx faultline run --system ${name}`,
+      type: `npx faultline run --system ${quoted(name)}`,
     })
     this.why = why
   }

@@ -16,7 +16,7 @@ const fault = { ...plan.faults[0]!, id: 'f1' }
 
 function readBack(text: string): ReturnType<typeof readPlan> {
   writeFileSync(file, text)
-  return readPlan(file)
+  return readPlan(file, { mode: 'real' })
 }
 
 test('a plan is also read from the format of the files in regressions/', () => {
@@ -146,7 +146,7 @@ test.each<[string, unknown]>([
 })
 
 test('a file that does not exist or is not JSON is refused with the reason', () => {
-  expect(usageOf(() => readPlan(join(dir, 'absent.json'))).given).toContain('ENOENT')
+  expect(usageOf(() => readPlan(join(dir, 'absent.json'), { mode: 'real' })).given).toContain('ENOENT')
   expect(usageOf(() => readBack('{"plan": 1,')).given).toContain('JSON')
 })
 

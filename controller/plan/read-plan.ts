@@ -4,22 +4,23 @@ import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { type Plan, planVersion } from '../../nemesis/plan.ts'
 import { planProblem } from '../../nemesis/plan-schema.ts'
 import { isFields } from '../../results/store/fields.ts'
-import { type Inline, inlineSystem, requireObjects } from './parts.ts'
-import { validPlan } from './validate.ts'
+import { inlineSystem, requireObjects } from './parts.ts'
+import { type PlanUse, UnsupportedPlan, validPlan } from './validate.ts'
 
 /** Throws a `UsageError` for an invalid plan. Missing options get the values of the bug or defaults. */
-export function readPlan(file: string, inline?: Inline): Plan {
+export function readPlan(file: string, use: PlanUse): Plan {
   let plan: unknown
   try {
     plan = JSON.parse(readFileSync(file, 'utf8'))
   } catch (cause) {
     throw wrongPlan(file, cause instanceof Error ? cause.message : String(cause), cause)
   }
-  return checkedPlan(plan, inline, file)
+  return checkedPlan(plan, { ...use, file })
 }
 
-/** The same for a plan in memory. `inline` are the objects from which it was made. */
-export function checkedPlan(given: unknown, inline: Inline = {}, file?: string): Plan {
+/** The same for a plan in memory. */
+export function checkedPlan(given: unknown, use: PlanUse): Plan {
+  const { inline = {}, file } = use
   // The files in `regressions/` contain a plan in the field `plan`.
   const value = isFields(given) && isFields(given.plan) ? given.plan : given
   const problem = planProblem(value)
@@ -29,9 +30,9 @@ export function checkedPlan(given: unknown, inline: Inline = {}, file?: string):
   if (inline.system !== undefined && plan.system.name !== inlineSystem)
     throw new UsageError({ given: `a definition with a plan for ${plan.system.name}`, expected: 'the plan alone' })
   try {
-    return validPlan(plan, inline)
+    return validPlan(plan, use)
   } catch (cause) {
-    if (!(cause instanceof UsageError)) throw cause
+    if (!(cause instanceof UsageError) || cause instanceof UnsupportedPlan) throw cause
     throw wrongPlan(file, `${cause.usage.given}; expected ${cause.usage.expected}`, cause)
   }
 }

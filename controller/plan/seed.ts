@@ -1,6 +1,6 @@
 /**
- * A seed names its planner, so a system and a seed are enough to repeat a run. `v2-7` draws every setting that is left
- * open, as a campaign does. `v2-plain-7` keeps the default settings. Any other string is a seed of version 1.
+ * A seed names its planner, so the same options give the same plan in later versions. `v2-7` draws every setting that is
+ * left open, as a campaign does. `v2-plain-7` keeps the default settings. Any other string is a seed of version 1.
  */
 import { randomInt } from 'node:crypto'
 import { UsageError } from '../../cluster/base/usage.ts'

@@ -26,7 +26,7 @@ function countingSystem() {
 
 test.each([false, true])('only a plan that needs a fault runs its trial (varied: %s)', (isVaried) => {
   const { counts, options } = countingSystem()
-  checkedPlan(planOf({ ...options, isVaried, faults: ['kill'] }), options.inline)
+  checkedPlan(planOf({ ...options, isVaried, faults: ['kill'] }), { mode: 'real', inline: options.inline })
   expect(counts.trials).toBe(0)
   expect(() => planOf({ ...options, isVaried, faults: ['clock'] })).toThrow('it has no clock')
   expect(() => planOf({ ...options, isVaried, faults: ['membership'] })).toThrow('cannot add and remove nodes')

@@ -3,7 +3,7 @@
 import type { KnownBug, RunSettings } from '../../cluster/base/settings.ts'
 import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
 import type { Fault } from '../../cluster/system/fault.ts'
-import type { ClusterSettings, Mode, Runtime } from '../../cluster/system/runtime.ts'
+import { type ClusterSettings, type Mode, onMachine, type Runtime } from '../../cluster/system/runtime.ts'
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
 import { defaults, type PlanOptions } from './options.ts'
 import { faultsFor, type Inline, requireLinux, runtimeOf, type SystemPart, systemNamed } from './parts.ts'
@@ -58,6 +58,27 @@ export function supportOf({ known, mode, runtime }: Subject, cluster: ClusterSet
   }
 }
 
+/** Whether a fault is unsupported only because a trial has failed on this machine. */
+export function isLackOfMachine(fault: string, whyNot: WhyNot): boolean {
+  return whyNot(fault) !== undefined && onMachine({}, () => whyNot(fault)) === undefined
+}
+
+/** Names an unsupported fault, the party that lacks it, and the reason. */
+export function unsupportedText(fault: string, whyNot: WhyNot): string {
+  if (whyNot(fault) === leftOutOnRequest) return `the fault ${fault}, but ${leftOutOnRequest}`
+  // The trial of `clock` needs both a C compiler and a program that uses the C library.
+  const machine = nameIn(fault) === 'clock' ? 'system or machine' : 'machine'
+  return `the fault ${fault}, which this ${isLackOfMachine(fault, whyNot) ? machine : 'system'} does not support: ${whyNot(fault)}`
+}
+
+export const leftOutOnRequest = 'the run was asked to do without it'
+
+/** Throws a `UsageError` unless each name in `--without` is a built-in kind of fault. */
+export function checkWithout({ known }: Pick<Subject, 'known'>, names: readonly string[]): void {
+  const builtIn = Object.fromEntries(Object.entries(known).filter(([name, fault]) => fault === builtInFaults[name]))
+  for (const name of names) lookUp('fault', builtIn, name, (similar) => setting('without', [similar]))
+}
+
 /** Throws a `UsageError` if one of the faults is not supported. */
 export function refuseUnsupported(faults: readonly string[], whyNot: WhyNot): void {
   const refused = faults.find((fault) => whyNot(fault) !== undefined)
@@ -65,8 +86,8 @@ export function refuseUnsupported(faults: readonly string[], whyNot: WhyNot): vo
   const isSupported = (fault: string): boolean => whyNot(fault) === undefined
   const supported = (faults.some(isSupported) ? faults : defaults.faults).filter(isSupported)
   throw new UsageError({
-    given: `the fault ${refused}, which this system does not support: ${whyNot(refused)}`,
-    expected: 'faults that the system supports',
+    given: unsupportedText(refused, whyNot),
+    expected: isLackOfMachine(refused, whyNot) ? 'faults that work on this machine' : 'faults that the system supports',
     type: setting('faults', supported),
   })
 }

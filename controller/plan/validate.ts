@@ -3,13 +3,16 @@
 import { optionsToStore, readOptions } from '../../cluster/base/settings.ts'
 import { withUpgradeSpecs } from '../../cluster/base/upgrade.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
+import { type Mode, onMachine } from '../../cluster/system/runtime.ts'
 import { faultsOf, nodeNames, type Plan, planVersion } from '../../nemesis/plan.ts'
-import { faultIn, isExtra } from '../../nemesis/registry.ts'
+import { faultIn, isExtra, nameIn } from '../../nemesis/registry.ts'
 import { optionsFor, workloadOptions } from '../../workloads/definition/options.ts'
+import { repeatPlan } from '../run/environment.ts'
 import { promisedIsolation } from './expected-isolation.ts'
+import { withoutKind } from './fewer-faults.ts'
 import { defaults, type PlanOptions } from './options.ts'
 import { asWorkloadUsage, type Inline, systemNamed, usualWorkloads, workloadFor } from './parts.ts'
-import { refuseUnsupported, type Subject, subjectOf, supportOf } from './subject.ts'
+import { checkWithout, isLackOfMachine, type Subject, subjectOf, supportOf, unsupportedText } from './subject.ts'
 
 type Drawn = 'seed' | 'nodes' | 'workload' | 'clients' | 'durationMs' | 'opTimeoutMs' | 'sessionTtl'
 
@@ -19,24 +22,75 @@ export type Settings = Required<Pick<PlanOptions, Drawn>> &
 /** Upper bound on the number of clients. More clients find no further bugs, but slow the tester down. */
 const maxClients = 10_000
 
+/** How a stored plan is going to be run. */
+export interface PlanUse {
+  readonly mode: Mode
+  /** The objects from which it was made. */
+  readonly inline?: Inline
+  /** Kinds of faults that are removed from it. */
+  readonly without?: readonly string[]
+  /** The file that holds it, for the command that an error suggests. */
+  readonly file?: string | undefined
+}
+
+/** A plan is correct, but this machine or runtime lacks one of its faults. */
+export class UnsupportedPlan extends UsageError {}
+
 /** Checks a plan of the right shape against its system, and fills in missing options. Throws a `UsageError`. */
-export function validPlan(plan: Plan, inline: Inline): Plan {
+export function validPlan(stored: Plan, use: PlanUse): Plan {
+  const { mode, inline = {}, without = [] } = use
+  const plan = without.reduce(withoutKind, stored)
   const { bug, name, nodes, options } = plan.system
   const { real, sim } = systemNamed(name, inline).runtimes
-  const subject = subjectOf({ system: name, ...(bug !== undefined && { bug }), isSimulated: !real, inline })
-  const checked = planWithoutFaults(subject, {
-    ...plan,
-    nodes,
-    systemOptions: options,
-    workload: plan.workload.name,
-    workloadOptions: plan.workload.options,
-    sessionTtl: plan.sessionTtl ?? 0,
-  })
+  // The run itself refuses a system that lacks the runtime.
+  const isSimulated = mode === 'sim' ? sim !== undefined : real === undefined
+  const subject = subjectOf({ system: name, ...(bug !== undefined && { bug }), isSimulated, inline })
+  checkWithout(subject, without)
+  // A simulation accepts the options of an upgrade, as the plan may be that of a real run.
+  const checked = planWithoutFaults(
+    { ...subject, mode: 'real' },
+    {
+      ...plan,
+      nodes,
+      systemOptions: options,
+      workload: plan.workload.name,
+      workloadOptions: plan.workload.options,
+      sessionTtl: plan.sessionTtl ?? 0,
+    },
+  )
   checkTargets(subject, { ...plan, system: checked.system })
-  const faults = faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`)
-  // A plan may have been drawn for the other runtime. A run skips the basic faults that its runtime lacks, with a note.
-  refuseUnsupported(real && sim && !sim.isolation ? faults.filter(isExtra) : faults, supportOf(subject, checked.system))
-  return { ...plan, system: checked.system, workload: checked.workload, ...inlineOf(inline) }
+  const valid = { ...plan, system: checked.system, workload: checked.workload, ...inlineOf(inline) }
+  checkSupport(subject, valid, use)
+  return valid
+}
+
+/** Throws an `UnsupportedPlan` for a fault that the run can neither inject nor skip with a note. */
+function checkSupport(subject: Subject, plan: Plan, { file, without = [] }: PlanUse): void {
+  const { real, sim } = subject.kind.runtimes
+  const whyNot = supportOf(subject, plan.system)
+  const worksIn = (mode: Mode, fault: string): boolean => {
+    const runtime = subject.kind.runtimes[mode]
+    return runtime !== undefined && !onMachine({}, () => supportOf({ ...subject, mode, runtime }, plan.system)(fault))
+  }
+  // A simulation skips the faults of real processes. Built-in stores skip basic faults in both runtimes.
+  const isBuiltIn = real !== undefined && sim !== undefined && !sim.isolation
+  const isSkipped = (fault: string): boolean =>
+    (subject.mode === 'sim' && worksIn('real', fault)) ||
+    (isBuiltIn && !isExtra(fault) && !isLackOfMachine(fault, whyNot))
+  const faults = new Set(faultsOf(plan).map(({ fault, target }) => `${fault}:${target.pick}`))
+  const refused = [...faults].filter((fault) => whyNot(fault) !== undefined && !isSkipped(fault))
+  const [first] = refused
+  if (first === undefined) return
+  const isLack = isLackOfMachine(first, whyNot)
+  const needsSimulation = !isLack && refused.every((fault) => worksIn('sim', fault))
+  const kinds = [...new Set([...without, ...refused.map(nameIn)])].join(',')
+  const commandFor = (path: string): string =>
+    needsSimulation ? repeatPlan('sim', path) : `${repeatPlan('real', path)} --without ${kinds}`
+  throw new UnsupportedPlan({
+    given: `a plan with ${unsupportedText(first, whyNot)}`,
+    expected: `${isLack ? 'a machine that supports it, or ' : needsSimulation ? 'a simulation, or ' : ''}a plan without it`,
+    type: file === undefined || plan.inline || subject.mode === 'sim' ? undefined : commandFor(file),
+  })
 }
 
 /** Returns the plan with these settings and no faults. Throws a `UsageError` for an invalid setting. */

@@ -5,9 +5,7 @@ import { campaignCommand, campaignFrom } from '../commands/campaign.ts'
 import { planOptionsFrom } from '../commands/options.ts'
 import { runCommand } from '../commands/run.ts'
 import { simulateCommand, simulatedOptionsFrom } from '../commands/simulate.ts'
-import type { PlanOptions } from '../plan/options.ts'
-import { repeatCommand } from '../run/environment.ts'
-import { planOf } from './planner.ts'
+import { repeatablePlan } from './planner.ts'
 
 type Planned = Pick<Required<PlannedRun>, 'plan' | 'repeat'>
 
@@ -16,17 +14,13 @@ export function runsOfCommand([name, ...words]: readonly string[], count = 1): P
   const command = name === 'run' ? runCommand() : name === 'simulate' ? simulateCommand() : campaignCommand()
   command.action(() => undefined).parse(words, { from: 'user' })
   if (name === 'campaign') return firstOf(realRuns(campaignFrom(command.opts())), count)
-  if (name === 'run') return [one(planOptionsFrom(command.opts()))]
+  if (name === 'run') return [repeatablePlan(planOptionsFrom(command.opts()))]
   const options = simulatedOptionsFrom(command.opts())
-  return words.includes('--seed') ? [one(options)] : firstOf(simulatedRuns(options, count), count)
+  return words.includes('--seed') ? [repeatablePlan(options)] : firstOf(simulatedRuns(options, count), count)
 }
 
 export function plansOfCommand(words: readonly string[], count = 1): Plan[] {
   return runsOfCommand(words, count).map(({ plan }) => plan)
-}
-
-function one(options: PlanOptions): Planned {
-  return { plan: planOf(options), repeat: repeatCommand(options) }
 }
 
 function firstOf(runs: PlannedRuns, count: number): Planned[] {

@@ -1,6 +1,8 @@
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../cluster/system/runtime.ts'
 import { faultsOf } from '../../nemesis/plan.ts'
+import { emptyTally } from '../../results/situations/tally.ts'
+import { realRuns } from '../batch/planned-runs.ts'
 import { parseSeed } from '../plan/seed.ts'
 import { plansOfCommand, runsOfCommand } from './commands.fixture.ts'
 
@@ -38,6 +40,15 @@ test.each([
 ])('the printed command repeats each run of `%s`', (command) => {
   for (const { plan, repeat } of runsOf(command, 12))
     expect(runsOf(repeat.replace('npx faultline ', ''))[0]?.plan).toEqual(plan)
+})
+
+test('a run is marked as steered if its campaign has added to the seed', () => {
+  const runs = realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v2-1', common: {} } })
+  expect(runs.planned('run v2-1', emptyTally)).not.toHaveProperty('isSteered')
+  const { isSteered, plan, repeat } = runs.planned('run v2-2', { ...emptyTally, runs: 1 })
+  expect(isSteered).toBe(true)
+  expect(runsOf('run --seed v2-2')[0]?.plan).not.toEqual(plan)
+  expect(runsOf(repeat.replace('npx faultline ', ''))[0]?.plan).toEqual(plan)
 })
 
 test('the switches of a campaign change nothing for its seeds', () => {

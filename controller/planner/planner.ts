@@ -1,11 +1,14 @@
-/** Turns options and a seed into a plan. Equal options give equal plans. */
+/** Turns options and a seed into a plan. Equal options give equal plans on machines that support the same faults. */
 
 import { seededRandom } from '../../cluster/base/random.ts'
 import { setting, UsageError } from '../../cluster/base/usage.ts'
+import type { Runtime } from '../../cluster/system/runtime.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import { nameIn } from '../../nemesis/registry.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed, withVariation } from '../plan/seed.ts'
-import { type Subject, subjectOf } from '../plan/subject.ts'
+import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../plan/subject.ts'
+import { repeatCommand } from '../run/environment.ts'
 import { drawPlan } from './draw-plan.ts'
 import { refuseNamedScenarios } from './needs.ts'
 import { rangesOf } from './ranges.ts'
@@ -14,8 +17,19 @@ import { namingVary } from './vary-errors.ts'
 
 /** Throws a `UsageError` for invalid options. */
 export function planOf(given: PlanOptions): Plan {
+  return drawnPlan(given, new Set())
+}
+
+/** The plan, and the command that draws it again. The command leaves out the faults that this machine lacks. */
+export function repeatablePlan(given: PlanOptions): { readonly plan: Plan; readonly repeat: string } {
+  const lacking = new Set(given.without)
+  const plan = drawnPlan(given, lacking)
+  return { plan, repeat: repeatCommand({ ...given, without: [...lacking].sort() }) }
+}
+
+function drawnPlan(given: PlanOptions, lacking: Set<string>): Plan {
   const options = withOneBug({ ...given, seed: withVariation(given.seed, given.isVaried) })
-  const subject = subjectOf(options)
+  const subject = restricted(subjectOf(options), options.without ?? [], lacking)
   const seed = parseSeed(options.seed)
   if (seed === undefined) refuseNamedScenarios(options)
   const drawn = namingVary(subject, (each) =>
@@ -23,6 +37,19 @@ export function planOf(given: PlanOptions): Plan {
   )
   const plan = withAudit(drawn, subject, options.isAudited)
   return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }
+}
+
+/** The subject without these kinds of faults. Adds to `lacking` each kind that the planner wants and this machine lacks. */
+function restricted(subject: Subject, without: readonly string[], lacking: Set<string>): Subject {
+  checkWithout(subject, without)
+  const whyNot: Runtime['whyNot'] = (fault, cluster) => {
+    if (without.includes(nameIn(fault))) return leftOutOnRequest
+    const why = subject.runtime.whyNot(fault, cluster)
+    if (why !== undefined && isLackOfMachine(fault, (each) => subject.runtime.whyNot(each, cluster)))
+      lacking.add(nameIn(fault))
+    return why
+  }
+  return { ...subject, runtime: { whyNot } }
 }
 
 /** The audit only watches, so it changes nothing else in the plan. */

@@ -22,8 +22,10 @@ test.each<[Partial<PlanOptions>, string]>([
 
 test('a stored plan keeps the options of the second version, and is refused without them', () => {
   const plan = planOf({ seed: 'v2-plain-1', faults: ['upgrade'], ...second })
-  expect(checkedPlan(plan).system.options).toMatchObject({ 'upgrade.preVote': false })
-  expect(() => checkedPlan({ ...plan, system: { ...plan.system, options: {} } })).toThrow('no second version')
+  expect(checkedPlan(plan, { mode: 'real' }).system.options).toMatchObject({ 'upgrade.preVote': false })
+  expect(() => checkedPlan({ ...plan, system: { ...plan.system, options: {} } }, { mode: 'real' })).toThrow(
+    'no second version',
+  )
 })
 
 test('an own fault may have the name upgrade', () => {

@@ -238,9 +238,9 @@ test('a finding of scenarios repeats exactly from its stored plan, and shrinks t
   const plan = { ...drawn, durationMs: 8000, scenarios: { ...drawn.scenarios!, list: [sleeper!, single!] } }
   const run = await runSimulated(plan, { hashes: true })
   expect([run.outcome.outcome, run.outcome.invariant]).toEqual(['illegal', undefined])
-  expect((await runSimulated(readPlan(written(JSON.stringify(plan), 'json')), { hashes: true })).digest).toBe(
-    run.digest,
-  )
+  expect(
+    (await runSimulated(readPlan(written(JSON.stringify(plan), 'json'), { mode: 'sim' }), { hashes: true })).digest,
+  ).toBe(run.digest)
   const stop = new AbortController()
   const failure = failuresOf(plan.system.name, run.outcome)[0]!
   const { hit } = await shrink({ ...run, plan }, soughtOf(failure), {
@@ -269,5 +269,5 @@ test.each([
     ...blind('', 1),
     scenarios: { failoverMs: 1000, list: [{ id: 's1', name: 'own', steps: [step].flat() }] },
   }
-  expect(() => readPlan(written(JSON.stringify(plan), 'json'))).toThrow(message)
+  expect(() => readPlan(written(JSON.stringify(plan), 'json'), { mode: 'sim' })).toThrow(message)
 })

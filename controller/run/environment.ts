@@ -61,7 +61,7 @@ export function typedCommand(words: readonly string[] = process.argv.slice(2)): 
   return ['npx faultline', ...shown.map(quoted)].join(' ')
 }
 
-/** The command that draws the same plan again, on any machine. Without a seed, it draws a random plan. */
+/** The command with these options. Without a seed, it draws a random plan. */
 export function repeatCommand(options: Partial<PlanOptions>): string {
   const { before, after } = switchesOf(options)
   const { isSimulated, isVaried, seed, worldSeed } = options
@@ -108,6 +108,7 @@ function setupWords(options: Partial<PlanOptions>): string[] {
   add('--nodes', options.nodes)
   add('--workload', options.workload)
   add('--faults', options.faults && (options.faults.join(',') || 'none'))
+  add('--without', options.without?.join(',') || undefined)
   add('--scenario', options.scenarios?.join(',') || undefined)
   add('--start-with', options.startsWith?.join(',') || undefined)
   add('--clients', options.clients)

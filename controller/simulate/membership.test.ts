@@ -100,7 +100,9 @@ test.each(['1', '2', '3'])('correct nodes survive the scenarios of seed %s, whic
   })
   const run = await runSimulated(plan, { hashes: true })
   expect(run.outcome.outcome).toBe('valid')
-  expect((await runSimulated(checkedPlan(JSON.parse(JSON.stringify(plan))), { hashes: true })).digest).toBe(run.digest)
+  expect(
+    (await runSimulated(checkedPlan(JSON.parse(JSON.stringify(plan)), { mode: 'sim' }), { hashes: true })).digest,
+  ).toBe(run.digest)
 })
 
 test.each([[['move-leader']], [[]]])('the absentee misses a change, restarts, and leads, with %j', async (transfer) => {

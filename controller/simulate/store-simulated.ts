@@ -24,6 +24,7 @@ export async function storeSimulated(
   const environment = {
     ...describeEnvironment('sim', repeat),
     repeatsPlanFile,
+    ...(run.frozen && { hasFailedFast: true }),
     ...(run.logs && { fingerprint: run.digest }),
   }
   const stored = createDirectory(plan, environment, options)

@@ -30,9 +30,9 @@ export function withChanges(plan: Plan, changes: Assignments): Plan {
 }
 
 /** The plan for today's definition, which may have gained or lost options. Throws a `UsageError` if it cannot run. */
-export function runnablePlan(plan: Plan, mode: Mode, changes: Assignments): Plan {
+export function runnablePlan(plan: Plan, mode: Mode, changes: Assignments, file?: string): Plan {
   requireObjects(plan)
-  return validPlan({ ...plan, system: currentSystem(plan, mode, changes) }, {})
+  return validPlan({ ...plan, system: currentSystem(plan, mode, changes) }, { mode, file })
 }
 
 function currentSystem(plan: Plan, mode: Mode, set: Assignments): Plan['system'] {

@@ -21,6 +21,8 @@ export interface Reproducer {
   readonly title: string
   readonly mode: Mode
   readonly plan: Plan
+  /** The file of the plan, if its run is stored. */
+  readonly planFile?: string
   /** Whether its tries keep the seed of the plan. They must be drawn in the same way as those of its rate. */
   readonly keepsSeed: boolean
   /** What the search has measured. */
@@ -50,7 +52,10 @@ export function reproducerOfFinding(root: string, finding: Finding): Reproducer 
   const sought = run?.outcome && soughtIn(plan, run.outcome, root, finding)
   return {
     finding: { ...sought?.finding, ...finding },
-    ...{ title, mode, plan },
+    title,
+    mode,
+    plan,
+    ...(run && { planFile: join(run.dir, files.plan) }),
     ...measuredAs(mode, rate),
     ...(run ? needsOf(run) : { faults: [] }),
   }
@@ -59,7 +64,8 @@ export function reproducerOfFinding(root: string, finding: Finding): Reproducer 
 /** Throws a `UsageError` if the run did not fail. A try of a finding's reproducer stands for that reproducer. */
 export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Finding): Reproducer {
   const { plan, outcome, environment, dir, name } = run
-  requireObjects(plan, {}, join(dir, files.plan))
+  const planFile = join(dir, files.plan)
+  requireObjects(plan, {}, planFile)
   const sought = outcome && soughtIn(plan, outcome, root, named)
   if (outcome === undefined || sought === undefined) {
     throw new UsageError({
@@ -69,7 +75,7 @@ export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Fi
     })
   }
   const { mode } = environment
-  const own = { finding: sought.finding, title: headlineOf(outcome).title, mode, plan }
+  const own = { finding: sought.finding, title: headlineOf(outcome).title, mode, plan, planFile }
   const finding = findingNamed(readFindings(root), sought.finding.signature)
   const known = finding && reproducerOfFinding(root, finding)
   if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known

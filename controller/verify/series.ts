@@ -71,8 +71,8 @@ export class Series {
 
   /** The plan with its own seed. Throws a `UsageError` if it cannot run. */
   plan(): Plan {
-    const { plan, mode, rate, isFromFile } = this.reproducer
-    const runnable = runnablePlan(plan, mode, this.changes)
+    const { plan, mode, rate, isFromFile, planFile } = this.reproducer
+    const runnable = runnablePlan(plan, mode, this.changes, planFile)
     // The search lets a plan run to its end if another failure would hide this one.
     return rate === undefined || isFromFile ? endingAtViolation(runnable) : runnable
   }

@@ -147,6 +147,8 @@ export interface CampaignRun {
   readonly findings?: readonly string[]
   /** The run was not planned. A search for a smaller plan has found it. */
   readonly isFromShrinking?: boolean
+  /** The campaign has added options, so only `repeat` gives its plan. */
+  readonly isSteered?: boolean
   /** The known bug of the nodes. */
   readonly bug?: string
   /** The version of a third-party system, as its program prints it. */

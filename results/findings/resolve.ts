@@ -3,9 +3,13 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { isRunName, resolveRun } from '../store/load.ts'
-import { files } from '../store/run.ts'
+import { type Problem, problemsOf } from '../store/problems.ts'
+import { files, type LoadedRun } from '../store/run.ts'
+import { commandOn } from '../summaries/markdown.ts'
+import { focusedOn } from './failures.ts'
 import type { Finding } from './finding.ts'
 import { findingCalled } from './findings.ts'
+import { isOwn } from './grouping.ts'
 import { readFindings } from './store.ts'
 
 /** The help for such an argument. */
@@ -35,8 +39,18 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
     given: `the finding ${finding.signature}, whose reproducer is not in ${resolve(root)}`,
     expected: 'a finding with a stored run',
     // The finding has a copy of the plan, but its command may name the file in the missing run.
-    type: plan === undefined ? (repeat ?? 'npx faultline campaign') : `npx faultline verify ${finding.signature}`,
+    type: plan === undefined ? (repeat ?? 'npx faultline campaign') : commandOn('verify', finding.signature, root),
   })
+}
+
+/** The run with the failure of this finding as its headline. A run can have several failures. */
+export function headedBy(finding: Finding, run: LoadedRun): LoadedRun {
+  const { outcome, plan } = run
+  const focused = outcome && focusedOn(plan.system.name, outcome, (failure) => isOwn(failure, finding))
+  if (focused === undefined || focused === outcome) return run
+  // A report expects the problem of its headline first.
+  const rankOf = ({ cause }: Problem): number => Number(cause !== focused.cause)
+  return { ...run, outcome: { ...focused, problems: problemsOf(focused).toSorted((a, b) => rankOf(a) - rankOf(b)) } }
 }
 
 /** Whether a word names a run or a finding. Commands that also take files ask this first. */

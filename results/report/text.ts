@@ -8,6 +8,7 @@ import { actorOf, type ShownOperation } from '../store/operations.ts'
 import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { countsOf, longestUnavailability, probeSuccessOf, recoveries } from '../store/statistics.ts'
+import { quoted } from '../summaries/markdown.ts'
 import { hintLines, violationLines } from './audit.ts'
 import { experimentsHeading, reproducerLines } from './experiments.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
@@ -38,7 +39,7 @@ export function reportText(run: LoadedRun): string {
     [
       `report  ${join(run.dir, 'report.html')}`,
       `repeat  ${run.environment.repeat}`,
-      ...(hasFailed(run) && !run.plan.inline ? [`shrink  npx faultline shrink ${run.dir}`] : []),
+      ...(hasFailed(run) && !run.plan.inline ? [`shrink  npx faultline shrink ${quoted(run.dir)}`] : []),
     ],
   ]
   return `${paragraphs

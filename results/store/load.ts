@@ -10,7 +10,13 @@ import { isPlan } from '../../nemesis/plan-schema.ts'
 import { reasonOf } from './disk.ts'
 import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
-import { translatedEnvironment, translatedEvent, translatedEvidence, translatedOutcome } from './older-releases.ts'
+import {
+  translatedEnvironment,
+  translatedEvent,
+  translatedEvidence,
+  translatedOutcome,
+  withFailFast,
+} from './older-releases.ts'
 import { matchedOperations } from './operations.ts'
 import { isOutcome, type Outcome } from './outcome.ts'
 import {
@@ -62,7 +68,7 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
     dir: path,
     name: basename(path),
     plan,
-    environment,
+    environment: withFailFast(environment, outcome),
     events,
     evidence: evidence ?? [],
     ...(messages === undefined ? {} : { messages }),
@@ -100,6 +106,31 @@ function readSetup(dir: string): Pick<LoadedRun, 'plan' | 'environment'> {
 
 /** The names of all runs below `root`, oldest first. Empty if `root` does not exist. */
 export function listRuns(root: string): string[] {
+  return runDirectories(root).filter((name) => name !== latest || originalOfLatest(root) === undefined)
+}
+
+/**
+ * Tools that follow links, such as `cp -rL` and `zip`, turn `latest` into a second copy of a run. Returns the name of that
+ * run; `undefined` if `latest` is still a link, or the only copy.
+ */
+export function originalOfLatest(root: string): string | undefined {
+  if (!isLatestDirectory(root)) return undefined
+  const setupOf = (name: string): string | undefined => {
+    try {
+      return [files.environment, files.plan].map((file) => readFileSync(join(root, name, file), 'utf8')).join()
+    } catch {
+      return undefined // The list reports a damaged run.
+    }
+  }
+  const copied = setupOf(latest)
+  return copied && runDirectories(root).findLast((name) => name !== latest && setupOf(name) === copied)
+}
+
+export function isLatestDirectory(root: string): boolean {
+  return lstatSync(join(root, latest), { throwIfNoEntry: false })?.isDirectory() === true
+}
+
+function runDirectories(root: string): string[] {
   if (!existsSync(root)) return []
   return readdirSync(root, { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && existsSync(join(root, entry.name, files.plan)))
@@ -115,6 +146,8 @@ export function isRunName(root: string, given: string): boolean {
 /** Finds a run's directory from its name, the beginning of its name, its path, or `latest`. */
 export function resolveRun(root: string, given: string): string {
   const runs = listRuns(root)
+  const original = given === latest ? originalOfLatest(root) : undefined
+  if (original !== undefined) return resolve(root, original)
   const newest = runs.at(-1)
   if (given === latest && !isRun(join(root, latest)) && newest !== undefined) return resolve(root, newest)
   for (const path of [join(root, given), given]) if (given !== '' && isRun(path)) return realpathSync(path) // A report must name the directory, not the link `latest`.

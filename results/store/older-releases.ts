@@ -26,6 +26,12 @@ export function translatedEnvironment(environment: Environment): Environment {
   }
 }
 
+/** Earlier releases recorded only in a note that `--fail-fast` had ended a simulation. */
+export function withFailFast(environment: Environment, outcome: Outcome | undefined): Environment {
+  const isNoted = environment.mode === 'sim' && outcome?.notes.some((note) => /^--fail-fast: /.test(note))
+  return isNoted ? { ...environment, hasFailedFast: true } : environment
+}
+
 export function translatedEvent(event: SystemEvent): SystemEvent {
   if (event.type === 'protocol-error')
     return { ...event, what: event.what ?? `${event.node}: ${event.kind} (${event.detail})` }

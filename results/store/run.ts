@@ -56,6 +56,8 @@ export interface Environment {
   readonly repeat: string
   /** Whether `repeat` needs the file of a plan. Only simulated runs record it. */
   readonly repeatsPlanFile?: boolean
+  /** `--fail-fast` has ended the run, so an exact replay needs it too. Only simulated runs record it. */
+  readonly hasFailedFast?: boolean
   /** A hash of all bytes that simulated programs sent, with their times. */
   readonly fingerprint?: string
 }

@@ -1,5 +1,6 @@
 /** Writes texts of runs, such as keys and messages, into Markdown and commands so that they cannot act as markup. */
 import { visible } from '../report/html.ts'
+import { defaultRoot } from '../store/run.ts'
 
 /** Escapes a text for a paragraph, a list or a table cell. */
 export function escapeMarkdown(text: string): string {
@@ -49,4 +50,9 @@ export function quoted(word: string): string {
     return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
   })
   return `$'${escaped.join('')}'`
+}
+
+/** The command line for a run or a finding that is stored in `root`. */
+export function commandOn(command: string, name: string, root: string): string {
+  return `npx faultline ${command} ${quoted(name)}${root === defaultRoot ? '' : ` --root ${quoted(root)}`}`
 }

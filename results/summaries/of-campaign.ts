@@ -25,7 +25,7 @@ import { type OutcomeName, outcomes } from '../store/outcome.ts'
 import { files } from '../store/run.ts'
 import { defaultRoot, writeAtomically } from '../store/store.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'
-import { escapeAroundCode, escapeMarkdown, linkTarget, quoted, table } from './markdown.ts'
+import { commandOn, escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.ts'
 import { summaryFiles } from './of-run.ts'
 
 /** Some runs with a known bug. If it is not caught, valid runs prove nothing. */
@@ -289,7 +289,7 @@ function nextCommands(findings: readonly FindingRow[], root: string, artifacts?:
 
 /** Prints a finding of this directory of runs as the text of an issue. */
 export function issueCommand(signature: string, root: string): string {
-  return `npx faultline issue ${quoted(signature)}${root === defaultRoot ? '' : ` --root ${quoted(root)}`}`
+  return commandOn('issue', signature, root)
 }
 
 function rootOf(findings: readonly FindingRow[]): string | undefined {

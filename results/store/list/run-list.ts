@@ -9,9 +9,9 @@ import { faultsOf } from '../../../nemesis/plan.ts'
 import { count, duration } from '../../report/figures.ts'
 import { headlineOf } from '../../report/headline.ts'
 import { reasonOf } from '../disk.ts'
-import { DamagedRunError, readSmallFiles } from '../load.ts'
+import { DamagedRunError, originalOfLatest, readSmallFiles } from '../load.ts'
 import { type OutcomeName, outcomes } from '../outcome.ts'
-import { files, removedRuns } from '../run.ts'
+import { files, latest, removedRuns } from '../run.ts'
 import type { Counts } from '../statistics.ts'
 
 /** The value by which runs are sorted, for each sort order. */
@@ -218,6 +218,7 @@ export function findRow(root: string, name: string): RunRow | undefined {
   const isVisible = name !== '' && !name.startsWith('.') && !name.includes('/')
   const dir = join(root, name)
   if (!isVisible || lstatSync(dir, { throwIfNoEntry: false })?.isDirectory() !== true) return undefined
+  if (name === latest && originalOfLatest(root) !== undefined) return undefined
   try {
     const isRun = runFiles.some((file) => lstatSync(join(dir, file), { throwIfNoEntry: false }) !== undefined)
     return isRun ? readRow(root, name) : undefined
