@@ -6,3 +6,6 @@ export class DefinitionError extends Error {
     super(masked(message), options)
   }
 }
+
+/** A result of the wrong type. It is a failure of the system instead if the same operation has worked before. */
+export class MalformedResult extends DefinitionError {}

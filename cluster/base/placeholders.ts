@@ -34,7 +34,7 @@ export function fillEnvironment(text: string): string {
   return text.replace(environmentPlaceholder, (placeholder) => fill(placeholder, {}))
 }
 
-/** Fills in the texts of a JSON value. A text that is only a placeholder becomes the value itself: a number stays one. */
+/** Fills in the strings and names of a JSON value. A string that is only a placeholder becomes the value itself: a number stays one. */
 export function fillJson(value: unknown, context: object): unknown {
   if (typeof value === 'string') {
     const whole = /^\{([a-zA-Z_][\w.|-]*)\}$/.exec(value)?.[1]
@@ -42,7 +42,16 @@ export function fillJson(value: unknown, context: object): unknown {
   }
   if (Array.isArray(value)) return value.map((each) => fillJson(each, context))
   if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, fillJson(each, context)]))
+  return Object.fromEntries(
+    Object.entries(value).map(([name, each]) => [fillName(name, context), fillJson(each, context)]),
+  )
+}
+
+/** Fills in the name of a field. Braces around an unknown word are part of the name. */
+function fillName(name: string, context: object): string {
+  return name.replace(/\{([a-zA-Z_]\w*)[\w.|-]*\}/g, (whole, root: string) =>
+    root === 'env' || root in context ? fill(whole, context) : whole,
+  )
 }
 
 /** Looks up `NAME.NAME|FILTER`. A name that is applied to a list is looked up in each member. */
@@ -81,24 +90,40 @@ function namesIn(value: unknown, depth = 3): string[] {
 
 /**
  * Follows `a.0.b|filter` into a JSON value; `undefined` if there is no such member. `a.[b,c.d]` makes a list of several
- * members of `a`, or of each of its elements.
+ * members of `a`, or of each of its elements. With a `context`, names may contain placeholders: `data.{key}`.
  */
-export function extract(value: unknown, placeholder: string): unknown {
-  const [, owner = '', members] = /^(?:([^[]*)\.)?\[(.+)\]$/.exec(placeholder) ?? []
-  if (members !== undefined) return membersOf(extract(value, owner), members.split(','))
-  const [path = '', ...names] = placeholder.split('|')
+export function extract(value: unknown, given: string, context?: object): unknown {
+  const [, owner = '', members] = /^(?:([^[]*)\.)?\[(.+)\]$/.exec(given) ?? []
+  if (members !== undefined) return membersOf(extract(value, owner, context), members.split(','), context)
+  const [path = '', ...names] = given.split(filterSign)
   let found = value
-  for (const name of path === '' ? [] : path.split('.')) {
-    if (Array.isArray(found) && !/^\d+$/.test(name)) found = found.map((each) => extract(each, name))
+  for (const step of stepsOf(path, value)) {
+    const name = context ? fillName(step, context) : step
+    if (Array.isArray(found) && !/^\d+$/.test(name)) found = found.map((each) => extract(each, step, context))
     else if (typeof found !== 'object' || found === null || !(name in found)) return undefined
     else found = found[name as keyof typeof found]
   }
   return found === undefined || found === null ? found : applyFilters(found, names)
 }
 
-function membersOf(owner: unknown, paths: readonly string[]): unknown {
+/** Matches a `|` outside of placeholders. */
+const filterSign = /\|(?![^{]*\})/
+
+export function withoutFilters(path: string): string {
+  return path.split(filterSign, 1).join('')
+}
+
+/** Also reads the spellings of JSONPath and jq, `$.kvs[0].value` and `.value`, unless `value` has a field of that name. */
+function stepsOf(path: string, value: unknown): string[] {
+  if (path === '') return []
+  const steps = path.replace(/\[(\d+)\]/g, '.$1').split(/\.(?![^{]*\})/)
+  const [root = ''] = steps
+  return ['', '$', '$body'].includes(root) && !(root in Object(value)) ? steps.slice(1) : steps
+}
+
+function membersOf(owner: unknown, paths: readonly string[], context?: object): unknown {
   if (owner === undefined || owner === null) return owner
-  const of = (each: unknown): unknown[] => paths.map((path) => extract(each, path.trim()) ?? null)
+  const of = (each: unknown): unknown[] => paths.map((path) => extract(each, path.trim(), context) ?? null)
   return Array.isArray(owner) ? owner.map(of) : of(owner)
 }
 

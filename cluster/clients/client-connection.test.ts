@@ -5,6 +5,7 @@ import { workload } from '../fixtures/workload.ts'
 import { realClock } from '../processes/clock.ts'
 import type { Reply, Request } from '../system/operation.ts'
 import { ClientConnection } from './client-connection.ts'
+import { noteResponse } from './raw-responses.ts'
 
 const write: Request = { f: 'write', key: 'a', value: 1 }
 
@@ -18,7 +19,7 @@ function connectionTo(parts: Partial<SystemDefinition>, onMistake: (what: string
   const connection = new ClientConnection({
     workload,
     definition: { ports: {}, start: () => [], connect: () => ({}), operations: {}, ...parts },
-    node: {} as DefinedNode,
+    node: { all: [] as readonly DefinedNode[] } as DefinedNode,
     clock: realClock(),
     onMistake,
   })
@@ -105,10 +106,38 @@ test.each([
   const connection = new ClientConnection({
     workload: { name: 'own', operations: { read: { returns: (given) => given } } },
     definition: { ports: {}, start: () => [], connect: () => ({}), operations: { read: () => result as never } },
-    node: {} as DefinedNode,
+    node: { all: [] as readonly DefinedNode[] } as DefinedNode,
     clock: realClock(),
     onMistake: (what) => mistakes.push(what),
   })
   await new Promise((resolve) => connection.call({ f: 'read', key: 'a' }, 60_000, resolve))
   expect(mistakes).toEqual([expect.stringMatching(message)])
+})
+
+test.each<[unknown, object, string]>([
+  [5, { index: 9 }, 'store'],
+  [null, { index: 9 }, 'definition'],
+  [5, { error: 'not the leader' }, 'definition'],
+])('after the result %j, the result %j is blamed on the %s', async (first, second, party) => {
+  const blamed: string[] = []
+  const node = { all: [] as readonly DefinedNode[] } as DefinedNode
+  const returns = (given: unknown) => (given instanceof Object ? expect.fail('expected a number') : given)
+  for (const body of [first, second]) {
+    const get = async () => {
+      noteResponse(JSON.stringify(body), undefined, { body })
+      return body
+    }
+    const connection = new ClientConnection({
+      definition: { ports: {}, start: () => [], connect: () => ({}), operations: { get } },
+      workload: { name: 'numbers', operations: { get: { returns } } },
+      node,
+      clock: realClock(),
+      onMistake: () => blamed.push('definition'),
+    })
+    const isMalformed = await new Promise((done) =>
+      connection.call({ f: 'get', key: 'k' }, 60_000, (_reply, response) => done(response?.isMalformed)),
+    )
+    if (isMalformed) blamed.push('store')
+  }
+  expect(blamed).toEqual([party])
 })

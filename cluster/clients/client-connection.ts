@@ -1,7 +1,7 @@
 /** Turns the operations of a definition into the replies that the tester records. */
 
 import type { Clock } from '../base/clock.ts'
-import { DefinitionError } from '../base/definition-error.ts'
+import { DefinitionError, MalformedResult } from '../base/definition-error.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import { readable } from '../processes/program-output.ts'
 import type { Json, Output, Reply, Request, Response } from '../system/operation.ts'
@@ -11,12 +11,15 @@ import { asStored, conform, isJson, type StreamSpec, type WorkloadSpec } from '.
 import { ClientStream, isStream } from './client-stream.ts'
 import { RawResponses } from './raw-responses.ts'
 import { callOperation, outputOf } from './signatures.ts'
+import { looksRefused } from './yaml-advice.ts'
 
 export interface ClientConnectionOptions {
   readonly definition: SystemDefinition
   readonly workload: WorkloadSpec
   readonly node: DefinedNode
   readonly clock: Clock
+  /** In the trial before a run, each result of the wrong type is a mistake of the definition. */
+  readonly isTrial?: boolean
   /** The definition itself is wrong, for example because a read returned an object. */
   onMistake(what: string, cause?: unknown): void
 }
@@ -33,6 +36,9 @@ interface Progress {
 
 /** A request that continues a stream waits at most this long for a batch. The one that opens it waits until its timeout. */
 const batchWaitMs = 200
+
+/** The operations that have returned a value of the right type, by the nodes of a cluster. The trial and the run share it. */
+const workingOperations = new WeakMap<readonly DefinedNode[], Set<string>>()
 
 /** A connection to one node. Each operation with a stream has its own client, so that the stream blocks no other request. */
 export class ClientConnection implements Connection {
@@ -66,22 +72,27 @@ export class ClientConnection implements Connection {
 /** Opens a client for the first call, and a new one after each call without a clear answer and after each stream. */
 class Channel {
   readonly #options: ClientConnectionOptions
+  readonly #working: Set<string>
   #client: Promise<unknown> | undefined
   #stream: ClientStream | undefined
   #isClosed = false
 
   constructor(options: ClientConnectionOptions) {
     this.#options = options
+    this.#working = workingOperations.get(options.node.all) ?? new Set()
+    workingOperations.set(options.node.all, this.#working)
   }
 
   call(request: Request, timeoutMs: number, done: (reply: Reply, response?: Response) => void): void {
+    let isMalformed = false
     const responses = new RawResponses(this.#options.node)
     const progress: Progress = { responses, isSent: false, isOver: false }
     const end = (reply: Reply): void => {
       if (progress.isOver) return
       progress.isOver = true
       cancelTimeout()
-      done(reply, { texts: responses.texts, ...(responses.last && { last: responses.last }) })
+      const { last, responder: node, texts } = responses
+      done(reply, { texts, ...(last && { last }), ...(isMalformed && { isMalformed, ...(node && { node }) }) })
     }
     const unclear = (error: string): void => {
       if (progress.isOver) return // The client may belong to the next call by now.
@@ -96,7 +107,10 @@ class Channel {
     this.#perform(request, progress).then(
       (output) => end({ type: 'ok', output, ...(responses.responder && { node: responses.responder }) }),
       (error: unknown) => {
-        if (error instanceof DefinitionError) this.#options.onMistake(error.message, error.cause)
+        const hasWorked = error instanceof MalformedResult && !this.#options.isTrial && this.#working.has(request.f)
+        isMalformed = hasWorked && !looksRefused(responses.last)
+        if (error instanceof DefinitionError && !isMalformed)
+          this.#options.onMistake(`${error.message}${hasWorked ? refusalAdvice(responses) : ''}`, error.cause)
         // No response of a node can cause this error. Most others, such as a `TypeError`, can follow from a fault.
         if (error instanceof ReferenceError) this.#options.onMistake(`${request.f} threw ${describeThrown(error)}`)
         const isDefinite = isSurelyFailed(error, this.#options.definition.retries)
@@ -174,12 +188,18 @@ class Channel {
     if (returns === undefined) return undefined
     try {
       const result = conform(returns, returned, request) ?? null
-      if (isJson(result)) return asStored(result)
-      throw new Error('a history stores only JSON. Write a bigint or a date as a string, and a set as a list')
+      if (!isJson(result))
+        throw new DefinitionError(
+          'a history stores only JSON. Write a bigint or a date as a string, and a set as a list',
+        )
+      if (!isEmpty(result)) this.#working.add(request.f)
+      return asStored(result)
     } catch (error) {
       const shown = readable(describeValue(returned), 500)
       const why = error instanceof Error ? error.message : describeThrown(error)
-      throw new DefinitionError(readable(`${request.f} returned ${shown} in the workload ${name}: ${why}`), {
+      const Mistake =
+        error instanceof DefinitionError || error instanceof ReferenceError ? DefinitionError : MalformedResult
+      throw new Mistake(readable(`${request.f} returned ${shown} in the workload ${name}: ${why}`), {
         cause: error,
       })
     }
@@ -191,6 +211,15 @@ class Channel {
     this.#stream = undefined
     this.#client = undefined
   }
+}
+
+/** An empty result does not show that the definition finds and converts a value. */
+function isEmpty(result: Json): boolean {
+  return result === null || result === '' || (typeof result === 'object' && Object.values(result).every(isEmpty))
+}
+
+function refusalAdvice({ texts }: RawResponses): string {
+  return `. The response seems to be a refusal, which must not count as a success (in YAML: \`ok\`): ${readable(texts.at(-1) ?? '')}`
 }
 
 /** Closes a client as the definition says or, without that, by its method `close`, which most libraries have. */

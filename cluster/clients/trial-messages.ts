@@ -2,7 +2,7 @@
 import { isObject } from '../base/schema.ts'
 import { readable } from '../processes/program-output.ts'
 import type { Received, Reply, Request, Response } from '../system/operation.ts'
-import { absentCondition, conditionOn, pathTo, yamlAdvice } from './yaml-advice.ts'
+import { absentCondition, conditionOn, otherProtocolAdvice, pathTo, yamlAdvice } from './yaml-advice.ts'
 
 /** A request, its reply, and what the node has responded. */
 export interface Sent {
@@ -27,7 +27,7 @@ export function missingValue(
   const last = read.response?.last
   const path = last && (pathTo(last, written) ?? pathTo(last, String(written)))
   if (path !== undefined)
-    return `${what}${responses}\n  ${yamlAdvice(`operations.${read.request.f}`, `value: '${path.replace('$body', '')}'`)}`
+    return `${what}${responses}\n  ${yamlAdvice(`operations.${read.request.f}`, `value: '${valuePath(path, read)}'`)}`
   return (
     `${what}${responses}\n  Check that \`read\` uses the right path to the value, and that a refusal does not count as ` +
     'success (in YAML: `ok`). The store may also be at fault'
@@ -38,7 +38,9 @@ export function changedValue(read: unknown, written: unknown, sent: Sent): strin
   const last = sent.response?.last
   const field = `operations.${sent.request.f}`
   if (written === null) {
-    const condition = last && conditionOn(last, read)
+    const condition =
+      last &&
+      conditionOn(last, read)?.replace(/^\{ (\S*faultline\S*):/, (_all, path) => `{ '${valuePath(path, sent)}':`)
     const advice = condition
       ? `\n  If this response is a refusal, add ${condition} to surelyFailed. Otherwise it stands for an absent key. ${yamlAdvice(field, `absent: ${condition}`)}`
       : ''
@@ -49,7 +51,7 @@ export function changedValue(read: unknown, written: unknown, sent: Sent): strin
   }
   const isOtherType = String(read) === String(written)
   const shown = (value: unknown): string => `${JSON.stringify(value)}${isOtherType ? ` (a ${typeof value})` : ''}`
-  const path = (last && pathTo(last, read)?.replace('$body', '')) ?? 'value'
+  const path = valuePath((last && pathTo(last, read)) ?? 'value', sent)
   const advice = isOtherType
     ? `${yamlAdvice(field, `value: '${path}|unjson'`)}\n  In TypeScript, write JSON.stringify(value) and return JSON.parse(text)`
     : 'A read must return exactly what was written, or the checker would report a false anomaly'
@@ -66,7 +68,9 @@ export function wrongForm(sent: Sent): string {
 }
 
 /** Follows an error that may have another meaning. */
-export function unreadError({ request, response }: Sent): string {
+export function unreadError({ reply, request, response }: Sent): string {
+  if (reply.type !== 'ok' && reply.error.includes('does not match the HTTP/1.1 protocol'))
+    return `\n  ${otherProtocolAdvice}`
   const condition = response?.last && ['read', 'delete'].includes(request.f) && absentCondition(response.last)
   if (!condition) return ''
   return `\n  This may stand for an absent key. ${yamlAdvice(`operations.${request.f}`, `absent: ${condition}`)}`
@@ -79,6 +83,11 @@ export function wrongRole(role: unknown, response: Received | undefined): string
   const condition = isRole ? conditionOn(response, role, leaderSpelledLike(role)) : undefined
   if (condition !== undefined) return `${what}. Remove its \`value\`. ${yamlAdvice('leads', `when: ${condition}`)}`
   return `${what}. In YAML, replace its \`value\` by a condition, as in when: { role: LEADER } or when: { leaderId: '{id}' }`
+}
+
+/** The path as a definition writes it, so that it fits the responses for other keys too. */
+function valuePath(path: string, { request }: Sent): string {
+  return path.replace('$body', '').replace(request.key, (key) => (key.startsWith('faultline') ? '{key}' : key))
 }
 
 function leaderSpelledLike(role: string): string {

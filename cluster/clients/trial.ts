@@ -1,21 +1,16 @@
-/**
- * Tries each operation of a definition once, so that mistakes in it are found before the run begins, and finds clients
- * that repeat a request by themselves.
- */
-import { once } from 'node:events'
-import { type AddressInfo, connect as connectTo, createServer, type Socket } from 'node:net'
+/** Tries each operation of a definition once, so that mistakes in it are found before the run begins. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { DefinitionError } from '../base/definition-error.ts'
 import { setting, UsageError } from '../base/usage.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
-import { clientPort, loopback, servingNodes } from '../definitions/nodes.ts'
+import { servingNodes } from '../definitions/nodes.ts'
 import { realClock } from '../processes/clock.ts'
 import { type Json, type Reply, type Request, resultOf } from '../system/operation.ts'
-import { OtherWorkload, scratchRequests, trialValues, type WorkloadSpec } from '../system/workload-spec.ts'
+import { OtherWorkload, trialValues, type WorkloadSpec } from '../system/workload-spec.ts'
 import { ClientConnection, closeClient } from './client-connection.ts'
-import { proxiedHosts } from './http.ts'
 import { RawResponses } from './raw-responses.ts'
+import { refuseRetries } from './retries.ts'
 import { operationNames } from './signatures.ts'
 import { changedValue, missingValue, quoted, type Sent, unreadError, wrongForm, wrongRole } from './trial-messages.ts'
 
@@ -75,7 +70,7 @@ async function attemptAt(
   const onMistake = (what: string, cause?: unknown): void => {
     mistake = { what, cause }
   }
-  const connection = new ClientConnection({ definition, workload, node, clock: realClock(), onMistake })
+  const connection = new ClientConnection({ definition, workload, node, clock: realClock(), isTrial: true, onMistake })
   const send = (request: Request): Promise<Sent> =>
     new Promise((resolve) =>
       connection.call(request, callMs, (reply, response) => resolve({ request, reply, response })),
@@ -168,122 +163,3 @@ function isAbsent(reply: Reply): boolean {
   const { value } = reply.output
   return value === null || value === '' || (Array.isArray(value) && value.length === 0)
 }
-
-/** Time in which a client would repeat a request. */
-const repeatMs = 1500
-const retryKey = 'faultline-retry'
-
-/**
- * Sends one change whose answer is lost, and throws a `DefinitionError` if the client repeats it. Such a write can take
- * effect twice, the second time after other writes, which would look like an error of the system.
- */
-async function refuseRetries({ definition, workload }: Subject, node: DefinedNode): Promise<void> {
-  const { change, read } = scratchRequests(workload, operationNames(definition), { key: retryKey, number: 0 })
-  if (change === undefined || definition.retries) return
-  const port = clientPort(definition)
-  const proxy = new LossyProxy(node.host, node.port[port] ?? 0)
-  const proxied = await proxy.open()
-  proxiedHosts.set(`${loopback}:${proxied}`, node.host)
-  const connection = new ClientConnection({
-    definition,
-    workload,
-    node: {
-      ...node,
-      host: loopback,
-      port: { ...node.port, [port]: proxied },
-      listen: { ...node.listen, [port]: `${loopback}:${proxied}` },
-      address: `${loopback}:${proxied}`,
-    },
-    clock: realClock(),
-    onMistake: () => undefined, // The trial of the operations reports mistakes.
-  })
-  const call = (request: Parameters<ClientConnection['call']>[0]): Promise<Reply> =>
-    new Promise((resolve) => connection.call(request, repeatMs, resolve))
-  try {
-    // Many clients connect only with their first request. This one makes them connect now, so that their greeting is not
-    // taken for the change.
-    const first = await call(read && !workload.operations[read.f]?.stream ? read : change) // A stream has its own client.
-    if (first.type !== 'ok') return
-    proxy.losesAnswers = true
-    const reply = await call(change)
-    const { repetitions } = proxy
-    if (repetitions > 0 || reply.type === 'ok') {
-      throw new DefinitionError(
-        `the client sent ${change.f === 'write' ? 'a write' : change.f} ${Math.max(repetitions, 1) + 1} times after its response was lost` +
-          `${reply.type === 'ok' ? ', and reported success' : ''}. Disable its retries, reconnections and offline queue, or write \`retries: true\` to test them as well`,
-      )
-    }
-  } finally {
-    connection.close()
-    proxy.close()
-    proxiedHosts.delete(`${loopback}:${proxied}`)
-  }
-}
-
-/** The first byte of a TLS connection. */
-const tlsHandshake = 0x16
-
-/**
- * Passes requests on to a node. Once `losesAnswers` is set, it resets each connection instead of passing on an answer. It
- * cannot read a repetition in TLS, so there it lets later connections work: a client that repeats then reports success.
- */
-class LossyProxy {
-  losesAnswers = false
-  /** How often the first request without an answer was sent again. */
-  repetitions = 0
-  readonly #target: { readonly host: string; readonly port: number }
-  readonly #sockets = new Set<Socket>()
-  readonly #server = createServer((socket) => this.#accept(socket))
-  #request: Buffer | undefined
-  #hasLostTlsAnswer = false
-
-  constructor(host: string, port: number) {
-    this.#target = { host, port }
-  }
-
-  async open(): Promise<number> {
-    this.#server.listen(0, loopback)
-    await once(this.#server, 'listening')
-    return (this.#server.address() as AddressInfo).port // True for every server that listens on TCP.
-  }
-
-  close(): void {
-    this.#server.close()
-    for (const socket of this.#sockets) socket.destroy()
-  }
-
-  #accept(client: Socket): void {
-    const node = connectTo(this.#target)
-    for (const [socket, other] of [
-      [client, node],
-      [node, client],
-    ] as const) {
-      this.#sockets.add(socket)
-      socket.on('error', () => undefined) // The event `close` follows.
-      socket.on('close', () => {
-        this.#sockets.delete(socket)
-        other.destroy()
-      })
-    }
-    const [isEarly, isAfterLoss] = [!this.losesAnswers, this.#hasLostTlsAnswer]
-    let isTls: boolean | undefined
-    client.on('data', (chunk: Buffer) => {
-      isTls ??= chunk[0] === tlsHandshake
-      if (this.losesAnswers) this.#see(chunk)
-      node.write(chunk)
-    })
-    node.on('data', (chunk: Buffer) => {
-      if (!this.losesAnswers || isAfterLoss) return void client.write(chunk)
-      this.#hasLostTlsAnswer ||= isEarly && isTls === true && this.#request !== undefined
-      client.resetAndDestroy()
-    })
-  }
-
-  /** A repetition consists of the same bytes, or contains the same key. */
-  #see(chunk: Buffer): void {
-    if (this.#request === undefined) this.#request = chunk
-    else if (chunk.equals(this.#request) || keyForms.some((form) => chunk.includes(form))) this.repetitions++
-  }
-}
-
-const keyForms = [retryKey, Buffer.from(retryKey).toString('base64')]

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { conditionsOf } from '../definitions/yaml/conditions.ts'
 import type { Received } from '../system/operation.ts'
-import { absentCondition, refusalCondition, successCondition } from './yaml-advice.ts'
+import { absentCondition, looksRefused, refusalCondition, successCondition } from './yaml-advice.ts'
 
 function holds(condition: string | undefined, response: Received): boolean {
   return conditionsOf('ok', parse(condition ?? '')).some((each) => each.holds(response, {}))
@@ -16,7 +16,10 @@ test.each<[unknown, unknown, string, string]>([
   [{ code: 0 }, { code: 11 }, '{ code: 0 }', '{ code: 11 }'],
 ])('the success %j and the refusal %j are told apart by %s and %s', (good, bad, ok, failed) => {
   const responses = [{ body: good }, { body: bad }] as const
-  expect([successCondition(...responses), refusalCondition(responses[1], responses[0])]).toEqual([ok, failed])
+  expect([successCondition([responses[0]], [responses[1]]), refusalCondition([responses[1]], [responses[0]])]).toEqual([
+    ok,
+    failed,
+  ])
   expect([ok, failed].flatMap((each) => responses.map((one) => holds(each, one)))).toEqual([true, false, false, true])
 })
 
@@ -28,4 +31,15 @@ test.each<[Received, string | undefined]>([
 ])('%j suggests the condition %s for an absent key', (response, condition) => {
   expect(absentCondition(response)).toBe(condition)
   if (condition !== undefined) expect(holds(condition, response)).toBe(true)
+})
+
+test.each<[unknown, boolean]>([
+  ['ERR not the leader', true],
+  [{ Err: 'ErrWrongLeader' }, true],
+  [{ status: 'NOT_LEADER' }, true],
+  [{ Err: 'OK', error: '' }, false],
+  [{ status: 'forwarded', leader: 'n1' }, false],
+  [{ success: true, error: 'replication failed' }, false],
+])('%j looks like a refusal: %s', (body, expected) => {
+  expect(looksRefused({ body })).toBe(expected)
 })

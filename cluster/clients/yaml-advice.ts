@@ -1,10 +1,14 @@
 /** Derives from the responses of nodes the conditions that a definition in YAML lacks, and writes them as YAML. */
 import { isObject } from '../base/schema.ts'
+import { conditionsOf } from '../definitions/yaml/conditions.ts'
 import type { Received } from '../system/operation.ts'
 
 type Scalar = string | number | boolean | null
 /** The values in a response by their paths. */
 type Fields = ReadonlyMap<string, Scalar>
+
+export const otherProtocolAdvice =
+  'For gRPC and other protocols than HTTP/1.1, write a `client` program (docs/definitions.md#a-client-in-any-language)'
 
 /** The names of the fields in which APIs say how a request has ended, in the order in which they suit a success. */
 const tellingNames = [
@@ -14,35 +18,83 @@ const tellingNames = [
   /^(err|reason|message|msg|redirect)/i,
 ]
 
-/** A condition that holds for the response `success` but not for `other`, such as `{ success: true }`. */
-export function successCondition(success: Received, other: Received): string | undefined {
-  const [own, others] = [fieldsOf(success), fieldsOf(other)]
-  const telling = tellingDifferences(own, others)
-  const path = telling.find((each) => own.has(each)) ?? telling[0]
-  if (path !== undefined) return conditionText(path, own.get(path) ?? null)
-  const [added, lacking] = [addedPath(own, others), addedPath(others, own)]
-  return added === undefined ? lacking && `{ ${lacking}: null }` : `{ ${added}: { not: null } }`
-}
+/** A condition on one field, such as `{ index: { not: null } }`. */
+type Candidate = readonly [path: string, expected: Scalar | { readonly not: null }]
 
-/** A condition that holds for all `successes` but not for `other`, on a field that says how a request has ended. */
-export function commonSuccessCondition(successes: readonly Received[], other: Received): string | undefined {
-  const [first = [], ...rest] = successes.map(fieldsOf).map((own) => {
-    const telling = tellingDifferences(own, fieldsOf(other))
-    return telling
-      .toSorted((a, b) => Number(own.has(b)) - Number(own.has(a)))
-      .map((path) => conditionText(path, own.get(path) ?? null))
+const successFlag = /^(succeeded|success|ok|committed)$/i
+const refusalWords =
+  /(not?|isn't)\W?_?(the |a )?(leader|primary|master|quorum)|wrong.?leader|redirect|^\W?err|fail|refus|reject|denied|time.?.?out|unavailable|try.again|read.?only/i
+
+/** Whether the response itself says that the request has not succeeded. */
+export function looksRefused(response: Received | undefined): boolean {
+  const fields = [...(response ? fieldsOf(response) : [])]
+  // A store that reports a success beside an error has still acknowledged the request.
+  if (fields.some(([path, value]) => successFlag.test(path) && value === true)) return false
+  return fields.some(([path, value]) => {
+    const name = lastName(path)
+    if (successFlag.test(name)) return value === false || value === 0
+    if (/^(err|redirect|(wrong|not)_?leader)/i.test(name))
+      return Boolean(value) && !/^(ok|none|0)$/i.test(String(value))
+    return typeof value === 'string' && tellingNames.some((names) => names.test(name)) && refusalWords.test(value)
   })
-  return first.find((condition) => rest.every((conditions) => conditions.includes(condition)))
 }
 
-/** Like `successCondition`, for a refusal. It prefers the reason, because other errors may share the status or `success: false`. */
-export function refusalCondition(refusal: Received, other: Received): string | undefined {
-  const [own, others] = [fieldsOf(refusal), fieldsOf(other)]
-  const telling = tellingDifferences(own, others).filter((path) => (own.get(path) ?? null) !== null)
-  const path = telling.findLast((each) => typeof own.get(each) === 'string') ?? telling[0]
-  if (path !== undefined) return conditionText(path, own.get(path))
-  const added = addedPath(own, others)
-  return added && `{ ${added}: { not: null } }`
+/**
+ * A condition that holds for all `successes` and for none of the `others`, such as `{ success: true }`. With `isTelling`,
+ * it must be on a field that says how a request has ended.
+ */
+export function successCondition(
+  successes: readonly Received[],
+  others: readonly Received[],
+  { isTelling = false } = {},
+): string | undefined {
+  return firstFitting(successes, others, (own, other) => [
+    ...tellingDifferences(own, other)
+      .toSorted((a, b) => Number(own.has(b)) - Number(own.has(a)))
+      .map((path) => candidateOf(path, own.get(path))),
+    ...(isTelling ? [] : [...addedFields(own, other), ...addedFields(other, own).map(([path]) => candidateOf(path))]),
+  ])
+}
+
+/**
+ * Like `successCondition`, for the responses of changes with and without an effect. An effect does not prove a success,
+ * because an unconfirmed write may take effect too.
+ */
+export function acknowledgedCondition(effective: readonly Received[], lost: readonly Received[]): string | undefined {
+  const successes = effective.filter((each) => !looksRefused(each))
+  const others = [...lost, ...effective.filter(looksRefused)]
+  if (successes.length > 0) return successCondition(successes, others)
+  const all = others.map(fieldsOf)
+  const isFalse = (path: string): boolean => all.every((fields) => fields.get(path) === false)
+  const flag = [...(all[0]?.keys() ?? [])].find((path) => successFlag.test(lastName(path)) && isFalse(path))
+  return flag && conditionText(flag, true)
+}
+
+/** Like `successCondition`, for refusals. It prefers the reason, because other errors may share the status or `success: false`. */
+export function refusalCondition(refusals: readonly Received[], others: readonly Received[]): string | undefined {
+  return firstFitting(refusals, others, (own, other) => {
+    const telling = tellingDifferences(own, other).filter((path) => (own.get(path) ?? null) !== null)
+    const reasons = telling.filter((path) => typeof own.get(path) === 'string').reverse()
+    return [...[...reasons, ...telling].map((path) => candidateOf(path, own.get(path))), ...addedFields(own, other)]
+  })
+}
+
+/** Takes the candidates from the first sample of each side, and tries them on all samples as a definition would. */
+function firstFitting(
+  wanted: readonly Received[],
+  others: readonly Received[],
+  candidates: (own: Fields, other: Fields) => readonly Candidate[],
+): string | undefined {
+  if (wanted[0] === undefined || others[0] === undefined) return undefined
+  const fitting = candidates(fieldsOf(wanted[0]), fieldsOf(others[0])).find(([path, expected]) => {
+    // Keys of the test do not occur in a run, and a definition gives braces and slashes a meaning.
+    const isOddValue = typeof expected === 'string' && /\{|^\/(?!\^[\w ]+\/$)/.test(expected)
+    if (!/^(\$status|\$body|[\w.-]+)$/.test(path) || path.includes('faultline') || isOddValue) return false
+    const conditions = conditionsOf('ok', { [path]: expected })
+    const holds = (response: Received): boolean => conditions.every((each) => each.holds(response, {}))
+    return wanted.every(holds) && !others.some(holds)
+  })
+  return fitting && textOf(fitting)
 }
 
 /** Whether a response says something else than `absent`, the response for an absent key. Terms and names may differ. */
@@ -53,9 +105,9 @@ export function differsFromAbsent(response: Received, absent: Received): boolean
 }
 
 /** A condition on the field that has this value, such as `{ value: '' }`. */
-export function conditionOn(response: Received, value: unknown, expected = value): string | undefined {
+export function conditionOn(response: Received, value: unknown, expected?: string): string | undefined {
   const path = pathTo(response, value)
-  return path === undefined ? undefined : conditionText(path, expected)
+  return path === undefined ? undefined : conditionText(path, expected ?? fieldsOf(response).get(path))
 }
 
 /** A condition for the response, if it seems to report an absent key. */
@@ -87,8 +139,10 @@ function tellingDifferences(own: Fields, others: Fields): string[] {
     .filter((path) => typeof own.get(path) !== 'number' || /status$|code$/i.test(path)) // Others are values or indexes.
 }
 
-function addedPath(own: Fields, others: Fields): string | undefined {
-  return [...own].find(([path, value]) => value !== null && (others.get(path) ?? null) === null)?.[0]
+function addedFields(own: Fields, others: Fields): Candidate[] {
+  return [...own]
+    .filter(([path, value]) => value !== null && (others.get(path) ?? null) === null)
+    .map(([path]) => [path, { not: null }])
 }
 
 function fieldsOf({ body, status }: Received): Fields {
@@ -106,10 +160,18 @@ function lastName(path: string): string {
 }
 
 /** Of a message with keys, addresses or numbers, only the words before them stay the same in other responses. */
-function conditionText(path: string, value: unknown): string {
-  if (typeof value !== 'string') return `{ ${path}: ${value} }`
+function candidateOf(path: string, value: Scalar = null): Candidate {
+  if (typeof value !== 'string') return [path, value]
   const [, words] =
     (/\d|faultline/.test(value) && /^([a-z _]{2,}?[a-z])(?:[:,.;]| +\S*(?:\d|faultline))/i.exec(value)) || []
-  const text = words === undefined ? value.trim().slice(0, 100) : `/^${words}/`
-  return `{ ${path}: '${text.replaceAll("'", "''")}' }`
+  return [path, words === undefined ? value.trim().slice(0, 100) : `/^${words}/`]
+}
+
+function conditionText(path: string, value?: Scalar): string {
+  return textOf(candidateOf(path, value))
+}
+
+function textOf([path, expected]: Candidate): string {
+  if (typeof expected === 'string') return `{ ${path}: '${expected.replaceAll("'", "''")}' }`
+  return `{ ${path}: ${isObject(expected) ? '{ not: null }' : expected} }`
 }

@@ -71,6 +71,8 @@ export interface Response {
   readonly texts?: readonly string[]
   /** The last of these responses, if its parts are known. */
   readonly last?: Received
+  /** Its result had the wrong type, although the operation had worked before. The reply has the error. */
+  readonly isMalformed?: boolean
 }
 
 /** A response of a node, before a definition interprets it. */

@@ -27,7 +27,7 @@ export type OperationSpecs = Readonly<Record<string, OperationSpec>>
 export interface OperationSpec {
   /** The type of its `value`: a schema of zod, valibot or another library with Standard Schema. Default: no value. */
   readonly takes?: Shape
-  /** The type of its result. Another result is a mistake of the definition. Default: the result is not recorded. */
+  /** The type of its result. Another result is an anomaly once the operation has worked. Default: the result is not recorded. */
   readonly returns?: Shape
   /** It changes nothing, so a timeout is a failure and not indeterminate. Default: false. */
   readonly readOnly?: boolean

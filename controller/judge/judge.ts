@@ -20,6 +20,7 @@ import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import type { Verdict } from './key-value.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
+import { malformedProblem } from './malformed.ts'
 import { lagNotes, misreadNotes, notesOf, segmentNotes, shortenedNotes } from './notes.ts'
 import {
   absenceReasons,
@@ -69,10 +70,12 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const mistakes = evidence.flatMap(({ mistake }) => mistake ?? [])
   const available = availabilityOf(plan, result, recorded)
   const unavailable = available.anomaly && anomalyProblem(available.anomaly, available.timesUs)
+  const malformed = malformedProblem(result, recorded)
   const hasBegun = history.length > 0 || result.harness.length + result.crashes.length === 0
   const reasons: Reason[] = [
     ...mistakes.map((message) => setupReason('fault', message)),
     ...anomalies,
+    ...(malformed ? [malformed] : []),
     ...crashProblems(result.crashes),
     ...harnessReasons(result).filter(({ cause }) => !mistakes.includes(cause)),
     ...[problem ?? [], unmeasured ?? []].flat().map((message) => setupReason('workload', message)),
@@ -109,6 +112,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const judged: Outcome = {
     ...verdict,
     ...(available.anomaly && worst === unavailable && { anomaly: available.anomaly }),
+    ...(malformed?.anomaly && worst === malformed && { anomaly: malformed.anomaly }),
     ...withoutFlapping(audited),
     outcome,
     ...(worst?.title && { title: worst.title }),

@@ -21,7 +21,7 @@ export function withRawResponses(outcome: Outcome, responses: Responses | undefi
   if (responses === undefined) return outcome
   const add = <Holder extends { readonly anomaly?: Anomaly }>(holder: Holder): Holder => {
     const core = holder.anomaly?.core.map((operation) => {
-      const texts = responses.textsOf(operation).map(shown)
+      const texts = responses.textsOf(operation).map(shownResponse)
       return texts.length === 0 ? operation : { ...operation, responses: texts }
     })
     return core === undefined ? holder : { ...holder, anomaly: { ...holder.anomaly, core } }
@@ -33,7 +33,7 @@ export function withRawResponses(outcome: Outcome, responses: Responses | undefi
 const stringField = /([\w-]+)(["']?\s*[:=]\s*)("(?:[^"\\]|\\.)*"?|'[^']*'?)/g
 
 /** One line without secrets. A node may hand out secrets that the tester does not know, so their names count too. */
-function shown(text: string): string {
+export function shownResponse(text: string): string {
   const withoutFields = text.replace(stringField, (found, name: string, gap: string) =>
     isSecretName(name) ? `${name}${gap}"PASSWORD"` : found,
   )

@@ -5,7 +5,7 @@ import { format } from 'node:util'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { startWatchdog } from '../../cluster/runtimes/nodejs/guest/watchdog.ts'
 import { SimulationRefused } from '../../cluster/system/runtime.ts'
-import { frameOf, frameReader, type Job, type Observed, type Response } from './frames.ts'
+import { frameOf, frameReader, isLast, type Job, type Observed, type Request, type Response } from './frames.ts'
 
 const channel = 3
 /** Programs leak memory into the objects that they share, and V8 returns little of it. */
@@ -16,17 +16,22 @@ const defaultLoopLimitS = 10
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
 
 const { simulateHere } = await import('./simulate-here.ts')
+const { testInSimulation } = await import('../responses/own-cluster.ts')
 startWatchdog(Number(process.env.FAULTLINE_LOOP_LIMIT ?? defaultLoopLimitS), (refusal) => {
   send({ refusal })
   process.kill(process.pid, 'SIGKILL')
 })
 for (let job = receive(); job !== undefined; job = receive()) {
-  const response = await simulate(job).catch(failure)
+  const response = await perform(job).catch(failure)
   module.flushCompileCache()
   send(response)
-  if (!('run' in response) || response.isLast) break
+  if (isLast(response)) break
 }
 process.exit(0)
+
+async function perform(request: Request): Promise<Response> {
+  return 'responsesOf' in request ? { findings: await testInSimulation(request.responsesOf) } : simulate(request)
+}
 
 async function simulate({ plan, failFast, inspect, isDiscarded, isObserved }: Job): Promise<Response> {
   const observed: Observed[] = []
@@ -52,8 +57,8 @@ function failure(error: unknown): Response {
 }
 
 /** Returns `undefined` when the tester has closed the channel. */
-function receive(): Job | undefined {
-  const read = frameReader<Job>()
+function receive(): Request | undefined {
+  const read = frameReader<Request>()
   for (;;) {
     const chunk = Buffer.alloc(65_536)
     const bytes = readSync(channel, chunk)

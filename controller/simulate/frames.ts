@@ -4,6 +4,7 @@ import type { UsageFacts } from '../../cluster/base/usage.ts'
 import type { Inspection } from '../../cluster/system/runtime.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import type { Finding } from '../responses/verdicts.ts'
 import type { SimulatedRun } from './simulate-here.ts'
 
 export interface Job {
@@ -15,6 +16,9 @@ export interface Job {
   readonly inspect: Inspection | undefined
 }
 
+/** A run, or a test of what the responses of a plan's system mean. */
+export type Request = Job | { readonly responsesOf: Plan }
+
 export type Observed =
   | { readonly trace: readonly [timeUs: number, node: string, what: string] }
   | { readonly event: SystemEvent }
@@ -22,12 +26,18 @@ export type Observed =
 export type Response =
   /** After the last run, the process exits to free its memory. */
   | { readonly run: SimulatedRun; readonly observed: readonly Observed[]; readonly isLast: boolean }
+  | { readonly findings: readonly Finding[] }
   | { readonly refusal: string }
   | { readonly usage: UsageFacts }
 
+/** Whether the process exits after this response. */
+export function isLast(response: Response): boolean {
+  return 'run' in response ? response.isLast : !('findings' in response)
+}
+
 const headerBytes = 4
 
-export function frameOf(message: Job | Response): Buffer {
+export function frameOf(message: Request | Response): Buffer {
   const body = serialize(message)
   const header = Buffer.alloc(headerBytes)
   header.writeUInt32BE(body.length)

@@ -2,6 +2,7 @@
  * Simulates plans in child processes, which stay for later plans. A program can leave state behind in one, or read
  * something that the simulation does not control. So a failure is repeated in a new process before it is returned.
  */
+import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import module from 'node:module'
@@ -13,7 +14,8 @@ import { readable } from '../../cluster/processes/program-output.ts'
 import { SimulationRefused } from '../../cluster/system/runtime.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
-import { frameOf, frameReader, type Job, type Observed, type Response } from './frames.ts'
+import type { Finding } from '../responses/verdicts.ts'
+import { frameOf, frameReader, isLast, type Job, type Observed, type Request, type Response } from './frames.ts'
 import type { SimulatedRun, SimulateOptions } from './simulate-here.ts'
 
 interface Isolated {
@@ -41,7 +43,7 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
   const { onTrace, onSystem, failFast = false, inspect, isDiscarded, signal } = options
   const { repeats = ({ outcome }: Outcome) => isFailure(outcome) } = options
   const job = { plan, failFast, inspect, isDiscarded, isObserved: onTrace !== undefined || onSystem !== undefined }
-  const key = JSON.stringify([flags, process.cwd(), process.env])
+  const key = keyOf(flags)
   let simulator = (!inspect && takeIdle(key)) || new Simulator(flags, key)
   const inNewProcess = (again: Job): Promise<Simulated> => {
     simulator.close()
@@ -59,6 +61,23 @@ export async function simulateIsolated({ plan, flags }: Isolated, options: Simul
     else onSystem?.(each.event)
   }
   return run
+}
+
+/** Tests what the responses of the plan's system mean. Rejects like `simulateIsolated`. */
+export async function testResponsesIsolated(
+  { plan, flags }: Isolated,
+  signal?: AbortSignal,
+): Promise<readonly Finding[]> {
+  const key = keyOf(flags)
+  const simulator = takeIdle(key) ?? new Simulator(flags, key)
+  const response = await simulator.send({ responsesOf: plan }, signal)
+  idle.push(simulator)
+  assert('findings' in response)
+  return response.findings
+}
+
+function keyOf(flags: readonly string[]): string {
+  return JSON.stringify([flags, process.cwd(), process.env])
 }
 
 /** If a used process disagrees with new ones, the new ones count: a replay starts a new process too. */
@@ -164,21 +183,28 @@ class Simulator {
 
   async simulate(job: Job, signal: AbortSignal | undefined): Promise<Simulated> {
     this.#showsErrors = job.inspect !== undefined // Node.js prints the address for the debugger there.
+    const response = await this.send(job, signal)
+    assert('run' in response)
+    return response
+  }
+
+  async send(request: Request, signal: AbortSignal | undefined): Promise<Response> {
+    const { seed } = 'plan' in request ? request.plan : request.responsesOf
     const interrupt = (): void => this.close()
     signal?.addEventListener('abort', interrupt)
     for (const handle of [this.#channel, this.#child]) handle.ref()
     const response = await new Promise<Response>((resolve) => {
       this.#respond = resolve
       if (signal?.aborted) interrupt()
-      else this.#channel.write(frameOf(job))
+      else this.#channel.write(frameOf(request))
     })
     for (const handle of [this.#channel, this.#child]) handle.unref()
     signal?.removeEventListener('abort', interrupt)
-    if (!('run' in response) || response.isLast) this.close()
-    if ('run' in response) return response
+    if (isLast(response)) this.close()
+    if ('run' in response || 'findings' in response) return response
     if (signal?.aborted) throw new Interrupted()
     if ('usage' in response) throw new UsageError(response.usage)
-    throw new SimulationRefused(`with seed ${job.plan.seed}, ${response.refusal}`)
+    throw new SimulationRefused(`with seed ${seed}, ${response.refusal}`)
   }
 
   close(): void {

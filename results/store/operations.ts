@@ -104,7 +104,7 @@ function describeTransaction({ index, value }: HistoryEvent, answer?: Json): str
   return `T${index}: ${texts.join(', ')}`
 }
 
-function describeRequest(invocation: HistoryEvent): string {
+export function describeRequest(invocation: HistoryEvent): string {
   const { f, value } = invocation
   if (isTransaction(invocation)) return describeTransaction(invocation)
   if (value === undefined) return f

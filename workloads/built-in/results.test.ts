@@ -12,7 +12,13 @@ function connectionTo(
   onMistake: (what: string) => void = expect.fail,
 ) {
   const definition = { ports: {}, start: () => [], connect: () => ({}), operations }
-  return new ClientConnection({ definition, workload, node: {} as DefinedNode, clock: realClock(), onMistake })
+  return new ClientConnection({
+    definition,
+    workload,
+    node: { all: [] as readonly DefinedNode[] } as DefinedNode,
+    clock: realClock(),
+    onMistake,
+  })
 }
 
 test('in the workload append, an empty string is an absent key', async () => {

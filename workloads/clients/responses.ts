@@ -9,9 +9,16 @@ const entryBytes = 100
 
 type Call = { readonly process: number; readonly callUs: number }
 
+interface Malformed {
+  readonly completion: HistoryEvent
+  readonly response: Response
+}
+
 export class Responses {
   /** By the index of the completion: the node that responded, if the history names another one. */
   readonly nodes = new Map<number, NodeId>()
+  /** The responses whose result had the wrong type: the first one, and the times of all. */
+  readonly malformed: { first?: Malformed; readonly timesUs: number[] } = { timesUs: [] }
   /** The oldest responses, and two generations of the newest ones. Texts are stored as JSON. */
   readonly #parts = [new Map<string, string>()]
   readonly #limitBytes: number
@@ -22,7 +29,12 @@ export class Responses {
     this.#freeBytes = limitBytes / 2
   }
 
-  add({ process, timeUs }: HistoryEvent, completion: HistoryEvent, { node, texts = [] }: Response): void {
+  add({ process, timeUs }: HistoryEvent, completion: HistoryEvent, response: Response): void {
+    const { isMalformed, node, texts = [] } = response
+    if (isMalformed) {
+      this.malformed.first ??= { completion, response }
+      this.malformed.timesUs.push(completion.timeUs)
+    }
     if (node !== undefined) this.nodes.set(completion.index, node)
     if (texts.length === 0) return
     // A copy, because a slice of a string would keep the whole response alive.

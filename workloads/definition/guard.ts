@@ -89,7 +89,7 @@ export function withGuardedResults(workload: Workload): Workload {
       return withinTime(call, timeLimitsMs.client)
     } catch (error) {
       if (!isOverTime(error)) throw error
-      hung = new Error(`${part} did not return within ${timeLimitsMs.client / 1000} s`)
+      hung = new WorkloadError(`${part} did not return within ${timeLimitsMs.client / 1000} s`)
       throw hung
     }
   }

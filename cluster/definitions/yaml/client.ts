@@ -6,6 +6,8 @@ import type { HttpAccess } from './http-access.ts'
 
 export interface ClientOptions {
   readonly access: HttpAccess
+  /** The directory of the definition. */
+  readonly directory: string
   readonly program: ClientProgram
   /** The statuses in `surelyFailed`, for streams and the requests of faults. */
   readonly surelyFailed: readonly number[]
@@ -34,6 +36,10 @@ export class Client {
   /** Aborted when the client is closed, as after a timeout. */
   get signal(): AbortSignal {
     return this.#closing.signal
+  }
+
+  get directory(): string {
+    return this.#options.directory
   }
 
   get http(): HttpClient {

@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot'
 import { DefinitionError } from '../../base/definition-error.ts'
-import { extract, fill, fillJson } from '../../base/placeholders.ts'
+import { extract, fill, fillJson, withoutFilters } from '../../base/placeholders.ts'
 import { isObject, object, record } from '../../base/schema.ts'
 import type { Received } from '../../system/operation.ts'
 
@@ -42,18 +42,19 @@ export function conditionsOf(field: string, given: ConditionsFields | undefined)
   return [given ?? []].flat().map((fields) => {
     const entries = Object.entries(fields).map(([path, expected]) => {
       const [find, fits] = [finderOf(field, path), testOf(`${field}.${path}`, expected)]
-      return (response: Received, context: object) => fits(find(response), context)
+      return (response: Received, context: object) => fits(find(response, context), context)
     })
     return {
       hasStatus: '$status' in fields,
-      paths: Object.keys(fields).flatMap((path) => (path === '$status' ? [] : withoutFilters(pathInBody(path)))),
+      paths: Object.keys(fields).flatMap((path) => (path === '$status' ? [] : plainPath(path))),
       holds: (...given) => entries.every((holds) => holds(...given)),
     }
   })
 }
 
-export function withoutFilters(path: string): string {
-  return path.replace(/\|.*/, '')
+/** A path without its root and filters, so that two spellings of it are equal. */
+export function plainPath(path: string): string {
+  return withoutFilters(pathInBody(path))
 }
 
 export function patternOf(field: string, text: string, flags?: string): RegExp {
@@ -64,7 +65,7 @@ export function patternOf(field: string, text: string, flags?: string): RegExp {
   }
 }
 
-function finderOf(field: string, path: string): (response: Received) => unknown {
+function finderOf(field: string, path: string): (response: Received, context: object) => unknown {
   if (path === '$status') return ({ status }) => status
   const inBody = pathInBody(path)
   if (inBody.startsWith('$')) throw new DefinitionError(`${field} has '${path}'; expected $status, $body or a path`)
@@ -72,11 +73,11 @@ function finderOf(field: string, path: string): (response: Received) => unknown 
   if (/\/i?$/.test(path))
     throw new DefinitionError(`${field} has '${path}'; put a regular expression with a comma in quotes: '/a, b/'`)
   extract('', inBody.slice(withoutFilters(inBody).length)) // Reports an unknown filter now.
-  return ({ body }) => extract(body, inBody)
+  return ({ body }, context) => extract(body, inBody, context)
 }
 
 function pathInBody(path: string): string {
-  return path.replace(/^\$body(?=$|\|)/, '')
+  return path.replace(/^\$body(?=$|\|)|^(\$|\$body)?\./, '')
 }
 
 function testOf(field: string, expected: unknown): (found: unknown, context: object) => boolean {

@@ -4,7 +4,7 @@
  */
 import { extract } from '../../base/placeholders.ts'
 import type { Received } from '../../system/operation.ts'
-import { type Condition, conditionsOf, withoutFilters } from './conditions.ts'
+import { type Condition, conditionsOf, plainPath } from './conditions.ts'
 import type { FailureFields, OperationFields } from './schema.ts'
 
 export interface Answer extends Received {
@@ -34,7 +34,7 @@ export function meaningOf(
   const absent = conditionsOf(`${field}.absent`, fields.absent)
   const mismatch = conditionsOf(`${field}.mismatch`, fields.mismatch)
   // A refusal may have an empty value too, so an empty value alone cannot overrule `ok`.
-  const valuePath = withoutFilters(fields.value ?? '')
+  const valuePath = plainPath(fields.value ?? '')
   const explicitlyAbsent = absent.filter(
     ({ hasStatus, paths }) => ok.length === 0 || hasStatus || paths.some((path) => path === '' || path !== valuePath),
   )
@@ -60,7 +60,7 @@ export function meaningOf(
       }
     }
     if (isSwapWithoutValue && typeof answer.body !== 'boolean') return { type: 'result', value: true }
-    const value = extract(answer.body, fields.value ?? '')
+    const value = extract(answer.body, fields.value ?? '', context)
     if (absent.length > 0 && fields.value !== undefined && (value ?? null) === null)
       return { type: 'unknown', remark: `it has no ${fields.value}, and does not match ${field}.absent` }
     return { type: 'result', value }

@@ -1,29 +1,65 @@
 /** Parses a definition in YAML or JSON, and checks it against the schema of its kind. */
 import type * as v from 'valibot'
+import type { Document } from 'yaml'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { yaml } from '../../base/lazy-packages.ts'
 import { fillEnvironment } from '../../base/placeholders.ts'
 import { isObject, problemOf, unknownFields } from '../../base/schema.ts'
-import { maskedDefinition, withoutPasswords } from '../../base/secrets.ts'
+import { isSecretName, maskedDefinition, withoutPasswords } from '../../base/secrets.ts'
 import { warn } from '../../base/warnings.ts'
+import { parseYaml } from '../../base/yaml-text.ts'
+import { otherProtocolAdvice } from '../../clients/yaml-advice.ts'
 
-export function parseText(text: string): unknown {
+export function parseText(text: string, check?: (document: Document) => void): unknown {
   try {
-    return yaml().parse(text)
+    const document = parseYaml(text)
+    check?.(document)
+    return document.toJS()
   } catch (error) {
+    if (error instanceof DefinitionError) throw error
     // The message quotes lines of the file.
     const why = maskedDefinition(error instanceof Error ? error.message : String(error))
-    throw new DefinitionError(`it is neither YAML nor JSON (strings with braces may need quotes): ${why}`)
+    const advice = why.includes('{') ? ' (strings with braces may need quotes)' : ''
+    throw new DefinitionError(`it is neither YAML nor JSON${advice}: ${why}`)
   }
 }
 
+const placeholderName =
+  /^(key|value|from|to|requestId|clientId|serial|member|id|index|number|dir|host|address|joins|generation)($|[.|])|^(port|listen|shown|shownPort|options|env|all|others?|members)\./
+
+/** Finds the values that YAML reads as something else, because they lack quotes. */
+function checkQuotes(document: Document): void {
+  const { isPair, isScalar, visit } = yaml()
+  const fieldAt = (path: readonly unknown[]): string =>
+    path.flatMap((each) => (isPair(each) && isScalar(each.key) ? String(each.key.source) : [])).join('.')
+  visit(document, {
+    Map(_role, { flow, items: [first, ...others] }, path) {
+      const name = flow && others.length === 0 && first?.value === null ? String(first.key) : ''
+      const field = fieldAt(path)
+      // As a whole condition, `{ value }` is short for `{ value: null }`.
+      if (!placeholderName.test(name) || /(^|\.)(ok|absent|mismatch|when|surelyFailed)$/.test(field)) return
+      throw new DefinitionError(
+        `${field} has {${name}} without quotes, which YAML reads as an object; write '{${name}}'`,
+      )
+    },
+    Scalar(_role, { source, value }, path) {
+      const field = fieldAt(path)
+      if (typeof value !== 'number' || String(value) === source || !/(^|\.)(options|headers)\./.test(field)) return
+      const change = isSecretName(field) ? 'is read as a number' : `is ${source}, which is read as the number ${value}`
+      warn(`In the definition, ${field} ${change}. Put it in quotes to keep it as it is written.`)
+    },
+  })
+}
+
 /** Throws a `DefinitionError` for a wrong or unknown field, and a `UsageError` for a variable that is not set. */
-export function readFields<Schema extends v.GenericSchema>(schema: Schema, given: unknown): v.InferOutput<Schema> {
-  const value = withBooleanRetries(given)
+export function readFields<Schema extends v.GenericSchema>(schema: Schema, text: string): v.InferOutput<Schema> {
+  const value = withBooleanRetries(parseText(text, checkQuotes))
   // A misspelled name is reported before the right one is found missing.
   const [unknown] = unknownFields(schema, value, 'the definition')
   if (unknown !== undefined) {
     const { field, known, owner, similar } = unknown
+    if (/^(g?rpc|proto)$/i.test(field) && owner.startsWith('operations.'))
+      throw new DefinitionError(`${owner} has no field '${field}'. ${otherProtocolAdvice}`)
     throw new DefinitionError(`${owner} has no field '${field}'; did you mean '${similar}'? Known: ${known.join(', ')}`)
   }
   // `--set` may replace the default of an option, and the other two fields are only shown.

@@ -1,6 +1,9 @@
 import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer, type IncomingHttpHeaders } from 'node:http'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ClientConnection } from '../../clients/client-connection.ts'
@@ -26,8 +29,8 @@ async function listening(server: Server): Promise<number> {
 }
 
 /** Connects to the first of the nodes that listen on these ports. */
-function clientOf(fields: string, ports: readonly number[]) {
-  const definition = templateDefinition(`ports: { api: both }\nstart: store\n${fields}`)
+function clientOf(fields: string, ports: readonly number[], directory?: string) {
+  const definition = templateDefinition(`ports: { api: both }\nstart: store\n${fields}`, directory)
   const byNode = Object.fromEntries(ports.map((api, at) => [`n${at + 1}`, { api }]))
   const node = definedNodes({ definition, directory: '/', ports: byNode, shared: {}, options: {} })[0]!
   const connect = () => {
@@ -276,4 +279,36 @@ test.each([
   ['watch: { line: a, stream: true }', 'operations.watch is a stream; expected only'],
 ])('%s is refused', (operation, message) => {
   expect(() => clientOf(`operations: { ${operation} }`, [1])).toThrow(message)
+})
+
+test('{key} can be the name of a field, also if the key has a dot', async () => {
+  const { call, seen } = await httpNodes(
+    `operations:
+  write: { request: POST /, body: { '{key}': '{value}', '{other}': 1 } }
+  read: { request: GET /, value: 'data.{key}|unjson', absent: { 'data.{key}': '' } }`,
+    () => [200, { data: { 'a.b': '5', c: '' } }],
+  )
+  await call({ f: 'write', key: 'a.b', value: 5 })
+  expect(seen[0]?.body).toBe('{"a.b":5,"{other}":1}')
+  expect(await call({ f: 'read', key: 'a.b' })).toMatchObject({ output: { value: 5 } })
+  expect(await call({ f: 'read', key: 'c' })).toMatchObject({ output: { value: null } })
+})
+
+test.each(['$.kvs[0].value', '.kvs.0.value', '$body.kvs.0.value', '{key|base64}'])(
+  'the path %s finds the value',
+  async (path) => {
+    const body = { kvs: [{ value: 5 }], 'aw==': 5 }
+    const { call } = await httpNodes(`operations: { read: { request: GET /, value: '${path}' } }`, () => [200, body])
+    expect(await call({ f: 'read', key: 'k' })).toMatchObject({ output: { value: 5 } })
+  },
+)
+
+test('a command finds the files beside its definition, unless the current directory has them', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'faultline-command-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  for (const name of ['read.sh', 'package.json']) writeFileSync(join(directory, name), 'echo 5')
+  const outputOf = (command: string) =>
+    clientOf(`operations: { read: { command: ${command} } }`, [1], directory).call({ f: 'read', key: 'k' })
+  expect(await outputOf('sh read.sh')).toMatchObject({ output: { value: 5 } })
+  expect(await outputOf("sh -c 'read line <package.json; echo $line'")).toMatchObject({ output: { value: '{' } })
 })

@@ -84,9 +84,11 @@ export function leadsOf({ term: termPath, when, ...fields }: NonNullable<ClientF
     if (meaning.type !== 'result' && !conditions.some(({ hasStatus }) => hasStatus))
       throw new Error(exchange.describe())
     const body = meaning.type === 'result' ? meaning.value : exchange.body
-    const isLeader = when ? holdsFor(conditions, exchange, call.context) : extract(body, fields.value ?? '')
+    const isLeader = when
+      ? holdsFor(conditions, exchange, call.context)
+      : extract(body, fields.value ?? '', call.context)
     if (isLeader !== true || termPath === undefined) return isLeader as Leadership // The trial checks its type.
-    const term = Number(extract(body, termPath))
+    const term = Number(extract(body, termPath, call.context))
     return Number.isSafeInteger(term) ? { term } : true
   }
 }
@@ -117,14 +119,16 @@ function streamOf(field: string, fields: OperationFields, { surelyFailed }: Shar
   if (stream === undefined || fields.ok || fields.absent || fields.surelyFailed)
     throw new DefinitionError(`${field} is a stream; expected only request, body, command and value`)
   const callsOf = callerOf(fields)
-  return async (client, args) =>
-    batchesIn(await stream(callsOf(client, args)(client.node), statusesIn(surelyFailed)), fields.value ?? '')
+  return async (client, args) => {
+    const call = callsOf(client, args)(client.node)
+    return batchesIn(await stream(call, statusesIn(surelyFailed)), fields.value ?? '', call.context)
+  }
 }
 
 /** Skips the lines that have nothing at the path, such as heartbeats. */
-async function* batchesIn(lines: AsyncIterable<unknown>, path: string): AsyncIterable<unknown> {
+async function* batchesIn(lines: AsyncIterable<unknown>, path: string, context: object): AsyncIterable<unknown> {
   for await (const line of lines) {
-    const batch = extract(line, path)
+    const batch = extract(line, path, context)
     if (batch !== undefined) yield batch
   }
 }

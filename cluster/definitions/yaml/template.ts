@@ -48,7 +48,7 @@ import {
 
 /** Reads a definition. Throws a `DefinitionError` that names the wrong field. */
 export function templateDefinition(text: string, directory = process.cwd(), file?: string): SystemDefinition {
-  const fields = readFields(systemFile, parseText(text))
+  const fields = readFields(systemFile, text)
   const { hosts, logEvents, members, nodes, ports, ready } = fields
   const lists = fields.lists ?? {}
   const [start, join] = [words(fields.start), words(members?.start ?? fields.start)]
@@ -111,6 +111,7 @@ export function clientFields(
     connect: (node) =>
       new Client(node, {
         access,
+        directory,
         program: program([...client.map((word) => fill(word, node)), node.address], directory),
         surelyFailed: statusesIn(fields.surelyFailed),
         isAlreadyRunning: !('start' in fields),
@@ -156,7 +157,7 @@ function versionOf(command: string): NonNullable<SystemDefinition['version']> {
 export function maelstromTemplate(text: string): MaelstromDefinition | undefined {
   const given = parseText(text)
   if (!describesMaelstrom(given)) return undefined
-  const fields = readFields(maelstromFile, given)
+  const fields = readFields(maelstromFile, text)
   const { nodes, protocol, workload } = fields
   const start = words(fields.start)
   return {

@@ -1,4 +1,6 @@
 /** Sends a request of a definition in YAML to one node: over HTTP, as a line over TCP, or by a command. */
+import { existsSync, statSync } from 'node:fs'
+import { isAbsolute, resolve } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { execa } from '../../base/lazy-packages.ts'
 import { fill, fillJson, parsed } from '../../base/placeholders.ts'
@@ -97,8 +99,14 @@ function lineTransport(field: string, fields: Sender): Transport {
 function commandTransport(command: readonly string[]): Transport {
   const wordsOf = ({ context }: Call): string[] => command.map((word) => fill(word, context))
   // With `cleanup`, execa would install signal handlers in a program that calls `run`.
-  const optionsOf = ({ client }: Call) =>
-    ({ cancelSignal: client.signal, killSignal: 'SIGKILL', cleanup: false, reject: false }) as const
+  const optionsOf = (call: Call) =>
+    ({
+      cwd: directoryFor(command, call),
+      cancelSignal: call.client.signal,
+      killSignal: 'SIGKILL',
+      cleanup: false,
+      reject: false,
+    }) as const
   const exitText = (file: string, exit: { readonly exitCode?: number | undefined; readonly stderr: string }): string =>
     `${file} exited with code ${exit.exitCode}: ${masked(exit.stderr).slice(0, 200)}`
   return {
@@ -127,6 +135,22 @@ function commandTransport(command: readonly string[]): Transport {
       return parsedLines(chunks())
     },
   }
+}
+
+/**
+ * A command runs in the directory of the definition if it names a file there. The current directory comes first, because
+ * definitions for earlier releases name their files from it.
+ */
+function directoryFor(command: readonly string[], { client, context }: Call): string {
+  const names = command
+    .flatMap((word) => [word, ...word.split(/[\s'"();&|<>=@]+/)])
+    .map((name) => name.replace(/\{(options|env)\.[\w-]+\}/g, (placeholder) => fill(placeholder, context)))
+    .filter((name) => !isAbsolute(name))
+  // A bare word such as `get` is more likely a subcommand than a folder.
+  const isIn = (directory: string, name: string): boolean =>
+    existsSync(resolve(directory, name)) && (name.includes('/') || statSync(resolve(directory, name)).isFile())
+  const current = process.cwd()
+  return [current, client.directory].find((directory) => names.some((name) => isIn(directory, name))) ?? current
 }
 
 function addressOf(field: string, { port }: Sender, node: DefinedNode): string {

@@ -83,7 +83,7 @@ export function clusterTemplate(text: string, directory: string, file?: string):
   if (isObject(given) && 'members' in given) {
     throw new DefinitionError('members needs `start`, because faultline cannot wipe the nodes of a running cluster')
   }
-  const fields = readFields(clusterFile, given)
+  const fields = readFields(clusterFile, text)
   const definition = {
     ...generalFields(fields),
     // `clientFields` reads the scheme.

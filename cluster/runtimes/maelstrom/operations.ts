@@ -2,7 +2,7 @@
  * The requests of Maelstrom's workloads, as operations of a system definition.
  * The workloads: https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md
  */
-import { DefinitionError } from '../../base/definition-error.ts'
+import { MalformedResult } from '../../base/definition-error.ts'
 import { isObject } from '../../base/schema.ts'
 import {
   type AnyOperations,
@@ -79,7 +79,7 @@ function counterOperations(): Partial<Operations<MaelstromClient>> {
   return {
     async read(client) {
       const { value } = await call(client, 'read')
-      if (value === undefined) throw new DefinitionError("read_ok has no field 'value'")
+      if (value === undefined) throw new MalformedResult("read_ok has no field 'value'")
       return value as StoredValue // `ClientConnection` checks the type.
     },
     add: (client, _key, delta) => call(client, 'add', { delta }),
@@ -94,7 +94,7 @@ function kafkaOperations(): AnyOperations<MaelstromClient> {
   /** Returns the fields of a reply's object for the keys of the request. Go writes an empty object as `null`. */
   const named = (reply: Body, field: string, keys: readonly string[]): Record<string, unknown> => {
     const found = reply[field] === null ? {} : reply[field]
-    if (!isObject(found)) throw new DefinitionError(`${reply.type} has no object in its field '${field}'`)
+    if (!isObject(found)) throw new MalformedResult(`${reply.type} has no object in its field '${field}'`)
     return Object.fromEntries(keys.map((key) => [key, found[numberOf(key)]]).filter(([, each]) => each !== undefined))
   }
   const poll = async (client: MaelstromClient, offsets: Offsets) =>

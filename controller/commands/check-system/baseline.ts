@@ -4,7 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Reply, Request } from '../../../cluster/system/operation.ts'
 import { type System, servingNodesOf } from '../../../cluster/system/system.ts'
 import { type Baseline, baselineNotes, isSilent, unservedNote } from '../../../nemesis/baseline.ts'
-import { cutMs, say } from './steps.ts'
+import { cutMs } from '../../responses/experiments.ts'
+import { say } from './steps.ts'
 
 /** Says what a run cannot check on this system. Returns false if requests fail even without faults. */
 export function tellBaseline(baseline: Baseline): boolean {

@@ -24,6 +24,8 @@ import { refuseUnknownLevels } from '../../plan/expected-isolation.ts'
 import { asUsage, partsOf, runtimeOf } from '../../plan/parts.ts'
 import { subjectOf, supportOf } from '../../plan/subject.ts'
 import { planOf } from '../../planner/planner.ts'
+import { checkHealthy } from '../../responses/healthy.ts'
+import { firstMisread, judgeIsolated } from '../../responses/verdicts.ts'
 import { repeatCommand } from '../../run/environment.ts'
 import { wireTo } from '../../run/wire.ts'
 import { requireConsent } from '../../terminal/consent.ts'
@@ -31,13 +33,11 @@ import { above0, addYes, planOptionsFrom, type SetupOptions, setOption, whole } 
 import { askEach, quoteRoles, tellBaseline } from './baseline.ts'
 import { failoverLimitMs, fittingPace, measureFailover, recommend, restartMsIn } from './failover.ts'
 import { tryCommands } from './fault-commands.ts'
-import { cutLinks, restart, tryFaults } from './faults.ts'
+import { cutLinks, isRuledOut, restart, tryFaults } from './faults.ts'
 import { tryMembers } from './members.ts'
 import { judgeMessages } from './messages.ts'
-import { tryResponses } from './responses.ts'
 import { trySimulation } from './simulation.ts'
 import { say, untilRecovered } from './steps.ts'
-import { judgeIsolated } from './verdicts.ts'
 
 export function checkSystemCommand(): Command {
   const command = new Command('check-system')
@@ -100,10 +100,8 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     const took = `${(tookMs / 1000).toFixed(1)} s`
     const tried = Object.keys(workload.operations).filter((name) => kind.operations.includes(name))
     const scratch = (number: number) => scratchRequests(workload, kind.operations, { key: 'faultline-check', number })
-    // Some systems send nothing between nodes until a client changes something.
     const { change, read } = scratch(1)
     const known = change ? [change] : []
-    const reads = read?.f === 'read' ? [read, { ...read, key: 'faultline-unused' }] : []
     if (workload.trial) say(true, `${plural(count, 'node')} started, and ${tried.join(', ')} worked, after ${took}`)
     else say(true, `${plural(count, 'node')} started after ${took}; ${tried.join(', ')} will be tried by the first run`)
     for (const note of misspellingNotes(workload, kind.operations)) say(false, note)
@@ -116,18 +114,22 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
       console.log(`\nFix the definition. If it is right, a run shows the bug: ${repeatCommand({ ...given, faults })}`)
       return outcomes.harness.exitCode
     }
-    if (!(await tryResponses(system, { workload, operations: kind.operations, timeoutMs: probes.timeoutMs })))
-      return misread([])
+    const tested = { workload, operations: kind.operations, timeoutMs: probes.timeoutMs }
+    const findings = await checkHealthy(system, tested)
+    for (const { text, type } of findings) say(type === 'passed', text)
+    if (firstMisread(findings)) return misread([])
+    const ruledOut = ['kill', 'pause', ...Object.keys(restartFaults)].filter((fault) => isRuledOut(kind, fault))
     if (!runtime.startsNodes && (read ?? change)) await askEach(system, read ? [read, ...known] : known)
     let isNodeLost = false
     if (system.commands === undefined) {
-      const { areCut, ...calls } = await cutLinks(system, events, [...known, ...reads])
+      const { areCut, ...calls } = await cutLinks(system, events, tested)
       const refusal = judgeIsolated(calls)
       if (refusal !== undefined) {
         say(false, refusal.text)
         return misread(['partition'])
       }
-      const isBack = await restart(system, events, nodes[0] ?? '')
+      if (ruledOut.length > 0) console.log(`- not tried, as the definition rules them out: ${ruledOut.join(', ')}`)
+      const isBack = ruledOut.includes('kill') || (await restart(system, events, nodes[0] ?? ''))
       isNodeLost = !isBack && system.controls.crash !== undefined
       works = isBack && areCut
     } else if (await tryCommands(system, system.commands, { events, clock })) {
@@ -139,7 +141,7 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     const restartMs = restartMsIn(events)
     const whyNot = supportOf(subject, plan.system)
     const restarts = Object.values(restartFaults).filter(
-      (fault) => allFaults[fault.name] === fault && whyNot(fault.name) === undefined,
+      (fault) => allFaults[fault.name] === fault && !ruledOut.includes(fault.name) && whyNot(fault.name) === undefined,
     )
     const faults = [...(kind.faults ?? []), ...restarts]
     if (!isNodeLost) works = (await tryFaults(faults, system, clock)) && works
@@ -153,7 +155,10 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     const failover =
       works && runtime.startsNodes && count > 1 && change
         ? await measureFailover({
-            ...{ system, change, timeoutMs: probes.timeoutMs },
+            system,
+            change,
+            ruledOut,
+            timeoutMs: probes.timeoutMs,
             limitMs: failoverLimitMs(tookMs, subject.preset),
           })
         : undefined

@@ -14,6 +14,8 @@ export interface FailoverOptions {
   readonly timeoutMs: number
   /** How long to wait for each failover. */
   readonly limitMs: number
+  /** The faults that must not be used. */
+  readonly ruledOut?: readonly string[]
 }
 
 export interface Failover {
@@ -51,7 +53,7 @@ export function failoverLimitMs(startMs: number, { faultLengthMs = 0 }: RunSetti
  * node, the leader is killed instead. Returns `undefined` without a failover.
  */
 export async function measureFailover(options: FailoverOptions): Promise<Failover | undefined> {
-  const { system } = options
+  const { ruledOut = [], system } = options
   const { crash, pause } = system.controls
   if (pause === undefined) return undefined
   const pausing: Outage = { state: 'paused', begin: (node) => pause.pause(node), end: (node) => pause.resume(node) }
@@ -63,7 +65,10 @@ export async function measureFailover(options: FailoverOptions): Promise<Failove
       return untilRecovered(system)
     },
   }
-  return measureWith(options, pausing, killing)
+  const fallback = ruledOut.includes('kill') ? undefined : killing
+  return ruledOut.includes('pause')
+    ? fallback && measureWith(options, fallback)
+    : measureWith(options, pausing, fallback)
 }
 
 /** `fallback` takes the place of `outage` if it brings about the failover that `outage` has not. */

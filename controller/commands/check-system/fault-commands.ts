@@ -3,8 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../../cluster/base/clock.ts'
 import type { CommandedFault, FaultCommands, System, SystemEvent } from '../../../cluster/system/system.ts'
+import { cutMs } from '../../responses/experiments.ts'
 import { noCutCommands, noKillCommands } from './faults.ts'
-import { cutMs, restartMs, say, until } from './steps.ts'
+import { restartMs, say, until } from './steps.ts'
 
 /** Time in which a running cluster shows how it behaves without faults. */
 const calmMs = 1_000

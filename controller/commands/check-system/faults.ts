@@ -1,63 +1,52 @@
 /** The part of `check-system` that cuts the links, restarts a node, and tries the faults of the definition. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../../cluster/base/clock.ts'
 import { tailOf } from '../../../cluster/processes/children.ts'
 import type { Fault } from '../../../cluster/system/fault.ts'
-import type { Request } from '../../../cluster/system/operation.ts'
-import { type System, type SystemEvent, servingNodesOf } from '../../../cluster/system/system.ts'
+import type { System, SystemEvent } from '../../../cluster/system/system.ts'
+import type { SystemKind } from '../../../cluster/system/system-kind.ts'
+import { nameIn } from '../../../nemesis/registry.ts'
 import { tryFault } from '../../../nemesis/trial.ts'
-import type { Call, CutCalls } from './experiments.ts'
-import { cutMs, restartMs, say, until, untilRecovered } from './steps.ts'
+import { isExcluded } from '../../planner/candidates.ts'
+import { type CutCalls, cutMs } from '../../responses/experiments.ts'
+import type { Subject } from '../../responses/healthy.ts'
+import { callIsolated } from '../../responses/isolated.ts'
+import { restartMs, say, until, untilRecovered } from './steps.ts'
 
-/** Client programs need a while to start. */
-const clientStartMs = 10_000
 const healMs = 10_000
-const repeatMs = 100
 
 export const noCutCommands = 'cannot partition the nodes: the definition has no `cut` and `heal` commands'
 export const noKillCommands = 'cannot kill a node: the definition has no `kill` and `restart` commands'
 
 /**
- * Cuts all connections between nodes while clients repeat `requests`, and reports which of them carried data. Returns the
+ * Whether the definition rules a fault out. Campaigns go beyond `defaults.faults`, so that list counts only for a store
+ * that keeps its state in memory.
+ */
+export function isRuledOut(
+  { audit, defaults, vary = {} }: Pick<SystemKind, 'audit' | 'defaults' | 'vary'>,
+  fault: string,
+): boolean {
+  const losesState = audit && audit.durable === false && fault !== 'pause'
+  const listed = vary.faults ?? (losesState ? defaults?.faults : undefined)
+  if (defaults?.faults?.map(nameIn).includes(fault)) return false
+  return isExcluded(vary, fault) || listed?.map(nameIn).includes(fault) === false
+}
+
+/**
+ * Cuts all connections between nodes while clients repeat requests, and reports which of them carried data. Returns the
  * responses too.
  */
 export async function cutLinks(
   system: System,
   events: readonly SystemEvent[],
-  requests: readonly Request[],
+  subject: Subject,
 ): Promise<CutCalls & { readonly areCut: boolean }> {
   const { links } = system.controls
   if (system.nodes.length === 1) return { areCut: true, healthy: [], isolated: [] }
   if (links === undefined) return { areCut: say(false, noCutCommands), healthy: [], isolated: [] }
-  const clients = servingNodesOf(system).flatMap((node) =>
-    requests.map((request) => {
-      const connection = system.connect(node)
-      const ask = (timeoutMs: number): Promise<Call> =>
-        new Promise((resolve) =>
-          connection.call(request, timeoutMs, (reply, response) => resolve({ node, request, reply, response })),
-        )
-      return { connection, ask }
-    }),
-  )
-  const healthy = await Promise.all(clients.map(({ ask }) => ask(clientStartMs)))
-  const served = clients.filter((_client, at) => healthy[at]?.reply.type === 'ok')
-  healthy.push(...(await Promise.all(served.map(({ ask }) => ask(cutMs)))))
-  links.cut(system.links)
-  const isolated: Call[] = []
-  let isCut = true
-  // Closing the connections ends the calls that still wait.
-  void Promise.all(
-    clients.map(async ({ ask }) => {
-      for (; isCut; await sleep(repeatMs)) isolated.push(await ask(cutMs))
-    }),
-  )
-  await sleep(cutMs)
-  isCut = false
-  for (const { connection } of clients) connection.close()
-  links.heal(system.links)
+  const calls = await callIsolated(system, subject)
   await until(() => events.filter(({ type }) => type === 'link-healed').length === system.links.length, healMs)
-  return { areCut: tellUsedLinks(events), healthy, isolated }
+  return { areCut: tellUsedLinks(events), ...calls }
 }
 
 function tellUsedLinks(events: readonly SystemEvent[]): boolean {

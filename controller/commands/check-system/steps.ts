@@ -5,8 +5,6 @@ import pc from 'picocolors'
 import { masked } from '../../../cluster/base/secrets.ts'
 import type { System } from '../../../cluster/system/system.ts'
 
-/** Long enough for heartbeats, which most systems send at least once a second. */
-export const cutMs = 2_000
 export const restartMs = 30_000
 
 /** Prints a line, and returns `works`. */

@@ -1,15 +1,24 @@
 /**
- * The part of `check-system` that tests what responses mean. It compares how the definition reads each response with what
+ * Tests what the responses of a healthy cluster mean. Compares how the definition reads each response with what
  * has happened to the key. A definition that misreads a refusal would make a correct store look illegal.
  */
 
-import type { Json, Request } from '../../../cluster/system/operation.ts'
-import { type NodeId, type System, servingNodesOf } from '../../../cluster/system/system.ts'
-import { probeValue, scratchRequests } from '../../../cluster/system/workload-spec.ts'
-import type { Workload } from '../../../workloads/definition/workload.ts'
-import { type Experiment, hasEffect, isNew, type Laboratory, type Observed, observe } from './experiments.ts'
-import { cutMs, say } from './steps.ts'
-import { type Finding, judgeReads, judgeRegister, judgeWrites, type RegisterKind } from './verdicts.ts'
+import { looksRefused } from '../../cluster/clients/yaml-advice.ts'
+import type { Json, Request } from '../../cluster/system/operation.ts'
+import { type NodeId, type System, servingNodesOf } from '../../cluster/system/system.ts'
+import { probeValue, scratchRequests } from '../../cluster/system/workload-spec.ts'
+import type { Workload } from '../../workloads/definition/workload.ts'
+import {
+  claimsChange,
+  cutMs,
+  type Experiment,
+  hasEffect,
+  isNew,
+  type Laboratory,
+  type Observed,
+  observe,
+} from './experiments.ts'
+import { type Finding, firstMisread, judgeReads, judgeRegister, judgeWrites, type RegisterKind } from './verdicts.ts'
 
 export interface ResponsesOptions extends Laboratory {
   readonly nodes: readonly NodeId[]
@@ -24,28 +33,37 @@ const firstNumber = 100
 /** Longer than the heartbeats with which most followers learn of a commit. */
 const visibleMs = 3_000
 
-/** Prints the findings. Returns false if a run would be illegal without any fault. */
-export async function tryResponses(
-  system: System,
-  { timeoutMs, ...subject }: Pick<ResponsesOptions, 'workload' | 'operations' | 'timeoutMs'>,
-): Promise<boolean> {
+export type Subject = Pick<ResponsesOptions, 'workload' | 'operations' | 'timeoutMs'>
+
+/** Number of further changes that advice must fit. One response does not show which of its fields vary. */
+const moreSamples = 24
+
+/** `checkResponses` with time limits that suit a real store. */
+export function checkHealthy(system: System, { timeoutMs, ...subject }: Subject): Promise<Finding[]> {
   const limits = { timeoutMs: Math.max(timeoutMs, cutMs), visibleMs: Math.max(timeoutMs, visibleMs) }
-  const findings = await checkResponses({ ...subject, ...limits, system, nodes: servingNodesOf(system) })
-  for (const { text, type } of findings) say(type === 'passed', text)
-  return !findings.some(isMisread)
+  return checkResponses({ ...subject, ...limits, system, nodes: servingNodesOf(system) })
 }
 
 /** Returns only the first finding of the type `misread`, if there is one. Finds nothing if the workload has no read that shows a change. */
 export async function checkResponses(options: ResponsesOptions): Promise<Finding[]> {
   const { nodes, operations, workload } = options
-  const experiments = nodes.flatMap((node, at): Experiment[] => {
-    const place = { key: `faultline-check-${node}`, number: probeValue(firstNumber + at) }
+  const changeAt = (node: NodeId, at: number): Experiment[] => {
+    const place = { key: `faultline-check-${node}-${at}`, number: probeValue(firstNumber + at) }
     const { change, read } = scratchRequests(workload, operations, place)
     if (!change || !read || change.f === 'delete' || workload.operations[read.f]?.stream) return []
     return operations.includes(read.f) ? [{ kind: 'first', node, change, read }] : []
-  })
+  }
+  const experiments = nodes.flatMap(changeAt)
   if (experiments.length === 0) return []
   const writes = await observe(options, { experiments, readers: nodes })
+  const writer = writes.find(hasEffect)?.node
+  if (
+    writer &&
+    writes.some((write) => claimsChange(write) && (!hasEffect(write) || looksRefused(write.response?.last)))
+  ) {
+    const more = Array.from({ length: moreSamples }, (_none, at) => changeAt(writer, nodes.length + at))
+    writes.push(...(await observe(options, { experiments: more.flat(), readers: nodes })))
+  }
   // Other workloads may allow stale reads, or keep all keys in one object.
   const isKeyValue = workload.model !== undefined && workload.source === undefined && workload.finalRead === 'read'
   const isRegister = isKeyValue && experiments[0]?.change.f === 'write' && 'write' in workload.operations
@@ -54,7 +72,7 @@ export async function checkResponses(options: ResponsesOptions): Promise<Finding
     ...(isKeyValue ? judgeReads(writes, { isRegister }) : []),
   ]
   const served = writes.find((write) => write.reply.type === 'ok' && hasEffect(write))
-  if (!isRegister || served === undefined || findings.some(isMisread)) return untilMisread(findings)
+  if (!isRegister || served === undefined || firstMisread(findings)) return untilMisread(findings)
 
   // A stale node would blur what a change has done.
   const stale = writes.flatMap((write) => (hasEffect(write) ? write.after.filter((read) => !isNew(read, write)) : []))
@@ -62,22 +80,17 @@ export async function checkResponses(options: ResponsesOptions): Promise<Finding
   const readers = fresh.filter((node) => served.after.some((read) => read.node === node))
   const others = registerExperiments(fresh, served).filter(({ change }) => operations.includes(change.f))
   const observed = await observe(options, { experiments: others, readers, writer: served.node })
-  return untilMisread([...findings, ...judgeRegister(observed, served)])
+  return untilMisread([...findings, ...judgeRegister(observed, writes)])
 }
 
-function isMisread({ type }: Finding): boolean {
-  return type === 'misread'
-}
-
-/** Later findings may only follow from the first mistake. */
 function untilMisread(findings: readonly Finding[]): Finding[] {
-  const misread = findings.find(isMisread)
+  const misread = firstMisread(findings)
   return misread ? [misread] : [...findings]
 }
 
 /** `served` is a write that took effect. */
 function registerExperiments(nodes: readonly NodeId[], served: Observed): Experiment<RegisterKind>[] {
-  let number = firstNumber + nodes.length + 10
+  let number = firstNumber + nodes.length + moreSamples + 10
   const fresh = (): number => probeValue(number++)
   const at = (node: NodeId, kind: RegisterKind, held: Json, f: string, value?: Json): Experiment<RegisterKind> => {
     const key = `faultline-check-${node}-${kind}`

@@ -3,12 +3,12 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import { ClientConnection } from '../../../cluster/clients/client-connection.ts'
-import { definedNodes } from '../../../cluster/definitions/nodes.ts'
-import { templateDefinition } from '../../../cluster/definitions/yaml/template.ts'
-import { realClock } from '../../../cluster/processes/clock.ts'
-import { workloadNamed } from '../../../workloads/index.ts'
-import { checkResponses } from './responses.ts'
+import { ClientConnection } from '../../cluster/clients/client-connection.ts'
+import { definedNodes } from '../../cluster/definitions/nodes.ts'
+import { templateDefinition } from '../../cluster/definitions/yaml/template.ts'
+import { realClock } from '../../cluster/processes/clock.ts'
+import { workloadNamed } from '../../workloads/index.ts'
+import { checkResponses } from './healthy.ts'
 
 interface Op {
   readonly node: string
@@ -62,7 +62,7 @@ async function check(quirk: Quirk, fields: Readonly<Record<string, string>> = {}
     ...{ system: { connect }, nodes: ['n1', 'n2'], workload, operations: ['read', 'write', 'cas', 'delete'] },
     ...{ timeoutMs: 60_000, visibleMs: 0 },
   })
-  return findings.map(({ text, type }) => `${type}: ${text}`).join('\n')
+  return findings.map(({ isEvident, text, type }) => `${type}: ${text}${isEvident ? ' (evident)' : ''}`).join('\n')
 }
 
 const notLeader = { success: false, error: 'not the leader, try n1' }
@@ -83,7 +83,7 @@ test('an acknowledged write without an effect is quoted, with the line that fixe
   one that took effect at n1: status 200 {"success":true}
   In YAML, give operations.write this line:
     ok: { success: true }
-  The store may also be at fault. If the definition is right, this is a bug in the store`)
+  The store may also be at fault. If the definition is right, this is a bug in the store (evident)`)
 })
 
 const withoutAbsent: Quirk = (op, apply) => apply(op.from === null ? { ...op, from: 'nothing' } : op)
@@ -156,6 +156,33 @@ test.each<[string, Quirk, Record<string, string>, string, Record<string, string>
   expect(await check(quirk, fixed)).not.toContain('misread')
 })
 
+test.each<[object, object, number, string]>([
+  [{ success: false }, { success: true }, 10, 'ok: { success: true }'],
+  [{ success: false }, { success: true }, 1000, 'ok: { success: true }'],
+  [{ status: 'queued' }, { status: 'done' }, 10, 'describe a success'],
+])(
+  'if a write with the response %j may be lost, no advice accepts it',
+  async (unconfirmed, confirmed, from, advice) => {
+    let index = 0
+    const found = await check((op, apply) => {
+      if (op.f !== 'write') return apply(op)
+      if (op.node !== 'n1') return [200, { success: false }]
+      if (++index !== 5) apply(op)
+      return [200, { ...(index < from ? unconfirmed : confirmed), index }]
+    })
+    expect(found).toContain(advice)
+  },
+)
+
+test('a mismatch whose response omits `false` is a mistake of the definition', async () => {
+  const omitting: Quirk = (op, apply) => {
+    const [status, body] = apply(op)
+    return [status, JSON.stringify(body).includes('false') ? {} : body]
+  }
+  expect(await check(omitting)).toMatch(/returned neither true nor false.*evident/s)
+  expect(await check(omitting, { cas: 'ok: { success: true }' })).not.toContain('misread')
+})
+
 test('a store that drops a repeated value needs a request id', async () => {
   const seen = new Set<unknown>()
   const dropping: Quirk = (op, apply) =>
@@ -165,7 +192,7 @@ test('a store that drops a repeated value needs a request id', async () => {
 
 test('a cas that ignores its condition is found', async () => {
   expect(await check((op, apply) => apply(op.f === 'cas' ? { ...op, f: 'write' } : op))).toMatch(
-    /^misread: a cas that expected a wrong value replaced the value at n1.*The store may also be at fault/s,
+    /^misread: a cas that expected a wrong value replaced the value at n1.*The store may also be at fault.*store$/s,
   )
 })
 

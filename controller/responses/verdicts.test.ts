@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Reply, Request } from '../../../cluster/system/operation.ts'
+import type { Reply, Request } from '../../cluster/system/operation.ts'
 import type { Call } from './experiments.ts'
 import { judgeIsolated } from './verdicts.ts'
 

@@ -2,10 +2,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type { Sent } from '../../../cluster/clients/trial-messages.ts'
-import { type Json, type Request, resultOf } from '../../../cluster/system/operation.ts'
-import type { Connection, NodeId, System } from '../../../cluster/system/system.ts'
-import { isSilent } from '../../../nemesis/baseline.ts'
+import type { Sent } from '../../cluster/clients/trial-messages.ts'
+import { type Json, type Request, resultOf } from '../../cluster/system/operation.ts'
+import type { Connection, NodeId, System } from '../../cluster/system/system.ts'
+import { isSilent } from '../../nemesis/baseline.ts'
 
 /** A change of a key that no other experiment uses. */
 export interface Experiment<Kind = string> {
@@ -42,6 +42,8 @@ export interface Series<Kind> {
   readonly writer?: NodeId
 }
 
+/** Long enough for heartbeats, which most systems send at least once a second. */
+export const cutMs = 2_000
 const pollMs = 50
 
 /** Leaves out the experiments whose setup did not become visible at all readers. */

@@ -1,21 +1,29 @@
-/** Judges the experiments of `responses.ts`, and words what a definition lacks. */
+/** Judges the experiments of `healthy.ts` and `isolated.ts`, and words what a definition lacks. */
 
 import {
-  commonSuccessCondition,
+  acknowledgedCondition,
   conditionOn,
   differsFromAbsent,
+  looksRefused,
   refusalCondition,
   successCondition,
   yamlAdvice,
-} from '../../../cluster/clients/yaml-advice.ts'
-import { readable } from '../../../cluster/processes/program-output.ts'
-import type { Received } from '../../../cluster/system/operation.ts'
+} from '../../cluster/clients/yaml-advice.ts'
+import { readable } from '../../cluster/processes/program-output.ts'
+import type { Received } from '../../cluster/system/operation.ts'
 import { type Call, type CutCalls, claimsChange, hasEffect, isNew, type Observed, resultIn } from './experiments.ts'
 
 export interface Finding {
   /** After `misread`, a run would be illegal even if the store is correct. A `warning` does not prevent a true verdict. */
   readonly type: 'passed' | 'warning' | 'misread'
   readonly text: string
+  /** The response itself shows that the definition misreads it. Other misreads may as well be bugs of the store. */
+  readonly isEvident?: boolean
+}
+
+/** Later findings may only follow from the first mistake. */
+export function firstMisread(findings: readonly Finding[]): Finding | undefined {
+  return findings.find(({ isEvident }) => isEvident) ?? findings.find(({ type }) => type === 'misread')
 }
 
 /** Describes each experiment on a register by its request and the state of its key. */
@@ -40,7 +48,7 @@ export function judgeWrites(writes: readonly Observed[], { hasOwnKeys }: { reado
   const f = writes[0]?.request.f ?? 'change'
   const wrong = writes
     .filter((write) => hasOwnKeys || claimsChange(write))
-    .flatMap((write) => wrongEffect(write, `${/^[aeiou]/.test(f) ? 'an' : 'a'} ${f}`, served[0]) ?? [])
+    .flatMap((write) => wrongEffect(write, `${/^[aeiou]/.test(f) ? 'an' : 'a'} ${f}`, writes) ?? [])
   if (wrong.length > 0) return wrong
   if (served.length === 0)
     return [{ type: 'warning', text: `no ${f} could be read back, so responses were not tested` }]
@@ -49,7 +57,7 @@ export function judgeWrites(writes: readonly Observed[], { hasOwnKeys }: { reado
   const unclear = writes.find((write) => write.reply.type === 'info' && !hasEffect(write) && write.response?.last)
   return [
     { type: 'passed', text: `${f} through ${namesOf(served)} took effect${refused}` },
-    ...(unclear ? [unclearRefusal(unclear, served[0])] : []),
+    ...(unclear ? [unclearRefusal(unclear, writes)] : []),
   ]
 }
 
@@ -61,7 +69,9 @@ export function judgeReads(writes: readonly Observed[], { isRegister }: { readon
     const condition = last && conditionOn(last, resultIn(present))
     const advice = `If this is a refusal, add ${condition} to surelyFailed. Otherwise it stands for an absent key. ${yamlAdvice('operations.read', `absent: ${condition}`)}`
     const what = `${present.node} returned ${JSON.stringify(resultIn(present))} for a key that was never written`
-    return [misread(what, [['its response', present]], condition && advice)]
+    return [
+      misread(what, [['its response', present]], condition && advice, resultIn(present) === '' || isRefusal(present)),
+    ]
   }
   const visible = writes.filter(hasEffect)
   const stale: Call[] = []
@@ -70,7 +80,12 @@ export function judgeReads(writes: readonly Observed[], { isRegister }: { readon
     const unwritten = write.before.find(({ node }) => node === shown?.node)
     for (const read of write.after.filter((each) => !isNew(each, write))) {
       // A stale node responds as the other one did before the write. A refusal looks different.
-      if (between(differsFromAbsent, read, unwritten)) return [refusedRead(read, { shown, unwritten })]
+      if (differs(read, unwritten)) {
+        const served = visible
+          .flatMap(({ after, before }) => [...before, ...after])
+          .filter(({ node }) => node === shown?.node)
+        return [refusedRead(read, { served, unwritten })]
+      }
       stale.push(read)
     }
   }
@@ -85,22 +100,21 @@ export function judgeReads(writes: readonly Observed[], { isRegister }: { readon
     : [{ type: 'passed', text: `${readers} read it back${isRegister ? ', and found an unused key absent' : ''}` }]
 }
 
-/** `write` is one that took effect. */
-export function judgeRegister(observed: readonly Observed<RegisterKind>[], write: Observed): Finding[] {
+/** `writes` are those of `judgeWrites`. */
+export function judgeRegister(observed: readonly Observed<RegisterKind>[], writes: readonly Observed[]): Finding[] {
   const swap = observed.find((each) => each.kind === 'swap' && claimsChange(each) && hasEffect(each))
   const mismatch = observed.find(({ kind, node }) => kind === 'mismatch' && node === swap?.node)
-  const deletion = observed.find((each) => each.kind === 'delete' && claimsChange(each) && hasEffect(each))
+  const all = [...writes, ...observed]
   const wrong = Object.keys(registerKinds)
     .flatMap((kind) => observed.filter((each) => each.kind === kind))
     .flatMap((each) => {
-      if (each.request.f === 'cas') return wrongSwap(each, { swap, mismatch }) ?? []
-      return wrongEffect(each, registerKinds[each.kind], each.kind === 'delete' ? deletion : write) ?? []
+      if (each.request.f === 'cas') return wrongSwap(each, mismatch, all) ?? []
+      return wrongEffect(each, registerKinds[each.kind], all) ?? []
     })
   if (wrong.length > 0 || mismatch === undefined) return wrong
   if (mismatch.reply.type === 'ok') return [{ type: 'passed', text: `${registerKinds.mismatch} returned false` }]
-  const condition = between(refusalCondition, mismatch, swap)
-  const advice =
-    condition && `If no other error has this response, the checker can learn from it. ${swapAdvice(swap, mismatch)}`
+  const lines = swapAdvice(mismatch, all)
+  const advice = lines && `If no other error has this response, the checker can learn from it. ${lines}`
   const what = `${registerKinds.mismatch} ended with an error instead of false: ${mismatch.reply.error}`
   return [{ type: 'warning', text: paragraph(what, [], advice) }]
 }
@@ -111,43 +125,55 @@ export function judgeIsolated({ healthy, isolated }: CutCalls): Finding | undefi
   const isAbsent = (call: Call): boolean => isRead(call) && (resultIn(call) ?? null) === null
   const isChange = (call: Call): boolean => call.request.f !== 'read' && claimsChange(call)
   const [served, unwritten] = [healthy.filter(isChange), healthy.filter(isAbsent)]
-  const successes = served.flatMap(({ response }) => response?.last ?? [])
+  const successes = responsesOf(served)
+  const changes = isolated.filter(isChange)
+  const refusals = changes.filter(isRefusal)
   // One success does not show which of its fields vary.
-  for (const call of successes.length > 1 ? isolated.filter(isChange) : []) {
-    const success = call.response?.last && commonSuccessCondition(successes, call.response.last)
-    if (success === undefined) continue
+  for (const call of successes.length > 1 ? [...refusals, ...changes] : []) {
+    const success = successCondition(successes, responsesOf([call, ...refusals]), { isTelling: true })
+    if (success === undefined && (!isRefusal(call) || served.some(isRefusal))) continue
     const what = `${call.node} seems to refuse changes while it is isolated, but the definition takes its response for a success`
     const quotes = [
       ['its response', call],
       [`one of ${served[0]?.node} without a fault`, served[0]],
     ] as const
-    return misread(what, quotes, yamlAdvice(`operations.${call.request.f}`, `ok: ${success}`))
+    return misread(
+      what,
+      quotes,
+      success && yamlAdvice(`operations.${call.request.f}`, `ok: ${success}`),
+      isRefusal(call),
+    )
   }
   const refused = isolated
     .filter(isAbsent)
-    .find((read) => unwritten.length > 0 && unwritten.every((each) => between(differsFromAbsent, read, each)))
-  const shown = healthy.find((call) => isRead(call) && !isAbsent(call))
-  return refused && refusedRead(refused, { shown, unwritten: unwritten[0] })
+    .find((read) => unwritten.length > 0 && unwritten.every((each) => differs(read, each)))
+  return refused && refusedRead(refused, { served: healthy.filter(isRead), unwritten: unwritten[0] })
 }
 
-/** `shown` and `unwritten` are the reads of a serving node after and before the write. */
+/** `served` are the reads of serving nodes, and `unwritten` is one of them that found no value. */
 function refusedRead(
   read: Call,
-  { shown, unwritten }: Readonly<Record<'shown' | 'unwritten', Call | undefined>>,
+  { served, unwritten }: { readonly served: readonly Call[]; readonly unwritten: Call | undefined },
 ): Finding {
-  const [refusal, success] = [between(refusalCondition, read, unwritten), between(successCondition, unwritten, read)]
-  const isCommon = success !== undefined && between(successCondition, shown, read) === success
-  const line = isCommon ? `ok: ${success}` : refusal && `surelyFailed: ${refusal}`
+  const [own, others] = [responsesOf([read]), responsesOf(served)]
+  const hasValue = served.some((each) => (resultIn(each) ?? null) !== null)
+  const [success, refusal] = [hasValue && successCondition(others, own), refusalCondition(own, others)]
+  const line = success ? `ok: ${success}` : refusal && `surelyFailed: ${refusal}`
   const what = `${read.node} seems to refuse reads, but the definition takes its response for an absent key`
   const quotes = [
     ['its response', read],
     [`an absent key at ${unwritten?.node}`, unwritten],
   ] as const
-  return misread(what, quotes, line && yamlAdvice(`operations.${read.request.f}`, line))
+  return misread(
+    what,
+    quotes,
+    line && yamlAdvice(`operations.${read.request.f}`, line),
+    line !== undefined && isRefusal(read),
+  )
 }
 
-/** Compares a reply with the effect of its change. `served` is a change of the same kind that took effect. */
-function wrongEffect(observed: Observed, title: string, served: Call | undefined): Finding | undefined {
+/** Compares a reply with the effect of its change. The advice fits `all` changes. */
+function wrongEffect(observed: Observed, title: string, all: readonly Observed[]): Finding | undefined {
   const { after, node, reply, request } = observed
   if (after.length === 0) return undefined
   if (reply.type === 'fail' && hasEffect(observed)) {
@@ -159,7 +185,10 @@ function wrongEffect(observed: Observed, title: string, served: Call | undefined
     )
   }
   if (!claimsChange(observed) || hasEffect(observed)) return undefined
-  const success = between(successCondition, served, observed)
+  const claimed = all.filter((each) => each.request.f === request.f && claimsChange(each) && each.after.length > 0)
+  const [effective, lost] = [claimed.filter(hasEffect), claimed.filter((each) => !hasEffect(each))]
+  const served = effective.find((each) => !isRefusal(each)) ?? effective[0]
+  const success = acknowledgedCondition(responsesOf(effective), responsesOf(lost))
   const advice =
     success !== undefined
       ? yamlAdvice(`operations.${request.f}`, `ok: ${success}`)
@@ -171,13 +200,19 @@ function wrongEffect(observed: Observed, title: string, served: Call | undefined
     ['its response', observed],
     [`one that took effect at ${served?.node}`, served],
   ] as const
-  return misread(`${node} acknowledged ${title}, but it had no effect`, responses, advice)
+  return misread(
+    `${node} acknowledged ${title}, but it had no effect`,
+    responses,
+    advice,
+    success !== undefined && isRefusal(observed),
+  )
 }
 
-/** `swap` took effect, and `mismatch` went to the same node. */
+/** `mismatch` went to a node at which another cas took effect. */
 function wrongSwap(
   observed: Observed<RegisterKind>,
-  { mismatch, swap }: Readonly<Record<'swap' | 'mismatch', Call | undefined>>,
+  mismatch: Observed | undefined,
+  all: readonly Observed[],
 ): Finding | undefined {
   const { kind, node, reply } = observed
   const title = registerKinds[kind]
@@ -190,11 +225,22 @@ function wrongSwap(
       : 'Check that the request has the expected value under the name that the store reads'
     return misread(`${title} replaced the value at ${node}`, [own], advice)
   }
-  if (mustNotSwap.includes(kind) && claimsChange(observed) && observed.after.length > 0)
-    return misread(`${title} returned true at ${node}, but had no effect`, [own], swapAdvice(swap, observed))
-  if (reply.type !== 'ok' || claimsChange(observed)) return wrongEffect(observed, title, swap)
+  const isMalformed = observed.response?.isMalformed === true
+  if (mustNotSwap.includes(kind) && (claimsChange(observed) || isMalformed) && observed.after.length > 0) {
+    const result = isMalformed ? `neither true nor false at ${node}` : `true at ${node}, but had no effect`
+    const lines = swapAdvice(observed, all)
+    const onlySuccess = 'In YAML, give operations.cas `ok`, without `value`'
+    return misread(
+      `${title} returned ${result}`,
+      [own],
+      lines ?? (isMalformed ? onlySuccess : undefined),
+      isMalformed || lines !== undefined,
+    )
+  }
+  if (reply.type !== 'ok' || claimsChange(observed)) return wrongEffect(observed, title, all)
   if (mustNotSwap.includes(kind)) return undefined
-  const refusal = between(refusalCondition, observed, mismatch)
+  const refusal =
+    mismatch && refusalCondition(responsesOf([observed]), responsesOf([mismatch, ...all.filter(hasEffect)]))
   const advice = hasEffect(observed)
     ? 'It replaced the value all the same. Check `value` and `mismatch` of operations.cas'
     : isAboutAbsent
@@ -206,22 +252,27 @@ function wrongSwap(
     `${title} returned false at ${node}`,
     [own, [`a true mismatch at ${mismatch?.node}`, mismatch]],
     advice,
+    !hasEffect(observed) && refusal !== undefined && isRefusal(observed),
   )
 }
 
-function swapAdvice(swap: Call | undefined, mismatch: Call): string | undefined {
-  const [success, refusal] = [between(successCondition, swap, mismatch), between(refusalCondition, mismatch, swap)]
+function swapAdvice(mismatch: Observed, all: readonly Observed[]): string | undefined {
+  const tried = all.filter(({ after, request }) => request.f === 'cas' && after.length > 0)
+  const [swaps, others] = [responsesOf(tried.filter(hasEffect)), tried.filter((each) => !hasEffect(each))]
+  const refused = responsesOf(others.filter(({ kind, reply }) => kind === 'swap' && reply.type !== 'fail'))
+  const success = acknowledgedCondition(swaps, responsesOf([mismatch, ...others]))
+  const refusal = refusalCondition(responsesOf([mismatch]), [...swaps, ...refused])
   if (success === undefined || refusal === undefined) return undefined
   const { status = 0 } = mismatch.response?.last ?? {}
-  const needsStatus = status !== swap?.response?.last?.status && !refusal.includes('$status')
+  const needsStatus = status !== swaps[0]?.status && !refusal.includes('$status')
   const condition = needsStatus ? `{ $status: ${status},${refusal.slice(1)}` : refusal
   return yamlAdvice('operations.cas', `ok: ${success}`, `mismatch: ${condition}`)
 }
 
 /** Indeterminate operations cause no false alarm, but they hide anomalies and slow the checker down. */
-function unclearRefusal(write: Observed, served: Call | undefined): Finding {
+function unclearRefusal(write: Observed, all: readonly Observed[]): Finding {
   const { status = 0 } = write.response?.last ?? {}
-  const refusal = between(refusalCondition, write, served)
+  const refusal = refusalCondition(responsesOf([write]), responsesOf(all.filter(hasEffect)))
   const advice =
     status >= 300 && status < 400
       ? yamlAdvice('the definition', 'follow: true')
@@ -232,9 +283,9 @@ function unclearRefusal(write: Observed, served: Call | undefined): Finding {
 
 type Quote = readonly [label: string, call: Call | undefined]
 
-function misread(what: string, quotes: readonly Quote[], advice: string | undefined): Finding {
+function misread(what: string, quotes: readonly Quote[], advice: string | undefined, isEvident = false): Finding {
   const doubt = 'The store may also be at fault. If the definition is right, this is a bug in the store'
-  return { type: 'misread', text: `${paragraph(what, quotes, advice)}\n  ${doubt}` }
+  return { type: 'misread', text: `${paragraph(what, quotes, advice)}\n  ${doubt}`, isEvident }
 }
 
 function paragraph(what: string, quotes: readonly Quote[], advice: string | undefined): string {
@@ -245,14 +296,18 @@ function paragraph(what: string, quotes: readonly Quote[], advice: string | unde
   return [what, ...responses, ...(advice ? [advice] : [])].join('\n  ')
 }
 
-/** Compares the responses to two calls. The result is `undefined` unless the client has noted both. */
-function between<Result>(
-  compare: (response: Received, other: Received) => Result,
-  call: Call | undefined,
-  other: Call | undefined,
-): Result | undefined {
-  const [own, others] = [call?.response?.last, other?.response?.last]
-  return own && others && compare(own, others)
+/** Leaves out the calls whose client has noted no response. */
+function responsesOf(calls: readonly Call[]): Received[] {
+  return calls.flatMap(({ response }) => response?.last ?? [])
+}
+
+function isRefusal({ response }: Call): boolean {
+  return looksRefused(response?.last)
+}
+
+function differs(read: Call, unwritten: Call | undefined): boolean {
+  const [own, absent] = [read.response?.last, unwritten?.response?.last]
+  return own !== undefined && absent !== undefined && differsFromAbsent(own, absent)
 }
 
 function namesOf(calls: readonly Call[]): string {
