@@ -27,6 +27,7 @@ import {
   isAckedChange,
   nameOf,
   precedes,
+  readsIn,
   writersOf,
 } from './evidence.ts'
 import { endsWithout, isLost } from './loss.ts'
@@ -155,6 +156,27 @@ export const staleRead: Anomaly = (evidence) =>
     const found = outdated(later, evidence, 'change')
     return found && sentence(evidence, found, 'stale read')
   })
+
+/**
+ * A read saw the value from before an acknowledged change. A change that timed out could have written it again, but the
+ * history ends with two reads of the acknowledged value, which nothing else wrote. So that value was never replaced.
+ */
+export const staleDespiteTimeout: Anomaly = (evidence) => {
+  const { core, history, initial } = evidence
+  const [first, last] = history.slice(-2)
+  const kept = last && observedValue(last)
+  if (first === undefined || kept === undefined || kept === initial || observedValue(first) !== kept) return undefined
+  const [before, ...others] = writersOf(kept, history)
+  if (before === undefined || others.length > 0 || !isAckedChange(before) || hasAppends(history)) return undefined
+  return firstOf(readsIn(core), (later) => {
+    const old = observedValue(later)
+    if (old === undefined || !precedes(before, later) || !precedes(later, first)) return undefined
+    const acked = writersOf(old, history).filter(isAckedChange)
+    if ((old !== initial && acked.length === 0) || !acked.every((each) => precedes(each, before))) return undefined
+    const reason = `${nothingCanHaveWritten(old)}, because the last reads still show the acknowledged change`
+    return sentence(evidence, { before, later, reason, mentioned: [] }, 'stale read')
+  })
+}
 
 /** An operation saw a value although another operation had already seen that this value was replaced. */
 export const nonMonotonicRead: Anomaly = (evidence) =>

@@ -42,6 +42,7 @@ import {
   lostWrite,
   nonMonotonicRead,
   splitBrainCas,
+  staleDespiteTimeout,
   staleRead,
 } from './anomalies-values.ts'
 import {
@@ -98,6 +99,7 @@ const anomalies: readonly Anomaly[] = [
   staleAppendRead,
   staleRead,
   staleVersion,
+  staleDespiteTimeout,
   nonMonotonicRead,
   nonMonotonicVersion,
   divergingReads,

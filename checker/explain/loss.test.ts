@@ -37,7 +37,8 @@ test.each([
   ['a write that timed out earlier replaces the value', 'w1 w3? w2 n1:1 n1:1 n2:3', 'stale read'],
   ['another node has the value of such a write', 'w1 w3? w2 n1:1 n2:3 n1:1', 'stale read'],
   ['such a write is never read', 'w1 w3? w2 n1:1 n1:1', 'lost acknowledged write'],
-  ['the value that was read may be that of an older write', 'w1 w2 w1? n1:1 n1:2 n1:2', 'non-monotonic read'],
+  ['the value that was read may be that of an older write', 'w1 w2 w1? n1:1 n1:2 n1:2', 'stale read'],
+  ['only one read speaks against a write that timed out', 'w1 w2 w1? n1:1 n1:2', 'non-monotonic read'],
   ['a read shows the order of two writes that timed out', 'w1? n1:1 w2? n1:2 n1:1 n1:1', 'lost acknowledged write'],
   ['no read follows the last write', 'w1 w2? n1:2 n1:1 n1:1 w3?', 'non-monotonic read'],
 ])('%s', (_title, steps, kind) => {
