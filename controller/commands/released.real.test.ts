@@ -17,6 +17,7 @@ import { readDefinition, realRuns } from '../batch/planned-runs.ts'
 import { CampaignResults } from '../campaign/results.ts'
 import { sharedProcess } from '../fixtures/launch.ts'
 import { shapeOf } from '../fixtures/released/shape.ts'
+import { readReproducer } from '../verify/reproducer-file.ts'
 
 /**
  * Released versions wrote these archives: `runs`, `campaigns` and a node's data. Most logs, pages and files of nodes are
@@ -47,7 +48,9 @@ function jsonIn(...path: readonly string[]) {
   return JSON.parse(readFileSync(join(...path), 'utf8'))
 }
 
-describe.each([interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b'])('what the archive %s holds', (archive) => {
+const archives = [interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b', 'cef6248']
+
+describe.each(archives)('what the archive %s holds', (archive) => {
   const root = join(cwd, archive)
   const read = (run: string, file: string) => readFileSync(join(root, 'runs', run, file), 'utf8')
   const summaryOf = (run: string) => {
@@ -69,7 +72,13 @@ describe.each([interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b'])('what t
     for (const run of runs) {
       const { outcome, cause, ops, faults } = summaryOf(run)
       const { planned, tookEffect } = faults
-      expect(rows.get(run)).toMatchObject({ outcome, cause, ops, faultsPlanned: planned, faultsTookEffect: tookEffect })
+      expect(rows.get(run)).toMatchObject({
+        outcome,
+        cause,
+        ops,
+        faultsPlanned: planned,
+        faultsTookEffect: tookEffect,
+      })
     }
   })
 
@@ -82,18 +91,21 @@ describe.each([interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b'])('what t
       expect(code).toBe(summary.exitCode)
       expect(summaryOf(run)).toMatchObject(summary) // New fields are welcome.
       const { title, example } = summaryOf(run)
-      expect(out).toContain(`${text.split(':')[0]}: ${title}\n${example}\n`)
+      expect(out).toContain(`${text.split(':')[0]}: ${title}\n${example.replaceAll('\n\n', '\n')}\n`)
       // The wording has changed, but each number of the released headline is still there.
       const numbersIn = (line = '') => line.match(/\d+(?:[.,]\d+)*/g) ?? []
       expect(numbersIn(`${title} ${example}`)).toEqual(expect.arrayContaining(numbersIn(text.split('\n')[0])))
       expect(`${title} ${example}`).not.toMatch(/answered ops|ops were answered|that bit|: a (stale read|lost)/)
       expect(out.match(/^ +[·✕] c\d+/gm)).toEqual(text.match(/^ +[·✕] c\d+/gm)) // The steps of the proof.
       expect(/become inevitable|always lead to this failure/.test(out)).toBe(wasRewound)
-      if (summary.mode !== 'sim') continue
+      // A user's store is replayed inside its project, below.
+      if (summary.mode !== 'sim' || summary.system.name.endsWith('.yaml')) continue
       const replayed = await typed('replay', join(root, 'runs', run))
       expect(replayed).toMatchObject({ code, out: expect.stringMatching(/^identical: /) })
     }
   })
+
+  if (archive === 'cef6248') return // Its nodes write the formats of 4cf280b.
 
   test('starts a node with all its data', async () => {
     const { snapshot, entries } = await recovered(join(root, 'node-n1'))
@@ -124,19 +136,38 @@ describe.each([interrupted, '6088cb4', 'b6601e8', '43956cf', '4cf280b'])('what t
   })
 })
 
-/** This archive is a user's project, with the system `warehouse.ts`. The commands run inside it, as the user's would. */
-describe('the project that 4cf280b has left', () => {
-  const project = join(cwd, 'project')
+/** Unpacks an archive that is a user's project. The commands run inside it, as the user's would. */
+function projectOf(release: string) {
+  const project = join(cwd, `project-${release}`)
   let inProject: ReturnType<typeof sharedProcess>
   beforeAll(() => {
-    unpacked('4cf280b', project)
+    unpacked(release, project)
     symlinkSync(join(import.meta.dirname, '../../node_modules'), join(project, 'node_modules'))
     inProject = sharedProcess(project)
   })
   afterAll(() => inProject.end())
-  const command = (...args: readonly string[]) => inProject.typed(...args, '--root', 'runs')
+  const typedThere = (...args: readonly string[]) => inProject.typed(...args)
+  const command = (...args: readonly string[]) => typedThere(...args, '--root', 'runs')
   const runNamed = (end: string): string =>
     join(project, 'runs', listRuns(join(project, 'runs')).find((name) => name.endsWith(end)) ?? end)
+  return { project, typedThere, command, runNamed }
+}
+
+async function expectFindings({ project, command }: ReturnType<typeof projectOf>, count: number): Promise<void> {
+  const { findings } = jsonIn(project, 'runs/findings.json')
+  expect(findings).toHaveLength(count)
+  for (const { signature, example } of findings) {
+    const { code, out } = await command('issue', signature)
+    expect([code, out.split('\n')[0]]).toEqual([0, expect.stringContaining(example.title)])
+    // A plan of this size is given by its command.
+    if (JSON.stringify(example.plan).length > 3000) expect(out).toContain(example.repeat)
+    else expect(JSON.parse(/^{"plan":.*/m.exec(out)?.[0] ?? '')).toEqual(example.plan)
+  }
+}
+
+describe('the project that 4cf280b has left', () => {
+  const left = projectOf('4cf280b')
+  const { project, typedThere, command, runNamed } = left
   const eventsIn = (dir: string) => readFileSync(join(dir, 'history.jsonl'), 'utf8').split('\n').slice(1)
   const staleRead = 'raft-kv/illegal/stale-read'
 
@@ -157,15 +188,7 @@ describe('the project that 4cf280b has left', () => {
     expect(await command('check', runNamed(name))).toMatchObject({ code })
   })
 
-  test('has findings, each with its reproducer', async () => {
-    const { findings } = jsonIn(project, 'runs/findings.json')
-    expect(findings).toHaveLength(3)
-    for (const { signature, example } of findings) {
-      const { code, out } = await command('issue', signature)
-      expect([code, out.split('\n')[0]]).toEqual([0, expect.stringContaining(example.title)])
-      expect(JSON.parse(/^{"plan":.*/m.exec(out)?.[0] ?? '')).toEqual(example.plan)
-    }
-  })
+  test('has findings, each with its reproducer', () => expectFindings(left, 3))
 
   test('has a stopped campaign, which resumes without repeating a run', async () => {
     const dir = join(project, 'campaigns/findings')
@@ -204,7 +227,7 @@ describe('the project that 4cf280b has left', () => {
     async (name) => {
       const [dir, root] = [runNamed(name), join(cwd, name)]
       const { exitCode, repeat } = jsonIn(dir, 'summary.json')
-      expect(await inProject.typed(...repeat.split(' ').slice(2), '--root', root)).toMatchObject({ code: exitCode })
+      expect(await typedThere(...repeat.split(' ').slice(2), '--root', root)).toMatchObject({ code: exitCode })
       expect(jsonIn(root, 'latest/plan.json')).toEqual(jsonIn(dir, 'plan.json'))
       expect(eventsIn(join(root, 'latest'))).toEqual(eventsIn(dir))
     },
@@ -245,7 +268,44 @@ describe('the project that 4cf280b has left', () => {
   })
 })
 
-describe.each(['b6601e8', '43956cf', '4cf280b'])('programs for %s', (release) => {
+describe('the project that cef6248 has left', { tags: ['slow'] }, () => {
+  const left = projectOf('cef6248')
+  const { project, command, runNamed } = left
+  const crash = 'flawed/node-crash/rangeerror-cannot-truncate-the-log-in-appendentries'
+
+  test('has findings, each with its reproducer', () => expectFindings(left, 4))
+
+  test('has a removed run, which is still listed', async () => {
+    const { runs } = JSON.parse((await command('runs', '--json')).out)
+    expect(runs).toHaveLength(12)
+    expect(runs).toContainEqual(
+      expect.objectContaining({ seed: 'v2-20261226850657', outcome: 'valid', isRemoved: true }),
+    )
+  })
+
+  test('has a Node.js simulation with --fail-fast, which replays', async ({ skip }) => {
+    const dir = runNamed('flawed-v2-1')
+    const { node } = jsonIn(dir, 'environment.json')
+    skip(node !== process.version, `needs Node.js ${node}`)
+    expect(await command('replay', dir)).toMatchObject({ code: 1, out: expect.stringMatching(/^identical: /m) })
+  })
+
+  test('has an open count of passes, which verify continues', async () => {
+    const { code, out } = await command('verify', crash, '--set', 'flaw=none', '--for', '0s')
+    expect([code, out]).toEqual([2, expect.stringContaining('2 in a row, 2 of them in earlier calls; 4 are needed')])
+  })
+
+  test('has a saved reproducer, which save writes again and verify accepts', async () => {
+    expect(await command('save', crash, 'again.yaml', '--set', 'flaw=none')).toMatchObject({ code: 0 })
+    expect(readReproducer(join(project, 'again.yaml'))).toMatchObject(
+      readReproducer(join(project, 'cannot-truncate.yaml')),
+    )
+    const { code, out } = await command('verify', 'cannot-truncate.yaml', '--for', '0s')
+    expect([code, out]).toEqual([2, expect.stringContaining('0 in a row; 4 are needed')])
+  })
+})
+
+describe.each(['b6601e8', '43956cf', '4cf280b', 'cef6248'])('programs for %s', (release) => {
   const surface: Readonly<Record<'commands' | 'exports', Readonly<Record<string, readonly string[]>>>> = JSON.parse(
     readFileSync(join(released, `surface-${release}.json`), 'utf8'),
   )
@@ -270,9 +330,13 @@ test.each(['6088cb4', 'b6601e8', '43956cf'])('a program written for %s gets the 
   await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
 })
 
-test('a program written for 4cf280b, which also calls run, gets the same results', { tags: ['slow'] }, async () => {
-  await expect(import('../fixtures/released/program-4cf280b.ts')).resolves.toBeDefined()
-})
+test.for(['4cf280b', 'cef6248'])(
+  'a program written for %s, which also calls run, gets the same results',
+  { tags: ['slow'] },
+  async (release) => {
+    await expect(import(join(released, `program-${release}.ts`))).resolves.toBeDefined()
+  },
+)
 
 /** A file of shapes has the fields that a release wrote for this input. 43956cf wrote those of b6601e8. More are welcome. */
 describe.each([
@@ -286,7 +350,15 @@ describe.each([
     valid: '20261226-072918-register-raft-kv-21',
     illegal: '20261226-074230-register-follower-local-read-71',
   },
-])('other programs for $release find', ({ bug, file, illegal, release, valid }) => {
+  {
+    release: 'cef6248',
+    file: 'shapes-cef6248.json',
+    bug: 'follower-local-read',
+    campaign: 'built-in',
+    valid: '20261226-234144-register-flawed-v2-plain-36',
+    illegal: '20261226-234600-register-follower-local-read-try-58',
+  },
+])('other programs for $release find', ({ bug, campaign = 'two-bugs', file, illegal, release, valid }) => {
   const shapes: Readonly<Record<string, object>> = jsonIn(released, file)
   const root = join(cwd, `served-${release}`)
   const runs = join(root, 'runs')
@@ -323,9 +395,9 @@ describe.each([
 
   test.each([
     ['/', 'text/html', valid],
-    ['/campaigns/', 'text/html', 'two-bugs'],
-    ['/campaigns/two-bugs/', 'text/html', 'raft-kv/illegal/'],
-    ['/campaigns/two-bugs/summary.json', 'application/json', '"faultline-campaign-summary": 1'],
+    ['/campaigns/', 'text/html', campaign],
+    [`/campaigns/${campaign}/`, 'text/html', 'raft-kv/illegal/'],
+    [`/campaigns/${campaign}/summary.json`, 'application/json', '"faultline-campaign-summary": 1'],
     [`/runs/${illegal}/`, 'text/html', bug],
     [`/runs/${illegal}/report.html`, 'text/html', bug],
     [`/runs/${valid}/history.jsonl`, 'text/plain', '"faultline-history":1'],

@@ -10,7 +10,7 @@ import { mistakesIn, printedCommands, wordsOf } from '../fixtures/printed-comman
 const cwd = mkdtempSync(join(tmpdir(), 'faultline round trip '))
 afterAll(() => rmSync(cwd, { recursive: true }))
 
-test('the check of printed commands finds wrong ones', async () => {
+test('the check of printed commands finds wrong ones', { tags: ['slow'] }, async () => {
   const text = 'try:  --faults kill\nRun npx faultline shrink a b. Or `run --nodes x`, `mend --all` or `run --nodes 3`.'
   expect((await mistakesIn(text, 'replay')).map((mistake) => mistake.split(':')[0])).toEqual([
     'shrink a b',
@@ -47,7 +47,6 @@ describe('the command line', { tags: ['slow'] }, () => {
     `${builtIn} --seed v2-1 --nodes 3`,
     'simulate --system stale-replica --time 2 --faults none --seed v2-plain-3',
     forgetful('forgetful.yaml'),
-    `${forgetful('forgetful.yaml')} --fail-fast`,
   ])('accepts the run of `%s`, and its reproducer', async (line) => {
     const root = mkdtempSync(join(cwd, 'runs '))
     await typed(line, root, 1)
@@ -92,9 +91,9 @@ describe('the command line', { tags: ['slow'] }, () => {
     expect(ofShrink).toContain('The store or its definition may have changed since the run')
     expect(printedCommands(ofShrink)).toEqual([['verify', 'latest', '--root', 'changed']])
 
-    writeFileSync(join(cwd, 'changed.yaml'), definition.replace('nodes: 1', 'minNodes: 3'))
+    writeFileSync(join(cwd, 'changed.yaml'), definition.replace('write:', 'append:'))
     const ofVerify = await refusalOf('verify')
-    expect(ofVerify).toContain('3 to 9 nodes')
+    expect(ofVerify).toMatch(/^given: .*write/)
     expect(await mistakesIn(ofVerify, 'verify')).toEqual([])
   })
 

@@ -2,35 +2,21 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
-import { UsageError } from '../../../cluster/base/usage.ts'
 import { assumeMachine } from '../../../cluster/system/runtime.ts'
 import { runSimulated } from '../../simulate/simulate.ts'
 import { plansOfCommand } from '../commands.fixture.ts'
 import { planOf } from '../planner.ts'
-import { hashOf, pinnedPart, pinnedRuns, withSeeds } from './fixtures/pinned.ts'
+import { hashOf, hashOfPlans, withSeeds } from './fixtures/pinned.ts'
 
 beforeAll(() => assumeMachine({}))
 
 const stored = (name: string) => JSON.parse(readFileSync(new URL(`fixtures/${name}`, import.meta.url), 'utf8'))
 const { hashes, optionNames } = stored('plans.json')
 
-function hashOfCommand(command: string): string {
-  return hashOf(
-    withSeeds(command).map((words) => {
-      try {
-        return plansOfCommand(words, pinnedRuns).map((plan) => pinnedPart(plan, optionNames))
-      } catch (error) {
-        if (error instanceof UsageError) return 'refused'
-        throw error
-      }
-    }),
-  )
-}
-
 const bySystem = Map.groupBy(Object.keys(hashes), (command) => /--system (\S+)/.exec(command)?.[1] ?? 'known bugs')
 
 test.for([...bySystem])('the plans of %s are those of 0.2.0', ([, commands]) => {
-  expect(commands.filter((command) => hashOfCommand(command) !== hashes[command])).toEqual([])
+  expect(commands.filter((command) => hashOfPlans(withSeeds(command), optionNames) !== hashes[command])).toEqual([])
 })
 
 test('seeds without scenarios give the plans of version 0.1.0', () => {

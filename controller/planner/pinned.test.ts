@@ -1,0 +1,30 @@
+/** Seeds of version 2 give the plans that they gave in cef6248, which computed the stored hashes. Never edit them. */
+import { readFileSync } from 'node:fs'
+import { beforeAll, expect, test } from 'vitest'
+import { assumeMachine } from '../../cluster/system/runtime.ts'
+import { hashOfPlans, type OptionNames } from './v1/fixtures/pinned.ts'
+
+interface Pinned {
+  readonly optionNames: OptionNames
+  /** `--seed` or `--first-seed` ends each command. */
+  readonly seeds: Readonly<Record<string, readonly string[]>>
+  /** By system, and then by command. */
+  readonly hashes: Readonly<Record<string, Readonly<Record<string, string>>>>
+}
+
+const { hashes, optionNames, seeds }: Pinned = JSON.parse(
+  readFileSync(new URL('../fixtures/released/plans-cef6248.json', import.meta.url), 'utf8'),
+)
+
+beforeAll(() => assumeMachine({}))
+
+for (const [system, expected] of Object.entries(hashes)) {
+  test(`the plans of ${system} are those of cef6248`, { tags: system.endsWith('/raft.yaml') ? [] : ['slow'] }, () => {
+    const now = Object.keys(expected).map((command) => {
+      const words = command.split(' ')
+      const lines = seeds[words.at(-1)!]!.map((seed) => [...words, seed, '--system', system])
+      return [command, hashOfPlans(lines, optionNames)]
+    })
+    expect(Object.fromEntries(now)).toEqual(expected)
+  })
+}
