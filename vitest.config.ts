@@ -56,6 +56,7 @@ const common = {
 export default defineConfig({
   test: {
     reporters: [summaryReporter, 'default'],
+    silent: 'passed-only',
     sequence: { sequencer: LongestFirst },
     projects: [
       {

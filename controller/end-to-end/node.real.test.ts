@@ -87,25 +87,21 @@ describe.each(['raft-kv', 'single-copy'])('%s', (program) => {
     expect(await second.stop('SIGTERM')).toBe(0)
   })
 
-  testOf(
-    'refuses to start on a damaged file, reports the file and the place, and exits with 1',
-    { tags: ['slow'] },
-    async () => {
-      const node = await started(['--program', program])
-      await put(`${node.url}/kv/a`, 'first')
-      await put(`${node.url}/kv/a`, 'second')
-      await node.stop('SIGINT')
-      const [log = ''] = readdirSync(join(cwd, 'data'))
-      const bytes = readFileSync(join(cwd, 'data', log))
-      bytes[9] = bytes[9]! ^ 0xff // In the payload of the first record, with more behind it.
-      writeFileSync(join(cwd, 'data', log), bytes)
-      const { exitCode, stderr } = await launch(['node', ...anyPort, '--program', program], { cwd })
-      expect(exitCode).toBe(1)
-      expect(stderr.trim()).toBe(
-        `n1 cannot run: ${log}: the record at byte 0 does not match its checksum: the file is damaged`,
-      )
-    },
-  )
+  testOf('refuses to start on a damaged file, reports the file and the place, and exits with 1', async () => {
+    const node = await started(['--program', program])
+    await put(`${node.url}/kv/a`, 'first')
+    await put(`${node.url}/kv/a`, 'second')
+    await node.stop('SIGINT')
+    const [log = ''] = readdirSync(join(cwd, 'data'))
+    const bytes = readFileSync(join(cwd, 'data', log))
+    bytes[9] = bytes[9]! ^ 0xff // In the payload of the first record, with more behind it.
+    writeFileSync(join(cwd, 'data', log), bytes)
+    const { exitCode, stderr } = await launch(['node', ...anyPort, '--program', program], { cwd })
+    expect(exitCode).toBe(1)
+    expect(stderr.trim()).toBe(
+      `n1 cannot run: ${log}: the record at byte 0 does not match its checksum: the file is damaged`,
+    )
+  })
 })
 
 test('a directory in use by a node is refused to others, and free again after the node was killed', {
@@ -135,7 +131,7 @@ test('by default each node has its own data directory', { tags: ['slow'] }, asyn
   expect([exitCode, stderr]).toEqual([254, expect.stringContaining('../n3')])
 })
 
-test('a port that is in use is reported, and the exit code is 1', { tags: ['slow'] }, async () => {
+test('a port that is in use is reported, and the exit code is 1', async () => {
   const server = createServer().listen(0, '127.0.0.1')
   try {
     await eventually('a port', () => server.listening)
