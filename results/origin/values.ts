@@ -95,7 +95,7 @@ function elementTest({ earlier, later }: Pair, history: readonly Matched[]): Tes
 
 /**
  * For registers. An operation lacks the value if it saw the old value of the example, or one that had been seen before
- * and is never sent again. Once one of the two values is sent again, operations prove nothing.
+ * and is never sent again. Once one of the two values is sent again, no operation proves a lack.
  */
 function registerTest({ earlier, later }: Pair, history: readonly Matched[]): Test | undefined {
   const [old] = seenBy(later)
@@ -110,10 +110,12 @@ function registerTest({ earlier, later }: Pair, history: readonly Matched[]): Te
   const againUs = sent.find(({ value }) => value === current || value === old.value)?.timeUs
   const older = new Set([null, ...history.filter((each) => isOk(each) && returnOf(each) < fromUs).map(heldAfter)])
   for (const { value } of sent) older.delete(value)
+  const isSentAgain = sent.some(({ value }) => value === current)
   return (operation) => {
     if (operation === later) return false
-    if (againUs !== undefined && returnOf(operation) >= againUs) return undefined
     const [seen] = seenBy(operation)
+    if (seen?.value === current && !isSentAgain) return true
+    if (againUs !== undefined && returnOf(operation) >= againUs) return undefined
     if (operation === earlier || seen?.value === current) return true
     return seen !== undefined && (seen.value === old.value || older.has(seen.value)) ? false : undefined
   }
