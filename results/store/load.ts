@@ -114,7 +114,7 @@ export function listRuns(root: string): string[] {
  * run; `undefined` if `latest` is still a link, or the only copy.
  */
 export function originalOfLatest(root: string): string | undefined {
-  if (!isLatestDirectory(root)) return undefined
+  if (!isLatestCopied(root)) return undefined
   const setupOf = (name: string): string | undefined => {
     try {
       return [files.environment, files.plan].map((file) => readFileSync(join(root, name, file), 'utf8')).join()
@@ -126,8 +126,9 @@ export function originalOfLatest(root: string): string | undefined {
   return copied && runDirectories(root).findLast((name) => name !== latest && setupOf(name) === copied)
 }
 
-export function isLatestDirectory(root: string): boolean {
-  return lstatSync(join(root, latest), { throwIfNoEntry: false })?.isDirectory() === true
+/** Whether `latest` is the directory of a run instead of a link. */
+export function isLatestCopied(root: string): boolean {
+  return isRun(join(root, latest)) && lstatSync(join(root, latest)).isDirectory()
 }
 
 function runDirectories(root: string): string[] {

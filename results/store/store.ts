@@ -10,7 +10,7 @@ import { setting, UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { LineFile, StoreError, wrapStoreError } from './disk.ts'
-import { isLatestDirectory, originalOfLatest } from './load.ts'
+import { isLatestCopied, originalOfLatest } from './load.ts'
 import type { StoredMessage } from './messages.ts'
 import type { Outcome } from './outcome.ts'
 import { type Environment, files, latest, withVersion } from './run.ts'
@@ -135,7 +135,7 @@ export function linkLatest(root: string, name: string): void {
   wrapStoreError(join(root, latest), () => {
     // A link cannot replace a directory. A run that exists only as `latest` keeps its files.
     if (originalOfLatest(root) !== undefined) rmSync(join(root, latest), { recursive: true, force: true })
-    else if (isLatestDirectory(root)) renameSync(join(root, latest), createUniqueDirectory(root, safeName(latest)))
+    else if (isLatestCopied(root)) renameSync(join(root, latest), createUniqueDirectory(root, safeName(latest)))
     symlinkSync(name, fresh)
     renameSync(fresh, join(root, latest))
   })
