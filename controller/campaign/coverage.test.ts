@@ -121,8 +121,8 @@ vary: { exclude: { append: it is not atomic, clock: it uses leases } }`,
       'operations | 400 checked',
       'workloads | register 4',
       expect.stringMatching(/^beyond the defaults: partition, kill.*`vary.exclude`/),
-      'never: append | Excluded: it is not atomic. To run it, name it in `--workload`.',
-      'never: clock | Excluded: it uses leases. To run it, name it in `--faults`.',
+      'never: append | Excluded: it is not atomic. To run it, use `campaign --workload NAME`.',
+      'never: clock | Excluded: it uses leases. To run it, use `campaign --faults NAME`.',
     ]),
   )
 })

@@ -7,9 +7,10 @@ import { assumeMachine, type FailedTrials, onMachine } from '../../cluster/syste
 import { systems } from '../../cluster/systems/index.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { canRun } from '../findings/loop.ts'
-import { printedCommands, wordsOf } from '../fixtures/printed-commands.ts'
+import { mistakesIn, printedCommands, wordsOf } from '../fixtures/printed-commands.ts'
 import { plansOfCommand, runsOfCommand } from '../planner/commands.fixture.ts'
 import { planOf, repeatablePlan } from '../planner/planner.ts'
+import { repertoireOf } from '../planner/repertoire.ts'
 import { runnablePlan } from '../verify/options.ts'
 import { readReproducer, reproducerText } from '../verify/reproducer-file.ts'
 import { systemNamed } from './parts.ts'
@@ -61,6 +62,16 @@ test.each(['real', 'sim'] as const)('a saved %s reproducer gives its plan back',
   writeFileSync(file, reproducerText({ finding, title: '', mode, plan, rate, keepsSeed: false, faults: [] }, file))
   expect(runnablePlan(readReproducer(file).plan, mode, {})).toEqual(plan)
 })
+
+test.each([{ system: example }, { system: example, isSimulated: true }, { system: 'galera' }, { bug: 'double-vote' }])(
+  'the advice of a nightly campaign with %j has no flag that nightly lacks',
+  async (options) => {
+    const advice = new Set(repertoireOf({ ...options, seed: 'v2-1' }).map(({ leftOut }) => leftOut))
+    const text = [...advice].join('\n')
+    expect(printedCommands(text)).not.toEqual([])
+    expect(await mistakesIn(text, 'nightly')).toEqual([])
+  },
+)
 
 test('the commands of a campaign name the faults that its machine lacks', () => {
   const [run] = onMachine(noStrace, () => runsOfCommand(wordsOf('campaign --for 1h --system etcd')))

@@ -8,7 +8,7 @@ import type { Offer } from '../../results/situations/coverage.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { workloadFor } from '../plan/parts.ts'
 import { parseSeed, withVariation } from '../plan/seed.ts'
-import { subjectOf, supportOf, type WhyNot } from '../plan/subject.ts'
+import { type Subject, subjectOf, supportOf, type WhyNot } from '../plan/subject.ts'
 import { checkedSystem } from '../plan/validate.ts'
 import { hasOptions, keepsToDefaults, servedWorkloads } from './candidates.ts'
 import { addedChanges, changesMembers } from './draw-plan.ts'
@@ -104,7 +104,7 @@ function faultOffers(drawn: Drawn): Offer[] {
   const damage = diskDamage.filter(
     (pick) => isOpen && !allows(drawn.faults, `disk:${pick}`) && !drawn.whyNot(`disk:${pick}`),
   )
-  const leftOut = 'Many correct systems need an operator afterwards. Name it in `--faults` or `vary.faults`.'
+  const leftOut = `Many correct systems need an operator afterwards. Use ${commandWith('faults', subject)}, or name it in \`vary.faults\`.`
   return [...offers, ...damage.map((pick): Offer => ({ kind: 'fault', name: `disk:${pick}`, picks: [pick], leftOut }))]
 }
 
@@ -131,9 +131,8 @@ function whyFaultLeftOut(name: string, drawn: Drawn): string {
   const isChange = Object.hasOwn({ ...changes, ...restartFaults }, name)
   if (isChange && given.hasChanges === false) return 'Left out by `--no-changes`.'
   if (keepsToDefaults(subject) || subject.kind.vary?.faults) return whyLeftOut(name, 'faults', drawn)
-  return isChange
-    ? 'Drawn only if `kill` is. Name it in `--faults`.'
-    : 'The workload has its own faults. Name it in `--faults`.'
+  const reason = isChange ? 'Drawn only if `kill` is' : 'The workload has its own faults'
+  return `${reason}. Use ${commandWith('faults', subject)}.`
 }
 
 /** The reasons that workloads and faults have in common. */
@@ -141,11 +140,10 @@ function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ran
   const { bug, kind, mode } = ranges.subject
   if (!isVaried)
     return `Runs with default settings use only some. ${mode === 'real' ? 'Use `--for` without `--seeds`' : 'Omit `--plain`'}.`
-  const flag = field === 'faults' ? '`--faults`' : '`--workload`'
-  if (bug !== undefined) return `Not needed for the bug. Name it in ${flag}.`
+  const command = commandWith(field === 'faults' ? 'faults' : 'workload', ranges.subject)
+  if (bug !== undefined) return `Not needed for the bug. Use ${command}.`
   const { exclude = {} } = kind.vary ?? {}
-  if (Object.hasOwn(exclude, name))
-    return `Excluded: ${exclude[name]?.replace(/\.$/, '')}. To run it, name it in ${flag}.`
+  if (Object.hasOwn(exclude, name)) return `Excluded: ${exclude[name]?.replace(/\.$/, '')}. To run it, use ${command}.`
   if (kind.vary?.[field] !== undefined) return `Not in \`vary.${field}\` of the definition.`
   return `A cluster that already runs gets only its defaults. Name it in \`vary.${field}\`.`
 }
@@ -161,14 +159,20 @@ function scenarioOffers(drawn: Drawn): Offer[] {
 
 function whyNotPlayed(name: string, scenario: Scenario, { faults, ranges, system }: Drawn): string | undefined {
   const { onlyScenarios, scenarios, subject } = ranges
+  const command = commandWith('scenario', subject)
   if (faults.length === 0) return 'The runs have no faults.'
-  if (!scenarios.includes(true)) return 'The faults of these runs have fixed times. Use `--scenario NAME`.'
-  if (onlyScenarios?.includes(name) === false) return 'Not needed for the bug. Use `--scenario NAME`.'
+  if (!scenarios.includes(true)) return `The faults of these runs have fixed times. Use ${command}.`
+  if (onlyScenarios?.includes(name) === false) return `Not needed for the bug. Use ${command}.`
   if (!scenario.needs.every((fault) => allows(faults, fault)))
-    return 'Needs a fault that these runs lack. `--scenario NAME` adds it, or says what is missing.'
+    return `Needs a fault that these runs lack. ${command} adds it, or says what is missing.`
   const fewest = minNodesOf(scenario)
   if (system.nodes >= fewest) return undefined
   return fewest > subject.kind.nodes.max
     ? `Needs ${fewest} nodes, which the system cannot have.`
     : `Needs \`--nodes ${fewest}\` or more.`
+}
+
+/** Advice names its command, because `nightly` prints it too, and lacks some of these flags. */
+function commandWith(flag: string, { mode }: Subject): string {
+  return `\`${mode === 'real' ? 'campaign' : 'simulate'} --${flag} NAME\``
 }

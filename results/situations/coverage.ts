@@ -86,7 +86,7 @@ function adviceFor({ isRequired, kind, leftOut, name }: Offer, { isNeedless, tri
   const tried = `No effect in ${plural(tries, kind === 'workload' ? 'run' : 'attempt')}${why ? `: ${why}` : ''}.`
   if (kind === 'workload') return `${tried} Try \`run --workload ${name} --faults none\`.`
   if (kind === 'fault') return `${tried} The report of \`run --faults ${name}\` lists each attempt.`
-  const next = isRequired ? 'Try a longer `--time`' : `Try \`--scenario ${name}\` with a longer \`--time\``
+  const next = isRequired ? 'Try a longer `--time`' : `Try \`run --scenario ${name}\` with a longer \`--time\``
   return `${tried} ${next}, unless the system never fails over.`
 }
 
