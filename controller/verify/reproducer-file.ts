@@ -5,6 +5,7 @@ import * as v from 'valibot'
 import { yaml } from '../../cluster/base/lazy-packages.ts'
 import { storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
+import { parseYaml } from '../../cluster/base/yaml-text.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { isPlan, planProblem } from '../../nemesis/plan-schema.ts'
@@ -50,7 +51,7 @@ export function readReproducer(file: string): Reproducer {
     })
   let value: unknown
   try {
-    value = yaml().parse(readFileSync(file, 'utf8'))
+    value = parseYaml(readFileSync(file, 'utf8')).toJS()
   } catch (error) {
     throw wrong(reasonOf(error))
   }
