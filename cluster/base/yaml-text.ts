@@ -3,7 +3,7 @@ import type { Document } from 'yaml'
 import { yaml } from './lazy-packages.ts'
 
 /** Web pages and word processors insert these spaces. YAML takes them for letters. */
-const oddSpace = /[\u00a0\u2000-\u200b\u202f\u3000]/
+export const oddSpace = /[\u00a0\u2000-\u200b\u202f\u3000]/
 const spaceAsSyntax = new RegExp(String.raw`^(?:-|[\w$.-]+:)?${oddSpace.source}|${oddSpace.source}$`)
 
 /** Accepts merge keys and any line ends. Throws an error whose message may quote the text. */

@@ -7,7 +7,7 @@ import { fillEnvironment } from '../../base/placeholders.ts'
 import { isObject, problemOf, unknownFields } from '../../base/schema.ts'
 import { isSecretName, maskedDefinition, withoutPasswords } from '../../base/secrets.ts'
 import { warn } from '../../base/warnings.ts'
-import { parseYaml } from '../../base/yaml-text.ts'
+import { oddSpace, parseYaml } from '../../base/yaml-text.ts'
 import { otherProtocolAdvice } from '../../clients/yaml-advice.ts'
 
 export function parseText(text: string, check?: (document: Document) => void): unknown {
@@ -27,8 +27,8 @@ export function parseText(text: string, check?: (document: Document) => void): u
 const placeholderName =
   /^(key|value|from|to|requestId|clientId|serial|member|id|index|number|dir|host|address|joins|generation)($|[.|])|^(port|listen|shown|shownPort|options|env|all|others?|members)\./
 
-/** Finds the values that YAML reads as something else, because they lack quotes. */
-function checkQuotes(document: Document): void {
+/** Finds the values that YAML reads differently than they look. */
+function checkValues(document: Document): void {
   const { isPair, isScalar, visit } = yaml()
   const fieldAt = (path: readonly unknown[]): string =>
     path.flatMap((each) => (isPair(each) && isScalar(each.key) ? String(each.key.source) : [])).join('.')
@@ -44,6 +44,8 @@ function checkQuotes(document: Document): void {
     },
     Scalar(_role, { source, value }, path) {
       const field = fieldAt(path)
+      if (/(^|\.)(start|command|client|request)$/.test(field) && oddSpace.test(String(value)))
+        warn(`In the definition, ${field} has a no-break or invisible space. Replace it with an ordinary space.`)
       if (typeof value !== 'number' || String(value) === source || !/(^|\.)(options|headers)\./.test(field)) return
       const change = isSecretName(field) ? 'is read as a number' : `is ${source}, which is read as the number ${value}`
       warn(`In the definition, ${field} ${change}. Put it in quotes to keep it as it is written.`)
@@ -53,7 +55,7 @@ function checkQuotes(document: Document): void {
 
 /** Throws a `DefinitionError` for a wrong or unknown field, and a `UsageError` for a variable that is not set. */
 export function readFields<Schema extends v.GenericSchema>(schema: Schema, text: string): v.InferOutput<Schema> {
-  const value = withBooleanRetries(parseText(text, checkQuotes))
+  const value = withBooleanRetries(parseText(text, checkValues))
   // A misspelled name is reported before the right one is found missing.
   const [unknown] = unknownFields(schema, value, 'the definition')
   if (unknown !== undefined) {
