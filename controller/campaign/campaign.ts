@@ -26,6 +26,7 @@ import type { FinishedRun } from '../batch/finished-run.ts'
 import type { PlannedRuns } from '../batch/planned-runs.ts'
 import { longestTimerMs, nowOf } from '../batch/try-plans.ts'
 import { NotSimulated } from '../plan/parts.ts'
+import { ResponseTests } from '../responses/first-anomaly.ts'
 import { isIsolated } from '../simulate/simulate.ts'
 import { annotate, showProgress, wrapped } from '../terminal/display.ts'
 import { Budget, type Pending } from './budget.ts'
@@ -58,6 +59,7 @@ export class Campaign {
   readonly #examples: Examples
   /** Present if the campaign has a simulated part and a real one. */
   readonly #confirmations: Confirmations | undefined
+  readonly #responses: ResponseTests
   #crash: unknown
   #writtenMs = 0
   #failed = 0
@@ -66,6 +68,7 @@ export class Campaign {
     this.#options = options
     this.results = new CampaignResults({ ...options, known: readFindings(options.root) })
     this.results.canary = options.canary
+    this.#responses = new ResponseTests(options.signal)
     this.#examples = new Examples(this.results, options)
     this.#confirmations = options.modes.length > 1 ? new Confirmations(this.results, options) : undefined
     // Also checks early that the summaries can be written. A continued campaign already has them, and needs what they say.
@@ -74,6 +77,7 @@ export class Campaign {
 
   /** Does a part of the campaign. An error ends this part only; `end` reports it. */
   async run(planned: PlannedRuns, { forMs = Number.POSITIVE_INFINITY }: PartOptions = {}): Promise<void> {
+    if (this.#responses.mistake) return
     const { mode } = planned
     const budget = new Budget(planned, forMs, () => nowOf(this.#options))
     this.results.begin(planned, { isTimed: Number.isFinite(forMs) })
@@ -137,7 +141,13 @@ export class Campaign {
           return mayBegin ? this.results.next() : undefined
         },
         isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
-        onFinished: (finished) => {
+        onFinished: async (finished) => {
+          // With workers, this machine may be unable to start the nodes.
+          const mayTest = mode === 'sim' || this.#options.doRuns === undefined
+          if (mayTest && (await this.#responses.discredits(finished, mode, print))) {
+            isOver = true
+            return
+          }
           const { run } = finished
           ended++
           budget.addRun(run.seconds)
@@ -204,7 +214,7 @@ export class Campaign {
     const { root, signal, dir } = this.#options
     const { left } = this.results
     // A refused command would be refused again.
-    if (next !== undefined && left > 0 && !(this.#crash instanceof UsageError)) {
+    if (next !== undefined && left > 0 && !(this.#crash instanceof UsageError) && !this.#responses.mistake) {
       const rest = signal.aborted ? 'interrupted' : 'later seeds were not run'
       console.log(`${Number.isFinite(left) ? `${count(left)} more were not run` : rest}; continue with ${next}`)
     }
@@ -215,6 +225,7 @@ export class Campaign {
     printTested(summary)
     printFindings(this.results.findings().map((finding) => rowOf(finding, root)))
     for (const problem of this.#examples.problems) console.log(pc.red(problem))
+    if (this.#responses.mistake) console.log(pc.yellow(this.#responses.mistake.text))
     if (this.#crash !== undefined) throw this.#crash
     return summary.exitCode
   }
@@ -238,6 +249,7 @@ export class Campaign {
     this.#writtenMs = performance.now()
     const codes = [
       ...(this.#examples.problems.length === 0 ? [] : [outcomes.harness.exitCode]),
+      ...(this.#responses.mistake ? [this.#responses.mistake.exitCode] : []),
       ...(this.#crash === undefined ? [] : [crashExitCode]),
     ]
     const isCutShort = !isOver || this.#options.signal.aborted

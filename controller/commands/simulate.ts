@@ -11,6 +11,7 @@ import { readPlan } from '../plan/read-plan.ts'
 import { seedAfter, withVariation } from '../plan/seed.ts'
 import { planOf } from '../planner/planner.ts'
 import { switchesFor } from '../planner/v1/planner.ts'
+import { ResponseTests } from '../responses/first-anomaly.ts'
 import { repeatCommand, repeatPlan } from '../run/environment.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
@@ -162,7 +163,12 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
   }
   const run = await runSimulated(plan, { hashes: true, failFast: options.failFast })
   const repeat = file === undefined ? repeatCommand(planOptions) : repeatPlan('sim', file)
-  const { text } = await storeSimulated(plan, run, { root, repeat, repeatsPlanFile: file !== undefined })
+  const { dir, text } = await storeSimulated(plan, run, { root, repeat, repeatsPlanFile: file !== undefined })
+  const tests = new ResponseTests()
+  if ((await tests.discredits({ plan, outcome: run.outcome }, 'sim')) && tests.mistake) {
+    console.log(`${pc.yellow(tests.mistake.text)}\nThe run is in ${dir}`)
+    return tests.mistake.exitCode
+  }
   const { outcome } = run.outcome
   console.log(
     pc.dim(

@@ -10,7 +10,11 @@ const clientStartMs = 10_000
 const repeatMs = 100
 
 /** Cuts all links for a while, and repeats a change and two reads at each node. Does nothing if no link can be cut. */
-export async function callIsolated(system: System, { workload, operations }: Subject): Promise<CutCalls> {
+export async function callIsolated(
+  system: System,
+  { workload, operations }: Subject,
+  signal?: AbortSignal,
+): Promise<CutCalls> {
   const { links } = system.controls
   if (system.nodes.length === 1 || links === undefined) return { healthy: [], isolated: [] }
   const { change, read } = scratchRequests(workload, operations, { key: 'faultline-check', number: 1 })
@@ -31,7 +35,8 @@ export async function callIsolated(system: System, { workload, operations }: Sub
   const healthy = await Promise.all(clients.map(({ ask }) => ask(clientStartMs)))
   const served = clients.filter((_client, at) => healthy[at]?.reply.type === 'ok')
   healthy.push(...(await Promise.all(served.map(({ ask }) => ask(cutMs)))))
-  links.cut(system.links)
+  // After an abort, the system is being stopped.
+  if (!signal?.aborted) links.cut(system.links)
   const isolated: Call[] = []
   let isCut = true
   // Closing the connections ends the calls that still wait.
@@ -43,6 +48,6 @@ export async function callIsolated(system: System, { workload, operations }: Sub
   await sleep(cutMs)
   isCut = false
   for (const { connection } of clients) connection.close()
-  links.heal(system.links)
+  if (!signal?.aborted) links.heal(system.links)
   return { healthy, isolated }
 }

@@ -28,7 +28,7 @@ export async function testOnProcesses(plan: Plan, signal?: AbortSignal): Promise
       clock,
     })
     const stop = (): Promise<void> => new Promise((done) => system.stop(done))
-    return await Promise.race([startAndTest(plan, system, clock), aborted]).finally(stop)
+    return await Promise.race([startAndTest(plan, system, clock, signal), aborted]).finally(stop)
   } finally {
     rmSync(logDirectory, { recursive: true, force: true })
   }
@@ -57,15 +57,15 @@ export async function testInSimulation(plan: Plan): Promise<Finding[]> {
   return ended.value
 }
 
-async function startAndTest(plan: Plan, system: System, clock: Clock): Promise<Finding[]> {
+async function startAndTest(plan: Plan, system: System, clock: Clock, signal?: AbortSignal): Promise<Finding[]> {
   const { system: kind, workload } = partsOf(plan)
   const error = await new Promise<Error | undefined>((done) => system.start(done))
-  if (error) return []
+  if (error || signal?.aborted) return []
   const probes = probesOf(plan, workload, kind.operations)
   await new Promise((done) => measureBaseline({ ...probes, system, clock, done }))
   const subject = { workload, operations: kind.operations, timeoutMs: probes.timeoutMs }
   const findings = await checkHealthy(system, subject)
-  if (findings.some(({ isEvident }) => isEvident)) return findings
-  const isolated = judgeIsolated(await callIsolated(system, subject))
+  if (signal?.aborted || findings.some(({ isEvident }) => isEvident)) return findings
+  const isolated = judgeIsolated(await callIsolated(system, subject, signal))
   return isolated ? [...findings, isolated] : findings
 }

@@ -1,0 +1,81 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { readFindings } from '../../results/findings/store.ts'
+import { simulatedRuns } from '../batch/planned-runs.ts'
+import { Campaign } from '../campaign/campaign.ts'
+import { planOf } from '../planner/planner.ts'
+import { closeIdleProcesses, runSimulated } from '../simulate/simulate.ts'
+import { ResponseTests } from './first-anomaly.ts'
+import { testOnProcesses } from './own-cluster.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'faultline-responses-'))
+const system = join(root, 'store.yaml')
+afterAll(() => {
+  closeIdleProcesses()
+  rmSync(root, { recursive: true })
+})
+
+// n1 has the only copy. n2 refuses with the status 409, unless it has a quirk.
+writeFileSync(
+  join(root, 'store.cjs'),
+  `const [port, id, quirk] = process.argv.slice(2)
+const data = {}
+let reads = 0
+require('node:http').createServer((request, response) => {
+  const [, key, value] = request.url.split('/')
+  const send = (body, status = 200) => response.writeHead(status).end(JSON.stringify(body))
+  if (id === 'n2') return value && /refuses|drops/.test(quirk) ? send({ success: quirk === 'drops' }) : send({}, 409)
+  if (value) data[key] = Number(value)
+  else if (quirk === 'garbles' && /^k\\d/.test(key) && ++reads === 3) return send({ value: { index: 9 } })
+  send({ success: true, value: data[key] })
+}).listen(port)`,
+)
+writeFileSync(
+  system,
+  `nodes: 2
+ports: { http: clients }
+options: { quirk: none }
+start: node store.cjs {port.http} {id} {options.quirk}
+surelyFailed: [409]
+operations:
+  read: { request: 'GET /{key}', value: value }
+  write: { request: 'PUT /{key}/{value}' }`,
+)
+
+function optionsOf(quirk: string) {
+  return { system, seed: 'v2-plain-1', isSimulated: true, faults: [], durationMs: 1000, systemOptions: { quirk } }
+}
+
+test('a campaign stores no finding for a refusal that counts as a success', { tags: ['slow'] }, async () => {
+  const log = vi.spyOn(console, 'log').mockReturnValue()
+  onTestFinished(() => log.mockRestore())
+  const { signal } = new AbortController()
+  const campaign = new Campaign({ dir: root, root, signal, system, bug: undefined, jobs: 1, modes: ['sim'] })
+  await campaign.run(simulatedRuns(optionsOf('refuses'), 5))
+  expect([campaign.end(), readFindings(root)]).toEqual([3, []])
+  expect(log.mock.calls.join()).toContain('ok: { success: true }')
+})
+
+test('a store that drops writes keeps its anomaly, and the test changes no run', { tags: ['slow'] }, async () => {
+  const plan = planOf(optionsOf('drops'))
+  const { digest, outcome } = await runSimulated(plan, { repeats: 'never' })
+  const printed: string[] = []
+  expect(await new ResponseTests().discredits({ plan, outcome }, 'sim', (text) => printed.push(text))).toBe(false)
+  expect(printed).toEqual([expect.stringContaining('n2 acknowledged a write, but it had no effect')])
+  expect((await runSimulated(plan, { repeats: 'never' })).digest).toBe(digest)
+})
+
+test('real processes show the misread refusal too', { tags: ['slow'] }, async () => {
+  expect(await testOnProcesses(planOf(optionsOf('refuses')))).toMatchObject([{ isEvident: true }])
+})
+
+test('a malformed response is an anomaly that quotes it', { tags: ['slow'] }, async () => {
+  const judged = async (quirk: string) => (await runSimulated(planOf(optionsOf(quirk)), { repeats: 'never' })).outcome
+  expect((await judged('none')).outcome).toBe('valid')
+  expect(await judged('garbles')).toMatchObject({
+    outcome: 'illegal',
+    anomaly: { class: 'malformed response', sentence: expect.stringContaining('status 200 {"value":{"index":9}}') },
+  })
+})

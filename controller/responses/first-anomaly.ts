@@ -1,0 +1,78 @@
+/**
+ * Tests a definition before its first anomaly is reported. A failed test may also show a bug of the store, such as a
+ * compare-and-set that ignores its condition. So an anomaly is withheld only if a response itself shows the mistake.
+ */
+import pc from 'picocolors'
+import { masked } from '../../cluster/base/secrets.ts'
+import { UsageError } from '../../cluster/base/usage.ts'
+import { type Mode, SimulationRefused } from '../../cluster/system/runtime.ts'
+import { isDefinitionFile } from '../../cluster/systems/load.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import { type Outcome, outcomes } from '../../results/store/outcome.ts'
+import { problemsOf } from '../../results/store/problems.ts'
+import { systemNamed } from '../plan/parts.ts'
+import { Interrupted, testResponsesIsolated } from '../simulate/isolated.ts'
+import { testOnProcesses } from './own-cluster.ts'
+import { type Finding, firstMisread } from './verdicts.ts'
+
+interface Judged {
+  readonly plan: Plan
+  readonly outcome: Outcome
+}
+
+export class ResponseTests {
+  /** Describes the mistake in the definition, once an anomaly has been withheld. */
+  mistake: { readonly text: string; readonly exitCode: number } | undefined
+  readonly #signal: AbortSignal | undefined
+  /** By workload, as each has other operations. */
+  readonly #misreads = new Map<string, Promise<Finding | undefined>>()
+
+  constructor(signal?: AbortSignal) {
+    this.#signal = signal
+  }
+
+  /** Whether the anomalies of a run prove nothing about the store. Prints a doubt that is too weak for that. */
+  async discredits({ plan, outcome }: Judged, mode: Mode, print = console.log): Promise<boolean> {
+    const problems = problemsOf(outcome)
+    if (!problems.some(({ type }) => type === 'anomaly') || !isTestable(plan.system.name)) return false
+    const earlier = this.#misreads.get(plan.workload.name)
+    const test = earlier ?? this.#test(plan, mode).then(firstMisread)
+    this.#misreads.set(plan.workload.name, test)
+    const misread = await test
+    if (!misread?.isEvident) {
+      if (misread && !earlier) print(pc.yellow(masked(`In a test of the definition, ${misread.text}`)))
+      return false
+    }
+    const others = problems.filter(({ type }) => type !== 'anomaly')
+    const text = masked(
+      [
+        `The definition seems to misread a response, so the anomaly of seed ${plan.seed} is no finding.`,
+        misread.text,
+        ...others.map(({ cause }) => `The run also showed this failure of the store: ${cause}`),
+      ].join('\n'),
+    )
+    this.mistake ??= { text, exitCode: outcomes[others[0]?.outcome ?? 'harness'].exitCode }
+    return true
+  }
+
+  async #test(plan: Plan, mode: Mode): Promise<readonly Finding[]> {
+    if (this.#signal?.aborted) return []
+    const flags = systemNamed(plan.system.name).runtimes.sim?.isolation?.flags ?? []
+    try {
+      return await (mode === 'real'
+        ? testOnProcesses(plan, this.#signal)
+        : testResponsesIsolated({ plan, flags }, this.#signal))
+    } catch (error) {
+      // A test that cannot run must not cost the finding.
+      if (error instanceof Interrupted || error instanceof SimulationRefused || error instanceof UsageError) return []
+      throw error
+    }
+  }
+}
+
+/** Maelstrom's protocol defines what responses mean, and a cluster that already runs cannot be started again. */
+function isTestable(system: string): boolean {
+  if (!isDefinitionFile(system)) return false
+  const kind = systemNamed(system)
+  return 'definition' in kind && kind.runtimes.real?.startsNodes === true
+}
