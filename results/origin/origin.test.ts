@@ -55,6 +55,11 @@ test('a value that returns was not lost', () => {
   })
 })
 
+test('a value returns even if the old one was sent again', () => {
+  const history = [...register, op(9.5, 'write', 1), read(10, 2)]
+  expect(explained('stale read', history, [1, 4]).why).toContain('The newer value was seen again on n1 at 10.000 s.')
+})
+
 test('the node of a write is not blamed if its value returns', () => {
   const events: SystemEvent[] = [{ timeUs: 1.1e6, type: 'node-paused', node: 'n1' }, leader(5.5, 'n1', 2)]
   expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events }).why).toBe(
