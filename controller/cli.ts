@@ -107,12 +107,8 @@ function explain(error: unknown): number {
     return exitUsage
   }
   if (error instanceof UsageError) {
-    printUsage(
-      usageIn(
-        program.commands.find((each) => each.name() === typed),
-        error,
-      ),
-    )
+    const command = program.commands.find((each) => each.name() === typed)
+    printUsage(usageIn(command, error))
     return exitUsage
   }
   if (error instanceof DamagedRunError) {
