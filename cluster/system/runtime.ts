@@ -136,8 +136,17 @@ export interface Simulation {
   runUntil(isOver: () => boolean): number | Promise<number>
   /** What each node has printed, with times since `startUs`. */
   logs?(startUs: number): Record<string, string>
+  /** A file that several nodes have written by mistake. */
+  sharedFile?(): SharedFile | undefined
   /** Frees what the simulation holds outside this process. The system is not stopped first. */
   close?(): Promise<void>
+}
+
+export interface SharedFile {
+  readonly path: string
+  readonly writers: readonly NodeId[]
+  /** Whether a node has seen the change of another, which may explain any failure. */
+  readonly hasEffect: boolean
 }
 
 /** Settings that only a simulation can control. */

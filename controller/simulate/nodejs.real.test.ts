@@ -106,6 +106,43 @@ test('an HTTP/2 session does not connect to a closed port', async () => {
   expect(logs?.n1?.match(/connected|ECONNREFUSED/g)).toEqual(['ECONNREFUSED'])
 })
 
+test('a file that all nodes write is a note in a valid run, and takes the place of a finding', {
+  tags: ['slow'],
+}, async () => {
+  const system = primaryWith(
+    (code) =>
+      `process.chdir('..')\n${code}if (!leads) setInterval(process.getBuiltinModule('fs').writeFileSync, 50, 'log', '')`,
+  )
+  const what = 'n1, n2 and n3 write the same file, /faultline/log'
+  const { outcome } = await simulate(system, { faults: [], durationMs: 4000 })
+  expect([outcome.outcome, outcome.notes.join()]).toEqual(['valid', expect.stringContaining(what)])
+  await expect(simulate(system, { faults: ['kill:n1'], faultLengthMs: 1200 })).rejects.toThrow(what)
+})
+
+test('nodes can destroy their HTTP/2 sessions while these write', { tags: ['slow'] }, async () => {
+  const system = primaryWith(
+    (code) => `${code}const http2 = process.getBuiltinModule('http2'), ignore = () => 0
+      http2.createServer().listen(7000 + Number(index)).on('stream', (stream) => {
+        stream.on('error', ignore)
+        setImmediate(() => stream.destroyed || (stream.respond(), stream.end('ok')))
+      })
+      let round = 0
+      setInterval(() => {
+        const session = http2.connect('http://127.0.0.1:' + (leads ? 7001 : 7000)).on('error', ignore)
+        const burst = (left) => {
+          if (session.destroyed) return
+          session.request({ ':method': 'POST' }).on('error', ignore).resume().end('ping')
+          if (left === 0) session.destroy()
+          else setImmediate(burst, left - 1)
+        }
+        session.on('connect', () => burst(round++ % 6))
+      }, 50)`,
+  )
+  const plan = planOf({ ...short, system, isSimulated: true, faults: [], durationMs: 3000 })
+  const { outcome } = await runSimulated({ ...plan, world: { mergesSegments: true } })
+  expect(outcome.outcome, outcome.cause).toBe('valid')
+})
+
 test('earlier runs in the same process do not change a run', async () => {
   const digest = async () => (await simulate(join(stores, 'raft.yaml'), { faults: [], durationMs: 2000 })).digest
   expect(await digest()).toBe(await digest())

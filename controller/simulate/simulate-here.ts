@@ -17,6 +17,7 @@ import type { SessionResult } from '../session/result.ts'
 import { Session } from '../session/session.ts'
 import { watcherOf } from '../session/watcher.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
+import { sharedFileNotes } from './shared-file.ts'
 
 /** A simulated run in memory. `storeSimulated` writes its directory. */
 export interface SimulatedRun extends SessionResult {
@@ -121,7 +122,10 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     const notes = traffic?.notesOf(outcome).map(masked) ?? []
     return {
       ...result,
-      outcome: { ...outcome, notes: [...outcome.notes, ...notes] },
+      outcome: {
+        ...outcome,
+        notes: [...outcome.notes, ...notes, ...sharedFileNotes(simulation.sharedFile?.(), outcome)],
+      },
       seconds: clock.monotonicUs() / 1e6,
       steps,
       startUs: startUs ?? 0,

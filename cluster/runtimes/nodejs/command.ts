@@ -4,11 +4,8 @@ import { basename, resolve } from 'node:path'
 import { words } from '../../definitions/command-words.ts'
 import type { CommandLine } from '../../definitions/definition.ts'
 import { SimulationRefused } from '../../system/runtime.ts'
+import { areHarmless } from './guest/flags.ts'
 import type { Program } from './guest/process.ts'
-
-/** Flags of Node.js that do not change what a program does. */
-const harmlessFlag =
-  /^--(no-warnings|no-deprecation|disable-warning=.*|trace-[\w-]+|enable-source-maps|max-[\w-]+-size=\d+|experimental-strip-types|transpile-only|no-cache)$|^-T$/
 
 /** The modules that make Node.js itself a launcher, as in `node --import tsx`. */
 const launcherModule = /^(tsx|ts-node)(\/(esm|cjs|register)(\/transpile-only)?)?$/
@@ -23,24 +20,34 @@ export function programOf(command: CommandLine, cwd: string): Program {
   const [file = '', ...given] = rest
   const name = basename(file)
   if (/^(npm|pnpm|yarn)$/.test(name)) refuse('runs a package manager. Write the command of its script instead')
-  if (env.NODE_OPTIONS?.split(' ').some((flag) => !harmlessFlag.test(flag))) refuse('sets NODE_OPTIONS')
+  if (!areHarmless(env.NODE_OPTIONS)) refuse('sets NODE_OPTIONS')
   let launcher = launcherNamed(name.replace(/-(esm|transpile-only)$/, ''))
   if (launcher === undefined && !/^node(js)?$/.test(name) && file !== process.execPath) {
     const script = nodeScript(resolve(cwd, file)) ?? refuse('is not a Node.js program')
     return { script, args: given, env, preloads: [] }
   }
   const preloads: string[] = []
+  const envFiles = []
   while (given[0]?.startsWith('-')) {
     const flag = given.shift() ?? ''
-    if (harmlessFlag.test(flag)) continue
-    const [, loads, attached] = /^(-r|--require|--import|--loader)(?:=(.*))?$/.exec(flag) ?? []
-    const module = loads === undefined ? '' : (attached ?? given.shift() ?? '')
-    if (launcherModule.test(module)) launcher = launcherNamed(module.split('/')[0])
+    if (areHarmless(flag)) continue
+    const [, loads, attached] =
+      /^(-r|--require|--import|--loader|--env-file|--env-file-if-exists)(?:=(.*))?$/.exec(flag) ?? []
+    const value = loads === undefined ? '' : (attached ?? given.shift() ?? '')
+    if (loads?.startsWith('--env-file')) envFiles.push({ path: value, isOptional: loads !== '--env-file' })
+    else if (launcherModule.test(value)) launcher = launcherNamed(value.split('/')[0])
     else if (loads === undefined || loads === '--loader') refuse(`has the flag ${flag}, which is not simulated`)
-    else preloads.push(module)
+    else preloads.push(value)
   }
   const [script = refuse('names no script'), ...args] = given
-  return { script: resolve(cwd, script), args, env, preloads, ...(launcher && { launcher }) }
+  return {
+    script: resolve(cwd, script),
+    args,
+    env,
+    preloads,
+    ...(envFiles.length > 0 && { envFiles }),
+    ...(launcher && { launcher }),
+  }
 }
 
 function launcherNamed(name: string | undefined): Program['launcher'] {

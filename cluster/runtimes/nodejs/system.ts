@@ -60,6 +60,7 @@ export function createSimulation(setup: SimulatedSetup, programsAt: (site: Site)
     clock: system.clock,
     runUntil: (isOver) => loop.runUntil(isOver),
     logs: (startUs) => system.logTexts(startUs),
+    sharedFile: () => system.files.shared.mistake(),
     async close() {
       detach?.()
       let isOver = false
@@ -81,6 +82,7 @@ class NodeSystem implements System {
   /** Its timers run as the tester. */
   readonly clock: Clock
   readonly status?: NonNullable<System['status']>
+  readonly files = new FileTree(realFiles)
   readonly #setup: SimulatedSetup
   readonly #loop: Loop
   readonly #programs: Programs
@@ -104,7 +106,7 @@ class NodeSystem implements System {
     this.#events = new SystemEvents(loop.clock)
     this.#programs = programsAt({ clock: this.clock, emit, log: (node, line) => this.#log(node).add(line) })
     const { definition, router } = this.#programs
-    const files = new FileTree(realFiles)
+    const { files } = this
     const onSegment = setup.onTrace && ((link: Link, segment: Segment) => this.#trace(link, segment))
     const requests = setup.faults?.includes('weather') ? requestMapping(definition) : undefined
     const network = new Network({

@@ -1,11 +1,11 @@
 /** Removes what would differ between two runs: random numbers, the thread pool, the garbage collector and the machine. */
 import type Crypto from 'node:crypto'
 import { crc32 } from 'node:zlib'
+import { hostname } from './dns.ts'
 import { binding, builtin } from './internals.ts'
 import { Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { type Original, replace } from './replace.ts'
-import { hostname } from './tcp.ts'
 
 type Bytes = ArrayBufferView | ArrayBuffer
 
@@ -21,8 +21,9 @@ export function simulateRandomness(): void {
   for (const name of ['randomBytes', 'pseudoRandomBytes'])
     withCallback(name, (self, size: number) => fill(self, Buffer.alloc(size)))
   for (const name of ['randomFill', 'randomFillSync']) withCallback(name, fill)
-  withCallback('randomInt', (self, first: number, second?: number) => {
+  const randomInt: Original = withCallback('randomInt', (self, first: number, second?: number) => {
     const [min, max] = second === undefined ? [0, first] : [first, second]
+    if (!(Number.isSafeInteger(min) && Number.isSafeInteger(max) && min < max)) randomInt(min, max) // Throws.
     return min + Math.floor(fraction(self) * (max - min))
   })
   for (const name of ['pbkdf2', 'scrypt', 'hkdf'])
@@ -138,6 +139,16 @@ export function hideGarbageCollector(): void {
     },
   })
   replace(FinalizationRegistry.prototype, 'register', () => undefined)
+  type Observed = { readonly type?: string; readonly entryTypes?: readonly string[] }
+  const observe: Original = replace(
+    PerformanceObserver.prototype,
+    'observe',
+    function (this: PerformanceObserver, self, given?: Observed) {
+      if (given?.type === 'gc') return
+      self.onDeath(() => this.disconnect())
+      observe.call(this, { ...given, entryTypes: given?.entryTypes?.filter((type) => type !== 'gc') })
+    },
+  )
 }
 
 /** Programs report these figures to their clients and peers. */
@@ -160,6 +171,7 @@ export function hideMachine(): void {
   const cpu = () => ({ model: 'simulated', speed: 1000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } })
   const loopback = { address: '127.0.0.1', netmask: '255.0.0.0', family: 'IPv4', mac: '00:00:00:00:00:00' }
   replace(os, 'hostname', () => hostname)
+  replace(Reflect.get(os, 'hostname'), Symbol.toPrimitive, () => hostname)
   replace(os, 'totalmem', () => 2 ** 33)
   replace(os, 'freemem', () => 2 ** 32)
   replace(os, 'loadavg', () => [0, 0, 0])

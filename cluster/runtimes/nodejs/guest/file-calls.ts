@@ -1,13 +1,19 @@
 /** The system calls on files, in the form in which the binding of `node:fs` receives them. They throw a `FileError`. */
 import { constants } from 'node:fs'
 import { resolve } from 'node:path'
-import { Directory, type Entry, File, FileError } from '../machine/files.ts'
+import { Directory, type Entry, File, FileError, SocketFile } from '../machine/files.ts'
+import { create, type Path, pathOf, touched } from './file-names.ts'
 import type { Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { ownedByProcess } from './replace.ts'
 
-export type Path = string | Uint8Array
 type Position = number | bigint | null | undefined
+
+interface Opening {
+  readonly flags: number
+  /** The permissions of a new file. */
+  readonly mode?: number
+}
 
 export interface OpenFile {
   /** A number stands for standard output or error, and 0 for `/dev/null`. */
@@ -17,17 +23,15 @@ export interface OpenFile {
   position: number
 }
 
-const { O_APPEND, O_CREAT, O_DSYNC, O_EXCL, O_RDWR, O_TRUNC, O_WRONLY, S_IFCHR, S_IFDIR, S_IFREG } = constants
-const entryTypes = { unknown: 0, file: 1, directory: 2 }
+const { O_APPEND, O_CREAT, O_DIRECTORY, O_DSYNC, O_EXCL, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants
+const { S_IFCHR, S_IFDIR, S_IFREG, S_IFSOCK } = constants
+const entryTypes = { unknown: 0, file: 1, directory: 2, socket: 5 }
 const devices: Readonly<Record<string, number>> = { '/dev/null': 0, '/dev/stdout': 1, '/dev/stderr': 2 }
+const device = Object.assign(new File(), { permissions: 0o666, links: 1 })
 
 export const openFiles = ownedByProcess(
   () => new Map<number, OpenFile>([0, 1, 2].map((fd) => [fd, { entry: fd, path: '', flags: O_RDWR, position: 0 }])),
 )
-
-export function pathOf(self: Process, path: Path): string {
-  return resolve(self.cwd, typeof path === 'string' ? path : Buffer.from(path).toString())
-}
 
 function opened(self: Process, fd: number): OpenFile {
   const file = openFiles(self).get(fd)
@@ -35,22 +39,24 @@ function opened(self: Process, fd: number): OpenFile {
   return file
 }
 
-export function open(self: Process, given: Path, flags: number): number {
+export function open(self: Process, given: Path, flags: number, mode = 0o666): number {
   const path = pathOf(self, given)
   const files = openFiles(self)
-  const entry = devices[path] ?? entryToOpen(self, path, flags)
+  const entry = devices[path] ?? entryToOpen(self, path, { flags, mode })
+  if (flags & O_EXCL) self.machine.files.shared.lock(self.machine.id, path)
+  else if (flags & O_TRUNC && entry instanceof File) self.machine.files.shared.write(self.machine.id, path, 'replace')
   let fd = 17
   while (files.has(fd)) fd++
   files.set(fd, { entry, path, flags, position: 0 })
   return fd
 }
 
-function entryToOpen(self: Process, path: string, flags: number): Entry {
+function entryToOpen(self: Process, path: string, { flags, mode }: Opening): Entry {
   const { files } = self.machine
   if (/^\/dev\/(?!shm\/)/.test(path)) refuse(self, `opens ${path}`)
-  if (flags & O_CREAT && (flags & O_EXCL || files.find(path) === undefined))
-    return touched(self, files.add(path, new File()))
+  if (flags & O_CREAT && (flags & O_EXCL || files.find(path) === undefined)) return create(self, path, new File(), mode)
   const entry = files.get(path)
+  if (flags & O_DIRECTORY && entry instanceof File) throw new FileError('ENOTDIR')
   if (entry.realPath !== undefined) self.hasLoadedCode = true
   if (!(flags & (O_WRONLY | O_RDWR))) return entry
   if (entry instanceof Directory) throw new FileError('EISDIR')
@@ -65,9 +71,10 @@ export function close(self: Process, fd: number): void {
 
 export function read(self: Process, fd: number, into: Uint8Array, position: Position): number {
   const file = opened(self, fd)
-  if (file.entry instanceof Directory) throw new FileError('EISDIR')
-  if (file.flags & O_WRONLY) throw new FileError('EBADF')
+  if (file.entry instanceof Directory) throw new FileError('EISDIR', 'read')
+  if (file.flags & O_WRONLY) throw new FileError('EBADF', 'read')
   if (typeof file.entry === 'number') return 0
+  self.machine.files.shared.read(self.machine.id, file.path)
   const at = isGiven(position) ? Number(position) : file.position
   const part = file.entry.content.subarray(at, at + into.length)
   into.set(part)
@@ -82,20 +89,24 @@ export function readRest(self: Process, fd: number): Buffer {
   return rest
 }
 
-export function write(self: Process, fd: number, bytes: Uint8Array, position: Position): number {
+export function write(self: Process, fd: number, bytes: Uint8Array, given: Position): number {
+  const position = typeof given === 'bigint' ? null : given // Node.js takes a bigint only for reads.
   const file = opened(self, fd)
   const { entry, flags } = file
-  if (entry instanceof Directory || !(flags & (O_WRONLY | O_RDWR))) throw new FileError('EBADF')
+  if (entry instanceof Directory || !(flags & (O_WRONLY | O_RDWR))) throw new FileError('EBADF', 'write')
   if (typeof entry === 'number') {
     if (entry > 0) self.options.onOutput(entry, bytes)
     return bytes.length
   }
-  const { disk } = self.machine
+  const { disk, files, id } = self.machine
   const at = flags & O_APPEND ? entry.size : isGiven(position) ? Number(position) : file.position
+  if (bytes.length === 0 && at > entry.size) return 0
+  if (!(flags & O_EXCL)) files.shared.write(id, file.path, flags & O_APPEND ? 'append' : 'overwrite')
   disk.willChange(entry, at)
   touched(self, entry).write(bytes, at)
   if (!isGiven(position)) file.position = at + bytes.length
-  if (flags & O_DSYNC) disk.beginSync(entry)()
+  // Only on Linux does the first flag include the second.
+  if (flags & (O_SYNC | O_DSYNC)) disk.beginSync(entry)()
   return bytes.length
 }
 
@@ -114,11 +125,11 @@ function resize(self: Process, file: File, size: number): void {
 export function withFile<Result>(
   self: Process,
   file: Path | number,
-  flags: number,
+  { flags, mode }: Opening,
   use: (fd: number) => Result,
 ): Result {
   if (typeof file === 'number') return use(file)
-  const fd = open(self, file, flags)
+  const fd = open(self, file, flags, mode)
   try {
     return use(fd)
   } finally {
@@ -127,9 +138,11 @@ export function withFile<Result>(
 }
 
 export function copy(self: Process, from: Path, to: Path, mode: number): void {
-  const content = withFile(self, from, 0, (fd) => readRest(self, fd))
+  const source = self.machine.files.get(pathOf(self, from))
+  if (source instanceof Directory) throw new FileError('EISDIR')
+  const content = withFile(self, from, { flags: 0 }, (fd) => readRest(self, fd))
   const flags = O_WRONLY | O_CREAT | O_TRUNC | (mode & constants.COPYFILE_EXCL ? O_EXCL : 0)
-  withFile(self, to, flags, (fd) => write(self, fd, content, null))
+  withFile(self, to, { flags, mode: source.permissions }, (fd) => write(self, fd, content, null))
 }
 
 export function entryOf(self: Process, file: Path | number): Entry | number {
@@ -138,12 +151,12 @@ export function entryOf(self: Process, file: Path | number): Entry | number {
 
 /** The fields of `fs.Stats`, in the order of the binding. */
 export function statsOf(entry: Entry | number, isBig: boolean): Float64Array | BigInt64Array {
-  const { number = 0, modifiedUs = 0, permissions = 0o666 } = typeof entry === 'number' ? {} : entry
-  const type = entry instanceof File ? S_IFREG : entry instanceof Directory ? S_IFDIR : S_IFCHR
-  const size = entry instanceof File ? entry.size : 0
-  const time = [Math.floor(modifiedUs / 1e6), (modifiedUs % 1e6) * 1000]
-  const fields = [1, type | permissions, 1, 0, 0, 0, 4096, number, size, Math.ceil(size / 512)]
-  fields.push(...time, ...time, ...time, ...time)
+  const inode = typeof entry === 'number' ? device : entry
+  const type = inode === device ? S_IFCHR : { file: S_IFREG, directory: S_IFDIR, socket: S_IFSOCK }[kindOf(inode)]
+  const size = inode instanceof File ? inode.size : 0
+  const fields = [1, type | inode.permissions, inode.links, 0, 0, 0, 4096, inode.number, size, Math.ceil(size / 512)]
+  for (const us of [inode.accessedUs, inode.modifiedUs, inode.changedUs, inode.createdUs])
+    fields.push(Math.floor(us / 1e6), (us % 1e6) * 1000)
   return isBig ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields)
 }
 
@@ -152,27 +165,19 @@ export function list(self: Process, given: Path): [names: string[], types: numbe
   const { files } = self.machine
   const path = pathOf(self, given)
   const names = files.list(path)
-  const typeOf = (name: string): number => {
-    // With an unknown type, Node.js asks `lstat`, which does not read a real file into memory.
-    if (files.isReal(resolve(path, name))) return entryTypes.unknown
-    return files.get(resolve(path, name)) instanceof File ? entryTypes.file : entryTypes.directory
-  }
-  return [names, names.map(typeOf)]
+  // With an unknown type, Node.js asks `lstat`, which does not read a real file into memory.
+  const simulated = (entry: string) => (files.isReal(entry) ? undefined : files.get(entry))
+  return [names, names.map((name) => typeOf(simulated(resolve(path, name))))]
 }
 
-export function removeName(self: Process, given: Path, kind: 'file' | 'directory'): void {
-  const { files } = self.machine
-  const path = pathOf(self, given)
-  if (kind === 'file' && files.get(path) instanceof Directory) throw new FileError('EISDIR')
-  if (kind === 'directory' && files.list(path).length > 0) throw new FileError('ENOTEMPTY')
-  files.remove(path)
+export function typeOf(entry: Entry | undefined): number {
+  return entryTypes[entry ? kindOf(entry) : 'unknown']
 }
 
-export function touched<Touched extends Entry>(self: Process, entry: Touched): Touched {
-  entry.modifiedUs = self.machine.clock.wallUs()
-  return entry
+function kindOf(entry: Entry): 'file' | 'directory' | 'socket' {
+  return entry instanceof Directory ? 'directory' : entry instanceof SocketFile ? 'socket' : 'file'
 }
 
 function isGiven(position: Position): boolean {
-  return position !== null && position !== undefined && position >= 0
+  return (typeof position === 'bigint' || Number.isSafeInteger(position)) && Number(position) >= 0
 }

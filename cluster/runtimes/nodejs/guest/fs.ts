@@ -1,16 +1,15 @@
 /** Replaces the binding below `node:fs`. Callbacks, promises, streams and the module loader run unchanged above it. */
 import type Fs from 'node:fs'
 import { join } from 'node:path'
-import { getSystemErrorMap } from 'node:util'
+import { getSystemErrorMap, inspect } from 'node:util'
 import type { DiskCall } from '../machine/disk.ts'
 import { Directory, File, FileError, type RealFiles } from '../machine/files.ts'
 import * as calls from './file-calls.ts'
+import { create, find, link, mkdir, type Path, pathOf, remove, rename } from './file-names.ts'
 import { binding, builtin, errno, type Request } from './internals.ts'
 import { exited, type Process } from './process.ts'
 import { refuse } from './refusals.ts'
-import { type Original, outside, replace } from './replace.ts'
-
-type Path = calls.Path
+import { type Original, outside, replaceIo } from './replace.ts'
 
 interface Call {
   readonly kind: DiskCall
@@ -37,7 +36,6 @@ const fs = (): typeof Fs => builtin('node:fs')
 
 const on = (kind: DiskCall, run: Call['run'], syscall?: string): Call => ({ kind, run, ...(syscall && { syscall }) })
 const lookUp = (run: Call['run']): Call => ({ kind: 'name', run, readsRealFiles: true })
-const find = (self: Process, path: Path) => self.machine.files.find(calls.pathOf(self, path))
 const ifExists = on('name', (self, file: Path | number) => void calls.entryOf(self, file))
 const sync = on('sync', ifExists.run)
 
@@ -48,10 +46,14 @@ const stat = lookUp((self, path: Path, isBig: boolean, _request: unknown, mustEx
 const change = (set: (entry: File | Directory, ...given: number[]) => unknown): Call =>
   on('name', (self, file: Path | number, ...given: number[]) => {
     const entry = calls.entryOf(self, file)
-    if (typeof entry !== 'number') set(entry, ...given)
+    if (typeof entry === 'number') return
+    set(entry, ...given)
+    entry.changedUs = self.machine.clock.wallUs()
   })
 const chmod = change((entry, mode) => Object.assign(entry, { permissions: mode & 0o777 }))
-const utimes = change((entry, _accessed, modified) => Object.assign(entry, { modifiedUs: Math.round(modified * 1e6) }))
+const utimes = change((entry, accessed, modified) =>
+  Object.assign(entry, { accessedUs: Math.round(accessed * 1e6), modifiedUs: Math.round(modified * 1e6) }),
+)
 
 const bytesOf = (view: ArrayBufferView, offset?: number | null, length?: number | null): Uint8Array =>
   new Uint8Array(view.buffer, view.byteOffset + (offset ?? 0), length ?? view.byteLength - (offset ?? 0))
@@ -60,7 +62,7 @@ const table: Readonly<Record<string, Call>> = {
   open: on('name', calls.open),
   openFileHandle: on(
     'name',
-    (self, path: Path, flags: number) => fileHandle(self, calls.open(self, path, flags)),
+    (self, path: Path, flags: number, mode: number) => fileHandle(self, calls.open(self, path, flags, mode)),
     'open',
   ),
   close: on('name', calls.close),
@@ -68,12 +70,15 @@ const table: Readonly<Record<string, Call>> = {
     calls.read(self, fd, bytesOf(into, offset, length), at),
   ),
   readBuffers: on('read', (self, fd: number, views: ArrayBufferView[], at: number | null) =>
-    views.reduce((sum, view) => sum + calls.read(self, fd, bytesOf(view), typeof at === 'number' ? at + sum : null), 0),
+    views.reduce(
+      (sum, view) => sum + calls.read(self, fd, bytesOf(view), typeof at === 'number' && at >= 0 ? at + sum : null),
+      0,
+    ),
   ),
   readFileUtf8: on(
     'read',
     (self, file: Path | number, flags: number) =>
-      calls.withFile(self, file, flags, (fd) => calls.readRest(self, fd).toString()),
+      calls.withFile(self, file, { flags }, (fd) => calls.readRest(self, fd).toString()),
     'open',
   ),
   writeBuffer: on(
@@ -96,13 +101,16 @@ const table: Readonly<Record<string, Call>> = {
   ),
   writeFileUtf8: on(
     'write',
-    (self, file: Path | number, text: string, flags: number) =>
-      void calls.withFile(self, file, flags, (fd) => calls.write(self, fd, Buffer.from(text), null)),
+    (self, file: Path | number, text: string, flags: number, mode: number) =>
+      void calls.withFile(self, file, { flags, mode }, (fd) => calls.write(self, fd, Buffer.from(text), null)),
     'open',
   ),
   ftruncate: on('write', calls.truncate),
   copyFile: on('write', calls.copy, 'copyfile'),
-  ...{ fsync: sync, fdatasync: sync, stat, lstat: stat },
+  fsync: sync,
+  fdatasync: sync,
+  stat,
+  lstat: stat,
   fstat: on('name', (self, fd: number, isBig: boolean) => calls.statsOf(calls.entryOf(self, fd), isBig)),
   statfs: on('name', (_self, _path: Path, isBig: boolean) => {
     const fields = [0xef53, 4096, 4096, 2 ** 24, 2 ** 23, 2 ** 23, 2 ** 20, 2 ** 19]
@@ -114,7 +122,10 @@ const table: Readonly<Record<string, Call>> = {
     const entry = find(self, path)
     return entry === undefined ? errno('ENOENT') : Number(entry instanceof Directory)
   }),
-  realpath: lookUp((self, path: Path) => calls.entryOf(self, path) && calls.pathOf(self, path)),
+  realpath: lookUp(
+    (self, path: Path, encoding: string) =>
+      calls.entryOf(self, path) && (encoding === 'buffer' ? Buffer.from(pathOf(self, path)) : pathOf(self, path)),
+  ),
   readlink: lookUp((self, path: Path) => {
     throw new FileError(find(self, path) ? 'EINVAL' : 'ENOENT')
   }),
@@ -127,31 +138,26 @@ const table: Readonly<Record<string, Call>> = {
     },
     'scandir',
   ),
-  readdirRecursive: on('name', (self, path: Path, _encoding: string, withTypes: boolean) =>
-    withTypes ? refuse(self, 'lists a directory recursively with file types') : namesBelow(self, path),
-  ),
-  mkdir: on('name', (self, given: Path, _mode: number, isRecursive: boolean) => {
-    const path = calls.pathOf(self, given)
-    return isRecursive ? self.machine.files.addDirectories(path) : void self.machine.files.add(path, new Directory())
-  }),
+  readdirRecursive: on('name', listBelow, 'scandir'),
+  mkdir: on('name', mkdir),
   mkdtemp: on('name', (self, prefix: Path) => {
     const path = Buffer.from(prefix).toString() + self.random.between(36 ** 5, 36 ** 6 - 1).toString(36)
-    self.machine.files.add(calls.pathOf(self, path), new Directory())
+    create(self, path, new Directory(), 0o700)
     return path
   }),
-  rename: on('rename', (self, from: Path, to: Path) =>
-    self.machine.files.rename(calls.pathOf(self, from), calls.pathOf(self, to)),
-  ),
-  link: on('name', (self, from: Path, to: Path) => {
-    const entry = calls.entryOf(self, from)
-    if (!(entry instanceof File)) throw new FileError('EPERM')
-    self.machine.files.add(calls.pathOf(self, to), entry)
-  }),
-  unlink: on('name', (self, path: Path) => calls.removeName(self, path, 'file')),
-  rmdir: on('name', (self, path: Path) => calls.removeName(self, path, 'directory')),
-  rmSync: on('name', (self, path: Path) => find(self, path) && self.machine.files.remove(calls.pathOf(self, path))),
-  ...{ chmod, fchmod: chmod, utimes, futimes: utimes, lutimes: utimes },
-  ...{ chown: ifExists, fchown: ifExists, lchown: ifExists },
+  rename: on('rename', rename),
+  link: on('name', link),
+  unlink: on('name', (self, path: Path) => remove(self, path, 'file')),
+  rmdir: on('name', (self, path: Path) => remove(self, path, 'directory')),
+  rmSync: on('name', (self, path: Path) => find(self, path) && remove(self, path)),
+  chmod,
+  fchmod: chmod,
+  utimes: { ...utimes, syscall: 'utime' },
+  futimes: utimes,
+  lutimes: utimes,
+  chown: ifExists,
+  fchown: ifExists,
+  lchown: ifExists,
 }
 
 /** The module loader calls these for real packages. */
@@ -168,19 +174,21 @@ export function simulateFiles(): void {
   for (const [name, value] of Object.entries(files)) {
     if (typeof value !== 'function' || name in table || readOnly.includes(name)) continue
     const refusal = (self: Process): never => refuse(self, `uses the file operation ${name}`)
-    if (/^[a-z]/.test(name)) replace(files, name, refusal)
-    else if (name.endsWith('Job')) replace(value.prototype, 'run', refusal)
+    if (/^[a-z]/.test(name)) replaceIo(files, name, refusal)
+    else if (name.endsWith('Job')) replaceIo(value.prototype, 'run', refusal)
   }
   for (const name of ['opendir', 'opendirSync'])
     simulate(binding('fs_dir'), name, on('name', directoryHandle, 'opendir'))
-  avoidJobs()
 }
 
 /** A call blocks, unless one of its arguments is a request or asks for a promise. */
 function simulate(owner: object, name: string, call: Call): void {
   const { FSReqCallback, kUsePromises } = binding<FsBinding>('fs')
-  const real = replace(owner, name, (self, ...given: unknown[]) => {
+  const { getValidatedFd } = builtin<{ getValidatedFd(fd: unknown): number }>('internal/fs/utils')
+  const takesFd = /^(f\w+|close|read(Buffers)?|write(Buffers?|String))$/.test(name)
+  const simulated = (self: Process, ...given: unknown[]): unknown => {
     if (self.isDead) throw exited
+    if (takesFd) getValidatedFd(given[0])
     const request = given.find((each) => each instanceof FSReqCallback)
     const isBlocking = request === undefined && !given.includes(kUsePromises)
     const plain = isBlocking
@@ -206,7 +214,15 @@ function simulate(owner: object, name: string, call: Call): void {
       (result) => (result === undefined ? request.oncomplete(null) : request.oncomplete(null, result)),
       (error) => request.oncomplete(error),
     )
-  })
+  }
+  // The modules of a definition may still load or log while the real event loop turns.
+  const isHarmless = (target: unknown, flags: unknown): boolean =>
+    call.readsRealFiles ||
+    target === 1 ||
+    target === 2 ||
+    /^(fstat|read|close)$/.test(name) ||
+    ((call.syscall ?? name) === 'open' && flags === 0)
+  const real = replaceIo(owner, name, simulated, isHarmless)
 }
 
 interface Invocation {
@@ -223,8 +239,9 @@ function begin(
 ): { us: number; complete(): unknown } {
   const { disk, files } = self.machine
   const [target] = given as [Path | number]
+  if (target === '' && call.readsRealFiles) return { us: 0, complete: () => real(...given) }
   const open = typeof target === 'number' ? calls.openFiles(self).get(target) : undefined
-  const path = typeof target === 'number' ? (open?.path ?? '') : calls.pathOf(self, target)
+  const path = typeof target === 'number' ? (open?.path ?? '') : pathOf(self, target)
   const isReal = open ? typeof open.entry === 'number' || open.entry.realPath !== undefined : files.isReal(path)
   if (isReal && call.readsRealFiles && !hidden.test(path))
     return { us: 0, complete: () => real(path, ...given.slice(1)) }
@@ -240,32 +257,46 @@ function begin(
     complete() {
       try {
         if (call.kind !== 'read' && call.kind !== 'name') pass(`before-${call.kind}`)
+        if (target === '' && call.syscall !== 'mkdtemp') throw new FileError('ENOENT')
         if (isOnDisk) disk.check(call.kind)
         const result = call.run(self, ...(given as never[]))
         endSync?.()
         if (call.kind === 'sync') pass('after-sync')
         return result
       } catch (error) {
-        throw error instanceof FileError ? systemError(error.code, call.syscall, target) : error
+        if (error instanceof FileError) throw systemError(error, call, given)
+        if (error instanceof Error && 'syscall' in error) throw error // A real file could not be read.
+        self.failInternally(inspect(error))
+        throw exited
       }
     },
   }
 }
 
-function systemError(code: string, syscall: string | undefined, target: Path | number): Error {
+function systemError({ code, syscall: onOpenFile }: FileError, call: Call, given: readonly unknown[]): Error {
   const [, text] = getSystemErrorMap().get(errno(code)) ?? []
-  const path = typeof target === 'number' ? undefined : Buffer.from(target).toString()
-  const error = new Error(`${code}: ${text}, ${syscall}${path === undefined ? '' : ` '${path}'`}`)
-  return Object.assign(error, { errno: errno(code), code, syscall }, path && { path })
+  const syscall = onOpenFile ?? call.syscall ?? ''
+  const count = onOpenFile || typeof given[0] === 'number' ? 0 : /^(rename|link|copyfile)$/.test(syscall) ? 2 : 1
+  const paths = given.slice(0, count).map((each) => Buffer.from(each as Path).toString())
+  const [path, dest] = paths
+  const error = new Error(`${code}: ${text}, ${syscall}${paths.map((each) => ` '${each}'`).join(' ->')}`)
+  return Object.assign(error, { errno: errno(code), code, syscall }, count > 0 && { path }, count > 1 && { dest })
 }
 
-function namesBelow(self: Process, root: Path): string[] {
-  const [names] = calls.list(self, root)
-  for (const name of names) {
-    const path = join(calls.pathOf(self, root), name)
-    if (find(self, path) instanceof Directory) names.push(...calls.list(self, path)[0].map((each) => join(name, each)))
+/** With types, it returns the names, their types, the number of names in each directory, and these directories. */
+function listBelow(self: Process, root: Path, _encoding: string, withTypes: boolean): unknown[] {
+  const directories = ['']
+  const lists = []
+  for (const directory of directories) {
+    const [names] = calls.list(self, join(pathOf(self, root), directory))
+    const paths = names.map((name) => join(directory, name))
+    const entries = paths.map((path) => find(self, join(pathOf(self, root), path)))
+    directories.push(...paths.filter((_path, at) => entries[at] instanceof Directory))
+    lists.push({ names, paths, types: entries.map(calls.typeOf) })
   }
-  return names
+  if (!withTypes) return lists.flatMap(({ paths }) => paths)
+  const counts = lists.map(({ names }) => names.length)
+  return [lists.flatMap(({ names }) => names), lists.flatMap(({ types }) => types), counts, directories]
 }
 
 /** What `fs.promises.open` wraps. */
@@ -285,38 +316,5 @@ function directoryHandle(self: Process, path: Path): object {
     read: (_encoding: string, _size: number, request?: Request) =>
       answer(left.length === 0 ? null : left.splice(0), request),
     close: (request?: Request) => answer(undefined, request),
-  }
-}
-
-type FileOptions = { readonly flag?: string; readonly flush?: boolean } | undefined
-
-/** Given a path, these functions do all their work in one native job. Given an open file, they use the calls above. */
-function avoidJobs(): void {
-  const { promises } = fs()
-  for (const [name, usual] of Object.entries({ readFile: 'r', writeFile: 'w', appendFile: 'a' })) {
-    const optionsIn = (given: unknown[]) => given[usual === 'r' ? 0 : 1] as FileOptions
-    const withCallback: Original = replace(fs(), name, (_self, file: Fs.PathOrFileDescriptor, ...given: unknown[]) => {
-      const done = given.at(-1)
-      if (typeof file === 'number' || typeof done !== 'function') return withCallback(file, ...given)
-      return fs().open(file, optionsIn(given)?.flag ?? usual, (error, fd) => {
-        if (error) return done(error)
-        withCallback(fd, ...given.slice(0, -1), (...result: unknown[]) => fs().close(fd, () => done(...result)))
-      })
-    })
-    const promised: Original = replace(
-      promises,
-      name,
-      async (_self, file: Fs.PathLike | { fd: number }, ...given: unknown[]) => {
-        if (typeof file === 'object' && 'fd' in file) return promised(file, ...given)
-        const handle = await promises.open(file, optionsIn(given)?.flag ?? usual)
-        try {
-          const result = await promised(handle, ...given)
-          if (optionsIn(given)?.flush) await handle.sync()
-          return result
-        } finally {
-          await handle.close()
-        }
-      },
-    )
   }
 }

@@ -1,14 +1,16 @@
 /** Gives each program its own `process`, console, `fetch` and global variables, although all run in one thread. */
+
+import type AsyncHooks from 'node:async_hooks'
 import type Http from 'node:http'
 import { resolve } from 'node:path'
 import { PassThrough, Writable } from 'node:stream'
 import { parseEnv } from 'node:util'
 import { Directory } from '../machine/files.ts'
 import { binding, builtin, builtinModule, newUndici, resetAsyncContext } from './internals.ts'
-import { ownCode } from './own-code.ts'
 import { exited, Process } from './process.ts'
+import { separateProperties } from './properties.ts'
 import { refuse } from './refusals.ts'
-import { isPerProgram, outside, ownedByProcess, perProgram, replace } from './replace.ts'
+import { type Original, outside, ownedByProcess, perProgram, replace } from './replace.ts'
 
 export function separateProcessObjects(): void {
   // The tester must not create these streams from simulated handles.
@@ -20,6 +22,10 @@ export function separateProcessObjects(): void {
   ])
   perProgram(process, 'execArgv', () => [])
   perProgram(process, 'env', environmentOf)
+  // The environment is a proxy, which V8 cannot clone.
+  const clone: Original = replace(globalThis, 'structuredClone', (_self, value: unknown, ...more: unknown[]) =>
+    clone(value === process.env ? { ...process.env } : value, ...more),
+  )
   perProgram(process, 'pid', (self) => self.options.pid)
   perProgram(process, 'ppid', () => 1)
   perProgram(process, 'title', () => 'node')
@@ -34,18 +40,27 @@ export function separateProcessObjects(): void {
       throw Object.assign(new Error(`ENOENT: no such file or directory, chdir '${path}'`), { code: 'ENOENT' })
     self.cwd = resolve(self.cwd, path)
   })
-  replace(process, 'umask', () => 0o022)
+  replace(process, 'umask', (self, mask: number | string = self.umask) => {
+    const { umask } = self
+    self.umask = typeof mask === 'string' ? Number.parseInt(mask, 8) : mask
+    return umask
+  })
   replace(process, 'loadEnvFile', (_self, path: string = '.env') => {
     const text = builtin<typeof import('node:fs')>('node:fs').readFileSync(path, 'utf8')
     for (const [name, value] of Object.entries(parseEnv(text))) process.env[name] ??= value
   })
   perProgram(process, 'exit', (self) => (exitCode?: number) => exit(self, Number(exitCode ?? process.exitCode ?? 0)))
   replace(process, 'reallyExit', exit)
+  perProgram(process, 'reallyExit') // `signal-exit` replaces it during each write of `write-file-atomic`.
+  replace(process, 'hasUncaughtExceptionCaptureCallback', (self) => self.capture !== null)
+  replace(process, 'setUncaughtExceptionCaptureCallback', (self, capture: Process['capture']) => {
+    self.capture = capture
+  })
   replace(process, 'abort', (self) => exit(self, 134))
   replace(process, 'kill', (self, pid: number, signal: unknown) => {
     if (signal !== 0) refuse(self, 'sends a signal')
     // Programs ask in this way whether the owner of a lock file is alive.
-    if (pid !== self.options.pid) throw Object.assign(new Error('kill ESRCH'), { code: 'ESRCH' })
+    if (!self.options.host.pids.has(Number(pid))) throw Object.assign(new Error('kill ESRCH'), { code: 'ESRCH' })
     return true
   })
   // Node.js calls this for errors in promise jobs, and for rejections that no listener has handled.
@@ -64,7 +79,6 @@ export function separateProcessObjects(): void {
 }
 
 function exit(self: Process, exitCode: number): never {
-  process.exitCode = undefined
   self.exit(exitCode)
   throw exited
 }
@@ -91,28 +105,14 @@ function output(self: Process, fd: number): Writable {
   return Object.assign(stream, { fd })
 }
 
-/** Removes the simulator from the stack traces of programs. They print them, and some send them to their clients. */
-export function hideOwnFrames(): void {
-  type Prepare = (global: object, error: Error, frames: NodeJS.CallSite[]) => unknown
-  const { prepareStackTraceCallback: prepare } = builtin<{ prepareStackTraceCallback: Prepare }>('internal/errors')
-  const isOwn = (frame: NodeJS.CallSite): boolean => ownCode.test(frame.getFileName() ?? '')
-  binding<{ setPrepareStackTraceCallback(prepare: Prepare): void }>('errors').setPrepareStackTraceCallback(
-    (global, error, frames) => {
-      if (Process.current?.options.program === undefined) return prepare(global, error, frames)
-      const loop = frames.findIndex((frame) => frame.getFunctionName() === '#run' && isOwn(frame))
-      const shown = frames.filter((frame, at) => !isOwn(frame) && (loop < 0 || at < loop || frame.isAsync()))
-      return prepare(global, error, shown)
-    },
-  )
-}
-
 const webGlobals = ['fetch', 'FormData', 'Headers', 'Request', 'Response', 'WebSocket']
 
 export function separateGlobals(): void {
   // These come first. A look at `Response` loads `undici`, which then defines its dispatcher for good.
   for (const version of [1, 2])
     perProgram(globalThis, Symbol.for(`undici.globalDispatcher.${version}`), () => undefined)
-  catchNewGlobals()
+  separateProperties()
+  separateAsyncHooks()
   const { Console } = console
   const consoleOf = ownedByProcess(() => Object.assign(new Console(process.stdout, process.stderr), { Console }))
   const undiciOf = ownedByProcess(newUndici)
@@ -130,75 +130,19 @@ export function separateGlobals(): void {
   for (const name of ['process', 'console', 'http']) perProgram(builtinModule(name), 'module', () => undefined)
 }
 
-function catchNewGlobals(): void {
-  const setOwn = (key: PropertyKey, value: unknown): boolean => {
-    if (!isPerProgram(globalThis, key)) perProgram(globalThis, key)
-    return Reflect.set(globalThis, key, value)
-  }
-  // An assignment to a missing property reaches the prototype.
-  const trap = new Proxy(Object.getPrototypeOf(globalThis), {
-    set: (target, key, value, receiver) =>
-      receiver === globalThis && Process.current?.options.program
-        ? setOwn(key, value)
-        : Reflect.set(target, key, value, receiver),
+/** A hook sees only the resources of its own process. */
+function separateAsyncHooks(): void {
+  const hooks = builtin<typeof AsyncHooks>('node:async_hooks')
+  void hooks.AsyncLocalStorage // On Node.js 22, it creates one hook for all processes.
+  const { createHook } = hooks
+  replace(hooks, 'createHook', (self, callbacks: Record<string, Original | undefined>) => {
+    const own = { ...callbacks }
+    for (const name of ['init', 'before', 'after', 'destroy', 'promiseResolve']) {
+      const call = callbacks[name]
+      if (call) own[name] = (...given) => Process.current === self && call.apply(hook, given)
+    }
+    const hook: AsyncHooks.AsyncHook = createHook(own)
+    self.onDeath(() => hook.disable())
+    return hook
   })
-  Object.setPrototypeOf(globalThis, trap)
-  // Also outside of a simulation, where loading `undici` would otherwise give all programs one pool of connections.
-  const { defineProperty } = Object
-  Object.defineProperty = (owner, key, given) => {
-    const isOwn =
-      owner === globalThis && 'value' in given && (Process.current?.options.program || isPerProgram(globalThis, key))
-    return isOwn && setOwn(key, given.value) ? owner : defineProperty(owner, key, given)
-  }
-}
-
-/**
- * Watches the built-in objects that libraries patch while they are loaded. `graceful-fs`, for example, replaces
- * `process.cwd` with a function that remembers its first result.
- */
-export class SharedObjects {
-  readonly #values = new Map<object, { readonly name: string; readonly values: Map<string, unknown> }>()
-
-  constructor() {
-    const modules = ['fs', 'fs/promises', 'http', 'net', 'module'].map((name) => [name, builtin(`node:${name}`)])
-    const owners: Record<string, object> = {
-      globalThis,
-      process,
-      Date,
-      Math,
-      JSON,
-      Error,
-      ...Object.fromEntries(modules),
-    }
-    for (const [name, owner] of Object.entries(owners)) this.#values.set(owner, { name, values: valuesOf(owner) })
-  }
-
-  /** Makes each change a private one of the current program. */
-  separate(): void {
-    for (const { owner, key, before, value } of this.#changes()) {
-      if (!Reflect.defineProperty(owner, key, { value: before, configurable: true })) continue
-      perProgram(owner, key)
-      Reflect.set(owner, key, value)
-    }
-  }
-
-  /** The name of a property that has changed since it was last separated. */
-  firstChange(): string | undefined {
-    return this.#changes()[0]?.name
-  }
-
-  /** New properties do not count. Those of `globalThis` are caught at once, and the others are mostly polyfills. */
-  #changes(): { name: string; owner: object; key: string; before: unknown; value: unknown }[] {
-    return [...this.#values].flatMap(([owner, { name, values }]) =>
-      [...valuesOf(owner)]
-        .filter(([key, value]) => values.has(key) && !Object.is(values.get(key), value))
-        .map(([key, value]) => ({ name: `${name}.${key}`, owner, key, before: values.get(key), value })),
-    )
-  }
-}
-
-/** The functions and classes. Other values, such as `Error.stackTraceLimit`, are settings that all programs share. */
-function valuesOf(owner: object): Map<string, unknown> {
-  const properties = Object.entries(Object.getOwnPropertyDescriptors(owner))
-  return new Map(properties.flatMap(([key, { value }]) => (typeof value === 'function' ? [[key, value]] : [])))
 }

@@ -3,10 +3,14 @@
  * modules keep the bindings that exist when they are loaded. Only the files of this folder touch the internals of Node.js.
  */
 import { syncBuiltinESMExports } from 'node:module'
+import { failAddons } from './addons.ts'
+import { simulateNames } from './dns.ts'
 import { hideGarbageCollector, hideMachine, simulateRandomness, simulateThreadPool } from './entropy.ts'
+import { watchErrors } from './errors.ts'
+import { avoidFileJobs } from './file-jobs.ts'
 import { simulateFiles } from './fs.ts'
-import { hideOwnFrames, separateGlobals, separateProcessObjects } from './globals.ts'
-import { noticeHttp2 } from './loop.ts'
+import { separateGlobals, separateProcessObjects } from './globals.ts'
+import { simulateHttp2 } from './http2.ts'
 import { separateModules } from './modules.ts'
 import { refuseTheRealWorld } from './refusals.ts'
 import { simulateSockets } from './tcp.ts'
@@ -16,14 +20,17 @@ simulateSockets()
 simulateTimers()
 simulateClocks()
 simulateFiles()
+avoidFileJobs()
+simulateNames()
 simulateRandomness()
 simulateThreadPool()
 hideGarbageCollector()
 hideMachine()
-hideOwnFrames()
-noticeHttp2()
+watchErrors()
+simulateHttp2()
 refuseTheRealWorld()
 separateProcessObjects()
 separateGlobals()
 separateModules()
+failAddons()
 syncBuiltinESMExports()

@@ -1,13 +1,12 @@
 /** Drives the scheduler of a simulation from the real event loop, and starts its processes. */
-import type { Socket } from 'node:net'
 import { SimulationRefused } from '../../../system/runtime.ts'
 import { Scheduler } from '../../sim/scheduler.ts'
-import { SharedObjects } from './globals.ts'
-import { binding, builtin } from './internals.ts'
+import { missedAddon } from './addons.ts'
 import { runProgram } from './modules.ts'
 import { type Host, Process, type ProcessOptions } from './process.ts'
+import { SharedObjects, showPropertiesOf } from './properties.ts'
 import { refuseUnknownResources } from './refusals.ts'
-import { type Original, outside, replace } from './replace.ts'
+import { outside } from './replace.ts'
 import { progress } from './watchdog.ts'
 
 /** A native write can plan another one. */
@@ -19,6 +18,7 @@ let loops = 0
 
 export class Loop implements Host {
   readonly clock = new Scheduler()
+  readonly pids = new Set<number>()
   isInEvent = false
   readonly #shared = new SharedObjects()
   /** Each failure is repeated as the first run of a process, so that run makes the slower checks. */
@@ -29,7 +29,9 @@ export class Loop implements Host {
   /** Its program begins after `bootUs`. */
   spawn(options: Omit<ProcessOptions, 'host'>, bootUs = 0): Process {
     const self = new Process({ ...options, host: this })
-    const { program } = options
+    const { pid, program } = options
+    this.pids.add(pid)
+    self.onDeath(() => this.pids.delete(pid))
     if (program) self.inPool(() => runProgram(self, program), bootUs)
     return self
   }
@@ -37,9 +39,14 @@ export class Loop implements Host {
   /** Returns the number of events so far. Rejects with `SimulationRefused` if a program leaves the simulation. */
   async runUntil(isOver: () => boolean): Promise<number> {
     const endChecks = this.#isFirst ? refuseUnknownResources() : undefined
+    Process.host = this
     try {
       await new Promise<void>((resolve, reject) => this.#continue(isOver, { resolve, reject }))
+      // Pending native callbacks must run while `refuseStrayCall` still stops them.
+      for (let turn = 0; turn < turnsPerStep; turn++) await new Promise((resolve) => setImmediate(resolve))
     } finally {
+      Process.host = undefined
+      showPropertiesOf(undefined)
       endChecks?.()
       progress[0] = 0
     }
@@ -49,12 +56,21 @@ export class Loop implements Host {
     return this.clock.events
   }
 
+  enter(process: Process): void {
+    showPropertiesOf(process)
+    Process.current = process
+  }
+
   turnFor(process: Process): void {
     if (!this.#waiting.includes(process)) this.#waiting.push(process)
   }
 
   refuse(why: string): void {
     this.#refusal ??= why
+  }
+
+  refusalForExit(process: Process, error: unknown): string | undefined {
+    return missedAddon(process, error)
   }
 
   afterLoading(): void {
@@ -95,27 +111,5 @@ function turnAs(self: Process, turns: number, done: () => void): void {
       done()
     }),
   )
-  Process.current = self
-}
-
-export function noticeHttp2(): void {
-  const http2 = binding<{ Http2Session: new () => object }>('http2')
-  http2.Http2Session = new Proxy(http2.Http2Session, {
-    construct(Real, given) {
-      if (Process.current) Process.current.needsRealLoop = true
-      return Reflect.construct(Real, given)
-    },
-  })
-  // A session wraps each socket that is not native. The wrapper reads at once, and would claim to be connected.
-  const read: Original = replace(
-    builtin<{ prototype: object }>('internal/js_stream_socket').prototype,
-    'read',
-    function (this: Socket & { readonly stream?: Socket }, _self, ...given: unknown[]) {
-      if (this.stream?.connecting && !this.connecting) {
-        Reflect.set(this, 'connecting', true)
-        this.stream.once('connect', () => Object.assign(this, { connecting: false }).emit('connect'))
-      }
-      return read.apply(this, given)
-    },
-  )
+  self.options.host.enter(self)
 }

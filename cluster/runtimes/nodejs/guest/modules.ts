@@ -1,7 +1,9 @@
 /** Gives each program its own instances of its modules, and runs its main module. */
+import { existsSync } from 'node:fs'
 import Module from 'node:module'
 import { dirname } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { areHarmless } from './flags.ts'
 import { builtin } from './internals.ts'
 import { Process, type Program } from './process.ts'
 import { refuse } from './refusals.ts'
@@ -97,7 +99,8 @@ function bypassResolveCache(): void {
 }
 
 /** Must be called as the process. */
-export function runProgram(self: Process, { launcher, preloads, script }: Program): void {
+export function runProgram(self: Process, { envFiles = [], launcher, preloads, script }: Program): void {
+  loadEnvFiles(self, envFiles)
   if (launcher) compileTypeScript()
   const load = async (): Promise<void> => {
     for (const name of preloads) await esmLoader().import(name, pathToFileURL(script).href, Object.create(null))
@@ -105,4 +108,18 @@ export function runProgram(self: Process, { launcher, preloads, script }: Progra
     self.post(() => Module.runMain(script))
   }
   load().catch((error: unknown) => self.fail(error))
+}
+
+/** The environment wins over the files, and a later file over an earlier one. */
+function loadEnvFiles(self: Process, files: NonNullable<Program['envFiles']>): void {
+  for (const { path, isOptional } of files.toReversed()) {
+    const { NODE_OPTIONS: before } = process.env
+    if (existsSync(path)) process.loadEnvFile(path)
+    else if (!isOptional) {
+      console.error(`node: ${path}: not found`)
+      process.exit(9)
+    }
+    const { NODE_OPTIONS: flags } = process.env
+    if (flags !== before && !areHarmless(flags)) refuse(self, `sets NODE_OPTIONS in ${path}`)
+  }
 }

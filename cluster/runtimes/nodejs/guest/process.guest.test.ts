@@ -3,16 +3,8 @@ import { join } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
-import { Machines, type Main, projectWith, simulated, sourceOf } from './programs.fixture.ts'
-
-/** The outputs of two machines that run the same files. The first file is the script. */
-async function onTwo(files: Record<string, string>): Promise<string[]> {
-  const machines = new Machines()
-  const script = join(projectWith(files), Object.keys(files)[0] ?? '')
-  const started = [machines.start(script), machines.start(script)]
-  await machines.run()
-  return started.map(({ output }) => output.trim())
-}
+import { Machines } from './machines.fixture.ts'
+import { type Main, onTwo, projectWith, simulated, sourceOf } from './programs.fixture.ts'
 
 describe('time', () => {
   test('a day passes at once, on all clocks', async () => {
@@ -149,6 +141,23 @@ describe('programs in one thread', () => {
     expect(second).not.toBe(first)
   })
 
+  test('do not see the new properties, the exit code or the hooks of another', async () => {
+    const main = `const [, , id] = process.argv, seen = new Set()
+      console.log('reflected' in globalThis, 'owner' in process, process.exitCode)
+      Reflect.defineProperty(globalThis, 'reflected', { value: id })
+      Object.assign(process, { owner: id, exitCode: id[1] })
+      require('async_hooks').createHook({ init: () => seen.add(process.pid) }).enable()
+      setTimeout(() => console.log(reflected, process.owner, process.exitCode, seen.size), 100)`
+    expect(await onTwo({ 'main.cjs': main })).toEqual([1, 2].map((n) => `false false undefined\nn${n} n${n} ${n} 1`))
+    expect(process.exitCode).toBeUndefined()
+  })
+
+  test('can ask whether another is alive', async () => {
+    const main = `const isAlive = () => { try { return process.kill(100, 0) } catch ({ code }) { return code } }
+      for (const ms of process.pid === 100 ? [50] : [10, 100]) setTimeout(() => console.log(isAlive()), ms)`
+    expect(await onTwo({ 'main.cjs': main })).toEqual(['true', 'true\nESRCH'])
+  })
+
   test('have their own globals, and their own patches of built-in objects', async () => {
     const main = `const [, , id] = process.argv, { log } = console, cwd = process.cwd()
       process.cwd = () => cwd
@@ -190,46 +199,6 @@ test('stack traces have no frames of the simulator', async () => {
   })
   expect(output).toMatch(/at the start\n +at .*main\.cjs.*ENOENT.*main\.cjs/s)
   expect(output).not.toContain('/cluster/')
-})
-
-test.each([
-  ["require('child_process').spawn('true')", 'starts a child process'],
-  ["require('child_process').execSync('true')", 'starts a child process'],
-  ["new (require('worker_threads').Worker)('', { eval: true })", 'starts a thread'],
-  ["require('./addon.node')", 'loads the native addon'],
-  ["require('dgram').createSocket('udp4').bind(0, '127.0.0.1')", 'uses UDP'],
-  ["require('tls').connect(1, '127.0.0.1')", 'uses TLS'],
-  ["require('fs').watch('.')", 'watches a file'],
-  ["require('fs').symlinkSync('a', 'b')", 'uses the file operation symlink'],
-  ["require('fs').readFileSync('/dev/zero')", 'opens /dev/zero'],
-  ["require('crypto').generateKeyPairSync('ed25519')", 'lets OpenSSL generate a key'],
-  ["require('crypto').createECDH('prime256v1').generateKeys()", 'lets OpenSSL generate a key'],
-  ["process.report.writeReport(__dirname + '/report')", 'writes a diagnostic file'],
-  ["crypto.subtle.digest('SHA-1', new Uint8Array(1))", 'uses asynchronous cryptography'],
-  ["new (require('node:sqlite').DatabaseSync)(':memory:')", 'uses node:sqlite'],
-  ["process.kill(process.pid, 'SIGCONT')", 'sends a signal'],
-])('%s is refused, also if the program catches errors', async (code, why) => {
-  const files = { 'main.cjs': `process.on('uncaughtException', () => 0)\ntry { ${code} } catch {}`, 'addon.node': '' }
-  await expect(onTwo(files)).rejects.toThrow(new RegExp(`^n1 ${why}.* at /.*/main.cjs:2$`))
-})
-
-test('a refusal in a package also names the line of the program', async () => {
-  const files = {
-    'main.cjs': "\nrequire('lib')()",
-    'node_modules/lib/index.js': "module.exports = () => require('fs').watch('.')",
-  }
-  await expect(onTwo(files)).rejects.toThrow(/at .*lib\/index.js:1, called from .*main.cjs:2$/)
-})
-
-test('a late patch of a shared object is refused', async () => {
-  const { max } = Math
-  try {
-    await expect(
-      onTwo({ 'main.cjs': 'setTimeout(() => { const { max } = Math; Math.max = (...all) => max(...all) }, 5)' }),
-    ).rejects.toThrow('replaces Math.max')
-  } finally {
-    Math.max = max
-  }
 })
 
 describe('TypeScript', () => {

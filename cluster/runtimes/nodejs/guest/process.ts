@@ -15,6 +15,8 @@ export interface Program {
   readonly args: readonly string[]
   /** Variables in addition to those of the tester. */
   readonly env: Readonly<Record<string, string>>
+  /** The files of `--env-file` and `--env-file-if-exists`. */
+  readonly envFiles?: readonly { readonly path: string; readonly isOptional: boolean }[]
   /** The modules of `--require` and `--import`. */
   readonly preloads: readonly string[]
   /** The launcher that compiles its TypeScript. Default: Node.js strips the types. */
@@ -25,10 +27,16 @@ export interface Program {
 export interface Host {
   /** Whether an event of the scheduler runs. Only then can a process drain its promise jobs. */
   readonly isInEvent: boolean
+  /** The ids of the processes that are alive. */
+  readonly pids: ReadonlySet<number>
+  /** Makes this process the current one. */
+  enter(process: Process): void
   /** Lets the real event loop turn as this process, before the next event of the simulation. */
   turnFor(process: Process): void
   /** Ends the simulation, because a program has left it. */
   refuse(why: string): void
+  /** Returns a reason if the simulation itself has made this process fail. */
+  refusalForExit(process: Process, error: unknown): string | undefined
   /** Called after a step in which a program has loaded code. */
   afterLoading(process: Process): void
 }
@@ -77,6 +85,8 @@ const phases = ['timers', 'events', 'immediates'] as const
 export class Process {
   /** The process whose code runs now. */
   static current: Process | undefined
+  /** The simulation that runs now. */
+  static host: Host | undefined
   /** Set while a debugger waits for its moment. */
   static beforeStep: ((process: Process) => void) | undefined
 
@@ -88,10 +98,15 @@ export class Process {
   /** Its values of the properties that each program has for itself. */
   readonly slots = new Map<symbol, unknown>()
   cwd: string
+  umask = 0o022
   isDead = false
   /** Native HTTP/2 sessions write only when the real event loop turns. */
   needsRealLoop = false
   hasLoadedCode = false
+  /** Set by `process.setUncaughtExceptionCaptureCallback`. */
+  capture: ((error: unknown) => void) | null = null
+  readonly #cleanups: (() => void)[] = []
+  #isExiting = false
   readonly #timing: Random
   readonly #startUs: number
   readonly #timers = priorityQueue<Task>(
@@ -140,8 +155,12 @@ export class Process {
   /** Does something that other machines can see, once the blocking calls before it have taken their time. */
   act(action: () => void): void {
     const aheadUs = this.#blockedUntilUs - this.#machineUs
-    if (aheadUs > 0) this.machine.clock.after(aheadUs, () => this.isDead || action())
-    else if (!this.isDead) action()
+    try {
+      if (aheadUs > 0) this.machine.clock.after(aheadUs, () => this.isDead || action())
+      else if (!this.isDead) action()
+    } catch (error) {
+      this.failInternally(inspect(error))
+    }
   }
 
   /** Runs a callback at this uptime. */
@@ -202,21 +221,40 @@ export class Process {
     this.#wake?.cancel()
     for (const resource of this.resources) resource.release?.()
     this.resources.clear()
+    for (const cleanup of this.#cleanups.splice(0)) cleanup()
+  }
+
+  onDeath(cleanup: () => void): void {
+    if (this.isDead) this.machine.clock.after(0, cleanup)
+    else this.#cleanups.push(cleanup)
+  }
+
+  /** Ends the whole simulation, without a finding. */
+  refuse(why: string): void {
+    this.options.host.refuse(why)
+    this.kill()
+  }
+
+  failInternally(stack: string): void {
+    if (!this.isDead) this.refuse(`${this.machine.id} hits an internal error of Node.js or of the simulator: ${stack}`)
   }
 
   /** Must be called as this process. */
   exit(exitCode: number, error?: unknown): void {
     if (this.isDead) return
-    const listeners = this.options.program ? process.listeners('exit') : []
-    if (listeners.length > 0) process.removeAllListeners('exit')
+    if (this.options.program) process.exitCode = exitCode
+    const hasListeners = this.options.program !== undefined && !this.#isExiting
+    this.#isExiting = true
     try {
-      for (const listener of listeners) listener.call(process, exitCode)
+      if (hasListeners) process.emit('exit', exitCode)
     } catch {
       // The process exits anyway.
     }
     if (this.isDead) return
+    const refusal = exitCode === 0 ? undefined : this.options.host.refusalForExit(this, error)
+    if (refusal !== undefined) return this.refuse(refusal)
     this.kill()
-    this.options.onExit(exitCode, error)
+    this.options.onExit(Number(process.exitCode ?? exitCode) & 255, error)
   }
 
   /** Handles an uncaught exception as Node.js does. Must be called as this process. */
@@ -226,6 +264,10 @@ export class Process {
     let last = error
     try {
       const events: NodeJS.EventEmitter = process
+      if (error instanceof Error) void error.stack // Lets `watchErrors` see it.
+      if (this.isDead) return
+      events.emit('uncaughtExceptionMonitor', error, origin)
+      if (this.capture) return this.capture(error)
       if (events.emit('uncaughtException', error, origin)) return
     } catch (second) {
       last = second
@@ -239,7 +281,7 @@ export class Process {
   step(): void {
     if (this.#isPaused || this.isDead) return
     const { host, program } = this.options
-    Process.current = this
+    host.enter(this)
     Process.beforeStep?.(this)
     this.#clockReads = 0
     while (!this.isDead && this.#blockedUntilUs <= this.#machineUs) {
@@ -320,11 +362,9 @@ export class Process {
   }
 
   #exitIfIdle(): void {
-    const exitCode = Number(process.exitCode ?? 0)
-    process.exitCode = undefined // Node.js does not let the simulation give each process its own.
-    process.emit('beforeExit', exitCode)
+    process.emit('beforeExit', Number(process.exitCode ?? 0))
     drain()
-    if (this.#isIdle()) this.exit(exitCode)
+    if (this.#isIdle()) this.exit(Number(process.exitCode ?? 0))
   }
 
   /** Plans the next step, unless an earlier one is planned. */

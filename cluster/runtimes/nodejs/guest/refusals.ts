@@ -1,52 +1,35 @@
 /** Ends the simulation when a program uses something that is not simulated, and names the program's line. */
 import { createHook } from 'node:async_hooks'
-import { fileURLToPath } from 'node:url'
+import type Children from 'node:child_process'
+import type Domains from 'node:domain'
+import type Tls from 'node:tls'
 import { binding, builtin, builtinModule } from './internals.ts'
-import { ownCode } from './own-code.ts'
+import { place } from './own-code.ts'
 import { exited, Process } from './process.ts'
-import { type Original, replace } from './replace.ts'
+import { type Original, replace, replaceIo } from './replace.ts'
 
 /** `what` completes a sentence about the process, such as `starts a thread`. */
 export function refuse(self: Process, what: string): never {
-  report(self, what)
+  self.refuse(describe(self, what))
   throw exited
-}
-
-function report(self: Process, what: string): void {
-  self.options.host.refuse(describe(self, what))
-  self.kill()
 }
 
 /** A sentence about what the process does now, and where. */
 export function describe({ machine }: Process, what: string): string {
   const who = machine.id === 'clients' ? 'the client of the definition' : machine.id
-  const places = callers()
-  const own = places.find((place) => !place.includes('/node_modules/'))
-  const [first] = places
-  if (first === undefined) return `${who} ${what}`
-  return `${who} ${what} at ${first}${own === undefined || own === first ? '' : `, called from ${own}`}`
-}
-
-/** The files and lines of the current callback, without those of Node.js and of the simulator. */
-export function callers(): string[] {
-  const { prepareStackTrace, stackTraceLimit } = Error
-  Object.assign(Error, { prepareStackTrace: undefined, stackTraceLimit: 100 })
-  const { stack = '' } = new Error()
-  Object.assign(Error, { prepareStackTrace, stackTraceLimit })
-  const [callback = ''] = stack.split(/^ +at (?:Process\.)?#run /m)
-  return Array.from(callback.matchAll(/^ +at (?:.*? \()?((?:file:\/\/)?\/.*?):(\d+):\d+\)?$/gm))
-    .map(([, file = '', line]) => `${file.startsWith('file:') ? fileURLToPath(file) : file}:${line}`)
-    .filter((place) => !ownCode.test(place))
+  return `${who} ${what}${place()}`
 }
 
 export function refuseTheRealWorld(): void {
   const refuseAll = (what: string, owner: object | undefined, names: readonly string[]): void => {
-    for (const name of names) if (owner) replace(owner, name, (self) => refuse(self, what))
+    for (const name of names) if (owner) replaceIo(owner, name, (self) => refuse(self, what))
   }
   const methods = (name: string, type: string): object | undefined =>
     binding<Record<string, { prototype: object } | undefined>>(name)[type]?.prototype
   refuseAll('starts a child process', methods('process_wrap', 'Process'), ['spawn'])
   refuseAll('starts a child process', binding('spawn_sync'), ['spawn'])
+  // The pipes of a child are created first, and would be refused without naming it.
+  refuseAll('starts a child process', builtin<typeof Children>('node:child_process').ChildProcess.prototype, ['spawn'])
   refuseAll('starts a child process', process, ['execve'])
   refuseConstructor('starts a thread', builtin('node:worker_threads'), 'Worker')
   refuseAll('starts a thread', methods('worker', 'Worker'), ['startThread'])
@@ -55,30 +38,48 @@ export function refuseTheRealWorld(): void {
   refuseAll('waits for a thread', Atomics, ['waitAsync'])
   refuseAll('uses UDP', methods('udp_wrap', 'UDP'), ['bind', 'bind6', 'connect', 'connect6', 'send', 'send6', 'open'])
   refuseAll('uses UDP', builtin('node:dgram'), ['createSocket'])
-  refuseAll('uses TLS', methods('crypto', 'SecureContext'), ['init'])
-  refuseAll('uses TLS', binding('tls_wrap'), ['wrap'])
+  refuseAll('uses TLS', methods('tls_wrap', 'TLSWrap'), ['start'])
   refuseAll('watches a file', methods('fs_event_wrap', 'FSEvent'), ['start'])
   refuseAll('watches a file', methods('fs', 'StatWatcher'), ['start'])
-  refuseAll('asks a name server', binding('cares_wrap'), ['getnameinfo'])
-  const resolver = methods('cares_wrap', 'ChannelWrap') ?? {}
-  const queries = Object.getOwnPropertyNames(resolver).filter((name) => /^(query|getHostByAddr)/.test(name))
-  refuseAll('asks a name server', resolver, queries)
+  refuseAll('measures its memory', builtin('node:vm'), ['measureMemory'])
   refuseAll('opens a port for a debugger', binding('inspector'), ['open'])
   refuseAll('writes a diagnostic file', binding('report'), ['writeReport'])
   refuseAll('writes a diagnostic file', builtin('node:v8'), ['writeHeapSnapshot', 'setHeapSnapshotNearHeapLimit'])
   refuseAll('changes its user', process, ['setuid', 'seteuid', 'setgid', 'setegid', 'setgroups', 'initgroups'])
-  replace(process, 'dlopen', (self, _module: unknown, path: string) => refuse(self, `loads the native addon ${path}`))
+  // Node.js would call this listener from the real event loop.
+  const listen: Original = replace(MessagePort.prototype, 'addEventListener', function (self, ...given: unknown[]) {
+    return given[0] === 'close' ? refuse(self, 'uses a MessageChannel') : listen.apply(this, given)
+  })
+  refuseTls()
   refuseNativeModules()
 }
 
-/** These modules reach files or sockets from native code. */
+/** A TLS socket without a connection is allowed. `got` creates one while it loads, to find an internal class. */
+function refuseTls(): void {
+  const { Server, TLSSocket } = builtin<typeof Tls>('node:tls')
+  replace(Server.prototype, 'setSecureContext', (self) => refuse(self, 'uses TLS'))
+  const wrap: Original = replace(
+    TLSSocket.prototype,
+    '_wrapHandle',
+    function (this: { _tlsOptions: Tls.TLSSocketOptions }, self, socket?: { stream?: object }, ...more: unknown[]) {
+      if (socket?.stream === undefined || this._tlsOptions.isServer) refuse(self, 'uses TLS')
+      return wrap.call(this, socket, ...more)
+    },
+  )
+}
+
+/** These modules reach files or sockets from native code, or keep state for the whole thread. */
 function refuseNativeModules(): void {
   const compile: Original = replace(
     Object.getPrototypeOf(builtinModule('fs')),
     'compileForPublicLoader',
     function (this: { id: string }, self) {
       if (/^(wasi|quic|dtls|ffi|trace_events)$/.test(this.id)) refuse(self, `loads node:${this.id}`)
-      return compile.call(this)
+      const exports = compile.call(this)
+      // Libraries load this module without using it.
+      if (this.id === 'domain')
+        replace(builtin<typeof Domains>('domain').Domain.prototype, 'enter', (user) => refuse(user, 'uses node:domain'))
+      return exports
     },
   )
   if (process.versions.sqlite === undefined) return
@@ -88,7 +89,7 @@ function refuseNativeModules(): void {
     if (name.startsWith('Database')) refuseConstructor('uses node:sqlite', sqlite, name)
 }
 
-function refuseConstructor(what: string, owner: object, name: string): void {
+export function refuseConstructor(what: string, owner: object, name: string): void {
   const construct: ProxyHandler<Original>['construct'] = (type, given, target) =>
     Process.current ? refuse(Process.current, what) : Reflect.construct(type, given, target)
   Reflect.set(owner, name, new Proxy(Reflect.get(owner, name), { construct }))
@@ -96,7 +97,7 @@ function refuseConstructor(what: string, owner: object, name: string): void {
 
 /** Native objects whose calls are simulated, refused above, or never wait for the real event loop. */
 const harmless =
-  /^(PROMISE|ZLIB|BLOBREADER|HTTP.*|JSSTREAM|FSREQCALLBACK|DNSCHANNEL|GETADDRINFOREQWRAP|(TCP|PIPE)CONNECTWRAP|(WRITE|SHUTDOWN|PROCESS|UDP|FSEVENT|QUERY)WRAP|STATWATCHER|MESSAGEPORT|WORKER|ELDHISTOGRAM|\w+REQUEST)$/
+  /^(PROMISE|ZLIB|BLOBREADER|HTTP.*|JSSTREAM|FSREQCALLBACK|DNSCHANNEL|GETADDRINFOREQWRAP|(TCP|PIPE)CONNECTWRAP|(WRITE|SHUTDOWN|PROCESS|UDP|FSEVENT|QUERY|TLS)WRAP|STATWATCHER|MESSAGEPORT|WORKER|ELDHISTOGRAM|\w+REQUEST)$/
 
 /**
  * Refuses every other kind of native handle or request, also those of future versions of Node.js. This slows a run
@@ -108,7 +109,8 @@ export function refuseUnknownResources(): () => void {
   const callbacks = {
     trackPromises: false,
     init(_id: number, type: string): void {
-      if (Process.current && unknown.has(type)) report(Process.current, `uses a native resource of the type ${type}`)
+      if (Process.current && unknown.has(type))
+        Process.current.refuse(describe(Process.current, `uses a native resource of the type ${type}`))
     },
   }
   const hook = createHook(callbacks).enable()

@@ -1,5 +1,9 @@
 /** Changes functions and properties of Node.js for simulated processes. Code outside of them sees no difference. */
-import { Process } from './process.ts'
+import { place } from './own-code.ts'
+import { exited, Process } from './process.ts'
+
+/** The original, which `separateProperties` replaces later. */
+export const { defineProperty } = Reflect
 
 export type Original = (...given: unknown[]) => unknown
 
@@ -9,7 +13,7 @@ export type Original = (...given: unknown[]) => unknown
  */
 export function replace<Given extends unknown[], This = unknown>(
   owner: object,
-  name: string,
+  name: PropertyKey,
   simulated: (this: This, self: Process, ...given: Given) => unknown,
 ): Original {
   const real: Original = Reflect.get(owner, name)
@@ -21,17 +25,48 @@ export function replace<Given extends unknown[], This = unknown>(
   // Functions have properties such as `hrtime.bigint`, and their form for `promisify`.
   const { length, name: ownName, prototype, arguments: _, caller, ...others } = Object.getOwnPropertyDescriptors(real)
   Object.defineProperties(replacement, others)
-  if (!Reflect.set(owner, name, replacement)) Reflect.defineProperty(owner, name, { value: replacement })
+  if (!Reflect.set(owner, name, replacement)) defineProperty(owner, name, { value: replacement })
   return real
+}
+
+/** Like `replace`, for a function that reaches files, sockets or other processes. */
+export function replaceIo<Given extends unknown[]>(
+  owner: object,
+  name: string,
+  simulated: (self: Process, ...given: Given) => unknown,
+  isHarmless?: (...given: unknown[]) => boolean,
+): Original {
+  const real: Original | undefined = Reflect.get(owner, name)
+  const apply: ProxyHandler<Original>['apply'] = (call, receiver, given) => {
+    if (!isHarmless?.(...given)) refuseStrayCall()
+    return Reflect.apply(call, receiver, given)
+  }
+  if (real) Reflect.set(owner, name, new Proxy(real, { apply }))
+  return replace(owner, name, simulated)
+}
+
+let outsideDepth = 0
+
+/**
+ * Must be called before real I/O. The simulator does none while the real event loop turns between its events. The caller
+ * is then a callback of a program, which native code has started without a current process.
+ */
+export function refuseStrayCall(): void {
+  const { current, host } = Process
+  if (current || outsideDepth > 0 || host === undefined || host.isInEvent) return
+  host.refuse(`a callback that Node.js has started in real time uses files, sockets or processes${place()}`)
+  throw exited
 }
 
 /** Runs code of the simulator with the real Node.js. It must not leave callbacks behind. */
 export function outside<Result>(run: () => Result): Result {
   const { current } = Process
   Process.current = undefined
+  outsideDepth++
   try {
     return run()
   } finally {
+    outsideDepth--
     Process.current = current
   }
 }
@@ -60,7 +95,7 @@ export function perProgram(owner: object, key: PropertyKey, create?: (self: Proc
       if (current?.options.program === undefined) {
         if (real !== undefined || get === undefined) return real
         real = outside(() => get.call(owner))
-        Reflect.defineProperty(owner, key, accessor) // A lazy property replaces itself.
+        defineProperty(owner, key, accessor) // A lazy property replaces itself.
         return real
       }
       if (!current.slots.has(slot)) current.slots.set(slot, create ? create(current) : outside(accessor.get))
@@ -70,7 +105,7 @@ export function perProgram(owner: object, key: PropertyKey, create?: (self: Proc
       const { current } = Process
       // An object that inherits from `owner` gets its own property.
       if (this !== owner && Object.prototype.isPrototypeOf.call(owner, this))
-        Reflect.defineProperty(this, key, { value: given, writable: true, enumerable: true, configurable: true })
+        defineProperty(this, key, { value: given, writable: true, enumerable: true, configurable: true })
       else if (current?.options.program) current.slots.set(slot, given)
       else real = given
     },

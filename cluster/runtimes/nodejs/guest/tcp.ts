@@ -1,11 +1,13 @@
 /** Replaces the handles below `node:net`. Sockets, `node:http`, `fetch` and `ws` run unchanged above them. */
 import { AsyncResource } from 'node:async_hooks'
-import { resolve } from 'node:path'
-import type { Address, Socket } from '../machine/network.ts'
+import { FileError, SocketFile } from '../machine/files.ts'
+import type { Address, Binding } from '../machine/listeners.ts'
+import type { Socket } from '../machine/network.ts'
+import { create, pathOf, remove } from './file-names.ts'
 import { binding, builtin, errno, type Request, unload } from './internals.ts'
 import { exited, Process, type Resource } from './process.ts'
 import { refuse } from './refusals.ts'
-import { replace } from './replace.ts'
+import { refuseStrayCall } from './replace.ts'
 
 /** Native streams pass the results of reads and writes in a shared array. */
 interface StreamBinding {
@@ -15,6 +17,9 @@ interface StreamBinding {
   readonly kBytesWritten: number
   readonly kLastWriteWasAsync: number
 }
+
+/** `UV_TCP_IPV6ONLY` */
+const ipv6OnlyFlag = 1
 
 let streams: StreamBinding
 
@@ -30,20 +35,14 @@ export function simulateSockets(): void {
     const handles = binding<Record<typeof type, new () => object>>(name)
     const Real = handles[type]
     function Handle(...given: unknown[]): object {
-      return Process.current ? new Simulated(Process.current) : Reflect.construct(Real, given)
+      if (Process.current) return new Simulated(Process.current)
+      refuseStrayCall()
+      return Reflect.construct(Real, given)
     }
     const isHandle = (handle: object | undefined) => handle?.constructor === Simulated || handle instanceof Real
     Reflect.set(handles, type, Object.defineProperty(Handle, Symbol.hasInstance, { value: isHandle }))
   }
-  replace(binding('cares_wrap'), 'getaddrinfo', (self, request: Request, name: string) => {
-    if (name !== 'localhost' && name !== hostname) refuse(self, `looks up the host ${name}`)
-    self.inPool(() => request.oncomplete(0, ['127.0.0.1']))
-    return 0
-  })
 }
-
-/** The name of every simulated machine. */
-export const hostname = 'simulated'
 
 /** The methods are those of libuv's streams. Most return 0, or the number of an error. */
 class TcpHandle implements Resource {
@@ -55,7 +54,9 @@ class TcpHandle implements Resource {
   readonly writeQueueSize = 0
   protected readonly owner: Process
   readonly #context = new AsyncResource('SimulatedSocket')
-  #local: Address | undefined
+  #local: Binding | undefined
+  /** A server on `::` shows the addresses of IPv4 connections as `::ffff:127.0.0.1`. */
+  #mapsAddresses = false
   #socket: Socket | undefined
   #stopListening: (() => void) | undefined
   #userBuffer: Uint8Array | undefined
@@ -70,22 +71,29 @@ class TcpHandle implements Resource {
     owner.resources.add(this)
   }
 
-  bind(address: string, port: Address['port']): number {
+  bind(address: string, port: Address['port'], flags = 0): number {
     if (this.owner.machine.network.route('clients', { address, port }) === undefined) return errno('EADDRNOTAVAIL')
-    this.#local = { address, port: port || this.owner.machine.network.ephemeralPort() }
+    this.#local = {
+      address,
+      port: port || this.owner.machine.network.ephemeralPort(),
+      isIpv6Only: (flags & ipv6OnlyFlag) !== 0,
+    }
     return 0
   }
 
   listen(): number {
     if (this.owner.isDead) throw exited
     const { id, network } = this.owner.machine
-    this.#stopListening = network.listen(id, this.#local?.port ?? 0, (socket) => this.#accept(socket))
+    this.#stopListening = network.listen(id, this.#local ?? { address: '::', port: 0 }, (socket) =>
+      this.#accept(socket),
+    )
     return this.#stopListening ? 0 : errno('EADDRINUSE')
   }
 
   /** The kernel accepts connections also while the process is paused. */
   #accept(socket: Socket): void {
-    const client = new TcpHandle(this.owner)
+    const client = new (this instanceof PipeHandle ? PipeHandle : TcpHandle)(this.owner)
+    client.#mapsAddresses = this.#local?.address === '::'
     client.#attach(socket)
     this.#post(() => (this.#isClosed ? client.reset() : this.onconnection(0, client)))
   }
@@ -192,6 +200,8 @@ class TcpHandle implements Resource {
   #send(bytes: Buffer): number {
     const socket = this.#socket
     if (socket === undefined) return errno('EPIPE')
+    // A socket that still reads gets the reset from its next read.
+    if (socket.writeError && !this.#isReading) return errno(socket.writeError)
     const { machine } = this.owner
     if (socket.isBetweenNodes) machine.pass('before-send')
     this.owner.act(() => socket.send(bytes))
@@ -234,11 +244,18 @@ class TcpHandle implements Resource {
   }
 
   getsockname(out: object): number {
-    return describeAddress(this.#local, out)
+    return this.#describe(this.#local, out)
   }
 
   getpeername(out: object): number {
-    return describeAddress(this.#socket?.remote, out)
+    return this.#describe(this.#socket?.remote, out)
+  }
+
+  #describe(given: Address | undefined, out: object): number {
+    if (given === undefined) return errno('ENOTCONN')
+    const address = this.#mapsAddresses && !given.address.includes(':') ? `::ffff:${given.address}` : given.address
+    Object.assign(out, { address, family: address.includes(':') ? 'IPv6' : 'IPv4', port: given.port })
+    return 0
   }
 
   hasRef(): boolean {
@@ -272,29 +289,42 @@ Object.assign(TcpHandle.prototype, Object.fromEntries(ignored.map((name) => [nam
   connect6: TcpHandle.prototype.connect,
 })
 
-/** A Unix socket is a port whose number is a path. */
+/** A Unix socket is a port that is named after its file. An abstract name begins with a zero, and has no file. */
 class PipeHandle extends TcpHandle {
-  override bind(path: string): number {
-    return super.bind('', resolve(this.owner.cwd, path))
+  #path: string | undefined
+
+  override bind(name: string): number {
+    if (name.startsWith('\0')) return super.bind('', name)
+    try {
+      const { number } = create(this.owner, name, new SocketFile())
+      this.#path = pathOf(this.owner, name)
+      return super.bind('', `inode ${number}`)
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error
+      return errno({ EEXIST: 'EADDRINUSE', ENOENT: 'EACCES' }[error.code] ?? error.code)
+    }
   }
 
-  override connect(request: Request, path: string): number {
-    return super.connect(request, '', resolve(this.owner.cwd, path))
+  override connect(request: Request, name: string): number {
+    if (name.startsWith('\0')) return super.connect(request, '', name)
+    const file = this.owner.machine.files.find(pathOf(this.owner, name))
+    if (file) return super.connect(request, '', `inode ${file.number}`)
+    this.owner.inPool(() => request.oncomplete(errno('ENOENT'), this, request, false, false), 0)
+    return 0
+  }
+
+  /** A process that is killed leaves the file behind. */
+  override close(done?: () => void): void {
+    if (this.#path && !this.owner.isDead && this.owner.machine.files.find(this.#path)) remove(this.owner, this.#path)
+    this.#path = undefined
+    super.close(done)
   }
 }
+
+Object.assign(PipeHandle.prototype, { getsockname: undefined, getpeername: undefined })
 
 /** Native code holds a parser until its socket is closed. The parser would keep all modules of a dead process in memory. */
 function freeHttpParser(handle: TcpHandle): void {
   const { parser } = Reflect.get(handle, binding<{ owner_symbol: symbol }>('symbols').owner_symbol) ?? {}
   if (parser) builtin<{ freeParser(parser: object): void }>('_http_common').freeParser(parser)
-}
-
-function describeAddress(given: Address | undefined, out: object): number {
-  if (given === undefined) return errno('ENOTCONN')
-  Object.assign(out, {
-    address: given.address,
-    family: given.address.includes(':') ? 'IPv6' : 'IPv4',
-    port: given.port,
-  })
-  return 0
 }

@@ -2,7 +2,7 @@
 import { AsyncResource } from 'node:async_hooks'
 import { binding, builtin, type PriorityQueue } from './internals.ts'
 import { Process, type Task } from './process.ts'
-import { type Original, replace } from './replace.ts'
+import { type Original, ownedByProcess, replace } from './replace.ts'
 
 const planned = Symbol('planned')
 const context = Symbol('context')
@@ -100,6 +100,15 @@ function monotonicUs(self: Process): number {
   return bootedUs + self.readAheadUs() + self.machine.clock.monotonicUs()
 }
 
+const lastReading = ownedByProcess(() => ({ ns: 0 }))
+
+/** Each reading is later than the one before, because programs make ids from them. */
+function monotonicNs(self: Process): number {
+  const last = lastReading(self)
+  last.ns = Math.max(last.ns + 1, monotonicUs(self) * 1000)
+  return last.ns
+}
+
 function uptimeUs(self: Process): number {
   self.readAheadUs()
   return self.uptimeUs
@@ -142,9 +151,9 @@ export function simulateClocks(): void {
   })
   replace(process, 'uptime', (self) => uptimeUs(self) / 1e6)
   replace(binding('os'), 'getUptime', (self) => monotonicUs(self) / 1e6)
-  replace(process.hrtime, 'bigint', (self) => BigInt(monotonicUs(self)) * 1000n)
+  replace(process.hrtime, 'bigint', (self) => BigInt(monotonicNs(self)))
   replace(process, 'hrtime', (self, [seconds, nanoseconds]: [number, number] = [0, 0]) => {
-    const ns = (monotonicUs(self) - seconds * 1e6) * 1000 - nanoseconds
+    const ns = monotonicNs(self) - seconds * 1e9 - nanoseconds
     return [Math.floor(ns / 1e9), ns % 1e9]
   })
   // All nodes would share the cached `Date` header, and the buffer with the timings of `fetch`.

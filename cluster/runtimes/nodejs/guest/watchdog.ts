@@ -1,8 +1,9 @@
 /** Notices an event of the simulation that never ends. It counts processor time, so a busy machine does not alarm it. */
 import { promiseHooks } from 'node:v8'
 import { Worker } from 'node:worker_threads'
+import { callers } from './own-code.ts'
 import { Process } from './process.ts'
-import { callers, describe } from './refusals.ts'
+import { describe } from './refusals.ts'
 import { outside } from './replace.ts'
 
 /** The number of the event that runs, or 0 between simulations. */
@@ -31,5 +32,11 @@ export function startWatchdog(limitS: number, onEndless: (why: string) => void):
     promiseHooks.onInit(() => callers().length > 0 && end())
   })
   const workerData: WatchdogData = { progress, limitS, interrupt: `process[Symbol.for('${name}')]()` }
-  new Worker(new URL('./watchdog-thread.ts', import.meta.url), { workerData, execArgv: [] }).unref()
+  // Forwarding its output would post messages from the real event loop, which count as those of a program.
+  new Worker(new URL('./watchdog-thread.ts', import.meta.url), {
+    workerData,
+    execArgv: [],
+    stdout: true,
+    stderr: true,
+  }).unref()
 }

@@ -3,6 +3,7 @@
  * same state, and no program changes the user's disk. All machines share it, as the nodes of a real run do.
  */
 import { basename, dirname, join } from 'node:path'
+import { SharedFiles } from './shared-files.ts'
 
 /** Read-only access to the real file system. It follows symbolic links. */
 export interface RealFiles {
@@ -14,9 +15,12 @@ export interface RealFiles {
 /** A failed system call, with a code such as `ENOENT`. */
 export class FileError extends Error {
   readonly code: string
+  /** Set if the call has failed on an open file. Its error then names no path. */
+  readonly syscall: string | undefined
 
-  constructor(code: string) {
+  constructor(code: string, syscall?: string) {
     super(code)
+    this.syscall = syscall
     this.code = code
   }
 }
@@ -26,7 +30,12 @@ class Inode {
   realPath: string | undefined
   /** 0 until the entry gets a name in the simulation. */
   number = 0
+  /** The number of its names. */
+  links = 0
+  createdUs = 0
+  accessedUs = 0
   modifiedUs = 0
+  changedUs = 0
   permissions = 0o755
 }
 
@@ -55,6 +64,9 @@ export class File extends Inode {
   }
 }
 
+/** The name of a Unix socket. */
+export class SocketFile extends File {}
+
 export class Directory extends Inode {
   /** `undefined` hides a real entry that was removed. */
   readonly entries = new Map<string, Entry | undefined>()
@@ -64,6 +76,7 @@ export type Entry = File | Directory
 
 /** All paths are absolute and normalized. The methods throw a `FileError`. */
 export class FileTree {
+  readonly shared = new SharedFiles()
   readonly #real: RealFiles
   readonly #root = Object.assign(new Directory(), { realPath: '/' })
   #inodes = 0
@@ -91,7 +104,7 @@ export class FileTree {
   get(path: string): Entry {
     const entry = this.find(path)
     if (entry !== undefined) return entry
-    throw new FileError(this.find(dirname(path)) instanceof File ? 'ENOTDIR' : 'ENOENT')
+    throw new FileError(this.get(dirname(path)) instanceof File ? 'ENOTDIR' : 'ENOENT')
   }
 
   /** The names in a directory, sorted. */
@@ -107,17 +120,9 @@ export class FileTree {
     return entry
   }
 
-  /** Also creates the parents. Returns the first directory that it created. */
-  addDirectories(path: string): string | undefined {
-    if (this.find(path) instanceof Directory) return undefined
-    const first = this.addDirectories(dirname(path))
-    this.add(path, new Directory())
-    return first ?? path
-  }
-
   /** Removes a file, or a directory with all its entries. */
   remove(path: string): void {
-    this.get(path)
+    this.get(path).links--
     const { entries, realPath } = this.#directory(dirname(path))
     if (realPath === undefined) entries.delete(basename(path))
     else entries.set(basename(path), undefined)
@@ -132,6 +137,7 @@ export class FileTree {
     if (entry instanceof Directory && replaced && this.list(to).length > 0) throw new FileError('ENOTEMPTY')
     this.#put(to, entry)
     this.remove(from)
+    if (replaced) replaced.links--
   }
 
   /** Makes a real file one of the simulation, so that it can be changed. */
@@ -142,6 +148,7 @@ export class FileTree {
 
   #put(path: string, entry: Entry): void {
     this.#directory(dirname(path)).entries.set(basename(path), entry)
+    entry.links++
     this.adopt(entry)
   }
 
@@ -156,7 +163,7 @@ export class FileTree {
     const realPath = join(parent, name)
     const kind = this.#real.kindOf(realPath)
     if (kind === undefined) return undefined
-    const entry = Object.assign(kind === 'file' ? new File() : new Directory(), { realPath })
+    const entry = Object.assign(kind === 'file' ? new File() : new Directory(), { realPath, links: 1 })
     if (entry instanceof File) entry.write(this.#real.read(realPath), 0)
     entries.set(name, entry)
     return entry

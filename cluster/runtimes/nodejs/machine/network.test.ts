@@ -17,7 +17,7 @@ function twoMachines(world: NetworkOptions['world'] = {}) {
   network.addMachine('n2', '127.1.0.2', [80, 8002])
   const accepted: Socket[] = []
   const reads: string[] = []
-  const stopListening = network.listen('n2', 80, (socket) => {
+  const stopListening = network.listen('n2', { address: '::', port: 80 }, (socket) => {
     accepted.push(socket)
     socket.onReadable = () => {
       while (socket.isReadable) reads.push(String(socket.read()))
@@ -89,7 +89,7 @@ test.each([false, true])('a copy has its own connection, and is lost if the rece
   socket.send(Buffer.from(append(1)))
   if (restarts) {
     stopListening?.()
-    network.listen('n2', 80, () => reads.push('the new process has a connection'))
+    network.listen('n2', { address: '::', port: 80 }, () => reads.push('the new process has a connection'))
   }
   for (let seconds = 0; seconds < 4; seconds++) wait()
   expect(reads).toEqual(restarts ? [append(1)] : [append(1), append(1), 'end'])

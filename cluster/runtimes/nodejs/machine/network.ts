@@ -10,12 +10,7 @@ import type { Tap, TappedConnection } from '../../../messages/wire.ts'
 import type { EventWithoutTime } from '../../../system/events.ts'
 import type { World } from '../../../system/runtime.ts'
 import type { Endpoint, Link, LinkWeather } from '../../../system/system.ts'
-
-export interface Address {
-  readonly address: string
-  /** The path, for a Unix socket. */
-  readonly port: number | string
-}
+import { type Address, type Binding, isIpv6, Listeners } from './listeners.ts'
 
 export type Segment = Buffer | 'end' | 'reset'
 
@@ -57,7 +52,8 @@ export class Network {
   readonly #addresses = new Map<Endpoint, string>()
   /** The machines that have declared a port or listened on it. They stay, because a cut link also delays a refusal. */
   readonly #owners = new Map<Address['port'], Set<Endpoint>>()
-  readonly #listeners = new Map<string, Accept>()
+  readonly #listeners = new Listeners<Binding & { readonly accept: Accept }>()
+  readonly #declaredPorts = new Set<Address['port']>()
   #ports = 0
 
   constructor(options: NetworkOptions) {
@@ -66,7 +62,10 @@ export class Network {
 
   addMachine(machine: Endpoint, address: string, ports: readonly number[]): void {
     this.#addresses.set(machine, address)
-    for (const port of ports) this.#own(machine, port)
+    for (const port of ports) {
+      this.#own(machine, port)
+      this.#declaredPorts.add(port)
+    }
   }
 
   ephemeralPort(): number {
@@ -74,15 +73,13 @@ export class Network {
   }
 
   /** Returns a function that stops listening, or `undefined` if the port is in use. */
-  listen(machine: Endpoint, port: Address['port'], accept: (socket: Socket) => void): (() => void) | undefined {
-    if (this.isListening(machine, port)) return undefined
-    this.#own(machine, port)
-    this.#listeners.set(`${machine} ${port}`, accept)
-    return () => void this.#listeners.delete(`${machine} ${port}`)
+  listen(machine: Endpoint, binding: Binding, accept: Accept): (() => void) | undefined {
+    this.#own(machine, binding.port)
+    return this.#listeners.add(machine, { ...binding, accept })
   }
 
   isListening(machine: Endpoint, port: Address['port']): boolean {
-    return this.#listeners.has(`${machine} ${port}`)
+    return this.#listeners.at(machine, port).length > 0
   }
 
   /**
@@ -143,7 +140,7 @@ export class Network {
     done: (isAccepted: boolean) => void,
     onAccept: (accept: Accept) => boolean,
   ): Socket {
-    const local = { address: this.#addresses.get(link.from) ?? '127.0.0.1', port: this.ephemeralPort() }
+    const local = { address: this.#sourceAddress(link, remote), port: this.ephemeralPort() }
     const path = this.#path(link)
     const { random, world } = this.options
     const delayUs = path.isBetweenNodes && random.chance(0.5) ? random.between(0, world.connectionDelayUs ?? 0) : 0
@@ -152,13 +149,26 @@ export class Network {
     near.peer = far
     far.peer = near
     near.transmit(() => {
-      const accept = this.#listeners.get(`${link.to} ${remote.port}`)
+      const accept = this.#acceptorAt(link, remote)
       const isAccepted = accept !== undefined && onAccept(accept)
       far.transmit(() => done(isAccepted))
       if (isAccepted) accept(far)
       else far.close()
     })
     return near
+  }
+
+  #sourceAddress({ from, to }: Link, { address }: Address): string {
+    if (isIpv6(address)) return '::1'
+    const own = this.#addresses.get(from)
+    return own === undefined || (from === to && address !== own) ? '127.0.0.1' : own
+  }
+
+  /** Real runs relay connections to a node, whichever local address it listens on. */
+  #acceptorAt({ from, to }: Link, remote: Address): Accept | undefined {
+    const isRelayed = from !== to || this.#declaredPorts.has(remote.port)
+    const [first] = isRelayed ? this.#listeners.at(to, remote.port) : []
+    return (this.#listeners.find(to, remote) ?? first)?.accept
   }
 
   cut(links: readonly Link[]): void {
@@ -265,6 +275,8 @@ export class Socket {
   holdUs: ((bytes: Buffer) => number) | undefined
   /** Called when `read` has something to return. */
   onReadable: (() => void) | undefined
+  /** The error of a write, once a reset has arrived. */
+  writeError: 'EPIPE' | 'ECONNRESET' | undefined
   readonly #path: Path
   readonly #delayUs: number
   readonly #received: Segment[] = []
@@ -362,6 +374,7 @@ export class Socket {
       if (peer.#isClosed) return typeof segment === 'string' ? undefined : peer.#sendSegment('reset')
       onSegment?.(this.#path.link, segment)
       if (typeof segment !== 'string') this.tapped?.delivered(this.#path.link.from, segment.length, this.#nowUs)
+      if (segment === 'reset') peer.writeError ??= this.#hasEnded ? 'EPIPE' : 'ECONNRESET'
       peer.#received.push(segment)
       const untilLastUs = this.#arrivalUs - clock.monotonicUs()
       const waits = this.#merges && untilLastUs > 0 && untilLastUs < mergeWindowUs && random.chance(0.5)

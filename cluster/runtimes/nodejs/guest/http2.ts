@@ -1,0 +1,41 @@
+/** HTTP/2 sessions are native. They reach a simulated socket through a wrapper, which must act like a native socket. */
+import type { Socket } from 'node:net'
+import { binding, builtin, errno } from './internals.ts'
+import { Process } from './process.ts'
+import { type Original, replace } from './replace.ts'
+
+/** `JSStreamSocket` of Node.js. */
+interface Wrapper extends Socket {
+  readonly stream?: Socket
+}
+
+export function simulateHttp2(): void {
+  const http2 = binding<{ Http2Session: new () => object }>('http2')
+  http2.Http2Session = new Proxy(http2.Http2Session, {
+    construct(Real, given) {
+      if (Process.current) Process.current.needsRealLoop = true
+      return Reflect.construct(Real, given)
+    },
+  })
+  const wrappers = builtin<{ prototype: object }>('internal/js_stream_socket').prototype
+  // The wrapper reads at once, and would claim to be connected.
+  const read: Original = replace(wrappers, 'read', function (this: Wrapper, _self, ...given: unknown[]) {
+    if (this.stream?.connecting && !this.connecting) {
+      Reflect.set(this, 'connecting', true)
+      this.stream.once('connect', () => Object.assign(this, { connecting: false }).emit('connect'))
+    }
+    return read.apply(this, given)
+  })
+  // A destroyed session may write after its shutdown. A native socket fails that write, but the wrapper would assert.
+  let shutdown: symbol | undefined
+  const write: Original = replace(wrappers, 'doWrite', function (this: Wrapper, _self, ...given: unknown[]) {
+    shutdown ??= Object.getOwnPropertySymbols(this).find(({ description }) => description === 'kCurrentShutdownRequest')
+    const hasEnded = this.stream?.writableEnded || (shutdown && Reflect.get(this, shutdown))
+    return hasEnded ? errno('EPIPE') : write.apply(this, given)
+  })
+  for (const name of ['_getpeername', '_getsockname', 'ref', 'unref']) {
+    const own: Original = replace(wrappers, name, function (this: Wrapper) {
+      return own.call(this.stream && name in this.stream ? this.stream : this)
+    })
+  }
+}

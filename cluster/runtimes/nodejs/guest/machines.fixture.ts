@@ -1,0 +1,56 @@
+/** Simulated machines without a system around them. */
+import { seededRandom } from '../../../base/random.ts'
+import { Disk } from '../machine/disk.ts'
+import { FileTree } from '../machine/files.ts'
+import { Network } from '../machine/network.ts'
+import { mkdir } from './file-names.ts'
+import { realFiles } from './fs.ts'
+import { Loop } from './loop.ts'
+import type { Process, Program } from './process.ts'
+
+export interface Started {
+  readonly process: Process
+  output: string
+  exitCode?: number
+}
+
+export class Machines {
+  readonly loop = new Loop()
+  readonly #random
+  readonly files = new FileTree(realFiles)
+  readonly #network: Network
+  readonly #started: Started[] = []
+
+  constructor(seed = '1') {
+    this.#random = seededRandom(seed)
+    this.#network = new Network({ clock: this.loop.clock, random: this.#random, world: {}, emit: () => undefined })
+  }
+
+  /** Starts a program on a new machine. Its name is its only argument. */
+  start(script: string, more: Partial<Program> = {}): Started {
+    const id = `n${this.#started.length + 1}`
+    const { clock } = this.loop
+    const disk = new Disk(clock, this.#random.fork(`${id} disk`))
+    const process = this.loop.spawn({
+      machine: { id, clock, disk, files: this.files, network: this.#network, pass: () => undefined },
+      program: { script, args: [id], env: {}, preloads: [], ...more },
+      ...{ cwd: `/faultline/${id}`, pid: this.#started.length + 100, random: this.#random.fork(id) },
+      onOutput: (_fd, bytes) => Object.assign(started, { output: started.output + Buffer.from(bytes) }),
+      onExit: (exitCode) => Object.assign(started, { exitCode }),
+    })
+    mkdir(process, '.', 0o777, true)
+    const started: Started = { process, output: '' }
+    this.#started.push(started)
+    return started
+  }
+
+  /** Returns when all programs have exited, or after this many virtual seconds. */
+  async run(limitS = 100_000): Promise<void> {
+    let isLate = false
+    const cancel = this.loop.clock.after(limitS * 1e6, () => {
+      isLate = true
+    })
+    await this.loop.runUntil(() => isLate || this.#started.every(({ process }) => process.isDead))
+    cancel()
+  }
+}
