@@ -8,7 +8,6 @@ import type { Environment } from '../../results/store/run.ts'
 import { quoted } from '../../results/summaries/markdown.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed, withVariation } from '../plan/seed.ts'
-import { flagsOfV1 } from '../planner/v1/planner.ts'
 
 /** The version of faultline. */
 export const { version }: { readonly version: string } = JSON.parse(
@@ -96,6 +95,16 @@ function switchesOf(options: Partial<PlanOptions>): { readonly before: string[];
   if (seed !== undefined && parseSeed(seed) === undefined) return flagsOfV1(options)
   const given = Object.entries({ scenarios: hasScenarios, changes: hasChanges }).filter(([, is]) => is !== undefined)
   return { before: [], after: given.map(([name, isOn]) => `--${isOn ? '' : 'no-'}${name}`) }
+}
+
+/** The flags that a repeat command needs beside a seed of version 1. */
+function flagsOfV1(options: Partial<PlanOptions>): { readonly before: string[]; readonly after: string[] } {
+  const { hasChanges, hasScenarios, isSimulated, isVaried } = options
+  const flags = { '--vary': !isSimulated && isVaried, '--scenarios': hasScenarios, '--changes': hasChanges }
+  return {
+    before: isSimulated && !isVaried ? ['--plain'] : [],
+    after: Object.entries(flags).flatMap(([flag, isOn]) => (isOn ? flag : [])),
+  }
 }
 
 function setupWords(options: Partial<PlanOptions>): string[] {

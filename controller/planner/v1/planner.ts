@@ -28,16 +28,6 @@ export function switchesFor(seed: string, switches: Switches): Switches {
   return parseSeed(seed) === undefined ? switches : {}
 }
 
-/** The flags that a repeat command needs beside a seed of version 1. */
-export function flagsOfV1(options: Partial<PlanOptions>): { readonly before: string[]; readonly after: string[] } {
-  const { hasChanges, hasScenarios, isSimulated, isVaried } = options
-  const flags = { '--vary': !isSimulated && isVaried, '--scenarios': hasScenarios, '--changes': hasChanges }
-  return {
-    before: isSimulated && !isVaried ? ['--plain'] : [],
-    after: Object.entries(flags).flatMap(([flag, isOn]) => (isOn ? flag : [])),
-  }
-}
-
 /**
  * Adds the choices that a campaign made for a seed of version 1 before it called the planner. They become options of the
  * run, and so a part of its repeat command.
