@@ -4,7 +4,7 @@ import { dirname, extname, isAbsolute, join, relative, resolve } from 'node:path
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Command } from 'commander'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { quoted } from '../../results/summaries/markdown.ts'
+import { quoted } from '../../results/report/shell.ts'
 
 export function initCommand(): Command {
   return new Command('init')

@@ -13,8 +13,8 @@ import { createRun, readRun } from '../../results/store/store.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { killAll, launch, processesOf } from '../fixtures/launch.ts'
 import type { PlanOptions } from '../plan/options.ts'
+import { repeatCommand } from '../plan/repeat.ts'
 import { planOf } from '../planner/planner.ts'
-import { repeatCommand } from '../run/environment.ts'
 
 /** Tests of `faultline replay` with runs on real processes. Only the first run is a real one, the others are written. */
 const cwd = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-replay-')))

@@ -17,6 +17,7 @@ import { formerSignatureOf } from '../../results/findings/signatures.ts'
 import type { Sought } from '../../results/findings/wanted.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
+import { commandOn, quoted } from '../../results/report/shell.ts'
 import {
   exitCodeOf,
   isFailure,
@@ -27,14 +28,13 @@ import {
 } from '../../results/store/outcome.ts'
 import type { LoadedRun, RunWithoutHistory } from '../../results/store/run.ts'
 import { defaultRoot, files, readRun, readWithoutHistory } from '../../results/store/store.ts'
-import { commandOn, quoted } from '../../results/summaries/markdown.ts'
 import { doRuns } from '../batch/do-runs.ts'
 import { showing, type Trials, type TryOptions, tryPlans } from '../batch/try-plans.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
 import { soughtIn } from '../findings/example.ts'
 import { focusedPlans } from '../findings/focus.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
-import { repeatPlan } from '../run/environment.ts'
+import { repeatPlan } from '../plan/repeat.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated, writeLogs } from '../simulate/store-simulated.ts'
 import { coloured, showProgress } from '../terminal/display.ts'

@@ -6,7 +6,8 @@ import type { Environment } from '../../results/store/run.ts'
 import { createRun, runName } from '../../results/store/store.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { historyHeader } from '../judge/history-header.ts'
-import { repeatInline, repeatPlan, version } from './environment.ts'
+import { repeatInline, repeatPlan } from '../plan/repeat.ts'
+import { version } from './environment.ts'
 
 export type RunDirectory = ReturnType<typeof createRun>
 

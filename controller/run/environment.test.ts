@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { quoted } from '../../results/summaries/markdown.ts'
+import { quoted } from '../../results/report/shell.ts'
 import type { PlanOptions } from '../plan/options.ts'
-import { repeatCommand, repeatPlan, typedCommand } from './environment.ts'
+import { repeatCommand, repeatPlan } from '../plan/repeat.ts'
+import { typedCommand } from './environment.ts'
 
 const simulate = 'npx faultline simulate'
 

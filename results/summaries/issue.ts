@@ -18,13 +18,14 @@ import { headlineOf } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
 import { longestLogLine, readLogs } from '../report/logs.ts'
 import { endOfRun } from '../report/page.ts'
+import { quoted } from '../report/shell.ts'
 import { stepsOf } from '../report/steps.ts'
 import { coreLanes } from '../report/text.ts'
 import { brokeAt, failureOf } from '../store/messages.ts'
 import { actorOf, type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { installText, type LoadedRun, files as runFiles } from '../store/run.ts'
-import { escapeMarkdown, inlineCode, quoted } from './markdown.ts'
+import { escapeMarkdown, inlineCode } from './markdown.ts'
 
 /** Log lines from this long before the failure until this long after it are quoted, at most so many of each node. */
 const logBeforeUs = 1_000_000

@@ -1,6 +1,5 @@
-/** Writes texts of runs, such as keys and messages, into Markdown and commands so that they cannot act as markup. */
+/** Writes texts of runs, such as keys and messages, into Markdown so that they cannot act as markup. */
 import { visible } from '../report/html.ts'
-import { defaultRoot } from '../store/run.ts'
 
 /** Escapes a text for a paragraph, a list or a table cell. */
 export function escapeMarkdown(text: string): string {
@@ -39,20 +38,4 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
 /** Encodes a relative path as the target of a link. */
 export function linkTarget(path: string): string {
   return path.split('/').map(encodeURIComponent).join('/').replaceAll('(', '%28').replaceAll(')', '%29')
-}
-
-/** Quotes a word for the shell if needed. Characters that a report cannot show are written as `$'\u001b'`. */
-export function quoted(word: string): string {
-  if (/^[\w.,:=/@+-]+$/.test(word)) return word
-  if (visible(word) === word) return `'${word.replaceAll("'", "'\\''")}'`
-  const escaped = [...word].map((character) => {
-    if (visible(character) === character) return /[\\']/.test(character) ? `\\${character}` : character
-    return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-  })
-  return `$'${escaped.join('')}'`
-}
-
-/** The command line for a run or a finding that is stored in `root`. */
-export function commandOn(command: string, name: string, root: string): string {
-  return `npx faultline ${command} ${quoted(name)}${root === defaultRoot ? '' : ` --root ${quoted(root)}`}`
 }

@@ -18,6 +18,7 @@ import {
 import { count, plural } from '../report/figures.ts'
 import { asSentence } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
+import { commandOn } from '../report/shell.ts'
 import type { Coverage } from '../situations/coverage.ts'
 import type { SituationRow } from '../situations/rows.ts'
 import { missingText, tableHeads, tableRows } from '../situations/table.ts'
@@ -25,7 +26,7 @@ import { type OutcomeName, outcomes } from '../store/outcome.ts'
 import { files } from '../store/run.ts'
 import { defaultRoot, writeAtomically } from '../store/store.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'
-import { commandOn, escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.ts'
+import { escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.ts'
 import { summaryFiles } from './of-run.ts'
 
 /** Some runs with a known bug. If it is not caught, valid runs prove nothing. */

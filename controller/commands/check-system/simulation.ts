@@ -1,6 +1,6 @@
 /** The step of `check-system` that says whether a system can be simulated. */
 import type { Plan } from '../../../nemesis/plan.ts'
-import { quoted } from '../../../results/summaries/markdown.ts'
+import { quoted } from '../../../results/report/shell.ts'
 import { whyNotSimulated } from '../../simulate/trial.ts'
 import { say } from './steps.ts'
 
