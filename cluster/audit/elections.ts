@@ -51,14 +51,19 @@ interface Tally {
   readonly votes: number
   /** Their number, or their names after a change of the members. */
   readonly voters: number | readonly string[]
+  /** Some nodes have not shown yet whether they are voters. */
+  readonly mayBeMore?: boolean
 }
 
 /** A leader needs the votes of a majority. Raft 5.2. */
-export function withoutMajority({ node, term, votes, voters }: Tally): Break | undefined {
+export function withoutMajority({ node, term, votes, voters, mayBeMore }: Tally): Break | undefined {
   const needed = majorityOf(typeof voters === 'number' ? voters : voters.length)
   if (votes >= needed) return undefined
   const all = typeof voters === 'number' ? `${voters} votes` : `the votes of ${voters.join(', ')}`
-  const sentence = `${node} became leader of term ${term} with ${votes} of ${all}; it needed ${needed}`
+  const tally = mayBeMore
+    ? `${votes === 1 ? 'only its own vote' : `${votes} votes`}; it needed at least ${needed}`
+    : `${votes} of ${all}; it needed ${needed}`
+  const sentence = `${node} became leader of term ${term} with ${tally}`
   return { rule: 'leader-without-majority', term, sentence }
 }
 

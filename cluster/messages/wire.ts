@@ -16,8 +16,8 @@ export interface Wire {
 
 /** Receives the bytes of all connections between nodes. It must not change the run, and it never throws. */
 export interface Tap {
-  /** `from` has connected to `to`. */
-  open(from: NodeId, to: NodeId, timeUs: number): TappedConnection
+  /** `from` has connected to `port` of `to`. */
+  open(from: NodeId, to: NodeId, timeUs: number, port?: number): TappedConnection
 }
 
 /** `sender` is one of the two nodes of the connection. */
@@ -44,12 +44,19 @@ export interface WireMessage {
   readonly openedUs: number
   /** The path of an HTTP request, or the method of a gRPC call. */
   readonly path?: string
+  /** The headers of that request, as lines. They may name its Raft group, and are never stored. */
+  readonly headers?: string
+  /** If the sender opened the connection: its port, and without HTTP its first message, which may be a handshake. */
+  readonly port?: number
+  readonly greeting?: WireMessage
   /** The status of an HTTP response. */
   readonly status?: number
   /** A value as `JSON.parse` returns it. `undefined` if the message has no body, or one that cannot be decoded. */
   readonly body: unknown
   /** The request that it responds to, if the transport or an id proves that. */
   readonly request?: WireMessage
+  /** The id that pairs it may be the sender's own counter, and equal that of the request by chance. */
+  readonly isPairGuessed?: boolean
 }
 
 /** From `timeUs` on, messages between these nodes may be missing. `not-captured` may be reported after later messages. */

@@ -88,6 +88,7 @@ export function finishedRun(
     cause: explanationOf(outcome),
     ...(failures[0] && { signature: failures[0].signature, failures }),
     ...(bug === undefined ? {} : { bug }),
+    ...(outcome.audited?.blindSpots?.length ? { blindSpots: outcome.audited.blindSpots } : {}),
     ...more,
     ...(repeat === undefined ? {} : { repeat }),
     ...(isSteered && { isSteered }),

@@ -19,6 +19,7 @@ import { StoreError } from '../../results/store/disk.ts'
 import { removeRun } from '../../results/store/list/prune.ts'
 import { readRow } from '../../results/store/list/run-list.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
+import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
 import { type CampaignSummary, type Canary, notSimulatedText } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { doRuns, type RunsOptions } from '../batch/do-runs.ts'
@@ -223,6 +224,7 @@ export class Campaign {
     console.log(`${plural(summary.finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}`)
     if (summary.notSimulated !== undefined) printNotSimulated(summary.notSimulated)
     printTested(summary)
+    for (const line of blindSpotLines(summary.blindSpots)) console.log(pc.yellow(visible(line)))
     printFindings(this.results.findings().map((finding) => rowOf(finding, root)))
     for (const problem of this.#examples.problems) console.log(pc.red(problem))
     if (this.#responses.mistake) console.log(pc.yellow(this.#responses.mistake.text))

@@ -13,6 +13,7 @@ import { missingRows } from '../../results/situations/coverage.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import { versionText } from '../../results/store/run.ts'
+import { BlindSpotTally } from '../../results/summaries/blind-spots.ts'
 import {
   type CampaignFacts,
   type CampaignOrigin,
@@ -74,6 +75,7 @@ export class CampaignResults {
   #onlyCounted = 0
   #onlyCountedUs = 0
   readonly #coverage = new CampaignCoverage()
+  readonly #blindSpots = new BlindSpotTally()
 
   constructor(options: ResultsOptions) {
     this.#options = options
@@ -129,7 +131,8 @@ export class CampaignResults {
     if (isPlanned && mode === 'real' && isUseless && tries === 1) this.#repeated.add(id)
     else this.#repeated.delete(id)
     if (isPlanned && this.#planned) this.#coverage.offer(this.#planned)
-    const { situations: _situations, tally: _tally, ...listed } = run
+    const { situations: _situations, tally: _tally, blindSpots, ...listed } = run
+    if (tries === 1) this.#blindSpots.add(blindSpots)
     const { validListed = 10_000 } = this.#options
     if (mode === 'sim' && outcome === 'valid' && numberOf(id) - numberOf(this.#planned?.idAt(0) ?? '') >= validListed) {
       this.#onlyCounted++
@@ -187,6 +190,7 @@ export class CampaignResults {
       return exitCodeOfRuns(isDrawn ? 'drawn' : 'named', seen, each === 'sim' ? this.#onlyCounted : 0)
     }
     const tested = this.#coverage.tested()
+    const blindSpots = this.#blindSpots.rows()
     const lacksNamed = tested.coverage !== undefined && missingRows(tested.coverage).length > 0
     const isOver = this.#isTimed && !isCutShort && this.#ended > 0
     const missing = isOver || !Number.isFinite(this.left) ? 0 : this.left
@@ -205,6 +209,7 @@ export class CampaignResults {
       ...(notSimulated === undefined ? {} : { notSimulated }),
       findings: findings.map((finding) => rowOf(finding, root)),
       ...tested,
+      ...(blindSpots.length > 0 && { blindSpots }),
       runs: runs.map((run) => withNamesOfFindings(run, findings)),
       planned: this.finished + missing,
       onlyCounted: this.#onlyCounted,

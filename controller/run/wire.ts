@@ -1,6 +1,7 @@
 /** Connects the traffic between the nodes of a run, real or simulated, to the recorder and the audit of its messages. */
 import { MessageAudit } from '../../cluster/audit/messages/audit.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
+import { Batches } from '../../cluster/messages/raft/batches.ts'
 import { RaftReader } from '../../cluster/messages/raft/reader.ts'
 import { MessageRecorder } from '../../cluster/messages/record/recorder.ts'
 import type { Gap, Wire, WireListener } from '../../cluster/messages/wire.ts'
@@ -18,8 +19,8 @@ export function auditOf({ isAudited, system }: Plan, { audit, protocol }: System
   return isOn ? new MessageAudit(audit || {}) : undefined
 }
 
-export function wireTo(listener: WireListener, { messageFormats }: SystemKind): Wire {
-  return { listener, tap: decodingTap(listener, messageFormats) }
+export function wireTo(listener: WireListener, { audit, messageFormats }: SystemKind): Wire {
+  return { listener, tap: decodingTap(listener, messageFormats, new Batches(audit || {})) }
 }
 
 export class RunWire {

@@ -162,4 +162,6 @@ export interface CampaignRun {
   readonly situations?: RunSituations
   /** Its workload, faults and scenarios. Listed like `situations`. */
   readonly tally?: Tally
+  /** What the audit of messages did not check. Listed like `situations`. */
+  readonly blindSpots?: readonly string[]
 }

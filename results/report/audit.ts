@@ -42,7 +42,7 @@ export function auditPanel(audited: Audited): Html | undefined {
 }
 
 function violations({ cause, invariant, invariants = invariant ? [invariant] : [] }: Audited): Entry[] {
-  return invariants.flatMap(({ lines, rule: name, sentence, timeUs }) => {
+  return invariants.flatMap(({ guessed = {}, lines, rule: name, sentence, timeUs }) => {
     const rule = ruleNamed(name)
     if (rule === undefined || lines === undefined) return []
     return {
@@ -52,9 +52,18 @@ function violations({ cause, invariant, invariants = invariant ? [invariant] : [
         `${rule.demand} (Raft, section ${rule.section}; rule ${name}).`,
         `Look at ${rule.lookAt}`,
         ...(name === 'term-went-back' ? [inMemory] : []),
+        ...guessText(guessed),
       ],
     }
   })
+}
+
+function guessText(guessed: Readonly<Record<string, string>>): string[] {
+  const fields = Object.entries(guessed).map(([role, path]) => (role === path ? role : `${role}: ${path}`))
+  if (fields.length === 0) return []
+  return [
+    `This rests on guessed fields (${fields.join(', ')}). If one means something else, correct it in \`audit.fields\`.`,
+  ]
 }
 
 function hints({ readings = [] }: Audited): Entry[] {

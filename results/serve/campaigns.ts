@@ -6,6 +6,7 @@ import { count, plural } from '../report/figures.ts'
 import { type Html, html, type Part } from '../report/html.ts'
 import { missingText, type Tested, tableHeads, tableRows } from '../situations/table.ts'
 import { isLocked } from '../store/disk.ts'
+import { blindSpotLines } from '../summaries/blind-spots.ts'
 import { type CampaignSummary, notSimulatedText, originText, readCampaign, timeText } from '../summaries/of-campaign.ts'
 import { summaryFiles } from '../summaries/of-run.ts'
 import { badge, framed, runLink, tableOf } from './frame.ts'
@@ -108,6 +109,7 @@ function panels(campaign: Campaign, campaigns: string, root: string): Html {
 <h1>Campaign ${cellsOf(campaign)[0]}: ${resultOf(campaign)}</h1>
 <p>${plural(finished, 'run')} of ${count(planned)} finished. ${canary && `${canary.isCaught ? '✓' : '✕'} Canary: ${canary.text}`}</p>
 ${notSimulated && html`<p>${notSimulatedText(notSimulated)}</p>`}
+${blindSpotLines(summary?.blindSpots).map((line) => html`<p>${line}</p>`)}
 ${summary && html`<p class="hint">${originText(summary)}</p><p class="chips">${Object.values(summaryFiles).map((file) => html`<a href="/campaigns/${encodeURIComponent(name)}/${file}">${file}</a>`)}</p>`}
 ${
   findings.length === 0

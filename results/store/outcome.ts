@@ -85,6 +85,8 @@ export interface AuditCoverage {
   readonly mapping: Readonly<Record<string, Readonly<Partial<Record<string, string>>>>>
   /** The rules that were off for the whole run. The notes say why, and name those that were off for a part of it. */
   readonly uncheckedRules: readonly string[]
+  /** Those notes without their times, for the summary of a campaign. Absent in runs of older versions. */
+  readonly blindSpots?: readonly string[]
 }
 
 /** Durations that the workload has measured, such as the time until every node shows an element. */

@@ -25,6 +25,7 @@ import { missingText, tableHeads, tableRows } from '../situations/table.ts'
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
 import { files } from '../store/run.ts'
 import { defaultRoot, writeAtomically } from '../store/store.ts'
+import { type BlindSpotRow, blindSpotLines, blindSpotMarkdown } from './blind-spots.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'
 import { escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.ts'
 import { summaryFiles } from './of-run.ts'
@@ -70,6 +71,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly situations?: readonly SituationRow[]
   /** The workloads, faults and scenarios. Absent if no run has finished, and in summaries of older versions. */
   readonly coverage?: Coverage
+  /** What the audit of messages did not check. Absent if there is nothing to say. */
+  readonly blindSpots?: readonly BlindSpotRow[]
   readonly runs: readonly CampaignRun[]
   /** Number of further `valid` runs that are not listed in `runs`. */
   readonly onlyCounted?: number
@@ -251,6 +254,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       ]),
     ...nextCommands(findings, root, artifacts),
     ...(tested.length === 0 ? [] : ['', ...table(tableHeads, tested)]),
+    ...blindSpotLines(summary.blindSpots).flatMap((line) => ['', blindSpotMarkdown(line)]),
     ...weak.flatMap(([noun, ofKind]) =>
       ofKind
         .slice(0, 1)

@@ -2,13 +2,17 @@
  * What the rules assume. A violation is proof only while all its assumptions hold. Some end at a moment of the run. The
  * others are about the meaning of the messages: the store's own traffic must confirm them, at any time of the run.
  */
-import type { MessageRule } from '../../system/audit-settings.ts'
+import { type FieldRole, type MessageKind, type MessageRule, messageRules } from '../../system/audit-settings.ts'
 
 export type Assumption =
   /** No node has lost data that it had synced. */
   | 'storage'
   /** All messages belong to one Raft group. */
   | 'one-group'
+  /** The terms are understood, and replies are told from receipts. */
+  | 'terms'
+  /** The messages of leaders are understood. */
+  | 'appends'
   /** The voters have not changed. */
   | 'members'
   /** Every message that reached a node was seen. */
@@ -30,13 +34,13 @@ export type Assumption =
 
 const held = ['capture', 'positions', 'acknowledgements'] as const
 
-/** Besides `storage` and `one-group`, which all rules need. A single violation may need more. */
+/** Besides `storage`, `one-group` and `terms`, which all rules need. A single violation may need more. */
 const needed: Readonly<Record<MessageRule, readonly Assumption[]>> = {
-  'two-leaders': [],
-  'two-votes': ['real-votes'],
-  'leader-without-majority': ['members', 'capture', 'grants'],
+  'two-leaders': ['appends'],
+  'two-votes': ['real-votes', 'grants'],
+  'leader-without-majority': ['members', 'capture', 'grants', 'appends'],
   'term-went-back': [],
-  'vote-for-stale-log': [...held, 'real-votes', 'last-position'],
+  'vote-for-stale-log': [...held, 'real-votes', 'grants', 'last-position'],
   'acknowledged-entry-forgotten': held,
   'leader-contradicts-itself': ['positions'],
   'accepted-without-previous-entry': held,
@@ -47,19 +51,59 @@ const needed: Readonly<Record<MessageRule, readonly Assumption[]>> = {
   'committed-entry-replaced': ['positions', 'commits'],
 }
 
-export function assumptionsOf(rule: MessageRule): readonly Assumption[] {
-  return ['storage', 'one-group', ...needed[rule]]
+/** Without these, a rule misses some of its violations. */
+export const helpful: Readonly<Partial<Record<MessageRule, readonly Assumption[]>>> = {
+  'two-votes': ['appends'],
+  'term-went-back': ['appends', 'real-votes', 'grants', 'acknowledgements'],
+  'acknowledged-entry-forgotten': ['last-position', 'real-votes'],
+  'leader-contradicts-itself': ['acknowledgements', 'last-position'],
+  'committed-entry-replaced': ['last-position'],
 }
+
+/** The fields that each assumption is about. */
+export const rolesOf: Readonly<Partial<Record<Assumption, readonly FieldRole[]>>> = {
+  terms: ['term'],
+  'real-votes': ['isPre'],
+  grants: ['granted', 'success'],
+  positions: ['prevIndex', 'prevTerm', 'entries', 'entryTerm'],
+  'last-position': ['lastIndex', 'lastTerm'],
+  acknowledgements: ['success', 'match', 'refusedIndex'],
+  commits: ['commit'],
+}
+
+export function assumptionsOf(rule: MessageRule): readonly Assumption[] {
+  return ['storage', 'one-group', 'terms', ...needed[rule]]
+}
+
+export function needing(assumption: Assumption): MessageRule[] {
+  return messageRules.filter((rule) => needed[rule].includes(assumption))
+}
+
+/** What a definition can add to remove a doubt. */
+export type Fix =
+  /** The fields with these roles. */
+  | { readonly roles: readonly FieldRole[] }
+  /** The kind of the messages with this label, and the likely one. */
+  | { readonly label: string | undefined; readonly kind?: MessageKind }
+  | { readonly hasOneGroup: true }
+  | { readonly decodes: true }
 
 /** Why an assumption fails, as a clause. Without `fromUs`, it fails for the whole run. */
 export interface Doubt {
   readonly why: string
   readonly fromUs?: number
+  readonly fix?: Fix
 }
 
 /** What the traffic has shown of the store's habits. */
 export class Habits {
+  /** The place in requests that may name a Raft group, and the roles that two fields claim. */
+  groupMark: string | undefined
+  rivals: ReadonlyMap<FieldRole, readonly string[]> = new Map()
+  hasAppends = false
   hasGrants = false
+  /** A candidate asked a node again although it had a majority. */
+  asksAgain = false
   hasPreVotes = false
   /** A reply was recognized as that to a pre-vote without the help of its request. */
   marksPreVoteReplies = false
@@ -71,6 +115,14 @@ export class Habits {
   preVotesBehind = 0
   hasPrevious = false
   hasEntries = false
+  hasEntryTerms = false
+  /** An append followed an entry, or had a part that may hold entries. */
+  hasLog = false
+  /** A vote request had an index, and one named the term of an entry without an index. */
+  hasLastIndex = false
+  lacksLastIndex = false
+  /** A refusal had a higher term than its request. Other stores repeat the term of the request. */
+  refusesWithOwnTerm = false
   /** A new leader continued its log at the last position of its vote request. */
   agreesOnLast = false
   /** A follower refused an append without entries. Some stores accept these without a look at the log. */
@@ -88,6 +140,12 @@ export class Habits {
 export class Assumptions {
   readonly habits = new Habits()
   readonly #ended = new Map<Assumption, Doubt>()
+  /** The first doubt of each cause that leaves rules on, but hides some of their violations. */
+  readonly weakened = new Map<string, { readonly rules: readonly MessageRule[]; readonly doubt: Doubt }>()
+
+  weaken(cause: string, rules: readonly MessageRule[], doubt: Doubt): void {
+    if (!this.weakened.has(cause)) this.weakened.set(cause, { rules, doubt })
+  }
 
   /** The earliest end counts. A gap may be reported late. */
   end(assumption: Assumption, doubt: Doubt): void {
@@ -98,50 +156,62 @@ export class Assumptions {
 
   /** The first of these assumptions that does not hold at this time. */
   doubtAt(timeUs: number, assumptions: readonly Assumption[]): Doubt | undefined {
-    const doubts = assumptions.flatMap((each) => this.#ended.get(each) ?? this.#unconfirmed(each) ?? [])
+    const doubts = assumptions.flatMap(
+      (each) => this.#ended.get(each) ?? this.#ambiguous(each) ?? this.#unconfirmed(each) ?? [],
+    )
     const begin = ({ fromUs = Number.MIN_SAFE_INTEGER }: Doubt): number => fromUs
     return doubts.filter((doubt) => begin(doubt) <= timeUs).toSorted((a, b) => begin(a) - begin(b))[0]
   }
 
+  #ambiguous(assumption: Assumption): Doubt | undefined {
+    const { rivals } = this.habits
+    const role = rolesOf[assumption]?.find((each) => rivals.has(each))
+    return role && { why: `both ${rivals.get(role)?.join(' and ')} may have the role ${role}`, fix: { roles: [role] } }
+  }
+
   #unconfirmed(assumption: Assumption): Doubt | undefined {
     const { habits } = this
-    const unless = (holds: boolean, why: string) => (holds ? undefined : { why })
+    const unless = (holds: boolean, why: string, ...roles: FieldRole[]): Doubt | undefined =>
+      holds ? undefined : { why, ...(roles.length > 0 && { fix: { roles } }) }
     switch (assumption) {
+      case 'one-group':
+        if (habits.groupMark === undefined) return undefined
+        return { why: `${habits.groupMark} may name one of several Raft groups`, fix: { hasOneGroup: true } }
+      case 'appends':
+        return unless(habits.hasAppends, 'no append was recognized', 'prevIndex', 'prevTerm', 'entries')
       case 'real-votes':
         // Late replies make some elections look double, and a transfer or the first election may skip the pre-vote.
         return unless(
-          habits.doubleRounds === 0 || habits.doubleRounds < habits.singleRounds,
-          'candidates collect two majorities, so some vote requests seem to be pre-votes (audit.fields.isPre, audit.kinds.pre-vote)',
+          (habits.doubleRounds === 0 && !habits.asksAgain) || habits.doubleRounds < habits.singleRounds,
+          'candidates collect two majorities, so some vote requests seem to be pre-votes',
+          'isPre',
         )
       case 'grants':
-        return unless(habits.hasGrants, 'no granted vote was recognized (audit.fields.granted)')
+        return unless(habits.hasGrants, 'no granted vote was recognized', 'granted')
       case 'positions':
         return (
-          unless(
-            habits.hasPrevious,
-            'no previous position was recognized (audit.fields.prevIndex, audit.fields.prevTerm)',
-          ) ?? unless(habits.hasEntries, 'no entry was recognized (audit.fields.entries)')
+          this.#unconfirmed('appends') ??
+          unless(habits.hasPrevious, 'no previous position was recognized', 'prevIndex', 'prevTerm') ??
+          unless(habits.hasEntries || habits.hasLog, 'no leader sent an entry') ??
+          unless(habits.hasEntries, 'no entry was recognized', 'entries')
         )
       case 'last-position':
         return unless(
-          habits.agreesOnLast,
-          'no leader continued its log at the last position of its vote request (audit.fields.lastIndex, audit.fields.lastTerm)',
+          habits.agreesOnLast && (habits.hasLastIndex || !habits.lacksLastIndex),
+          'no leader continued its log at the last position of its vote request',
+          'lastIndex',
+          'lastTerm',
         )
       case 'acknowledgements':
         return (
-          unless(
-            habits.hasAcknowledgements,
-            'no reply surely accepted an append. Name the field that says so in audit.fields.success, even if it was guessed',
-          ) ??
-          unless(
-            4 * habits.misfits <= habits.fits,
-            'the acknowledged indexes do not fit the requests (audit.fields.match)',
-          )
+          unless(habits.hasAcknowledgements, 'no reply surely accepted an append', 'success') ??
+          unless(4 * habits.misfits <= habits.fits, 'the acknowledged indexes do not fit the requests', 'match')
         )
       case 'commits':
         return unless(
           habits.exactCommits > 0 || habits.countsCommits,
-          'no commit index was recognized (audit.fields.commit)',
+          'no commit index followed the acknowledgements',
+          'commit',
         )
       default:
         return undefined

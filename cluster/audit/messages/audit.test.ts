@@ -235,7 +235,7 @@ test('every rule has a story', () => {
   expect(new Set([...stories.map(([rule]) => rule), 'acknowledged-too-much'])).toEqual(new Set(messageRules))
 })
 
-test('a violation quotes its messages in order, with times from the start', () => {
+test('a violation quotes each reply after its request, with times from the start', () => {
   const s = new Script().begin()
   const startUs = s.nowUs
   storyOf('vote-for-stale-log')(s, true)
@@ -243,6 +243,7 @@ test('a violation quotes its messages in order, with times from the start', () =
     {
       ...{ name: 'leader-completeness', node: 'n2', timeUs: 7, term: 3, index: 13 },
       lines: [
+        { timeUs: 1, node: 'n1', to: 'n2', text: expect.stringContaining('"prevLogIndex":12') },
         { timeUs: 3, node: 'n2', to: 'n1', text: '{"term":1,"success":true}' },
         { timeUs: 5, node: 'n3', to: 'n2', text: '{"term":3,"lastLogIndex":12,"lastLogTerm":1}' },
         { timeUs: 7, node: 'n2', to: 'n3', text: '{"term":3,"granted":true}' },
@@ -319,7 +320,7 @@ describe('a rule switches itself off', () => {
     s.answer(s.append('n1', 'n2', { term: 1, prev: '0/0', entries: [1] }), true, { match: 2 })
     expect(s.audit.result().broken).toEqual([])
     expect(s.audit.result().switchedOff.map(({ why }) => why)).toContain(
-      'the acknowledged indexes do not fit the requests (audit.fields.match)',
+      'the acknowledged indexes do not fit the requests',
     )
   })
 })

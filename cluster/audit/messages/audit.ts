@@ -3,23 +3,26 @@
  * of messages proves, and `assumptions.ts` when a rule switches itself off.
  */
 import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
+import { rolesOfKind } from '../../messages/raft/roles.ts'
 import type { Gap, WireListener, WireMessage } from '../../messages/wire.ts'
 import { type AuditSettings, type MessageKind, type MessageRule, messageRules } from '../../system/audit-settings.ts'
 import type { BrokenInvariant, QuotedLine, Reading, SystemEvent } from '../../system/system.ts'
-import { rules } from '../rules.ts'
-import { assumptionsOf, type Doubt } from './assumptions.ts'
+import { factsOf, rules } from '../rules.ts'
+import { assumptionsOf, type Doubt, rolesOf } from './assumptions.ts'
+import { type BlindSpot, blindness, blindSpots } from './blind-spots.ts'
 import { Cluster, none, pushRecent, type Suspicion, termOf } from './cluster.ts'
 import { Followers } from './followers.ts'
 import { acknowledgementDelivered, leaderSent, typeOfEntry } from './leaders.ts'
-import { quoteOf } from './quote.ts'
+import { quoteEntries } from './quote.ts'
+import { Understanding } from './understanding.ts'
 import { grantDelivered, voteReplied, voteRequestDelivered, voteRequested } from './votes.ts'
 
 export interface MessageAuditResult {
   /** The first violation of each rule, in order of time. */
   readonly broken: readonly BrokenInvariant[]
   readonly readings: readonly Reading[]
-  /** The rules that were off for the whole run or from some time on, by reason. */
-  readonly switchedOff: readonly (Doubt & { readonly rules: readonly MessageRule[] })[]
+  /** The rules that were not checked in full, by reason. */
+  readonly switchedOff: readonly BlindSpot[]
   /** The number of messages, and of those that were read as Raft. */
   readonly messages: number
   readonly understood: number
@@ -45,15 +48,16 @@ export class MessageAudit implements WireListener {
   /** The first one of each rule and its assumptions. An excuse for it holds for all later ones. */
   readonly #suspicions = new Map<string, Suspicion>()
   readonly #listeners: OnSuspicion[] = []
-  /** What tells Raft groups apart: the group in messages and in events, and the path of appends on each link. */
-  readonly #groups = new Map<string, string>()
-  #firstFaultUs = Number.POSITIVE_INFINITY
+  readonly #understanding: Understanding
+  /** Why the first messages that are missing were not decoded, as a clause. */
+  #gapDetail: string | undefined
   /** The highest index of an entry that changes the members. */
   #configurationIndex = none
 
   constructor(settings: AuditSettings = {}) {
     this.#settings = settings
     this.reader = new RaftReader(settings)
+    this.#understanding = new Understanding(this.#cluster, this.reader, settings)
   }
 
   subscribe(listener: OnSuspicion): void {
@@ -66,7 +70,7 @@ export class MessageAudit implements WireListener {
     const from = (why: string): Doubt => ({ why, fromUs: event.timeUs })
     if (event.type === 'node-started') pushRecent(this.#cluster.node(event.node).startsUs, event.timeUs, 16)
     if (event.type === 'node-dead' || event.type === 'node-paused' || event.type === 'link-cut')
-      this.#firstFaultUs = Math.min(this.#firstFaultUs, event.timeUs)
+      this.#cluster.firstFaultUs = Math.min(this.#cluster.firstFaultUs, event.timeUs)
     if (event.type === 'node-dead' && this.#settings.durable === false)
       assumptions.end('storage', from(`${event.node} lost its state, which it keeps only in memory`))
     if (event.type === 'member') {
@@ -78,20 +82,22 @@ export class MessageAudit implements WireListener {
         assumptions.end('storage', from(`a fault damaged a file of ${event.node}`))
       else assumptions.end('disks', from(`the disk of ${event.node} failed`))
     }
-    if (event.type === 'trace' && event.event.type === 'role') this.#inGroup('event', event.event.group)
+    if (event.type === 'trace' && event.event.type === 'role') this.#understanding.inGroup('event', event.event.group)
   }
 
-  gap({ from, to, timeUs }: Gap): void {
+  gap({ detail, from, to, timeUs }: Gap): void {
+    this.#gapDetail ??= detail
+    this.#understanding.missed()
     this.#cluster.assumptions.end('capture', { why: `messages between ${from} and ${to} are missing`, fromUs: timeUs })
   }
 
   sent(wire: WireMessage): void {
     const cluster = this.#cluster
-    const message = this.reader.read(wire)
+    const message = this.#understanding.sent(this.reader.read(wire))
     const { kind, fields } = message
     cluster.hints.sent(message)
     if (kind === 'other') return
-    this.#inGroup('field', fields.group)
+    if (kind === 'vote') this.#mayEnter(wire.from, message)
     if (kind === 'vote-reply' || kind === 'pre-vote-reply') return voteReplied(cluster, message)
     if (kind === 'append-reply') return this.#followers.replied(message)
     const term = cluster.term(fields.term)
@@ -108,11 +114,10 @@ export class MessageAudit implements WireListener {
     message.deliveredUs = timeUs
     const { fields, kind, isYes } = message
     const node = cluster.node(wire.to)
-    const told =
-      kind === 'other'
-        ? cluster.node(wire.from).knownCommit
-        : Math.max(fields.commit ?? none, fields.otherCommit ?? none)
-    node.knownCommit = Math.max(node.knownCommit, told)
+    const mayHideCommit = kind === 'other' || (kind === 'heartbeat' && fields.otherNumber !== undefined)
+    const hidden = mayHideCommit ? cluster.node(wire.from).knownCommit : none
+    node.knownCommit = Math.max(node.knownCommit, hidden, fields.commit ?? none, fields.otherCommit ?? none)
+    if (!kind.startsWith('pre-vote')) this.#mayEnter(wire.to, message)
     if (message.isOpaque) return this.#opaqueDelivered(message)
     if (kind === 'vote-reply' && isYes !== false) return grantDelivered(cluster, message)
     if (acknowledging.has(kind) && isYes !== false) return acknowledgementDelivered(cluster, message)
@@ -124,45 +129,83 @@ export class MessageAudit implements WireListener {
 
   /** `startUs` becomes time 0. */
   result(startUs = 0): MessageAuditResult {
-    const quote = ({ wire }: RaftMessage): QuotedLine => ({ ...quoteOf(wire), timeUs: wire.sentUs - startUs })
+    const { assumptions, hints } = this.#cluster
+    const quote = (message: RaftMessage, indexes: readonly number[] = []): QuotedLine => ({
+      ...quoteEntries(message, indexes),
+      timeUs: message.wire.sentUs - startUs,
+    })
+    this.#review()
+    const kinds = this.reader.summary()
     const proven = [...this.#suspicions.values()].filter((suspicion) => this.#isProven(suspicion))
     const broken = proven
       .filter((suspicion) => proven.find(({ rule }) => rule === suspicion.rule) === suspicion)
-      .map(({ assumes: _assumes, quoted, timeUs, ...facts }) => ({
-        ...{ name: rules[facts.rule].invariant, ...facts },
-        ...{ timeUs: timeUs - startUs, lines: quoted.toSorted((a, b) => a.wire.id - b.wire.id).map(quote) },
+      .map((suspicion) => ({
+        name: rules[suspicion.rule].invariant,
+        ...factsOf(suspicion),
+        node: suspicion.node,
+        timeUs: suspicion.timeUs - startUs,
+        lines: suspicion.quoted.map((message) => quote(message, suspicion.indexes)),
+        guessed: this.#guessedFor(suspicion, kinds),
       }))
-    const doubts = this.#checkedRules().flatMap((rule) => {
-      const doubt = this.#cluster.assumptions.doubtAt(Number.POSITIVE_INFINITY, assumptionsOf(rule))
-      return doubt ? { rule, ...doubt } : []
-    })
-    const switchedOff = [...Map.groupBy(doubts, ({ why }) => why)].map(([why, all]) => {
-      const fromUs = all[0]?.fromUs
-      return { why, ...(fromUs !== undefined && { fromUs: fromUs - startUs }), rules: all.map(({ rule }) => rule) }
-    })
-    const kinds = this.reader.summary()
     const messages = kinds.reduce((sum, { count }) => sum + count, 0)
     const understood = messages - (kinds.find(({ kind }) => kind === 'other')?.count ?? 0)
-    const isProven = (hint: string) =>
-      hint === 'refused-old-position' && broken.some(({ rule }) => rule === 'acknowledged-entry-forgotten')
-    const readings = this.#groups.has(several)
-      ? []
-      : this.#cluster.hints.readings(quote).filter(({ name }) => !isProven(name))
+    const checked = messageRules.filter((rule) => !this.#settings.skip?.includes(rule))
+    const spots =
+      understood > 0
+        ? blindSpots(assumptions, checked, this.reader)
+        : [blindness(checked, this.reader, this.#gapDetail)]
+    const switchedOff = spots.map((spot) =>
+      spot.fromUs === undefined ? spot : { ...spot, fromUs: spot.fromUs - startUs },
+    )
+    const isMisleading = (hint: string): boolean =>
+      assumptions.doubtAt(
+        Number.POSITIVE_INFINITY,
+        hint === 'commit-lags' ? ['one-group', 'terms', 'commits'] : ['one-group', 'terms'],
+      ) !== undefined ||
+      (hint === 'refused-old-position' && broken.some(({ rule }) => rule === 'acknowledged-entry-forgotten'))
+    const readings = hints.readings((message) => quote(message)).filter(({ name }) => !isMisleading(name))
     const mapping = Object.fromEntries(kinds.map(({ kind, fields }) => [kind, fields]))
     const given = Object.entries(this.#settings.fields ?? {}).flatMap(([role, names]) => (names === false ? [] : role))
     const unseenRoles = given.filter((role) => !this.reader.givenRolesSeen().includes(role))
     return { broken, readings, switchedOff, messages, understood, mapping, unseenRoles }
   }
 
-  #checkedRules(): readonly MessageRule[] {
-    return messageRules.filter((rule) => !this.#settings.skip?.includes(rule))
+  #review(): void {
+    this.#understanding.review([...this.#suspicions.values()].flatMap(({ quoted }) => quoted))
+  }
+
+  /** The fields that the violation rests on, and that the definition does not name. */
+  #guessedFor({ assumes, quoted, rule }: Suspicion, kinds: readonly KindSummary[]): Record<string, string> {
+    const ofReplies = quoted.flatMap(({ isYes, kind }) => (isYes ? (rolesOfKind[kind] ?? []) : []))
+    const roles = [...[...assumptionsOf(rule), ...assumes].flatMap((each) => rolesOf[each] ?? []), ...ofReplies]
+    const given = this.reader.givenRolesSeen().filter((role) => role in (this.#settings.fields ?? {}))
+    return Object.fromEntries(
+      roles.flatMap((role) => {
+        const path = kinds.find(({ kind, fields }) => rolesOfKind[kind]?.includes(role) && role in fields)?.fields[role]
+        return path === undefined || given.includes(role) ? [] : [[role, path]]
+      }),
+    )
+  }
+
+  /** Sorts messages by time, and puts the request of each reply right before it. */
+  #withRequests(quoted: readonly RaftMessage[]): RaftMessage[] {
+    const requestOf = ({ request, wire }: RaftMessage) => request ?? this.#cluster.likelyRequests.get(wire)
+    const others = quoted.filter((message) => !quoted.some((reply) => requestOf(reply) === message))
+    return [...new Set(others.sort((a, b) => a.wire.id - b.wire.id).flatMap((each) => [requestOf(each) ?? each, each]))]
+  }
+
+  #mayEnter(id: string, { fields: { term = none } }: RaftMessage): void {
+    const node = this.#cluster.node(id)
+    node.highestTerm = Math.max(node.highestTerm, term)
   }
 
   #suspect(suspicion: Suspicion): void {
-    const { assumes, quoted, rule, timeUs } = suspicion
+    const { assumes, rule, timeUs } = suspicion
     const key = `${rule} ${assumes}`
     if (this.#suspicions.has(key) || this.#settings.skip?.includes(rule)) return
-    this.#suspicions.set(key, suspicion)
+    const quoted = this.#withRequests(suspicion.quoted)
+    this.#suspicions.set(key, { ...suspicion, quoted })
+    this.#review()
     const isProven = this.#isProven(suspicion)
     for (const listener of this.#listeners) listener({ timeUs, rule, quoted: quoted.map(({ wire }) => wire), isProven })
   }
@@ -188,30 +231,16 @@ export class MessageAudit implements WireListener {
   }
 
   #appended({ fields: { entries = [], prevIndex = 0 }, wire }: RaftMessage): void {
-    if (wire.path !== undefined && entries.length > 0)
-      this.#inGroup(`${wire.from} ${wire.to}`, wire.path.split('?', 1)[0])
     if (prevIndex + entries.length <= this.#configurationIndex) return
     const at = entries.findLastIndex((entry) => changesMembers.test(typeOfEntry(entry)))
     if (at < 0 || prevIndex + 1 + at <= this.#configurationIndex) return
     this.#configurationIndex = prevIndex + 1 + at
     // Before the first fault, such entries build the cluster. Later, the store may be removing a node by itself.
-    if (wire.sentUs > this.#firstFaultUs)
+    if (wire.sentUs > this.#cluster.firstFaultUs)
       this.#cluster.assumptions.end('members', { why: 'the members changed', fromUs: wire.sentUs })
-  }
-
-  #inGroup(source: string, group: string | undefined): void {
-    if (group === undefined) return
-    const known = this.#groups.get(source)
-    if (known === undefined) this.#groups.set(source, group)
-    else if (known !== group && !this.#groups.has(several)) {
-      this.#groups.set(several, group)
-      this.#cluster.assumptions.end('one-group', {
-        why: `the nodes run several Raft groups, such as ${known} and ${group}`,
-      })
-    }
   }
 }
 
-const acknowledging = new Set<MessageKind>(['append-reply', 'snapshot-reply', 'heartbeat-reply'])
+/** A follower may report its position in its own heartbeats. */
+const acknowledging = new Set<MessageKind>(['heartbeat', 'append-reply', 'snapshot-reply', 'heartbeat-reply'])
 const changesMembers = /conf|member|peer|voter|server/i
-const several = ''

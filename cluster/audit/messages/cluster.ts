@@ -5,6 +5,7 @@
  * delivery is an excuse for its receiver. A promise (a vote, an acknowledgement, an append) binds only the messages that
  * were surely made later: replies to later requests, and messages of a restarted process or of a higher term.
  */
+import { MessageMap } from '../../messages/message-map.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import type { MessageRule } from '../../system/audit-settings.ts'
 import type { NodeId } from '../../system/system.ts'
@@ -26,6 +27,8 @@ export interface Suspicion extends Break {
   readonly node: NodeId
   readonly timeUs: number
   readonly quoted: readonly RaftMessage[]
+  /** The entries that a quote must show. */
+  readonly indexes: readonly number[]
   /** Besides those of its rule. */
   readonly assumes: readonly Assumption[]
 }
@@ -41,6 +44,8 @@ export class Leader {
   /** The highest index that a majority may have acknowledged, and the highest that this lets the leader commit. */
   onMajority = none
   committable = none
+  /** Only replies that surely accepted known entries have raised these two. */
+  isExact = true
   /** The highest commit index that it has sent, and the index that is then surely committed. */
   announced = none
   commit: { readonly index: number; readonly message: RaftMessage } | undefined
@@ -59,6 +64,8 @@ export class Part {
   /** It asked a node again although it had a majority. */
   hasAskedAgain = false
   hasPreVoted = false
+  /** It has accepted an append. */
+  hasFollowed = false
   /** The replies that it received and that may grant a vote, by voter. */
   readonly grants = new Map<NodeId, RaftMessage>()
   /** The vote requests that it received, by candidate: the one with the most complete log. */
@@ -101,6 +108,10 @@ export class Node {
   led = none
   /** The highest index that it may know to be committed. */
   knownCommit = none
+  /** The last entry that it received from the leader that made it. With three voters, these two are a majority. */
+  sharedWithMaker = none
+  /** The highest term that it may have entered. */
+  highestTerm = none
   /** It may hold any entry at these indexes: those of snapshots, and of entries whose term is unknown. */
   readonly anyEntries = new Ranges()
   /** It may hold any entry up to this term, as it received a message that was not understood. */
@@ -132,6 +143,9 @@ export class Cluster {
   committed = none
   /** The first commit index of the run. Every node may have it from the setup. */
   initialCommit = none
+  firstFaultUs = Number.POSITIVE_INFINITY
+  /** For quotes: the request that fits a reply which the transport does not pair. */
+  readonly likelyRequests = new MessageMap<RaftMessage>()
   readonly #nodes = new Map<NodeId, Node>()
   readonly #onSuspicion: (suspicion: Suspicion) => void
   #forgotten = none
@@ -142,6 +156,10 @@ export class Cluster {
 
   get majority(): number {
     return majorityOf(this.voters.size)
+  }
+
+  get nodeCount(): number {
+    return this.#nodes.size
   }
 
   node(id: NodeId): Node {
@@ -176,11 +194,16 @@ export class Cluster {
   }
 
   /** The last message is the one that breaks the rule. */
-  suspect(broken: Break | undefined, quoted: readonly RaftMessage[], assumes: readonly Assumption[] = []): void {
+  suspect(
+    broken: (Break & { readonly otherIndex?: number }) | undefined,
+    quoted: readonly RaftMessage[],
+    assumes: readonly Assumption[] = [],
+  ): void {
     const last = quoted.at(-1)
     if (broken?.rule === undefined || last === undefined) return
     const { from: node, sentUs: timeUs } = last.wire
-    this.#onSuspicion({ ...factsOf(broken), rule: broken.rule, node, timeUs, quoted, assumes })
+    const indexes = [broken.index ?? [], broken.otherIndex ?? []].flat()
+    this.#onSuspicion({ ...factsOf(broken), rule: broken.rule, node, timeUs, quoted, indexes, assumes })
   }
 }
 

@@ -1,13 +1,16 @@
 /** The rules of what a follower accepts and refuses. Raft 5.3. */
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import type { NodeId } from '../../system/system.ts'
+import { needing } from './assumptions.ts'
 import { type Cluster, isPromise, none, pushRecent, type Term, termOf } from './cluster.ts'
 import { mayHold } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
 import { endOf, realEntries, revealAppend } from './leaders.ts'
+import { Prefixes } from './prefixes.ts'
 import { checkTerm } from './votes.ts'
 
 const maxAppends = 64
+const ofHoldings = ['accepted-without-previous-entry', 'invented-entry'] as const
 
 /** The latest appends that one node received from another, for replies that the transport does not pair. */
 class Inbox {
@@ -32,6 +35,7 @@ class Inbox {
 
 export class Followers {
   readonly #cluster: Cluster
+  readonly #prefixes = new Prefixes()
   /** By receiver and sender. */
   readonly #inboxes = new Map<NodeId, Map<NodeId, Inbox>>()
 
@@ -51,9 +55,19 @@ export class Followers {
       node.lastSnapshotUs = timeUs
       // A snapshot has only committed entries.
       node.knownCommit = Math.max(node.knownCommit, fields.snapshotIndex ?? cluster.node(wire.from).knownCommit)
-      node.anyEntries.add(none, end)
-      return
+      if (fields.snapshotIndex !== undefined) return node.anyEntries.add(none, end)
+      node.anyEntriesUpToTerm = Math.max(node.anyEntriesUpToTerm, term.election.term)
+      const fix = { roles: ['snapshotIndex', 'snapshotTerm'] } as const
+      const rules = [...ofHoldings, 'acknowledged-too-much', ...needing('commits')] as const
+      return cluster.assumptions.weaken('snapshots', rules, {
+        why: 'the last index of a snapshot was not recognized',
+        fromUs: timeUs,
+        fix,
+      })
     }
+    // Some stores send their snapshot within an append.
+    if (fields.snapshotIndex) node.anyEntries.add(none, fields.snapshotIndex)
+    if (entryTerms.at(-1) === fields.term) node.sharedWithMaker = Math.max(node.sharedWithMaker, end)
     const inbox = this.#inbox(wire.to, wire.from)
     cluster.hints.appendDelivered(inbox.appends.at(-1), request)
     inbox.add(request)
@@ -69,7 +83,12 @@ export class Followers {
   replied(reply: RaftMessage): void {
     const term = this.#cluster.term(termOf(reply))
     this.#cluster.habits.hasAcknowledgements ||= reply.isYes === true
+    this.#cluster.habits.refusesWithOwnTerm ||= (reply.fields.term ?? none) > (reply.request?.fields.term ?? Number.NaN)
     if (term === undefined) return
+    if (reply.isYes === undefined && (reply.fields.success ?? reply.fields.match) !== undefined) {
+      const doubt = { why: 'some replies to appends had no clear answer', fix: { roles: ['success'] } } as const
+      this.#cluster.assumptions.weaken('answers', ['term-went-back', ...needing('acknowledgements')], doubt)
+    }
     if (isPromise(reply)) this.#accepted(reply, term)
     else if (reply.isYes === false) this.#refused(reply, term)
   }
@@ -82,14 +101,21 @@ export class Followers {
     if (reply.request === undefined && part.firstRequestUs === undefined) return
     checkTerm(cluster, reply, reply.request?.deliveredUs ?? part.firstRequestUs)
     if (leader?.node !== to || leader.isAmbiguous) return
+    part.hasFollowed = true
     const match = matchOf(reply)
+    if (reply.request === undefined && match === undefined && part.covered > 0) {
+      const doubt = { why: 'some replies did not say which entries they accept', fix: { roles: ['match'] } } as const
+      cluster.assumptions.weaken('matches', needing('acknowledgements'), doubt)
+    }
     const request = reply.request ?? this.#requestEndingAt(match, reply, leader.term)
     if (reply.request === undefined && match !== undefined) cluster.habits[request ? 'fits' : 'misfits']++
     if (match !== undefined && match > Math.max(part.covered, cluster.node(from).knownCommit))
-      return this.#tooMuch(reply, term, match)
+      this.#tooMuch(reply, term, match)
     const previous = request && previousOf(request)
     if (request === undefined || previous === undefined) return
+    cluster.likelyRequests.set(reply.wire, request)
     const count = realEntries(request)
+    const stored = reply.request ? Math.min(count, this.#prefixes.stored(request, reply)) : count
     // Some stores accept a heartbeat without a look at the log. But a leader must believe an index that is all it gets.
     const isVouched = count > 0 || (reply.request === undefined && request.entryTerms.length === 0)
     if (!isVouched) return
@@ -104,7 +130,7 @@ export class Followers {
       } as const
       return cluster.suspect(broken, [request, reply])
     }
-    const index = Math.min(previous.index + count, match ?? reply.fields.lastIndex ?? Number.POSITIVE_INFINITY)
+    const index = Math.min(previous.index + stored, match ?? reply.fields.lastIndex ?? Number.POSITIVE_INFINITY)
     if (index > (part.acknowledgements.at(-1)?.index ?? none)) pushRecent(part.acknowledgements, { index, reply }, 16)
   }
 
@@ -124,7 +150,10 @@ export class Followers {
     const number = term.election.term
     const sentence = `${from} acknowledged entry ${index} in term ${number}, but the requests of that leader had reached only entry ${term.of(from).covered}`
     if (reply.request) return this.#cluster.hints.add('reply-fits-no-request', () => sentence, [reply.request, reply])
-    const last = this.#inbox(from, to).appends.slice(-1)
+    const { appends } = this.#inbox(from, to)
+    const last = appends.slice(-1)
+    if (reply.wire.request || echoesId(reply, appends))
+      return this.#cluster.hints.add('reply-fits-no-request', () => sentence, [...last, reply])
     this.#cluster.suspect({ rule: 'acknowledged-too-much', term: number, index, sentence }, [...last, reply])
   }
 
@@ -141,6 +170,13 @@ export class Followers {
     const inbox = this.#inbox(from, to)
     const requests = reply.request ? [reply.request] : inbox.refusedBy(reply)
     const [request] = requests
+    if (request === undefined && (reply.fields.refusedIndex === undefined || reply.fields.round === undefined)) {
+      const doubt = {
+        why: 'some refusals did not say which request they mean',
+        fix: { roles: [reply.fields.refusedIndex === undefined ? 'refusedIndex' : 'round'] },
+      } as const
+      cluster.assumptions.weaken('refusals', ['acknowledged-entry-forgotten', 'leader-contradicts-itself'], doubt)
+    }
     const likely = request ?? inbox.appends.at(-1)
     if (likely?.fields.term === leader.term) cluster.hints.appendRefused(likely, reply)
     const previous = request && previousOf(request)
@@ -151,6 +187,8 @@ export class Followers {
       revealAppend(cluster, leader, request)
     }
     const node = cluster.node(from)
+    // A node in a higher term refuses each request, and may repeat the term of that request.
+    if (node.highestTerm > leader.term && !cluster.habits.refusesWithOwnTerm) return
     const madeAfterUs = Math.max(request.deliveredUs ?? none, node.startOf(reply))
     const held = term
       .of(from)
@@ -188,6 +226,13 @@ export class Followers {
     this.#inboxes.set(receiver, (this.#inboxes.get(receiver) ?? new Map<NodeId, Inbox>()).set(sender, inbox))
     return inbox
   }
+}
+
+/** Whether an unread value of a reply is that of exactly one request, so that the leader may pair them. */
+function echoesId(reply: RaftMessage, appends: readonly RaftMessage[]): boolean {
+  const has = ({ fields }: RaftMessage, id: unknown): boolean => fields.unread.some(({ value }) => value === id)
+  const ids = reply.fields.unread.filter(({ value }) => value !== reply.wire.from && value !== reply.wire.to)
+  return ids.some(({ value }) => appends.filter((append) => has(append, value)).length === 1)
 }
 
 function previousOf({ fields: { prevIndex, prevTerm } }: RaftMessage): Position | undefined {

@@ -36,6 +36,7 @@ interface Hint {
 interface Committing {
   readonly term: number
   readonly committable: number
+  readonly isExact: boolean
 }
 
 export class Hints {
@@ -103,8 +104,8 @@ export class Hints {
     this.add('candidate-voted-for-another', sentence, [candidacy, reply])
   }
 
-  commitAnnounced({ term, committable }: Committing, append: RaftMessage, commit: number): void {
-    if (commit >= committable) {
+  commitAnnounced({ term, committable, isExact }: Committing, append: RaftMessage, commit: number): void {
+    if (commit >= committable || !isExact) {
       if (this.#lagging?.term === term) this.#lagging = undefined
       return
     }

@@ -12,6 +12,7 @@ const manyCommits = 10
 export function leaderSent(cluster: Cluster, message: RaftMessage, term: Term): void {
   const { fields, kind, wire } = message
   if (kind === 'snapshot' && term.leader?.node !== wire.from) return
+  cluster.habits.hasAppends = true
   checkTerm(cluster, message)
   const conflict = term.election.led(wire.from, message)
   const isFirst = term.leader === undefined
@@ -48,6 +49,8 @@ export function revealAppend(cluster: Cluster, leader: Leader, append: RaftMessa
   const { habits } = cluster
   habits.hasPrevious ||= prevIndex !== undefined && prevTerm !== undefined
   habits.hasEntries ||= entryTerms.length > 0
+  habits.hasEntryTerms ||= entryTerms[0] !== undefined
+  habits.hasLog ||= (prevTerm ?? 0) > 0 || append.fields.unread.some(({ shape }) => shape !== 'scalar')
   const count = realEntries(append)
   // If no follower looks at the position in a heartbeat, it may be anything.
   if (prevIndex === undefined || (count === 0 && !habits.checksHeartbeats)) return
@@ -89,7 +92,10 @@ function reveal(
   const both = `${entryText(other)} and ${entryText({ index, term })}`
   const sentence = `${leader.node}, the leader of term ${leader.term}, described its log with ${both}, but no log can hold both`
   const quoted = other.message === message ? [message] : [other.message, message]
-  cluster.suspect({ rule: 'leader-contradicts-itself', term: leader.term, index, sentence }, quoted)
+  cluster.suspect(
+    { rule: 'leader-contradicts-itself', term: leader.term, index, otherIndex: other.index, sentence },
+    quoted,
+  )
 }
 
 /** `committed-entry-replaced`. A later leader has every committed entry, and no leader commits an entry of a later term. */
@@ -117,6 +123,8 @@ export function acknowledgementDelivered(cluster: Cluster, reply: RaftMessage): 
   if (index <= (leader.acknowledged.get(wire.from)?.index ?? none)) return
   leader.acknowledged.set(wire.from, { index, reply })
   if (index <= leader.committable) return
+  leader.isExact &&=
+    reply.isYes === true && (index === reply.fields.match || (request?.kind === 'append' && index === endOf(request)))
   leader.onMajority = storedBy(leader, cluster.majority - 1)
   const isOld = (cluster.termAt(leader.term, leader.onMajority) ?? leader.term) < leader.term
   // An entry that every voter has may be committed, even if it is from an older term. Raft 5.4.2.
@@ -131,7 +139,7 @@ export function acknowledgementDelivered(cluster: Cluster, reply: RaftMessage): 
 function claimOf({ fields, kind, request }: RaftMessage): number {
   const { match, lastIndex, otherNumber } = fields
   const isBare = kind === 'append-reply' && request === undefined && match === undefined
-  if (isBare || (kind !== 'append-reply' && kind !== 'heartbeat-reply')) return Number.POSITIVE_INFINITY
+  if (isBare || (kind !== 'append-reply' && !kind.startsWith('heartbeat'))) return Number.POSITIVE_INFINITY
   return match ?? Math.max(lastIndex ?? none, otherNumber ?? none)
 }
 
@@ -146,10 +154,18 @@ function storedBy({ acknowledged }: Leader, followers: number): number {
   return best
 }
 
-/** The highest index that a request may reach. An encoding may omit an index 0. */
+/**
+ * The highest index that a request may reach. An encoding may omit an index 0. A snapshot has only committed entries, so it
+ * justifies no commit beyond the numbers in it.
+ */
 export function endOf({ kind, fields, entryTerms }: RaftMessage): number {
-  if (kind === 'snapshot') return fields.snapshotIndex ?? Number.POSITIVE_INFINITY
+  if (kind === 'snapshot') return fields.snapshotIndex ?? highestIn(fields)
   return kind === 'append' ? (fields.prevIndex ?? 0) + entryTerms.length : none
+}
+
+function highestIn({ lastIndex = 0, prevIndex = 0, otherNumber = 0, unread }: RaftMessage['fields']): number {
+  const hasEntries = unread.some(({ shape, value }) => shape === 'sealed' && Array.isArray(value))
+  return hasEntries ? Number.POSITIVE_INFINITY : Math.max(lastIndex, prevIndex, otherNumber)
 }
 
 /**
@@ -159,9 +175,12 @@ export function endOf({ kind, fields, entryTerms }: RaftMessage): number {
 function checkCommit(cluster: Cluster, leader: Leader, message: RaftMessage, announced: number): void {
   cluster.hints.commitAnnounced(leader, message, announced)
   if (announced <= leader.announced) return
-  leader.announced = announced
   const { habits } = cluster
   const node = cluster.node(leader.node)
+  // A follower of three nodes may commit an entry on receipt, and then begins its own term with that commit index.
+  if (leader.announced === none && cluster.majority === 2 && announced <= node.sharedWithMaker)
+    node.knownCommit = Math.max(node.knownCommit, announced)
+  leader.announced = announced
   // The first commit index of the run comes from the setup, and a single voter needs no acknowledgement.
   const isFree = cluster.committed === none || cluster.majority === 1
   if (!isFree && announced === node.knownCommit && announced === leader.committable) habits.exactCommits++

@@ -1,5 +1,6 @@
 /** Quotes a message in one line. */
 import { isSecretName, masked } from '../../base/secrets.ts'
+import type { RaftMessage } from '../../messages/raft/reader.ts'
 import type { WireMessage } from '../../messages/wire.ts'
 import type { QuotedLine } from '../../system/system.ts'
 
@@ -7,11 +8,28 @@ const maxItems = 2
 const maxString = 40
 const maxLine = 400
 
-export function quoteOf({ body, from, id, path, sentUs, status, to }: WireMessage): QuotedLine {
+/** Quotes the entries at these indexes instead of the first one. */
+export function quoteEntries(
+  { fields: { entries = [], prevIndex = 0 }, wire }: RaftMessage,
+  indexes: readonly number[],
+): QuotedLine {
+  const places = [...new Set(indexes)].map((index) => index - prevIndex - 1).filter((at) => at in entries)
+  if (places.length === 0) return quoteOf(wire)
+  const shown: unknown[] = []
+  let next = 0
+  for (const at of [...places.sort((a, b) => a - b), entries.length]) {
+    if (at > next) shown.push(`… ${at - next} more`)
+    shown.push(...entries.slice(at, at + 1))
+    next = at + 1
+  }
+  return quoteOf(wire, (key, value) => (value === entries ? shown : brief(key, value)))
+}
+
+export function quoteOf({ body, from, id, path, sentUs, status, to }: WireMessage, shorten = brief): QuotedLine {
   const parts = [
     path ?? [],
     status === undefined || status === 200 ? [] : `status ${status}`,
-    JSON.stringify(body, brief) ?? [],
+    JSON.stringify(body, shorten) ?? [],
   ]
   return { timeUs: sentUs, node: from, to, messageId: id, text: cut(parts.flat().join(' '), maxLine) }
 }

@@ -1,6 +1,7 @@
 /** The rules of terms and votes. Raft 5.1, 5.2 and 5.4.1. */
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import { termWentBack, withoutMajority } from '../elections.ts'
+import { needing } from './assumptions.ts'
 import { type Cluster, isPromise, none, pushRecent, type Term, termOf } from './cluster.ts'
 import { isBehind, mayHold, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
@@ -45,6 +46,8 @@ export function voteRequested(cluster: Cluster, request: RaftMessage, term: Term
   const { habits } = cluster
   const [part, number] = [term.of(from), term.election.term]
   cluster.voters.add(from)
+  habits.hasLastIndex ||= request.fields.lastIndex !== undefined
+  habits.lacksLastIndex ||= request.fields.lastIndex === undefined && Boolean(request.fields.lastTerm)
   if (request.kind === 'pre-vote') {
     habits.hasPreVotes = true
     part.hasPreVoted = true
@@ -55,6 +58,7 @@ export function voteRequested(cluster: Cluster, request: RaftMessage, term: Term
       habits[isBehind ? 'preVotesBehind' : 'preVotesAhead']++
     part.candidacy ??= request
     part.hasAskedAgain ||= part.asked.has(to) && part.grants.size + 1 >= cluster.majority
+    habits.asksAgain ||= part.hasAskedAgain
     part.asked.add(to)
     cluster.node(from).campaigned = Math.max(cluster.node(from).campaigned, number)
   }
@@ -100,15 +104,26 @@ export function voteReplied(cluster: Cluster, reply: RaftMessage): void {
   }
   habits.hasGrants ||= reply.isYes === true
   if (reply.isYes && (reply.fields.term ?? Number.NaN) < (reply.request?.fields.term ?? Number.NaN)) {
-    const why =
-      'a node granted a vote without entering its term, so some vote requests seem to be pre-votes (audit.fields.isPre, audit.kinds.pre-vote)'
-    cluster.assumptions.end('real-votes', { why })
+    const why = 'a node granted a vote without entering its term, so some vote requests seem to be pre-votes'
+    cluster.assumptions.end('real-votes', { why, fix: { roles: ['isPre'] } })
   }
   // A reply that has neither a request nor a mark may be that to a pre-vote.
   const mayBePre = reply.request === undefined && habits.hasPreVotes && !habits.marksPreVoteReplies
   const term = cluster.term(termOf(reply))
   const request = reply.request ?? term?.of(from).voteRequests.get(to)
+  if (reply.isYes !== false && (mayBePre || reply.isYes === undefined) && reply.fields.term !== undefined) {
+    const doubt = mayBePre
+      ? ({ why: 'the replies to votes and to pre-votes look alike', fix: { roles: ['isPre'] } } as const)
+      : ({ why: 'some replies to votes had no clear answer', fix: { roles: ['granted'] } } as const)
+    cluster.assumptions.weaken('votes', ['term-went-back', ...needing('grants')], doubt)
+  }
+  if (reply.isYes && !mayBePre && request === undefined && cluster.node(to).campaigned === none) {
+    const why =
+      'a vote went to a node that was not seen to ask for it, so the receiver of a vote may not be its candidate'
+    cluster.assumptions.end('real-votes', { why })
+  }
   if (!isPromise(reply) || mayBePre || term === undefined || request === undefined) return
+  cluster.likelyRequests.set(reply.wire, request)
   // A repeated vote promises nothing new, and needs no new look at the log.
   if (term.election.votes.get(from)?.candidate === to) return
   checkTerm(cluster, reply, reply.request?.deliveredUs)
@@ -147,7 +162,14 @@ export function elected(cluster: Cluster, first: RaftMessage, term: Term): void 
   const { candidacy, grants, hasAskedAgain } = term.of(from)
   const before = cluster.terms.get(number - 1)
   const earlier = before?.leader?.node === from ? undefined : before?.parts.get(from)
-  const broken = withoutMajority({ node: from, term: number, votes: grants.size + 1, voters: cluster.voters.size })
+  const voters = cluster.voters.size
+  const broken = withoutMajority({
+    node: from,
+    term: number,
+    votes: grants.size + 1,
+    voters,
+    mayBeMore: voters < cluster.nodeCount,
+  })
   if (broken && candidacy === undefined) {
     const sentence = `${broken.sentence}. It never asked for votes in that term`
     const stale = earlier?.candidacy ? [earlier.candidacy, ...earlier.grants.values()] : []

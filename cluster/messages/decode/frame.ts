@@ -25,6 +25,8 @@ export interface Frame {
 export interface Exchange {
   readonly method: string
   readonly path: string
+  /** Those of the request, as lines. */
+  readonly headers: string
   status?: number
   /** The number of messages that the opener has sent in it. */
   requestCount: number

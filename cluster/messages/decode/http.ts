@@ -12,7 +12,7 @@ export function* readRequests(direction: Direction): Reading {
     const head = yield* input.textUntil('\r\n\r\n', headBytesAtMost)
     const [, method, path] = /^\s*([A-Z]+) (\S+) HTTP\/1\.[01]/.exec(head) ?? []
     if (method === undefined || path === undefined) throw new Undecodable('a request is not valid HTTP')
-    const exchange: Exchange = { method, path, requestCount: 0 }
+    const exchange: Exchange = { method, path, headers: head, requestCount: 0 }
     addExchange(direction, number, exchange)
     const headers = headersOf(head)
     yield* readBody(direction, { exchange }, { length: 0, ...headers })

@@ -73,7 +73,10 @@ function* headerBlock(input: Input, first: Http2Frame): Reading<Buffer> {
 function openStream(direction: Direction, id: number, headers: ReadonlyMap<string, string>): Stream {
   const [method = '', path = '', contentType] = [':method', ':path', 'content-type'].map((name) => headers.get(name))
   const isGrpc = contentType?.startsWith('application/grpc') ?? false
-  if (direction.isFromOpener) addExchange(direction, id, { method, path, requestCount: 0, isStreaming: isGrpc })
+  if (direction.isFromOpener) {
+    const lines = [...headers].map(([name, value]) => `${name}: ${value}`).join('\n')
+    addExchange(direction, id, { method, path, headers: lines, requestCount: 0, isStreaming: isGrpc })
+  }
   return {
     isGrpc,
     contentType,

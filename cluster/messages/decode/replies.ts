@@ -6,7 +6,15 @@ import { isObject } from '../../base/schema.ts'
 import type { Decoded } from '../formats.ts'
 import type { WireMessage } from '../wire.ts'
 
-export type Ids = Pick<Decoded, 'id' | 'replyTo'>
+export interface Ids extends Pick<Decoded, 'id' | 'replyTo'> {
+  /** `replyTo` may be no echo, but the number that the sender gives to each of its messages. */
+  readonly mayBeCounter?: boolean
+}
+
+export interface Pair {
+  readonly request: WireMessage
+  readonly isGuessed: boolean
+}
 
 interface OpenRequest {
   readonly message: WireMessage
@@ -17,13 +25,23 @@ interface OpenRequest {
 /** Beyond these limits, the oldest requests are forgotten. Each counts as at least a kilobyte. */
 const bytesAtMost = 16 * 2 ** 20
 const requestsPerIdAtMost = 4
+/** After so many replies that skipped a number and still named a request, the ids are known to be echoes. */
+const manySkips = 16
 
 export class OpenRequests {
   readonly #byId = new Map<string, OpenRequest[]>()
   #bytes = 0
+  /** By link of the requests: the one that arrived last, and the number in the last reply. */
+  readonly #latest = new Map<string, WireMessage>()
+  readonly #lastNumbers = new Map<string, number>()
+  #skips = 0
+  /** A reply has had a number that no open request had. */
+  #hasCounters = false
 
   delivered(id: string | number, request: OpenRequest): void {
-    const key = `${request.message.from} ${request.message.to} ${id}`
+    const link = `${request.message.from} ${request.message.to}`
+    const key = `${link} ${id}`
+    this.#latest.set(link, request.message)
     const others = (this.#byId.get(key) ?? []).filter(({ message }) => message !== request.message)
     this.#set(key, [...others, request].slice(-requestsPerIdAtMost))
     if (this.#bytes <= bytesAtMost) return
@@ -33,9 +51,26 @@ export class OpenRequests {
     }
   }
 
+  /**
+   * Two counters stay in step only while each request gets its reply. After a lost request, a reply names none. After an
+   * ignored one, each reply names an older request than the latest.
+   */
+  take({ replyTo, mayBeCounter }: Ids, reply: Pick<WireMessage, 'from' | 'to'>, connection: object): Pair | undefined {
+    if (replyTo === undefined) return undefined
+    const link = `${reply.to} ${reply.from}`
+    const isEcho = !mayBeCounter || this.#skips >= manySkips
+    this.#hasCounters ||= !isEcho && !this.#byId.has(`${link} ${replyTo}`)
+    const request = this.#takeOnly(`${link} ${replyTo}`, connection)
+    if (request === undefined || isEcho) return request && { request, isGuessed: false }
+    if (this.#hasCounters) return undefined
+    const number = Number(String(replyTo).replace(/^\D*/, ''))
+    if (number > (this.#lastNumbers.get(link) ?? number) + 1) this.#skips++
+    this.#lastNumbers.set(link, number)
+    return { request, isGuessed: this.#latest.get(link) !== request }
+  }
+
   /** Ids often start again on each connection, so requests on the reply's own connection come first. */
-  take(id: string | number, reply: Pick<WireMessage, 'from' | 'to'>, connection: object): WireMessage | undefined {
-    const key = `${reply.to} ${reply.from} ${id}`
+  #takeOnly(key: string, connection: object): WireMessage | undefined {
     const all = this.#byId.get(key) ?? []
     const own = all.filter((request) => request.connection === connection)
     const [found, second] = own.length > 0 ? own : all
@@ -74,7 +109,8 @@ export function idsIn(body: unknown): Ids {
     if (ownRank > rank) [id, rank] = [value, ownRank]
   }
   if (id === undefined) return {}
-  return looksLikeReply(body) ? { replyTo: id } : { id }
+  if (!looksLikeReply(body)) return { id }
+  return { replyTo: id, mayBeCounter: !('jsonrpc' in body) && /^\D*\d+$/.test(String(id)) }
 }
 
 function looksLikeReply(body: Readonly<Record<string, unknown>>, depth = 0): boolean {

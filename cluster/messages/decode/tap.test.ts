@@ -195,6 +195,24 @@ test.each<[string, [string, object][], (number | undefined)[]]>([
     [undefined, undefined, undefined, 1],
   ],
   [
+    'each node numbers its own messages',
+    [
+      ['n1 a', { id: 2 }],
+      ['n2 b', { id: 1, success: true }],
+      ['n1 a', { id: 4 }],
+      ['n2 b', { id: 2, success: true }],
+    ],
+    [undefined, undefined, undefined, undefined],
+  ],
+  [
+    'a batch of JSON-RPC',
+    [
+      ['n1 a', [1, 2].map((id) => ({ jsonrpc: '2.0', id, params: { term: 1, prevIndex: id } }))],
+      ['n2 a', [2, 1].map((id) => ({ jsonrpc: '2.0', id, result: { term: 1, success: true } }))],
+    ],
+    [undefined, undefined, 1, 0],
+  ],
+  [
     'a request that has not arrived',
     [
       ['n1 cut', { id: 1 }],
@@ -222,6 +240,17 @@ test('the framing alone tells where whole requests end', () => {
   const requests = [post('{}'), 'PUT / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n']
   framing.push(Buffer.from(`${requests.join('')}GET /`))
   expect([framing.transport, ends]).toEqual(['http', [requests[0]!.length, requests.join('').length]])
+})
+
+test('when Socket.IO polls, an event is paired with its acknowledgement, and not with the response of HTTP', () => {
+  const http = (head: string, body: string) => `${head}\r\nContent-Length: ${body.length}\r\n\r\n${body}`
+  const { messages } = decoded([
+    ['n1', http('POST /socket.io/?EIO=4 HTTP/1.1', '427["vote",{}]')],
+    ['n2', http('HTTP/1.1 200 OK', 'ok')],
+    ['n1', http('GET /socket.io/?EIO=4 HTTP/1.1', '')],
+    ['n2', http('HTTP/1.1 200 OK', '437[{}]')],
+  ])
+  expect(messages.map(({ request }) => request)).toEqual([undefined, undefined, undefined, 0])
 })
 
 test('`decode` reads a binary stream, and pairs its replies', () => {

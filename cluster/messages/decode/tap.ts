@@ -1,25 +1,30 @@
 /** Turns the bytes of the connections between nodes into whole messages, and tells when each was delivered. */
-import type { NodeId } from '../../system/operation.ts'
 import type { Decoded, MessageFormats } from '../formats.ts'
+import { Batches } from '../raft/batches.ts'
 import type { Tap, TappedConnection, WireListener, WireMessage } from '../wire.ts'
 import { callDecode, type Decoders, messagesIn, type Side } from './bodies.ts'
 import type { Exchange, Frame } from './frame.ts'
 import { Framing } from './framing.ts'
 import { messageBytesAtMost, Undecodable } from './input.ts'
 import { protobufDecoder } from './protobuf.ts'
-import { idsIn, OpenRequests } from './replies.ts'
+import { type Ids, idsIn, OpenRequests } from './replies.ts'
 
 /** The listener gets at most one gap of each kind for each link. */
-export function decodingTap(listener: WireListener, { decode, proto }: MessageFormats = {}): Tap {
+export function decodingTap(
+  listener: WireListener,
+  { decode, proto }: MessageFormats = {},
+  batches = new Batches(),
+): Tap {
   const decoders = { decode, protobuf: proto === undefined ? undefined : protobufDecoder([proto].flat()) }
-  const run: Run = { listener, decoders, requests: new OpenRequests(), gaps: new Set(), nextId: 0 }
-  return { open: (from, to, timeUs) => openConnection(run, from, to, timeUs) }
+  const run: Run = { listener, decoders, batches, requests: new OpenRequests(), gaps: new Set(), nextId: 0 }
+  return { open: (from, to, openedUs, port) => openConnection({ run, openedUs, port, state: {} }, { from, to }) }
 }
 
 /** What all connections share. */
 interface Run {
   readonly listener: WireListener
   readonly decoders: Decoders
+  readonly batches: Batches
   readonly requests: OpenRequests
   readonly gaps: Set<string>
   nextId: number
@@ -28,12 +33,12 @@ interface Run {
 interface Connection {
   readonly run: Run
   readonly openedUs: number
+  readonly port: number | undefined
   /** For the definition's `decode`. It also identifies the connection. */
   readonly state: Record<string, unknown>
 }
 
-function openConnection(run: Run, from: NodeId, to: NodeId, openedUs: number): TappedConnection {
-  const connection = { run, openedUs, state: {} }
+function openConnection(connection: Connection, { from, to }: Pick<WireMessage, 'from' | 'to'>): TappedConnection {
   const forward = new Stream(connection, { from, to })
   const backward = new Stream(connection, { from: to, to: from }, forward)
   return {
@@ -64,6 +69,7 @@ class Stream {
   readonly #inFlight: InFlight[] = []
   #deliveredBytes = 0
   #timeUs = 0
+  #first: WireMessage | undefined
 
   constructor(connection: Connection, link: Pick<WireMessage, 'from' | 'to'>, opposite?: Stream) {
     const { decode } = connection.run.decoders
@@ -108,30 +114,42 @@ class Stream {
       if (!(error instanceof Undecodable)) throw error
       this.#gap(error)
     }
-    for (const content of contents) this.#send(frame, content)
+    for (const content of contents) {
+      const bodies = this.#connection.run.batches.split(content.body)
+      // The transport does not say which message of a batch is the reply.
+      if (bodies && bodies.length > 1 && frame.exchange) frame.exchange.request = undefined
+      for (const each of bodies?.map((body) => ({ ...content, body })) ?? [content]) this.#send(frame, each)
+    }
     // The receiver may have had the whole body before the transport showed that it was complete.
     this.delivered(0, this.#timeUs)
   }
 
   #send({ exchange, status, readableAt, payload }: Frame, content: Decoded): void {
-    const { run, openedUs, state } = this.#connection
+    const { run, openedUs, port, state } = this.#connection
     const { isFromOpener } = this.#side
     const { from, to } = this.#link
     const { body, type } = content
-    const isResponse = exchange !== undefined && !isFromOpener
-    const { id, replyTo } = (content.id ?? content.replyTo) === undefined ? idsIn(body) : content
-    const byId = replyTo === undefined ? undefined : run.requests.take(replyTo, this.#link, state)
-    const request = (isResponse ? takeRequest(exchange) : undefined) ?? byId
-    const path = type ?? (isResponse ? undefined : exchange?.path)
+    // When Socket.IO polls, HTTP only carries its packets.
+    const isResponse = exchange !== undefined && !isFromOpener && !exchange.path.includes('EIO=')
+    const ids: Ids = (content.id ?? content.replyTo) === undefined ? idsIn(body) : content
+    const byId = run.requests.take(ids, this.#link, state)
+    const byTransport = isResponse ? takeRequest(exchange) : undefined
+    const request = byTransport ?? byId?.request
+    const path = type ?? (isFromOpener ? exchange?.path : undefined)
     const message: Mutable<WireMessage> = { id: run.nextId++, from, to, sentUs: this.#timeUs, openedUs, body }
     if (path !== undefined) message.path = path
     if (status !== undefined) message.status = status
     if (request !== undefined) message.request = request
+    if (byTransport === undefined && byId?.isGuessed) message.isPairGuessed = true
+    if (isFromOpener && port !== undefined) message.port = port
+    if (isFromOpener && !exchange && this.#first) message.greeting = this.#first
+    this.#first ??= message
     if (exchange && isFromOpener) {
+      message.headers = exchange.headers
       exchange.requestCount++
       exchange.request = message
     }
-    this.#inFlight.push({ message, readableAt, id: isResponse ? undefined : id, bytes: payload.length })
+    this.#inFlight.push({ message, readableAt, id: isResponse ? undefined : ids.id, bytes: payload.length })
     run.listener.sent(message)
     if (readableAt - (this.#inFlight[0]?.readableAt ?? 0) > messageBytesAtMost) {
       this.#inFlight.splice(0, this.#inFlight.length >> 1)

@@ -1,7 +1,9 @@
-/** Finds the fields of Raft in a message by their names, in any envelope and any spelling. */
+/** Finds the fields of Raft in a message, in any envelope. It also reports what it could not read, or read in two ways. */
+import { isSecretName } from '../../base/secrets.ts'
 import type { FieldRole, RaftMapping } from '../../system/audit-settings.ts'
+import { plain, Roles, valueAs, wholeNumber } from './roles.ts'
 
-/** The fields of one message. `type` joins all fields that name its kind. */
+/** The fields of one message. `type` has a line for each field that names its kind. */
 export interface Fields {
   type: string | undefined
   term: number | undefined
@@ -31,84 +33,70 @@ export interface Fields {
   otherNumber: number | undefined
   /** A field without a role is a boolean, which may be inverted, or a word such as `rejected`. */
   mayRefuse: boolean
+  /** The first fields without a role. */
+  readonly unread: Unread[]
+  /** The number of objects that have a term together with a position, entries or an answer. */
+  messageCount: number
 }
 
-/**
- * A name matches the end of a field's path, in lower case and without punctuation. So `previndex` matches `prevIndex`,
- * `prev_index`, `prev.index` and `data.prev.index`. The names are those of the paper, of common libraries, and of
- * Kleppmann's lecture notes, whose lengths equal indexes that start at 1.
- */
-const usualNames: Readonly<Record<FieldRole, string>> = {
-  type: 'type kind method rpc rpctype msgtype messagetype action event op cmd tag',
-  term: 'term currentterm curterm termnumber termid leaderterm candidateterm candidatesterm cterm voterterm followerterm',
-  group: 'group groupid raftgroup raftgroupid shard shardid rangeid regionid partition partitionid tabletid',
-  isPre: 'pre prevote isprevote ispre preelection ispreelection dryrun',
-  isReply: 'reply isreply response isresponse',
-  lastIndex:
-    'lastlogindex lastlogidx lastindex lastidx last lastentryindex loglength cloglength candidatelastlogindex candidateloglength',
-  lastTerm: 'lastlogterm lastterm lastentryterm clogterm candidatelastlogterm candidatelogterm',
-  granted: 'votegranted granted grant isgranted isvotegranted grantvote votegiven',
-  prevIndex:
-    'prevlogindex prevlogidx previndex previdx prev previouslogindex previousindex preventryindex prelogindex ' +
-    'previousentryidentifierindex prefixlen prefixlength',
-  prevTerm:
-    'prevlogterm prevterm previouslogterm previousterm preventryterm prelogterm previousentryidentifierterm prefixterm',
-  entries: 'entries logentries entry logs suffix',
-  entryTerm: 'term termnumber termid entryterm logterm',
-  commit: 'leadercommit leadercommitindex leadercommitidx commit commitindex commitidx committedindex commitlength',
-  round: 'round',
-  success: 'success ok succeeded successful issuccess accepted',
-  match: 'match matchindex matchidx matchedindex ack',
-  refusedIndex: 'refused rejectedindex prevlogindexfromrequest',
-  entryCount: 'numberofentriessentinrequest',
-  snapshotIndex: 'lastincludedindex lastincludeindex snapshotindex chunkindex',
-  snapshotTerm: 'lastincludedterm lastincludeterm snapshotterm chunkterm',
+export interface Unread {
+  readonly path: string
+  readonly value: unknown
+  /** `data`: an object or a list of objects, such as a snapshot. `sealed`: it may hold entries or whole messages. */
+  readonly shape: 'scalar' | 'data' | 'sealed'
 }
 
-/** Objects that describe an entry or hold the user's data. A `term` in them is not the sender's. */
-const notEnvelopes =
-  /^(conflict|hint|entry|log|prev|last|snapshot|chunk|leaderid|command$|value$|state$)(?!.*(request|response|reply|args|ote)$)/
+/** A path that has occurred in a message. */
+export interface Path {
+  readonly names: readonly string[]
+  readonly text: string
+  readonly isGiven: boolean
+  readonly mentionsCommit: boolean
+  readonly envelope: string
+  readonly children: Map<string, Path>
+  /** A guess is withdrawn once a message also has the field that the definition names. */
+  role: FieldRole | undefined
+  /** Its value has been something else than zero, `false` or empty. Schemas often have fields that are never set. */
+  isUsed: boolean
+}
+
+/** Two fields that fit one role, and have different values. */
+export interface Rivals {
+  readonly role: FieldRole
+  readonly paths: readonly [string, string]
+}
+
+/** The arguments of JSON-RPC and the events of Socket.IO are short lists. */
+export const argumentLists = /^(params|args|arguments)$/i
+
+const contentRoles = new Set<FieldRole | undefined>(['lastTerm', 'granted', 'prevIndex', 'entries', 'success', 'match'])
 const refusals = /^(no$|not|reject|den|refus|fail|mismatch|conflict|stale)/i
-const maxDepth = 4
+const maxDepth = 8
+const maxScalars = 32
 /** Keys may be the user's data, so the number of remembered paths is limited. */
 const maxPaths = 2_000
 
-/** A path that has occurred in a message. */
-interface Path {
-  readonly names: readonly string[]
-  readonly text: string
-  readonly role: FieldRole | 'otherCommit' | undefined
-  readonly isGiven: boolean
-  readonly envelope: string
-  readonly children: Map<string, Path>
-}
-
 export class FieldFinder {
-  readonly #given = new Map<string, FieldRole>()
-  readonly #usual = new Map<string, FieldRole>()
-  readonly #entryTermNames: readonly string[]
-  readonly #root: Path = { names: [], text: '', role: undefined, isGiven: false, envelope: '', children: new Map() }
+  readonly #roles: Roles
+  readonly #root: Path
   #paths = 0
-  #entryTermKey = 'term'
-  /** The paths of the fields of the last message. */
+  #entryTermKey: string
+  /** The paths of the fields of the last message, and its ambiguous roles. */
   readonly found: Path[] = []
+  readonly rivals: Rivals[] = []
 
   constructor(given: RaftMapping['fields'] = {}) {
-    for (const [role, usual] of Object.entries(usualNames) as [FieldRole, string][]) {
-      const own = given[role]
-      if (role === 'entryTerm' || own === false) continue
-      for (const name of usual.split(' ')) this.#usual.set(name, role)
-      for (const name of [own ?? []].flat()) this.#given.set(plain(name), role)
-    }
-    const { entryTerm = usualNames.entryTerm.split(' ') } = given
-    this.#entryTermNames = entryTerm === false ? [] : [entryTerm].flat().map(plain)
-    if (given.entryTerm !== undefined) this.#entryTermKey = ''
+    this.#roles = new Roles(given)
+    this.#root = this.#newPath(undefined, '')
+    this.#entryTermKey = given.entryTerm === undefined ? 'term' : ''
   }
 
   fieldsOf(body: unknown): Fields {
     const fields = noFields()
     this.found.length = 0
+    this.rivals.length = 0
     if (typeof body === 'object' && body !== null) this.#visit(body, this.#root, fields)
+    else if (body !== undefined) leaveUnread(this.#root, body, fields)
     return fields
   }
 
@@ -119,7 +107,7 @@ export class FieldFinder {
     if (typeof entry !== 'object' || entry === null) return undefined
     const fields = entry as Readonly<Record<string, unknown>>
     if (fields[this.#entryTermKey] === undefined) {
-      const key = Object.keys(fields).find((each) => this.#entryTermNames.includes(plain(each)))
+      const key = Object.keys(fields).find((each) => this.#roles.entryTermNames.includes(plain(each)))
       if (key === undefined) return undefined
       this.#entryTermKey = key
     }
@@ -127,103 +115,121 @@ export class FieldFinder {
     return wholeNumber(fields[this.#entryTermKey])
   }
 
-  #visit(object: object, parent: Path, fields: Fields): void {
+  /** Returns whether the object has content of a message whose term lies further out. */
+  #visit(object: object, parent: Path, fields: Fields): boolean {
+    let hasContent = false
+    let term: { path: Path; value: unknown } | undefined
     for (const key in object) {
       const value = (object as Readonly<Record<string, unknown>>)[key]
       const path = parent.children.get(key) ?? this.#newPath(parent, key)
-      if (path.role !== undefined && this.#take(path, value, fields)) continue
-      fields.mayRefuse ||= typeof value === 'boolean' || (typeof value === 'string' && refusals.test(value))
-      const number = wholeNumber(value)
-      if (number !== undefined) fields.otherNumber = Math.max(number, fields.otherNumber ?? number)
-      if (typeof value !== 'object' || value === null || path.names.length >= maxDepth) continue
-      // The arguments of JSON-RPC and the events of Socket.IO are short lists.
-      if (!Array.isArray(value) || (value.length <= 2 && /^(params|args|arguments)$/i.test(key)))
-        this.#visit(value, path, fields)
+      if (this.#take(path, value, fields)) {
+        if (path.role === 'term') term = { path, value }
+        // An envelope may have its own `ok`.
+        hasContent ||= contentRoles.has(path.role) && key !== 'ok'
+        continue
+      }
+      const before = this.found.length
+      const isEnvelope = !Array.isArray(value) || (value.length <= 2 && argumentLists.test(key))
+      if (typeof value === 'object' && value !== null && isEnvelope && path.names.length < maxDepth)
+        hasContent = this.#visit(value, path, fields) || hasContent
+      if (this.found.length === before) leaveUnread(path, value, fields)
     }
+    if (term === undefined || !hasContent) return hasContent
+    fields.messageCount++
+    // The term beside the content wins over that of an envelope.
+    if (fields.envelope !== parent.text && !this.found.some(({ role, isGiven }) => role === 'term' && isGiven))
+      this.#replace(term.path, wholeNumber(term.value), fields)
+    return false
   }
 
-  /** Returns whether the value has the type of the path's role. */
+  /** Returns whether the path has a role, and the value has its type. */
   #take(path: Path, raw: unknown, fields: Fields): boolean {
     const { role } = path
-    if (role === undefined) return false
-    const value = valueAs(role, raw)
-    if (value === undefined) return false
-    const slots: Record<typeof role, unknown> = fields
-    const earlier = slots[role]
-    if (earlier === undefined) slots[role] = value
-    else if (role === 'type') slots[role] = `${earlier} ${value}`
-    else if (role === 'otherCommit') slots[role] = Math.max(Number(earlier), Number(value))
+    const value = role && valueAs(role, raw)
+    if (role === undefined || value === undefined) return false
+    path.isUsed ||= Array.isArray(value) ? value.length > 0 : Boolean(value)
+    const other = fields[role] === undefined ? undefined : this.found.find((each) => each.role === role)
+    if (other === undefined) this.#set(path, value, fields)
+    else if (other.isGiven !== path.isGiven) {
+      if (path.isGiven) this.#replace(path, value, fields)
+      const guessed = path.isGiven ? other : path
+      guessed.role = undefined
+    } else if (role === 'type' || role === 'group') this.#set(path, `${fields[role]}\n${value}`, fields)
     else {
-      const at = this.found.findIndex((other) => other.role === role)
-      if (!isBetter(path, this.found[at] ?? path)) return true
-      this.found.splice(at, 1)
-      slots[role] = value
+      const better = betterOf(path, other)
+      if (better === path) this.#replace(path, value, fields)
+      if (better === undefined && value !== fields[role]) this.rivals.push({ role, paths: [other.text, path.text] })
     }
-    if (role === 'term') fields.envelope = path.envelope
-    this.found.push(path)
     return true
   }
 
-  #newPath(parent: Path, key: string): Path {
-    const names = [...parent.names, plain(key)]
-    // The longest end comes first, so `prev.term` is no `term`.
-    const ends = names.map((_, at) => names.slice(at).join(''))
-    const roleIn = (table: Map<string, FieldRole>) => ends.map((end) => table.get(end)).find(Boolean)
-    const [given, usual] = [roleIn(this.#given), roleIn(this.#usual)]
-    const isOfEntry = parent.names.some((name) => notEnvelopes.test(name))
-    const isMisplaced = isOfEntry && usual !== undefined && !/(Index|Term)$/.test(usual)
-    const role = given ?? (isMisplaced ? undefined : usual) ?? (/commit/i.test(key) ? 'otherCommit' : undefined)
-    const text = parent.text === '' ? key : `${parent.text}.${key}`
-    const path: Path = { names, text, role, isGiven: given !== undefined, envelope: parent.text, children: new Map() }
-    if (this.#paths++ < maxPaths) parent.children.set(key, path)
+  #replace(path: Path, value: unknown, fields: Fields): void {
+    const at = this.found.findIndex(({ role }) => role === path.role)
+    if (at >= 0) this.found.splice(at, 1)
+    this.#set(path, value, fields)
+  }
+
+  #set(path: Path, value: unknown, fields: Fields): void {
+    const slots: Record<FieldRole, unknown> = fields
+    if (path.role !== undefined) slots[path.role] = value
+    if (path.role === 'term') fields.envelope = path.envelope
+    this.found.push(path)
+  }
+
+  #newPath(parent: Path | undefined, key: string): Path {
+    const names = parent ? [...parent.names, plain(key)] : []
+    const { role, isGiven = false } = this.#roles.of(names) ?? {}
+    const envelope = parent?.text ?? ''
+    const text = envelope === '' ? key : `${envelope}.${key}`
+    const mentionsCommit = /commit/i.test(key)
+    const path: Path = { names, text, role, isGiven, mentionsCommit, envelope, isUsed: false, children: new Map() }
+    if (this.#paths++ < maxPaths) parent?.children.set(key, path)
     return path
   }
 }
 
-/** An outer field wins, except for `success`: an envelope may have its own, which only says that the call arrived. */
-function isBetter(path: Path, other: Path): boolean {
-  if (path.isGiven !== other.isGiven) return path.isGiven
-  if (path.role !== 'success') return path.names.length < other.names.length
-  return path.names.length === other.names.length ? other.names.at(-1) === 'ok' : path.names.length > other.names.length
+/** Chooses between two fields with one role. `undefined` if either may be meant. */
+function betterOf(one: Path, other: Path): Path | undefined {
+  const [outer, inner] = one.names.length < other.names.length ? [one, other] : [other, one]
+  const isNested = outer.names.length < inner.names.length
+  // The `success` of an envelope only says that the call arrived.
+  if (one.role === 'success' && (isNested || outer.names.at(-1) === 'ok')) return inner
+  if (one.role === 'success' && inner.names.at(-1) === 'ok') return outer
+  if (isNested && (one.role === 'term' || one.isGiven)) return outer
+  if (one.isUsed && other.isUsed) return undefined
+  return one.isUsed ? one : other
 }
 
-function valueAs(role: FieldRole | 'otherCommit', value: unknown): unknown {
-  switch (role) {
-    case 'type':
-    case 'group':
-      return typeof value === 'string' ? value : typeof value === 'number' ? String(value) : undefined
-    case 'isPre':
-    case 'isReply':
-    case 'granted':
-    case 'success':
-      return typeof value === 'boolean' ? value : flags.get(value)
-    case 'entries':
-      if (Array.isArray(value)) return value
-      return typeof value === 'object' && value !== null && Object.keys(value).some(isTerm) ? [value] : undefined
-    default:
-      return wholeNumber(value)
-  }
+function leaveUnread(path: Path, value: unknown, fields: Fields): void {
+  fields.mayRefuse ||= typeof value === 'boolean' || (typeof value === 'string' && refusals.test(value))
+  const number = wholeNumber(value)
+  const highest = path.mentionsCommit ? 'otherCommit' : 'otherNumber'
+  if (number !== undefined) fields[highest] = Math.max(number, fields[highest] ?? number)
+  const shape = shapeOf(path, value)
+  if (shape !== undefined && (fields.unread.length < maxScalars || (shape !== 'scalar' && path.names.length <= 3)))
+    fields.unread.push({ path: path.text, value, shape })
 }
 
-const flags = new Map<unknown, boolean>([
-  [1, true],
-  [0, false],
-  ['true', true],
-  ['false', false],
-])
+/** JSON, Base64 or long hexadecimal. Ids and hashes in hexadecimal are shorter. */
+const encoded = /^(?:[[{]\s*["[{\d].{6}|(?=.*[A-Z])(?=.*[a-z])[\w+/=-]{24,}$|[\da-fA-F]{80})/
 
-function isTerm(key: string): boolean {
-  return plain(key) === 'term'
+/** `undefined` if the value is empty, or a short list of scalars. */
+function shapeOf({ role, text }: Path, value: unknown): Unread['shape'] | undefined {
+  if (value === null || value === undefined) return undefined
+  if (typeof value === 'string' && value.length >= 8)
+    return role === 'entries' || (encoded.test(value.slice(0, 80)) && !isSecretName(text)) ? 'sealed' : 'scalar'
+  if (typeof value !== 'object') return 'scalar'
+  const items: unknown[] = Array.isArray(value) ? value : Object.values(value)
+  const [first] = items
+  if (items.length === 0) return undefined
+  if (role === 'entries' || (Array.isArray(value) && mayHaveTerm(first))) return 'sealed'
+  return Array.isArray(value) && typeof first !== 'object' && items.length < 10 ? undefined : 'data'
 }
 
-/** Protobuf's JSON has 64-bit numbers as strings. */
-function wholeNumber(value: unknown): number | undefined {
-  const number = typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value
-  return typeof number === 'number' && Number.isSafeInteger(number) ? number : undefined
-}
-
-function plain(name: string): string {
-  return name.toLowerCase().replace(/[^a-z0-9]/g, '')
+function mayHaveTerm(value: unknown, depth = 0): boolean {
+  if (typeof value === 'string') return encoded.test(value.slice(0, 80))
+  if (typeof value !== 'object' || value === null || depth === maxDepth) return false
+  return Object.entries(value).some(([key, item]) => /term/i.test(key) || mayHaveTerm(item, depth + 1))
 }
 
 function noFields(): Fields {
@@ -253,5 +259,7 @@ function noFields(): Fields {
     otherCommit: none,
     otherNumber: none,
     mayRefuse: false,
+    unread: [],
+    messageCount: 0,
   }
 }

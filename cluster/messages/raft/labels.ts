@@ -11,11 +11,13 @@ export interface Label {
   readonly isReply?: boolean
   /** The definition names it. */
   readonly isGiven?: boolean
+  /** The type, path or envelope, as `audit.kinds` would list it. */
+  readonly name?: string
 }
 
 const topics: readonly (readonly [Topic | 'other', RegExp])[] = [
-  ['other', /\b(forward\w*|propos\w*|timeout|transfer|status|state|join|leave|client|read)\b/],
   ['snapshot', /snap/],
+  ['other', /\b(forward\w*|propos\w*|timeout|transfer|status|state|join|leave|client|read)\b/],
   ['vote', /vote|voting|\belection\b/],
   ['append', /append|replicat|\blog (request|response)\b/],
   ['heartbeat', /heart ?beat|\b(ping|pong)\b/],
@@ -42,8 +44,14 @@ export class Labels {
     const [ofType, ofPath] = [this.#read(type), this.#read(path)]
     if (ofType.isGiven || (ofType.topic && !ofPath.isGiven && !ofPath.isPre)) return ofType
     const outer = ofPath.topic ? ofPath : this.#read(envelope)
-    if (ofType === unknown || outer.isGiven) return outer
-    return { ...outer, ...ofType, isPre: outer.isPre === true || ofType.isPre === true }
+    if (outer.isGiven || (type === undefined && outer.topic)) return outer
+    const name = (outer.topic ? outer.name : undefined) ?? ofType.name ?? ofPath.name ?? outer.name
+    return {
+      ...outer,
+      ...ofType,
+      ...(name !== undefined && { name }),
+      isPre: outer.isPre === true || ofType.isPre === true,
+    }
   }
 
   #read(text: string | undefined): Label {
@@ -52,8 +60,11 @@ export class Labels {
     if (known) return known
     const [bare = ''] = text.split('?')
     // A gRPC method may be given without its service, and one of several fields `type` is enough.
-    const marks = [bare, bare.slice(bare.lastIndexOf('/') + 1), ...bare.split(' ')]
-    const label = marks.map((mark) => this.#given.get(mark)).find(Boolean) ?? guess(bare)
+    const types = bare.split('\n')
+    const marks = [...types, ...(bare.startsWith('/') ? [bare.slice(bare.lastIndexOf('/') + 1)] : [])]
+    const given = marks.find((mark) => this.#given.has(mark))
+    const name = given ?? types.find((type) => guess(type).topic) ?? types[0] ?? bare
+    const label = { ...(this.#given.get(name) ?? guess(bare)), name }
     if (this.#known.size < maxLabels) this.#known.set(text, label)
     return label
   }

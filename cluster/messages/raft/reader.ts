@@ -5,12 +5,15 @@
 import type { FieldRole, MessageKind, RaftMapping } from '../../system/audit-settings.ts'
 import { MessageMap } from '../message-map.ts'
 import type { WireMessage } from '../wire.ts'
-import { FieldFinder, type Fields } from './fields.ts'
+import { FieldFinder, type Fields, type Path, type Rivals } from './fields.ts'
+import { contradicts, hasFlag, isReplyBy, mayMatter, requestKind, topicOf } from './kinds.ts'
 import { type Label, Labels, type Topic } from './labels.ts'
+import { rolesOfKind } from './roles.ts'
 
 export interface RaftMessage {
   readonly wire: WireMessage
   readonly kind: MessageKind
+  readonly label: Label
   /** As in the message. A reply may have none. */
   readonly fields: Readonly<Fields>
   /** The request that it responds to, if the transport proves that. */
@@ -30,6 +33,8 @@ export interface KindSummary {
   readonly kind: MessageKind
   readonly count: number
   readonly fields: Readonly<Partial<Record<FieldRole, string>>>
+  /** The first fields without a role, each with a value. */
+  readonly unread: ReadonlyMap<string, unknown>
   readonly example: WireMessage
 }
 
@@ -44,7 +49,8 @@ interface Replies {
 interface Seen {
   count: number
   example: WireMessage
-  readonly paths: Set<FieldFinder['found'][number]>
+  readonly paths: Set<Path>
+  readonly unread: Map<string, unknown>
 }
 
 const requestTopics: Partial<Record<MessageKind, Topic>> = {
@@ -61,6 +67,7 @@ const replyKinds = {
   heartbeat: 'heartbeat-reply',
 } as const
 const noTerms: readonly number[] = []
+const maxUnread = 16
 
 export class RaftReader {
   readonly #finder: FieldFinder
@@ -68,6 +75,10 @@ export class RaftReader {
   readonly #read = new MessageMap<RaftMessage>()
   readonly #seen = new Map<MessageKind, Seen>()
   readonly #replies = { vote: noReplies(), append: noReplies(), snapshot: noReplies(), heartbeat: noReplies() }
+  /** A pair of the transport has been wrong, as in a mailbox whose responses carry any waiting message. */
+  #hasWrongPairs = false
+  /** The roles that two fields have claimed with different values. */
+  readonly rivals = new Map<FieldRole, Rivals['paths']>()
 
   constructor({ fields, kinds }: RaftMapping = {}) {
     this.#finder = new FieldFinder(fields)
@@ -84,12 +95,22 @@ export class RaftReader {
     return message
   }
 
+  /** Withdraws the kind of a message that does not fit its sender. */
+  retract(message: RaftMessage): RaftMessage {
+    const other: RaftMessage = { ...message, kind: 'other', isOpaque: true }
+    const seen = this.#seen.get(message.kind)
+    if (seen && --seen.count === 0) this.#seen.delete(message.kind)
+    this.#read.set(message.wire, other)
+    this.#count(other)
+    return other
+  }
+
   summary(): KindSummary[] {
     const { entryTermName } = this.#finder
-    return [...this.#seen].map(([kind, { count, example, paths }]) => {
-      const found = [...paths].flatMap(({ role, text }) => (role === 'otherCommit' ? [] : [[role, text]]))
+    return [...this.#seen].map(([kind, { count, example, paths, unread }]) => {
+      const found = [...paths].flatMap(({ role, text }) => (role === undefined ? [] : [[role, text]]))
       const ofEntries = kind === 'append' && entryTermName !== undefined && { entryTerm: entryTermName }
-      return { kind, count, example, fields: { ...Object.fromEntries(found), ...ofEntries } }
+      return { kind, count, example, unread, fields: { ...Object.fromEntries(found), ...ofEntries } }
     })
   }
 
@@ -103,16 +124,16 @@ export class RaftReader {
   #interpret(wire: WireMessage, paired: RaftMessage | undefined): RaftMessage {
     const fields = this.#finder.fieldsOf(wire.body)
     const label = this.#labels.of(wire.path, fields.type ?? eventOf(wire.body), fields.envelope)
-    // An id that two requests share by chance pairs nothing.
-    const request = wire.status === undefined && label.isReply === false && !hasFlag(fields) ? undefined : paired
+    const request = paired && this.#answers(wire, paired, label, fields) ? paired : undefined
     const topic = request ? requestTopics[request.kind] : topicOf(label, fields)
-    const isReply = request ? true : topic && isReplyBy(label, fields, topic)
-    const isReceipt = request && topic && this.#replies[topic].areSeparate && fields.term === undefined
-    if (topic === undefined || isReply === undefined || isReceipt || (!isReply && fields.term === undefined)) {
-      const isOpaque = !label.isGiven && !isReceipt && mayMatter(label, fields, request)
+    const isReceipt = request && topic && this.#replies[topic].areSeparate && !label.topic && isBare(fields)
+    const kind = topic === undefined || isReceipt ? 'other' : kindOf(topic, label, fields, request)
+    if (topic === undefined || kind === 'other') {
+      const isOpaque = !isReceipt && isOpaqueOther(label, fields, request)
       return {
         wire,
-        kind: 'other',
+        kind,
+        label,
         fields,
         request,
         isYes: undefined,
@@ -121,23 +142,42 @@ export class RaftReader {
         deliveredUs: undefined,
       }
     }
-    const isPre = topic === 'vote' && (request ? request.kind === 'pre-vote' : label.isPre || fields.isPre)
+    this.#noteRivals(kind, fields)
     return {
       wire,
-      kind: isPre
-        ? isReply
-          ? 'pre-vote-reply'
-          : 'pre-vote'
-        : isReply
-          ? replyKinds[topic]
-          : requestKind(topic, fields),
+      kind,
+      label,
       fields,
       request,
-      isYes: isReply ? this.#isYes(wire, fields, topic, request !== undefined) : undefined,
+      isYes: kind.endsWith('-reply') ? this.#isYes(wire, fields, topic, paired !== undefined) : undefined,
       entryTerms: fields.entries?.length ? fields.entries.map((entry) => this.#finder.termOfEntry(entry)) : noTerms,
       isOpaque: false,
       deliveredUs: undefined,
     }
+  }
+
+  /** Whether a message is the reply to the request that the transport or an id has paired it with. */
+  #answers(wire: WireMessage, request: RaftMessage, label: Label, fields: Fields): boolean {
+    // An id that two requests share by chance pairs nothing.
+    if (wire.status === undefined && label.isReply === false && !hasFlag(fields)) return false
+    const [own, asked] = [topicOf(label, fields), requestTopics[request.kind]]
+    if (own === undefined || fields.term === undefined) return true
+    if (asked === undefined) return request.isOpaque || label.topic === undefined
+    // Replies of all kinds may share their fields, so only a label or a granted vote contradicts the request.
+    const isOfVotes = label.topic === undefined ? fields.granted || asked === 'vote' : own === 'vote'
+    const isRequest = !hasFlag(fields) && fields.prevTerm !== undefined && fields.entries !== undefined
+    this.#hasWrongPairs ||= isOfVotes !== (asked === 'vote') || isRequest
+    return !this.#hasWrongPairs && !wire.isPairGuessed
+  }
+
+  #noteRivals(kind: MessageKind, fields: Fields): void {
+    const { found, rivals } = this.#finder
+    for (const { role, paths } of rivals) if (rolesOfKind[kind]?.includes(role)) this.rivals.set(role, paths)
+    if (kind !== 'snapshot') return
+    // An index that is not beside the term of the snapshot may count its chunks.
+    const [index, term] = ['snapshotIndex', 'snapshotTerm'].map((role) => found.find((path) => path.role === role))
+    const isApart = index?.names.at(-2) === 'chunk' && !index.isGiven && index.envelope !== term?.envelope
+    if (isApart || rivals.some(({ role }) => role.startsWith('snapshot'))) fields.snapshotIndex = undefined
   }
 
   #isYes({ status = 200 }: WireMessage, fields: Fields, topic: Topic, isPaired: boolean): boolean | undefined {
@@ -147,7 +187,8 @@ export class RaftReader {
     const flag = granted ?? fields.success
     const hasTerm = fields.term !== undefined
     // Some encodings omit `false`.
-    if (flag === undefined) return replies.hasYes && (hasTerm || status >= 400) ? false : undefined
+    const isOmitted = hasTerm && !(replies.hasNo && fields.match)
+    if (flag === undefined) return replies.hasYes && (isOmitted || status >= 400) ? false : undefined
     replies.hasNo ||= !flag && status < 400
     if (flag && granted === undefined && this.#mayBeReceipt(fields, replies)) return undefined
     replies.hasYes ||= flag
@@ -166,62 +207,34 @@ export class RaftReader {
     return mayRefuse || term === undefined || path.envelope.length < envelope.length
   }
 
-  #count({ kind, wire, isOpaque }: RaftMessage): void {
-    const seen = this.#seen.get(kind) ?? { count: 0, example: wire, paths: new Set() }
+  #count({ kind, fields, wire, isOpaque }: RaftMessage): void {
+    const seen = this.#seen.get(kind) ?? { count: 0, example: wire, paths: new Set(), unread: new Map() }
     if (seen.count++ === 0) this.#seen.set(kind, seen)
     // The most telling example has the most fields, or may matter although it was not understood.
     const pathsBefore = seen.paths.size
     if (kind !== 'other') for (const path of this.#finder.found) seen.paths.add(path)
+    for (const { path, value } of fields.unread) if (seen.unread.size < maxUnread) seen.unread.set(path, value)
     if (isOpaque || seen.paths.size > pathsBefore) seen.example = wire
   }
 }
 
-/** Without a label, the fields must be those of exactly one topic. Some stores send all fields in each message. */
-function topicOf({ topic, isGiven, isPre }: Label, fields: Fields): Topic | undefined {
-  const { commit, entries, granted, lastIndex, lastTerm, prevIndex, snapshotIndex, success, term } = fields
-  if (isGiven || topic === 'other') return topic === 'other' ? undefined : topic
-  if (term === undefined && !hasFlag(fields)) return undefined
-  if (topic === 'heartbeat' && prevIndex !== undefined && !hasFlag(fields)) return 'append'
-  if (topic !== undefined) return topic
-  const isAppend = prevIndex !== undefined || (entries !== undefined && commit !== undefined)
-  const isVote =
-    isPre || granted !== undefined || (lastIndex !== undefined && lastTerm !== undefined && !hasFlag(fields))
-  if (Number(isAppend) + Number(isVote) + Number(snapshotIndex !== undefined) > 1) return undefined
-  if (isAppend || (success !== undefined && fields.match !== undefined)) return 'append'
-  // A bare `{ term, success }` may respond to any request.
-  return isVote ? 'vote' : snapshotIndex === undefined ? undefined : 'snapshot'
+function kindOf(topic: Topic, label: Label, fields: Fields, request: RaftMessage | undefined): MessageKind {
+  const isReply = request ? true : isReplyBy(label, fields, topic)
+  if (isReply === undefined || (!isReply && fields.term === undefined)) return 'other'
+  const isPre = topic === 'vote' && (request ? request.kind === 'pre-vote' : label.isPre || fields.isPre)
+  const ofPreVote = isReply ? 'pre-vote-reply' : 'pre-vote'
+  const kind = isPre ? ofPreVote : isReply ? replyKinds[topic] : requestKind(topic, fields)
+  const isEcho = request?.kind === 'append' && fields.prevIndex === request.fields.prevIndex && hasFlag(fields)
+  return !isEcho && contradicts(kind, label, fields) ? 'other' : kind
 }
 
-/** `undefined` if the message may be a request or a reply. */
-function isReplyBy({ isGiven, isReply }: Label, fields: Fields, topic: Topic): boolean | undefined {
-  if (isReply || fields.isReply) return true
-  if (isGiven) return false
-  const { granted, success, prevIndex, lastTerm, entries } = fields
-  if (granted || success) return true
-  if (!hasFlag(fields)) {
-    if (fields.match !== undefined && entries === undefined) return true
-    // With omitted zeros, a refusal is only a term.
-    const isRequest =
-      topic === 'vote' ? lastTerm !== undefined : topic !== 'append' || (entries ?? prevIndex) !== undefined
-    return isRequest || isReply === false ? false : undefined
-  }
-  const hasAllFields = prevIndex !== undefined && lastTerm !== undefined
-  return hasAllFields ? (fields.isReply ?? isReply) : true
+function isOpaqueOther(label: Label, fields: Fields, request: RaftMessage | undefined): boolean {
+  if (request === undefined) return mayMatter(label, fields, false)
+  return request.isOpaque || request.kind !== 'other' || mayMatter(label.topic ? label : request.label, fields, true)
 }
 
-/** Only a leader sends an append, so one that shows nothing of the log is not taken for it. */
-function requestKind(topic: Topic, { entries, prevTerm }: Fields): MessageKind {
-  return topic === 'append' && entries === undefined && prevTerm === undefined ? 'heartbeat' : topic
-}
-
-function hasFlag({ granted, success }: Fields): boolean {
-  return granted !== undefined || success !== undefined
-}
-
-/** A client's request has no term and no entries. The response to it may name a term, but is no vote or acknowledgement. */
-function mayMatter({ topic }: Label, { term, entries }: Fields, request: RaftMessage | undefined): boolean {
-  if (topic === 'snapshot' || topic === 'vote' || entries?.length) return true
-  return request ? request.isOpaque : term !== undefined && topic !== 'other'
+function isBare({ granted, match, term, unread }: Fields): boolean {
+  return (granted ?? match ?? term) === undefined && unread.every(({ shape }) => shape === 'scalar')
 }
 
 /** Socket.IO and similar libraries send `["name", { … }]`. */

@@ -17,12 +17,25 @@ test('with the protocol, the mapping is shown, and so is what is missing in it',
   s.send('n1', 'n2', { term: 1, before: 0, entries: [{ term: 1 }] }, { path: '/append' })
   const [mapping, ...problems] = judgeMessages(s.audit, { protocol: 'raft' })
   expect(mapping?.text).toMatch(/^3 of 3 messages.*\n +vote +1 +term, lastIndex: lastLogIndex, lastTerm: lastLogTerm\n/)
-  expect(problems).toContainEqual({ works: false, text: expect.stringContaining('audit.fields.prevIndex') })
+  expect(problems).toContainEqual({
+    works: false,
+    text: expect.stringContaining('`audit: { fields: { prevIndex: before, prevTerm: FIELD } }`'),
+  })
 })
 
 test('a correction that matches no field is reported', () => {
   const { audit } = new Script(true, { fields: { granted: 'voteGrnted', term: 'term' } }).begin()
   expect(judgeMessages(audit, { protocol: 'raft' }).slice(1)).toEqual([
     { works: false, text: 'no message of Raft had the field that audit.fields.granted names' },
+  ])
+})
+
+test('gRPC without its schema gets the line that names it', () => {
+  const s = new Script()
+  const detail = 'they use gRPC, and the definition has no `messages.proto`'
+  s.audit.gap({ from: 'n1', to: 'n2', timeUs: 5e9, why: 'undecodable', detail })
+  s.send('n1', 'n2', undefined, { path: '/Raft/Vote' })
+  expect(judgeMessages(s.audit, { protocol: 'raft' })).toEqual([
+    { works: false, text: expect.stringMatching(/^the audit .* any rule, .*`messages: \{ proto: FILE.proto \}`$/) },
   ])
 })

@@ -6,7 +6,7 @@ import { messageKinds } from '../../../cluster/system/audit-settings.ts'
 import type { SystemKind } from '../../../cluster/system/system-kind.ts'
 import { count, plural } from '../../../results/report/figures.ts'
 import { visible } from '../../../results/report/html.ts'
-import { mappingNotes } from '../../judge/rules/message-notes.ts'
+import { auditNotes } from '../../judge/rules/message-notes.ts'
 
 export interface Verdict {
   readonly works: boolean
@@ -14,7 +14,8 @@ export interface Verdict {
 }
 
 export function judgeMessages(audit: MessageAudit, kind: Pick<SystemKind, 'protocol' | 'audit'>): Verdict[] {
-  const result = audit.result()
+  // This command has no main phase, so all its times lie before the start, and none is printed.
+  const result = audit.result(Number.POSITIVE_INFINITY)
   const { broken, messages, understood } = result
   const kinds = audit.reader.summary().toSorted((a, b) => messageKinds.indexOf(a.kind) - messageKinds.indexOf(b.kind))
   const has = (wanted: string): boolean => kinds.some((each) => each.kind === wanted)
@@ -24,13 +25,13 @@ export function judgeMessages(audit: MessageAudit, kind: Pick<SystemKind, 'proto
     return has('vote') && has('append') ? [{ works: true, text }] : []
   }
   if (kind.audit === false) return []
-  if (messages === 0)
-    return [{ works: false, text: 'no message between the nodes was recorded, so none can be audited' }]
+  const notes = auditNotes(result).map((text) => ({ works: false, text: visible(text) }))
+  if (understood === 0 && kinds.every(({ example }) => example.body === undefined)) return notes
   const share = `${count(understood)} of ${plural(messages, 'message')} between the nodes were read as Raft`
   const advice = 'If a kind or a field is wrong or missing, correct it with `audit` (docs/audit.md)'
   return [
     { works: understood > 0, text: [`${share}. ${advice}:`, ...kinds.map(rowOf)].join('\n') },
-    ...(understood > 0 ? mappingNotes(result).map((text) => ({ works: false, text })) : []),
+    ...notes,
     ...broken.map(({ rule, sentence }) => ({
       works: false,
       text: `${sentence}. If the messages were read correctly, that breaks the rule ${rule}, and a run will report it`,

@@ -1,7 +1,9 @@
 /** Says which rules the audit of messages could not check in a run, and why. */
 import type { MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
+import type { BlindSpot } from '../../../cluster/audit/messages/blind-spots.ts'
+import { masked } from '../../../cluster/base/secrets.ts'
 import { messageRules } from '../../../cluster/system/audit-settings.ts'
-import { moment, plural } from '../../../results/report/figures.ts'
+import { moment } from '../../../results/report/figures.ts'
 import type { AuditCoverage } from '../../../results/store/outcome.ts'
 
 export function coverageOf({ mapping, messages, understood, switchedOff }: MessageAuditResult): AuditCoverage {
@@ -10,26 +12,25 @@ export function coverageOf({ mapping, messages, understood, switchedOff }: Messa
     understood,
     mapping,
     uncheckedRules: switchedOff.flatMap(({ fromUs = 0, rules }) => (fromUs > 0 ? [] : rules)),
+    blindSpots: switchedOff.map((spot) => textOf(spot, (spot.fromUs ?? 0) > 0 ? 'from some moment on, ' : '')),
   }
 }
 
-export function auditNotes(result: MessageAuditResult): string[] {
-  const { messages, understood } = result
-  if (messages === 0) return ['no message between the nodes was recorded, so none was audited']
-  if (understood === 0)
-    return [
-      `the audit understood none of ${plural(messages, 'message')} between the nodes. \`check-system\` shows them`,
-    ]
-  return mappingNotes(result)
+/** The corrections of the definition that matched nothing, and the rules that were not checked in full. */
+export function auditNotes({ switchedOff, understood, unseenRoles }: MessageAuditResult): string[] {
+  const unseen = unseenRoles.map((role) => `no message of Raft had the field that audit.fields.${role} names`)
+  const when = ({ fromUs = 0 }: BlindSpot): string => (fromUs > 0 ? `from ${moment(fromUs)} on, ` : '')
+  return [...(understood > 0 ? unseen : []), ...switchedOff.map((spot) => textOf(spot, when(spot)))]
 }
 
-/** The corrections of the definition that matched nothing, and the rules that were switched off. */
-export function mappingNotes({ switchedOff, unseenRoles }: MessageAuditResult): string[] {
-  const unseen = unseenRoles.map((role) => `no message of Raft had the field that audit.fields.${role} names`)
-  const off = switchedOff.map(({ fromUs, rules, why }) => {
-    const which = rules.length === messageRules.length ? 'any rule' : rules.join(', ')
-    const when = fromUs === undefined || fromUs < 0 ? '' : `from ${moment(fromUs)} on, `
-    return `${when}the audit of messages did not check ${which}, because ${why}`
-  })
-  return [...unseen, ...off]
+function textOf({ advice, rules, weakened, why }: BlindSpot, when: string): string {
+  const effects = [
+    rules.length === 0 ? [] : `did not check ${rules.length === messageRules.length ? 'any rule' : rules.join(', ')}`,
+    weakened.length === 0
+      ? []
+      : `checked only a part of ${weakened.length === messageRules.length ? 'each rule' : weakened.join(', ')}`,
+  ]
+  return masked(
+    `${when}the audit of messages ${effects.flat().join(', and ')}, because ${why}${advice ? `. ${advice}` : ''}`,
+  )
 }

@@ -42,7 +42,7 @@ export function checkRules(
           `at ${moment(timeUs)}, ${sentence}. This alone proves no violation, because ${excuse}`,
       ),
       ...(isRaft && hasStarted && !messages?.understood && !reportsTerms(events) ? [noTermsNote] : []),
-      ...(messages && hasStarted ? auditNotes(messages) : []),
+      ...(messages && (hasStarted || messages.messages > 0) ? auditNotes(messages) : []),
     ],
     ...(messages && { messages }),
   }

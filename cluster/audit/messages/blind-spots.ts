@@ -1,0 +1,111 @@
+/** Lists the rules that the audit did not check in full, with the reason and the line of a definition that changes it. */
+import type { KindSummary, RaftReader } from '../../messages/raft/reader.ts'
+import { rolesOfKind, valueAs } from '../../messages/raft/roles.ts'
+import type { FieldRole, MessageRule } from '../../system/audit-settings.ts'
+import { type Assumptions, assumptionsOf, type Doubt, type Fix, helpful, needing } from './assumptions.ts'
+
+export interface BlindSpot {
+  /** A clause. */
+  readonly why: string
+  /** Absent if it holds for the whole run. */
+  readonly fromUs?: number
+  /** The rules that were off, and those that stayed on but may have missed violations. */
+  readonly rules: readonly MessageRule[]
+  readonly weakened: readonly MessageRule[]
+  /** A sentence. Absent if no setting helps. */
+  readonly advice?: string
+}
+
+export function blindSpots(assumptions: Assumptions, checked: readonly MessageRule[], reader: RaftReader): BlindSpot[] {
+  const end = Number.POSITIVE_INFINITY
+  const weakened = [...assumptions.weakened.values()]
+  if (!assumptions.habits.hasEntryTerms)
+    weakened.push({ rules: needing('positions'), doubt: { why: 'no entry had a term', fix: { roles: ['entryTerm'] } } })
+  const all = checked.flatMap((rule): { rule: MessageRule; isOff: boolean; doubt: Doubt }[] => {
+    const doubt = assumptions.doubtAt(end, assumptionsOf(rule))
+    const off = doubt ? [{ rule, isOff: true, doubt }] : []
+    if (doubt && doubt.fromUs === undefined) return off
+    const others = [
+      assumptions.doubtAt(end, helpful[rule] ?? []) ?? [],
+      weakened.flatMap(({ rules, doubt }) => (rules.includes(rule) ? doubt : [])),
+    ]
+    return [...off, ...others.flat().map((doubt) => ({ rule, isOff: false, doubt }))]
+  })
+  return [...Map.groupBy(all, ({ doubt }) => doubt.why)].map(([why, items]) => {
+    const { fromUs, fix } = items[0]?.doubt ?? {}
+    return {
+      why,
+      ...(fromUs !== undefined && { fromUs }),
+      rules: items.flatMap(({ rule, isOff }) => (isOff ? rule : [])),
+      weakened: items.flatMap(({ rule, isOff }) => (isOff ? [] : rule)),
+      ...(fix && { advice: adviceFor(fix, reader) }),
+    }
+  })
+}
+
+/** The blind spot of a run in which no message was understood. `gap` says why some were not decoded. */
+export function blindness(rules: readonly MessageRule[], reader: RaftReader, gap: string | undefined): BlindSpot {
+  const [other] = reader.summary()
+  const off = { rules, weakened: [] }
+  if (gap !== undefined) {
+    const advice = gap.includes('messages.proto')
+      ? 'Add `messages: { proto: FILE.proto }`'
+      : 'See docs/messages.md#formats'
+    return { ...off, why: `it understood none of the messages between the nodes, as ${gap}`, advice }
+  }
+  if (other === undefined) return { ...off, why: 'no message between the nodes was recorded' }
+  const { fields, label } = reader.read(other.example)
+  const hasNumbers = [...other.unread.values()].some((value) => valueAs('term', value) !== undefined)
+  const fix: Fix =
+    fields.term !== undefined ? { label: label.name } : hasNumbers ? { roles: ['term'] } : { decodes: true }
+  return { ...off, why: 'it understood none of the messages between the nodes', advice: adviceFor(fix, reader) }
+}
+
+function adviceFor(fix: Fix, reader: RaftReader): string {
+  if ('decodes' in fix) return 'Unpack them with `messages: { decode: FILE }` (docs/messages.md#other-formats)'
+  if ('hasOneGroup' in fix) return 'If there is only one group, add `audit: { fields: { group: false } }`'
+  if ('roles' in fix) return adviceOnFields(fix.roles, reader)
+  if (fix.label === undefined) return 'Name the field that tells their kind with `audit: { fields: { type: FIELD } }`'
+  const line = `\`audit: { kinds: { ${fix.kind ?? 'other'}: ${JSON.stringify(fix.label)} } }\``
+  if (fix.kind === undefined) return `If they are no part of Raft, add ${line}. Otherwise list them under their kind`
+  return `If they are plain messages of the kind ${fix.kind}, add ${line}`
+}
+
+/** Fills in the field of a role if only one is likely. */
+function adviceOnFields(roles: readonly FieldRole[], reader: RaftReader): string {
+  const kinds = reader.summary()
+  const all = roles.map((role) => {
+    const own = kinds.findLast(({ kind }) => kind === kindWith(role))
+    const { fields, unread } = own ?? kinds.find(({ kind }) => kind === 'other') ?? {}
+    return { role, guess: fields?.[role], paths: reader.rivals.get(role) ?? candidates(role, unread) }
+  })
+  const missing = all.filter(({ guess }) => guess === undefined)
+  const wanted = (missing.length > 0 ? missing : all).map(({ role, guess, paths }) => ({
+    role,
+    // Only a guess of `success` becomes more certain if the definition repeats it.
+    paths: role === 'success' && guess !== undefined ? [...new Set([guess, ...paths])] : paths,
+  }))
+  const pairs = wanted.map(({ role, paths }) => `${role}: ${paths.length === 1 ? paths[0] : 'FIELD'}`)
+  const choices = new Set(wanted.flatMap(({ paths }) => (paths.length === 1 ? [] : paths)))
+  const line = `Name the fields, as in \`audit: { fields: { ${pairs.join(', ')} } }\``
+  return choices.size === 0 ? line : `${line}. FIELD may be ${[...choices].join(' or ')}`
+}
+
+function kindWith(role: FieldRole): string | undefined {
+  if (role === 'success' || role === 'round') return 'append-reply'
+  return Object.entries(rolesOfKind).find(([, roles]) => roles.includes(role))?.[0]
+}
+
+const ofRouting = /(^|\.)(from|to|src|dest)$|id$/i
+/** Fields that mean something else than any role: an inverted flag, or a position that the follower asks for. */
+const misleading = /reject|den[iy]|fail|next|conflict|hint|chunk|offset/i
+
+function candidates(role: FieldRole, unread: KindSummary['unread'] = new Map()): string[] {
+  if (role === 'entryTerm') return []
+  const typed = [...unread].flatMap(([path, value]) =>
+    valueAs(role, value) === undefined || ofRouting.test(path) || misleading.test(path) ? [] : path,
+  )
+  const isOfTerm = (name: string): boolean => /term|epoch/i.test(name)
+  const named = typed.filter((path) => isOfTerm(path) === isOfTerm(role))
+  return named.length > 0 || typed.length === 1 ? named : typed
+}

@@ -1,0 +1,200 @@
+/**
+ * Watches for signs that messages were misread or read only in part, and ends the assumptions that this breaks. The reader
+ * judges each message alone. These checks compare it with the rest of the traffic.
+ */
+import { unreadParts } from '../../messages/raft/kinds.ts'
+import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
+import { type AuditSettings, type MessageKind, messageRules } from '../../system/audit-settings.ts'
+import { type Cluster, none, pushRecent } from './cluster.ts'
+import { Groups } from './groups.ts'
+
+/** The unread parts of the first message of a kind. */
+interface Outline {
+  readonly first: RaftMessage
+  readonly parts: readonly string[]
+}
+
+const maxForms = 100
+
+export class Understanding {
+  readonly #cluster: Cluster
+  readonly #reader: RaftReader
+  /** Absent if the definition says that there is only one group. */
+  readonly #groups: Groups | undefined
+  /** The first value of each thing that one group has only once. */
+  readonly #firstValues = new Map<string, string>()
+  readonly #leaderForms = new Set<string>()
+  readonly #outlines = new Map<MessageKind, Outline>()
+  /** By kind: how the first reply that said yes was sent. */
+  readonly #firstYes = new Map<MessageKind, RaftMessage>()
+  /** The highest index that the latest leader has sent, and where its appends would end if their items were lists. */
+  #sent = { term: none, end: none, unpackedEnds: [] as number[] }
+
+  constructor(cluster: Cluster, reader: RaftReader, { fields }: AuditSettings) {
+    this.#cluster = cluster
+    this.#reader = reader
+    this.#groups = fields?.group === false ? undefined : new Groups(reader)
+  }
+
+  /** Returns the message, or an opaque one in its place. */
+  sent(read: RaftMessage): RaftMessage {
+    const message = read.kind === 'append' && !this.#isOfLeader(read) ? this.#reader.retract(read) : read
+    const { fields, isOpaque, isYes, kind, wire } = message
+    if (isOpaque) this.#opaque(message)
+    if (kind === 'other') return message
+    this.inGroup('field', fields.group)
+    this.#groups?.sent(message)
+    if (kind === 'append') this.#countEntries(message)
+    if (kind === 'vote') this.#voteRequested(message)
+    if (kind !== 'snapshot' && (wire.status ?? 200) < 400) this.#compareOutline(message)
+    // openraft orders leaders by their term and their node, so a term may have several.
+    if (/leader_?id$/i.test(fields.envelope))
+      this.#cluster.assumptions.end('terms', {
+        why: 'the term is a part of the id of its leader, so it may have several leaders',
+      })
+    if (isYes) this.#saidYes(message)
+    return message
+  }
+
+  inGroup(source: string, group: string | undefined): void {
+    const first = group === undefined ? group : this.#firstOf(source, group)
+    if (first === group) return
+    const why = `the nodes run several Raft groups, such as ${first} and ${group}`.replaceAll('\n', '/')
+    this.#cluster.assumptions.end('one-group', { why, ...(source === 'field' && { fix: { hasOneGroup: true } }) })
+  }
+
+  /** Any message may be missing from now on. */
+  missed(): void {
+    this.#groups?.missed()
+  }
+
+  /** Brings the assumptions up to date, before suspicions with these messages are judged. */
+  review(quoted: readonly RaftMessage[]): void {
+    const { habits } = this.#cluster
+    habits.groupMark = this.#groups?.mark(quoted)
+    habits.rivals = this.#reader.rivals
+  }
+
+  /**
+   * Followers may send something like an append, such as a forwarded proposal. A form of message therefore proves
+   * leadership only after a node has used it that is a leader for another reason.
+   */
+  #isOfLeader({ entryTerms, fields, label, wire }: RaftMessage): boolean {
+    const form = `${nameOf(label.name)} ${fields.prevTerm === undefined}`
+    if (label.isGiven || this.#leaderForms.has(form)) return true
+    const term = this.#cluster.terms.get(fields.term ?? none)
+    const isClear = label.topic !== undefined || fields.type === undefined || entryTerms.length > 0
+    const isElected = term?.parts.get(wire.from)?.candidacy !== undefined || (isClear && this.#leaderForms.size === 0)
+    const leads = term?.leader ? term.leader.node === wire.from : isElected
+    if (leads && isClear && this.#leaderForms.size < maxForms) this.#leaderForms.add(form)
+    return leads
+  }
+
+  /** An opaque message of one term excuses its receiver in that term. One that may hold any messages is a gap. */
+  #opaque({ fields, label: own, request, wire }: RaftMessage): void {
+    const { assumptions } = this.#cluster
+    const { name, topic } = request?.label ?? own
+    const isSealed = fields.unread.some(({ shape }) => shape === 'sealed')
+    const fromUs = wire.sentUs
+    const which = name === undefined ? 'some messages' : `the messages ${JSON.stringify(name)}`
+    if (fields.messageCount > 1 || (isSealed && fields.term === undefined && topic !== 'snapshot')) {
+      this.missed()
+      return assumptions.end('capture', { why: `${which} may contain others`, fromUs, fix: { decodes: true } })
+    }
+    if (topic === 'vote') this.missed()
+    if ((request?.fields ?? fields).term === undefined && (fields.prevIndex || fields.match))
+      return assumptions.end('capture', { why: `${which} have no term`, fromUs, fix: { roles: ['term'] } })
+    const fix = fields.term === undefined && topic ? { roles: ['term'] as const } : { label: name }
+    // A few labels are enough for the notes.
+    if (assumptions.weakened.size < 8)
+      assumptions.weaken(`opaque ${nameOf(name)}`, messageRules, { why: `${which} were not understood`, fromUs, fix })
+  }
+
+  /** An unread part that only some messages of a kind have may be a snapshot, packed entries or another message. */
+  #compareOutline(message: RaftMessage): void {
+    const { fields, kind } = message
+    const parts = unreadParts(fields)
+    const outline = this.#outlines.get(kind) ?? { first: message, parts }
+    if (outline.first === message) this.#outlines.set(kind, outline)
+    const dropped = outline.parts.findLast((part) => !parts.includes(part))
+    const part = dropped ?? parts.findLast((each) => !outline.parts.includes(each))
+    if (part === undefined) return
+    const { label, request, wire } = dropped === undefined ? message : outline.first
+    const { isGiven, name, topic } = request?.label ?? label
+    if (isGiven) return
+    const why = `some messages of the kind ${kind} have the unread part ${part || 'in their body'}`
+    this.missed()
+    this.#cluster.assumptions.end('capture', {
+      why,
+      fromUs: wire.sentUs,
+      fix: topic ? { label: name, kind: request?.kind ?? kind } : { decodes: true },
+    })
+  }
+
+  /** An item of `entries` may hold several entries. The leader then continues after entries that it never seemed to send. */
+  #countEntries({ fields: { entries = [], prevIndex = 0, term = none } }: RaftMessage): void {
+    if (term > this.#sent.term) this.#sent = { term, end: none, unpackedEnds: [] }
+    const sent = this.#sent
+    if (term < sent.term) return
+    if (prevIndex > sent.end && sent.unpackedEnds.includes(prevIndex))
+      this.#cluster.assumptions.end('positions', {
+        why: 'some items of an append hold several entries',
+        fix: { decodes: true },
+      })
+    sent.end = Math.max(sent.end, prevIndex + entries.length)
+    if (listIn(entries[0]) === undefined) return
+    const end = entries.reduce<number>((sum, item) => sum + (listIn(item)?.length ?? 1), prevIndex)
+    pushRecent(sent.unpackedEnds, end, 8)
+  }
+
+  #voteRequested({ fields, label, wire }: RaftMessage): void {
+    const { assumptions, firstFaultUs } = this.#cluster
+    const name = nameOf(label.name)
+    const first = this.#firstOf(`votes ${wire.from} ${wire.to}`, name)
+    if (first !== name && !label.isGiven) {
+      const why = `both ${JSON.stringify(first)} and ${JSON.stringify(name)} look like vote requests`
+      assumptions.end('real-votes', { why, fix: { label: first, kind: 'pre-vote' } })
+    }
+    if (
+      this.#groups &&
+      wire.port !== undefined &&
+      this.#firstOf(`port ${wire.to}`, `${wire.port}`) !== `${wire.port}`
+    ) {
+      const why = `${wire.to} got vote requests at two ports, as if the nodes ran several Raft groups`
+      assumptions.end('one-group', { why, fix: { hasOneGroup: true } })
+    }
+    // Groups without any visible mark may show when the second one holds its first election.
+    const part = this.#cluster.terms.get(fields.term ?? none)?.parts.get(wire.from)
+    const beginsAgain = part?.hasFollowed && part.candidacy === undefined && fields.term === 1 && !fields.lastTerm
+    if (beginsAgain && this.#groups && wire.sentUs < firstFaultUs) {
+      const why = 'a follower of term 1 began the first election again, as if the nodes ran several Raft groups'
+      assumptions.end('one-group', { why, fix: { hasOneGroup: true } })
+    }
+  }
+
+  /** If replies are also sent as requests, a response that says yes may only be a receipt. */
+  #saidYes(reply: RaftMessage): void {
+    const first = this.#firstYes.get(reply.kind) ?? reply
+    if (first === reply) this.#firstYes.set(reply.kind, reply)
+    if ((first.wire.path === undefined) === (reply.wire.path === undefined)) return
+    const response = first.wire.path === undefined ? first : reply
+    if (response.label.topic) return
+    const why = 'some replies are responses and others are requests, so the responses may only be receipts'
+    this.#cluster.assumptions.end('terms', { why, fix: { decodes: true } })
+  }
+
+  #firstOf(key: string, value: string): string {
+    const first = this.#firstValues.get(key)
+    if (first === undefined) this.#firstValues.set(key, value)
+    return first ?? value
+  }
+}
+
+function listIn(item: unknown): unknown[] | undefined {
+  return typeof item === 'object' && item !== null ? Object.values(item).find(Array.isArray) : undefined
+}
+
+/** A path may also have the number of a node, a term or a request. */
+function nameOf(name = ''): string {
+  return name.startsWith('/') ? name.replace(/\/[^/]*\d[^/]*/g, '') : name
+}
