@@ -60,8 +60,8 @@ export class Pair implements Carried {
   }
 
   recordAside(): RecordedConnection | undefined {
-    const { forward, traffic } = this.#options
-    return traffic?.open(forward.link.from, forward.link.to)
+    const { forward, targets, traffic } = this.#options
+    return traffic?.open(forward.link.from, forward.link.to, targets[0]?.port)
   }
 
   take(link: ProxyLink, chunk: Buffer): number {

@@ -17,7 +17,7 @@ export interface TrafficBatch {
 }
 
 type TrafficRecord =
-  | readonly [type: 'open', timeUs: number, connection: number, from: NodeId, to: NodeId]
+  | readonly [type: 'open', timeUs: number, connection: number, from: NodeId, to: NodeId, port: number]
   | readonly [type: 'sent' | 'delivered', timeUs: number, connection: number, sender: NodeId, count: number]
   | readonly [type: 'ended', timeUs: number, connection: number, sender: NodeId]
   | readonly [type: 'close', timeUs: number, connection: number]
@@ -61,10 +61,10 @@ export class TrafficWriter {
     this.#output = output
   }
 
-  open(from: NodeId, to: NodeId): RecordedConnection {
+  open(from: NodeId, to: NodeId, port = 0): RecordedConnection {
     const id = this.#connections++
     let isOpen = this.#hasRoom(from, to)
-    if (isOpen) this.#add(['open', clock.monotonicUs(), id, from, to])
+    if (isOpen) this.#add(['open', clock.monotonicUs(), id, from, to, port])
     const close = (): void => {
       if (isOpen) this.#add(['close', clock.monotonicUs(), id])
       isOpen = false
@@ -148,7 +148,7 @@ export class TrafficReader {
       const connection = this.#connections.get(record[2])
       switch (record[0]) {
         case 'open':
-          this.#connections.set(record[2], this.#wire.tap.open(record[3], record[4], timeUs))
+          this.#connections.set(record[2], this.#wire.tap.open(record[3], record[4], timeUs, record[5]))
           break
         case 'sent':
           connection?.sent(record[3], bytes.subarray(at, at + record[4]), timeUs)

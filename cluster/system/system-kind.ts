@@ -35,6 +35,8 @@ export interface SystemKind {
   readonly audit?: AuditSettings | false
   /** How to decode the messages between its nodes. Default: as JSON. */
   readonly messageFormats?: MessageFormats
+  /** Its definition turns the recording of messages off. */
+  readonly isUnrecorded?: boolean
   /** Whether campaigns reorder and duplicate whole requests between its nodes. Default: false. */
   readonly hasRequestFaults?: boolean
   /** The events that the tester learns of. */

@@ -24,7 +24,7 @@ export interface AfterStop {
 export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, uncaught }: AfterStop): Outcome {
   const { plan, stored } = run
   const { system: kind, workload } = run.parts
-  const { result, startUs, lagMs, clientsBeganAt } = recording
+  const { result, originUs, startUs, lagMs, clientsBeganAt } = recording
   const harness = uncaught === undefined ? result.harness : [...result.harness, uncaught]
   const judgement = judge(
     plan,
@@ -32,8 +32,8 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     { ...result, harness },
     {
       lagMs,
-      audited: run.nodes.system.audited?.(startUs) ?? {},
-      rules: checkRules(result.events, kind.protocol, run.audit?.result(startUs)),
+      audited: run.nodes.system.audited?.(originUs) ?? {},
+      rules: checkRules(result.events, kind.protocol, run.audit?.result(originUs), startUs !== undefined),
       kept: `; their files are in ${basename(stored.nodes)}/ and their logs in ${basename(stored.logs)}/`,
     },
   )

@@ -15,7 +15,7 @@ import { createDirectory, type DirectoryOptions, type RunDirectory } from './dir
 import { describeEnvironment } from './environment.ts'
 import type { HistorySize } from './history-limits.ts'
 import { Nodes } from './nodes.ts'
-import { auditOf, RunWire } from './wire.ts'
+import { auditOf, RunWire, warnIfUnrecorded } from './wire.ts'
 
 export interface RunOptions extends DirectoryOptions {
   /** Default: those that the plan names. */
@@ -81,6 +81,7 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
   try {
     const clock = realClock()
     const audit = auditOf(plan, kind)
+    if (audit) warnIfUnrecorded(plan, kind)
     const traffic = new RunWire(kind, audit)
     const places = { directory: stored.nodes, logDirectory: stored.logs }
     const system = await runtime.create({ ...setup, ...places, clock, wire: traffic.wire })

@@ -18,6 +18,8 @@ export interface Recording {
   /** When the main phase began, on the run's clock and as a date. Absent if it never did. */
   readonly startUs: number | undefined
   readonly clientsBeganAt: string | undefined
+  /** Time 0 of the events, also without a main phase. */
+  readonly originUs: number
   /** The longest delay of the tester's event loop since then. */
   readonly lagMs: number
   /** Whether the nodes have started, and are not frozen. */
@@ -67,9 +69,17 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     const lagMs = Math.max(0, lag.max / 1e6 - lagResolutionMs) // The time between two turns also counts.
     const result = withStoreErrors(seen, recorder.close(seen.evidence))
     if (result.startError instanceof UsageError) throw result.startError
-    const { startUs } = session
+    const { originUs, startUs } = session
     const mayKeepNodes = startUs !== undefined && result.frozen === undefined
-    return { result, startUs, clientsBeganAt, lagMs, mayKeepNodes, clearHistory: () => session.history?.clear() }
+    return {
+      result,
+      originUs,
+      startUs,
+      clientsBeganAt,
+      lagMs,
+      mayKeepNodes,
+      clearHistory: () => session.history?.clear(),
+    }
   } finally {
     // In a campaign the signal outlives the run. A remaining listener would keep the whole run in memory.
     signal.removeEventListener('abort', interrupt)

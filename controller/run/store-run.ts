@@ -15,7 +15,7 @@ export interface Report {
 
 export function storeRun(run: PreparedRun, recording: Recording, judged: Outcome): Report {
   const { stored, traffic } = run
-  const { result, startUs = 0 } = recording
+  const { result, originUs } = recording
   try {
     stored.writeOutcome(judged)
   } catch (error) {
@@ -26,7 +26,7 @@ export function storeRun(run: PreparedRun, recording: Recording, judged: Outcome
     return reportFromMemory(run, recording, outcome, [])
   }
   try {
-    const messages = traffic.messagesOf(judged, result, startUs)
+    const messages = traffic.messagesOf(judged, result, originUs)
     if (messages.length > 0) stored.writeMessages(messages)
     recording.clearHistory() // The report reads it from its file.
     return { outcome: judged, text: writeReport(stored.dir), summary: readSummary(stored.dir) }

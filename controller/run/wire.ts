@@ -1,5 +1,6 @@
 /** Connects the traffic between the nodes of a run, real or simulated, to the recorder and the audit of its messages. */
 import { MessageAudit } from '../../cluster/audit/messages/audit.ts'
+import { warn } from '../../cluster/base/warnings.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
 import { Batches } from '../../cluster/messages/raft/batches.ts'
 import { RaftReader } from '../../cluster/messages/raft/reader.ts'
@@ -17,6 +18,12 @@ import type { SessionResult } from '../session/result.ts'
 export function auditOf({ isAudited, system }: Plan, { audit, protocol }: SystemKind): MessageAudit | undefined {
   const isOn = protocol === 'raft' && system.nodes > 1 && (isAudited ?? audit !== false)
   return isOn ? new MessageAudit(audit || {}) : undefined
+}
+
+/** Says before a real run starts that its audit will get no message. */
+export function warnIfUnrecorded({ system }: Plan, { isUnrecorded }: SystemKind): void {
+  if (isUnrecorded)
+    warn(`Nothing can be audited, because the definition of ${system.name} has \`recordMessages: false\`.`)
 }
 
 export function wireTo(listener: WireListener, { audit, messageFormats }: SystemKind): Wire {

@@ -100,6 +100,11 @@ export class Session {
     return this.#phase
   }
 
+  /** Time 0 of the events. Before the main phase, it is the start of the session. */
+  get originUs(): number {
+    return this.#startUs
+  }
+
   /** Time 0 of the history, on the session's clock. Absent before the main phase. */
   get startUs(): number | undefined {
     return this.#clients && this.#startUs

@@ -165,7 +165,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
     ...facts,
     ['faults', faultLine(run, outcome.faults)],
     ...(recovery === '' ? [] : [['recovery', recovery] satisfies [string, string]]),
-    ...(outcome.audited?.understood
+    ...(outcome.audited?.messages
       ? [
           [
             'audit',

@@ -100,6 +100,8 @@ export class Habits {
   /** The place in requests that may name a Raft group, and the roles that two fields claim. */
   groupMark: string | undefined
   rivals: ReadonlyMap<FieldRole, readonly string[]> = new Map()
+  /** A follower of term 1 has asked for votes in that term, with an empty log and before any fault. */
+  beginsTwice = false
   hasAppends = false
   hasGrants = false
   /** A candidate asked a node again although it had a majority. */
@@ -175,8 +177,7 @@ export class Assumptions {
       holds ? undefined : { why, ...(roles.length > 0 && { fix: { roles } }) }
     switch (assumption) {
       case 'one-group':
-        if (habits.groupMark === undefined) return undefined
-        return { why: `${habits.groupMark} may name one of several Raft groups`, fix: { hasOneGroup: true } }
+        return groupDoubt(habits)
       case 'appends':
         return unless(habits.hasAppends, 'no append was recognized', 'prevIndex', 'prevTerm', 'entries')
       case 'real-votes':
@@ -217,4 +218,12 @@ export class Assumptions {
         return undefined
     }
   }
+}
+
+function groupDoubt({ beginsTwice, groupMark, hasLastIndex }: Habits): Doubt | undefined {
+  const fix = { hasOneGroup: true } as const
+  const cause = hasLastIndex ? '' : 'the elections were not understood, so '
+  if (groupMark !== undefined) return { why: `${cause}${groupMark} may name one of several Raft groups`, fix }
+  const why = 'a follower began the first election again, as if the nodes ran several Raft groups'
+  return beginsTwice ? { why, fix } : undefined
 }

@@ -87,7 +87,10 @@ function adviceOnFields(roles: readonly FieldRole[], reader: RaftReader): string
   }))
   const pairs = wanted.map(({ role, paths }) => `${role}: ${paths.length === 1 ? paths[0] : 'FIELD'}`)
   const choices = new Set(wanted.flatMap(({ paths }) => (paths.length === 1 ? [] : paths)))
-  const line = `Name the fields, as in \`audit: { fields: { ${pairs.join(', ')} } }\``
+  const lead = wanted.some(({ paths }) => paths.length > 0)
+    ? 'Name the fields'
+    : 'If the messages have such fields, name them'
+  const line = `${lead}, as in \`audit: { fields: { ${pairs.join(', ')} } }\``
   return choices.size === 0 ? line : `${line}. FIELD may be ${[...choices].join(' or ')}`
 }
 

@@ -143,7 +143,8 @@ function marksOf({ fields, wire }: RaftMessage): Map<string, string> {
   const prefix = `${fields.envelope}.`
   for (const { path, shape, value } of fields.unread) {
     const name = path.startsWith(prefix) ? `inner field ${path.slice(prefix.length)}` : `field ${path}`
-    if (shape !== 'data' && typeof value !== 'object') add(`the ${name}`, String(value).slice(0, 100))
+    if (shape !== 'data' && typeof value !== 'object' && !/term$|commit/i.test(path))
+      add(`the ${name}`, String(value).slice(0, 100))
   }
   const [path = '', query] = wire.path?.split('?') ?? []
   add('the group', fields.group ?? '')

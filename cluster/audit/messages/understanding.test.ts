@@ -14,7 +14,7 @@ test.each<[string, unknown]>([
   ['a message inside another', { ...append, next: { ...append, prevLogIndex: 19 } }],
   ['JSON in a string', { payload: JSON.stringify(append) }],
   ['packed entries', { ...append, entries: btoa('eight entries') }],
-  ['entries by term', { ...append, entries: [{ term: 1, commands: [...'12345678'] }] }],
+  ['entries by term', { ...append, entries: ['1', '2345678'].map(([...commands]) => ({ term: 1, commands })) }],
   ['a transfer of state', { type: 'StateTransfer', term: 1, upTo: 20, data: { k: 1 } }],
   ['a snapshot without a term', { upTo: 20, data: { k: 1 } }],
   ['the number of a chunk', { type: 'SnapshotTransfer', term: 1, chunk: { index: 0 }, upTo: 20 }],

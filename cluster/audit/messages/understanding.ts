@@ -5,7 +5,7 @@
 import { unreadParts } from '../../messages/raft/kinds.ts'
 import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { type AuditSettings, type MessageKind, messageRules } from '../../system/audit-settings.ts'
-import { type Cluster, none, pushRecent } from './cluster.ts'
+import { type Cluster, none } from './cluster.ts'
 import { Groups } from './groups.ts'
 
 /** The unread parts of the first message of a kind. */
@@ -27,8 +27,9 @@ export class Understanding {
   readonly #outlines = new Map<MessageKind, Outline>()
   /** By kind: how the first reply that said yes was sent. */
   readonly #firstYes = new Map<MessageKind, RaftMessage>()
-  /** The highest index that the latest leader has sent, and where its appends would end if their items were lists. */
-  #sent = { term: none, end: none, unpackedEnds: [] as number[] }
+  /** By receiver: where its last append would end if the items were lists of entries, if that is further. */
+  readonly #unpackedEnds = new Map<string, number | undefined>()
+  #hasShortList = false
 
   constructor(cluster: Cluster, reader: RaftReader, { fields }: AuditSettings) {
     this.#cluster = cluster
@@ -132,19 +133,16 @@ export class Understanding {
   }
 
   /** An item of `entries` may hold several entries. The leader then continues after entries that it never seemed to send. */
-  #countEntries({ fields: { entries = [], prevIndex = 0, term = none } }: RaftMessage): void {
-    if (term > this.#sent.term) this.#sent = { term, end: none, unpackedEnds: [] }
-    const sent = this.#sent
-    if (term < sent.term) return
-    if (prevIndex > sent.end && sent.unpackedEnds.includes(prevIndex))
-      this.#cluster.assumptions.end('positions', {
-        why: 'some items of an append hold several entries',
-        fix: { decodes: true },
-      })
-    sent.end = Math.max(sent.end, prevIndex + entries.length)
-    if (listIn(entries[0]) === undefined) return
-    const end = entries.reduce<number>((sum, item) => sum + (listIn(item)?.length ?? 1), prevIndex)
-    pushRecent(sent.unpackedEnds, end, 8)
+  #countEntries({ fields: { entries = [], prevIndex = 0 }, wire }: RaftMessage): void {
+    if (prevIndex === this.#unpackedEnds.get(wire.to)) {
+      const why = 'some items of an append seem to hold several entries'
+      this.#cluster.assumptions.end('positions', { why, fix: { decodes: true } })
+    }
+    const lengths = listIn(entries[0]) ? entries.map((item) => listIn(item)?.length ?? 1) : []
+    const count = lengths.reduce((sum, length) => sum + length, 0)
+    // Commands may be lists too, such as `["set", "x", 1]`. But a run of entries often has only one.
+    this.#hasShortList ||= lengths.includes(1)
+    this.#unpackedEnds.set(wire.to, this.#hasShortList && count > entries.length ? prevIndex + count : undefined)
   }
 
   #voteRequested({ fields, label, wire }: RaftMessage): void {
@@ -166,10 +164,7 @@ export class Understanding {
     // Groups without any visible mark may show when the second one holds its first election.
     const part = this.#cluster.terms.get(fields.term ?? none)?.parts.get(wire.from)
     const beginsAgain = part?.hasFollowed && part.candidacy === undefined && fields.term === 1 && !fields.lastTerm
-    if (beginsAgain && this.#groups && wire.sentUs < firstFaultUs) {
-      const why = 'a follower of term 1 began the first election again, as if the nodes ran several Raft groups'
-      assumptions.end('one-group', { why, fix: { hasOneGroup: true } })
-    }
+    if (beginsAgain && this.#groups && wire.sentUs < firstFaultUs) this.#cluster.habits.beginsTwice = true
   }
 
   /** If replies are also sent as requests, a response that says yes may only be a receipt. */

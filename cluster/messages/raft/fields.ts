@@ -211,13 +211,16 @@ function leaveUnread(path: Path, value: unknown, fields: Fields): void {
 }
 
 /** JSON, Base64 or long hexadecimal. Ids and hashes in hexadecimal are shorter. */
-const encoded = /^(?:[[{]\s*["[{\d].{6}|(?=.*[A-Z])(?=.*[a-z])[\w+/=-]{24,}$|[\da-fA-F]{80})/
+const encoded = /^(?:[[{]\s*["[{\d].{6}|(?=.*[A-Z])(?=.*[a-z])(?=eyJ|.*[\d+=])[\w+/=-]{24,}$|[\da-fA-F]{80})/
 
 /** `undefined` if the value is empty, or a short list of scalars. */
 function shapeOf({ role, text }: Path, value: unknown): Unread['shape'] | undefined {
   if (value === null || value === undefined) return undefined
   if (typeof value === 'string' && value.length >= 8)
-    return role === 'entries' || (encoded.test(value.slice(0, 80)) && !isSecretName(text)) ? 'sealed' : 'scalar'
+    return role === 'entries' ||
+      (encoded.test(value.slice(0, 80)) && !isSecretName(text) && !/(id|hash|signature)$/i.test(text))
+      ? 'sealed'
+      : 'scalar'
   if (typeof value !== 'object') return 'scalar'
   const items: unknown[] = Array.isArray(value) ? value : Object.values(value)
   const [first] = items

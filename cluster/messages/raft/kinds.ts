@@ -61,19 +61,24 @@ const ofClients = /^([^.]*\.)?(keys?|value|command|cmd|client_?id)$/i
 const ofTransfers = /transfer|state|join/i
 
 /** Whether a message of no known kind may still carry a vote, an acknowledgement, entries or a snapshot. */
-export function mayMatter({ isGiven, name = '', topic }: Label, fields: Fields, isResponse: boolean): boolean {
-  const { entries, granted, match, messageCount, prevIndex, snapshotIndex, term, unread } = fields
+export function mayMatter({ isGiven, name = '', topic }: Label, fields: Fields, request?: Fields): boolean {
+  const { entries, granted, match, messageCount, prevIndex, snapshotIndex, term } = fields
   if (isGiven) return topic !== 'other'
   if (term === 0 && messageCount <= 1) return false
   if (topic === 'snapshot' || topic === 'vote' || entries?.length || granted || match || prevIndex || snapshotIndex)
     return true
   // The response to a client's request may name a term, but is no vote or acknowledgement.
-  if (term !== undefined && topic !== 'other' && !isResponse) return true
-  if (unread.some(({ path }) => ofClients.test(path))) return false
+  if (term !== undefined && topic !== 'other' && request === undefined) return true
+  if (isOfClient(fields) || (request && isOfClient(request))) return false
   return (topic !== 'other' || ofTransfers.test(name)) && hasData(fields)
 }
 
-const ofBookkeeping = /conf|member|peer|voter|learner|nodes|server|addr|sender|leader|trac|header|error|hint/i
+function isOfClient({ unread }: Fields): boolean {
+  return unread.some(({ path }) => ofClients.test(path))
+}
+
+const ofBookkeeping =
+  /^(?!.*(snap|state|log|entr)[^.]*$).*(conf|member|peer|voter|learner|nodes|server|addr|sender|leader|trac|header|error|hint)/i
 
 /** The paths of the unread parts that have room for a snapshot, for entries or for messages. */
 export function unreadParts({ unread }: Fields): string[] {

@@ -229,8 +229,12 @@ function kindOf(topic: Topic, label: Label, fields: Fields, request: RaftMessage
 }
 
 function isOpaqueOther(label: Label, fields: Fields, request: RaftMessage | undefined): boolean {
-  if (request === undefined) return mayMatter(label, fields, false)
-  return request.isOpaque || request.kind !== 'other' || mayMatter(label.topic ? label : request.label, fields, true)
+  if (request === undefined) return mayMatter(label, fields)
+  return (
+    request.isOpaque ||
+    request.kind !== 'other' ||
+    mayMatter(label.topic ? label : request.label, fields, request.fields)
+  )
 }
 
 function isBare({ granted, match, term, unread }: Fields): boolean {

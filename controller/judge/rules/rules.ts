@@ -25,6 +25,7 @@ export function checkRules(
   events: readonly SystemEvent[],
   protocol: Protocol | undefined,
   messages?: MessageAuditResult,
+  hasMainPhase = true,
 ): RuleResult {
   const isRaft = protocol === 'raft'
   const suspicions = [...(isRaft ? electionSuspicions(events) : []), ...memberSuspicions(events)].map((suspicion) => ({
@@ -42,7 +43,7 @@ export function checkRules(
           `at ${moment(timeUs)}, ${sentence}. This alone proves no violation, because ${excuse}`,
       ),
       ...(isRaft && hasStarted && !messages?.understood && !reportsTerms(events) ? [noTermsNote] : []),
-      ...(messages && (hasStarted || messages.messages > 0) ? auditNotes(messages) : []),
+      ...(messages && hasMainPhase ? auditNotes(messages) : []),
     ],
     ...(messages && { messages }),
   }
