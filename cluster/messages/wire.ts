@@ -17,7 +17,7 @@ export interface Wire {
 /** Receives the bytes of all connections between nodes. It must not change the run, and it never throws. */
 export interface Tap {
   /** `from` has connected to `port` of `to`. */
-  open(from: NodeId, to: NodeId, timeUs: number, port?: number): TappedConnection
+  open(from: NodeId, to: NodeId, timeUs: number, port?: WireMessage['port']): TappedConnection
 }
 
 /** `sender` is one of the two nodes of the connection. */
@@ -47,7 +47,7 @@ export interface WireMessage {
   /** The headers of that request, as lines. They may name its Raft group, and are never stored. */
   readonly headers?: string
   /** If the sender opened the connection: its port, and without HTTP its first message, which may be a handshake. */
-  readonly port?: number
+  readonly port?: number | string
   readonly greeting?: WireMessage
   /** The status of an HTTP response. */
   readonly status?: number

@@ -111,7 +111,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     const { startUs } = session
     const conditions = {
       audited: system.audited?.(startUs) ?? {},
-      rules: checkRules(result.events, kind.protocol, audit?.result(startUs)),
+      rules: checkRules(result.events, kind.protocol, audit?.result(startUs), startUs !== undefined),
     }
     let outcome = judge(plan, workload, withResponders(result), conditions)
     await setImmediate() // Node.js reports the promises that were rejected meanwhile only now.

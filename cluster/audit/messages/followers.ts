@@ -210,7 +210,13 @@ export class Followers {
         (each.deliveredUs ?? none) > (held.reply.request?.deliveredUs ?? held.reply.wire.sentUs) &&
         (each.deliveredUs ?? none) < madeAfterUs,
     )
-    const quoted = [held.reply, ...(late ? [late] : []), request, reply]
+    const quoted = [
+      ...(held.reply.request ? [held.reply.request] : []),
+      held.reply,
+      ...(late ? [late] : []),
+      request,
+      reply,
+    ]
     if (previous.index < node.knownCommit) return cluster.hints.add('refused-old-position', () => sentence, quoted)
     cluster.suspect(
       { rule: 'acknowledged-entry-forgotten', term: leader.term, index: previous.index, sentence },

@@ -61,6 +61,7 @@ test('a snapshot with an unknown index excuses no later commit', () => {
 test.each([
   { type: 2, term: 0, entries: [{ term: 0 }], commit: 0 },
   { ...append, type: 2 },
+  { type: 'append', term: 1, prevLogIndex: 0, prevLogTerm: 0, entries: [], success: false },
   { ...append, type: 'append ack' },
 ])('a follower that sends %j is no second leader', (body) => {
   const s = new Script(true, { kinds: { append: 'append' } }).begin()

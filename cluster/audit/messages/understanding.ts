@@ -2,7 +2,7 @@
  * Watches for signs that messages were misread or read only in part, and ends the assumptions that this breaks. The reader
  * judges each message alone. These checks compare it with the rest of the traffic.
  */
-import { unreadParts } from '../../messages/raft/kinds.ts'
+import { hasFlag, unreadParts } from '../../messages/raft/kinds.ts'
 import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { type AuditSettings, type MessageKind, messageRules } from '../../system/audit-settings.ts'
 import { type Cluster, none } from './cluster.ts'
@@ -45,6 +45,7 @@ export class Understanding {
     if (kind === 'other') return message
     this.inGroup('field', fields.group)
     this.#groups?.sent(message)
+    if (this.#groups && (kind === 'vote' || message.entryTerms.length > 0)) this.#comparePort(message)
     if (kind === 'append') this.#countEntries(message)
     if (kind === 'vote') this.#voteRequested(message)
     if (kind !== 'snapshot' && (wire.status ?? 200) < 400) this.#compareOutline(message)
@@ -82,9 +83,11 @@ export class Understanding {
    */
   #isOfLeader({ entryTerms, fields, label, wire }: RaftMessage): boolean {
     const form = `${nameOf(label.name)} ${fields.prevTerm === undefined}`
-    if (label.isGiven || this.#leaderForms.has(form)) return true
+    // If each message has all fields, a refusal looks like a heartbeat.
+    const mayBeRefusal = hasFlag(fields) && entryTerms.length === 0 && !fields.prevTerm
+    if (!mayBeRefusal && (label.isGiven || this.#leaderForms.has(form))) return true
     const term = this.#cluster.terms.get(fields.term ?? none)
-    const isClear = label.topic !== undefined || fields.type === undefined || entryTerms.length > 0
+    const isClear = !mayBeRefusal && (label.topic !== undefined || fields.type === undefined || entryTerms.length > 0)
     const isElected = term?.parts.get(wire.from)?.candidacy !== undefined || (isClear && this.#leaderForms.size === 0)
     const leads = term?.leader ? term.leader.node === wire.from : isElected
     if (leads && isClear && this.#leaderForms.size < maxForms) this.#leaderForms.add(form)
@@ -145,6 +148,12 @@ export class Understanding {
     this.#unpackedEnds.set(wire.to, this.#hasShortList && count > entries.length ? prevIndex + count : undefined)
   }
 
+  #comparePort({ kind, wire: { port, to } }: RaftMessage): void {
+    if (port === undefined || this.#firstOf(`port ${to} ${kind}`, `${port}`) === `${port}`) return
+    const why = `${to} got the same kind of request at two ports, as if the nodes ran several Raft groups`
+    this.#cluster.assumptions.end('one-group', { why, fix: { hasOneGroup: true } })
+  }
+
   #voteRequested({ fields, label, wire }: RaftMessage): void {
     const { assumptions, firstFaultUs } = this.#cluster
     const name = nameOf(label.name)
@@ -152,14 +161,6 @@ export class Understanding {
     if (first !== name && !label.isGiven) {
       const why = `both ${JSON.stringify(first)} and ${JSON.stringify(name)} look like vote requests`
       assumptions.end('real-votes', { why, fix: { label: first, kind: 'pre-vote' } })
-    }
-    if (
-      this.#groups &&
-      wire.port !== undefined &&
-      this.#firstOf(`port ${wire.to}`, `${wire.port}`) !== `${wire.port}`
-    ) {
-      const why = `${wire.to} got vote requests at two ports, as if the nodes ran several Raft groups`
-      assumptions.end('one-group', { why, fix: { hasOneGroup: true } })
     }
     // Groups without any visible mark may show when the second one holds its first election.
     const part = this.#cluster.terms.get(fields.term ?? none)?.parts.get(wire.from)

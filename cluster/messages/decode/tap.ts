@@ -33,7 +33,7 @@ interface Run {
 interface Connection {
   readonly run: Run
   readonly openedUs: number
-  readonly port: number | undefined
+  readonly port: WireMessage['port']
   /** For the definition's `decode`. It also identifies the connection. */
   readonly state: Record<string, unknown>
 }

@@ -103,7 +103,7 @@ export class Network {
       if (!path.isBetweenNodes) return true
       // Only now is it clear which process of the other node has this connection.
       const original = { link, remote, accept, openedUs: clock.monotonicUs() }
-      near.tapped = near.peer.tapped = tap?.open(link.from, link.to, original.openedUs)
+      near.tapped = near.peer.tapped = tap?.open(link.from, link.to, original.openedUs, remote.port)
       const requests = reader && new RequestWeather(path, reader, path.options.random)
       if (requests === undefined) return true
       near.holdUs = (bytes) => {
