@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { conditionsOf } from '../definitions/yaml/conditions.ts'
 import type { Received } from '../system/operation.ts'
+import { conditionsOf } from './conditions.ts'
 import { absentCondition, looksRefused, refusalCondition, successCondition } from './yaml-advice.ts'
 
 function holds(condition: string | undefined, response: Received): boolean {

@@ -1,7 +1,7 @@
 /** Derives from the responses of nodes the conditions that a definition in YAML lacks, and writes them as YAML. */
 import { isObject } from '../base/schema.ts'
-import { conditionsOf } from '../definitions/yaml/conditions.ts'
 import type { Received } from '../system/operation.ts'
+import { conditionsOf } from './conditions.ts'
 
 type Scalar = string | number | boolean | null
 /** The values in a response by their paths. */

@@ -1,8 +1,8 @@
 /** Compares the tables of `docs/definitions.md` with the schemas that load definitions. */
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { condition } from '../clients/conditions.ts'
 import { clusterSchema, maelstromSchema, systemSchema } from './schema.ts'
-import { condition } from './yaml/conditions.ts'
 import { clusterFile, maelstromFile, sender, systemFile } from './yaml/schema.ts'
 
 const page = readFileSync(new URL('../../docs/definitions.md', import.meta.url), 'utf8')

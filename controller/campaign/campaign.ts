@@ -27,12 +27,12 @@ import type { FinishedRun } from '../batch/finished-run.ts'
 import type { PlannedRuns } from '../batch/planned-runs.ts'
 import { longestTimerMs, nowOf } from '../batch/try-plans.ts'
 import { NotSimulated } from '../plan/parts.ts'
-import { ResponseTests } from '../responses/first-anomaly.ts'
 import { isIsolated } from '../simulate/simulate.ts'
 import { annotate, showProgress, wrapped } from '../terminal/display.ts'
 import { Budget, type Pending } from './budget.ts'
 import { Confirmations } from './confirm.ts'
 import { Examples, type ExamplesOptions } from './examples.ts'
+import { ResponseTests } from './first-anomaly.ts'
 import { CampaignResults, type ResultsOptions } from './results.ts'
 
 export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, ExamplesOptions {

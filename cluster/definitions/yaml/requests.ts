@@ -1,11 +1,11 @@
 /** Turns the requests of a definition in YAML into functions. They send the request, and return its result or throw. */
 import { DefinitionError } from '../../base/definition-error.ts'
 import { extract } from '../../base/placeholders.ts'
+import { conditionsOf } from '../../clients/conditions.ts'
 import { operationsFor } from '../../clients/signatures.ts'
 import type { Request } from '../../system/operation.ts'
 import { type AnyOperations, type DefinedNode, type Leadership, SurelyFailed } from '../definition.ts'
 import type { Client } from './client.ts'
-import { conditionsOf } from './conditions.ts'
 import { holdsFor, type Meaning, meaningOf } from './meaning.ts'
 import type { ClientFields, FailureFields, OperationFields, Sender } from './schema.ts'
 import { type Arguments, type Call, type Exchange, transportOf } from './transports.ts'

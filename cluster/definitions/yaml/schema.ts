@@ -4,6 +4,7 @@
  */
 import * as v from 'valibot'
 import { described, object, record, scalar, wholeAbove0 } from '../../base/schema.ts'
+import { condition, conditions } from '../../clients/conditions.ts'
 import type { LogEventName } from '../definition.ts'
 import {
   addresses,
@@ -18,7 +19,6 @@ import {
   upgradeField,
   vary,
 } from '../schema.ts'
-import { condition, conditions } from './conditions.ts'
 import { faultsField } from './faults.ts'
 
 export type ReadyFields = v.InferOutput<typeof ready>

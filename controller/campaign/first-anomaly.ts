@@ -11,9 +11,9 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { problemsOf } from '../../results/store/problems.ts'
 import { systemNamed } from '../plan/parts.ts'
+import { testOnProcesses } from '../responses/own-cluster.ts'
+import { type Finding, firstMisread } from '../responses/verdicts.ts'
 import { Interrupted, testResponsesIsolated } from '../simulate/isolated.ts'
-import { testOnProcesses } from './own-cluster.ts'
-import { type Finding, firstMisread } from './verdicts.ts'
 
 interface Judged {
   readonly plan: Plan

@@ -3,10 +3,10 @@
  * `$body` for all of it, or `$status`. All entries must hold. A list of conditions needs only one of them.
  */
 import * as v from 'valibot'
-import { DefinitionError } from '../../base/definition-error.ts'
-import { extract, fill, fillJson, withoutFilters } from '../../base/placeholders.ts'
-import { isObject, object, record } from '../../base/schema.ts'
-import type { Received } from '../../system/operation.ts'
+import { DefinitionError } from '../base/definition-error.ts'
+import { extract, fill, fillJson, withoutFilters } from '../base/placeholders.ts'
+import { isObject, object, record } from '../base/schema.ts'
+import type { Received } from '../system/operation.ts'
 
 export type ConditionFields = v.InferOutput<typeof condition>
 export type ConditionsFields = v.InferOutput<typeof conditions>

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { readFindings } from '../../results/findings/store.ts'
 import { simulatedRuns } from '../batch/planned-runs.ts'
-import { Campaign } from '../campaign/campaign.ts'
 import { planOf } from '../planner/planner.ts'
+import { testOnProcesses } from '../responses/own-cluster.ts'
 import { closeIdleProcesses, runSimulated } from '../simulate/simulate.ts'
+import { Campaign } from './campaign.ts'
 import { ResponseTests } from './first-anomaly.ts'
-import { testOnProcesses } from './own-cluster.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-responses-'))
 const system = join(root, 'store.yaml')
