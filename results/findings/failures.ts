@@ -2,25 +2,27 @@
  * Groups the problems of one run by their cause. A problem that began after a deeper one is a symptom of it, and each
  * other problem is a failure that can become a finding. `grouping.ts` joins the failures of many runs.
  */
+
 import { explanationOf, headlineOf } from '../report/headline.ts'
 import { explain } from '../report/why.ts'
 import { isFailure, type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { isMembershipRule, type Problem, problemsOf } from '../store/problems.ts'
 import type { Trait } from '../store/traits.ts'
-import { type Cause, causeOfProblem, effects, type Layer, mayAllBe } from './origins.ts'
-import { formerSignatureOf, systemWord } from './signatures.ts'
+import { type Cause, causeOfProblem, mayAllBe } from './origins.ts'
+import { deepestFirst, type Failure, type Layer, relate } from './relation.ts'
+import { formerSignatureOf, signatureOf, systemWord } from './signatures.ts'
 
 /** The problems of one run that have one cause. */
 export interface RunFailure extends Pick<Cause, 'mayBe' | 'isTransient'> {
   /** Names the cause: `raft-kv/illegal/election-safety`. It does not depend on seed, version or workload. */
   readonly signature: string
-  /** Its signature in releases up to 0.2.0, which named the anomaly. Absent if that is the same. */
+  /** The signature in releases up to 0.2.0, which named the anomaly. Absent if that is the same. */
   readonly formerSignature?: string
-  /** That of its worst problem. */
+  /** The outcome of its worst problem. */
   readonly outcome: OutcomeName
   /** Absent if the setup or the checker failed. */
   readonly layer?: Layer
-  /** It showed before any fault had begun. */
+  /** The failure showed before any fault had begun. */
   readonly isBeforeFaults?: boolean
   /** The names of its anomalies and broken rules of member lists, and `no recovery`. */
   readonly symptoms: readonly string[]
@@ -43,24 +45,23 @@ export function focusedOn(system: string, judged: Outcome, isWanted: (failure: R
 interface Caused {
   readonly problem: Problem
   readonly cause: Cause
+  readonly failure: Failure
 }
 
 function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focused: Outcome }[] {
   if (!isFailure(judged.outcome)) return []
-  const all = problemsOf(judged).map((problem) => ({ problem, cause: causeOfProblem(problem) }))
+  const all = problemsOf(judged).map((problem) => caused(system, problem))
   const { outcome } = judged
   // The setup or the checker failed, perhaps beside problems of the system.
   const hasOwnFailure = outcomes[outcome].exitCode !== 1 || all.length === 0
   const own = { signature: formerSignatureOf(system, judged), outcome, symptoms: [], explains: [] }
-  const signatureOf = (name: OutcomeName, cause: Cause): string =>
-    [systemWord(system), name, ...(cause.name === '' ? [] : [cause.name])].join('/')
   const groups = [...Map.groupBy(all, (each) => keyOf(rootOf(each, all)))].flatMap(([, members], at) => {
     const [worst] = members
     if (worst === undefined) return []
     const root = rootOf(worst, all)
     const isHeadline = at === 0 && !hasOwnFailure
     const focused = isHeadline ? judged : withHeadline(judged, worst.problem, root.problem)
-    const signature = signatureOf(worst.problem.outcome, root.cause)
+    const signature = signatureOf({ ...root.failure, outcome: worst.problem.outcome })
     const formerSignature = formerSignatureOf(system, focused)
     const explained = members.filter((each) => keyOf(each) !== keyOf(root))
     const causes = members.flatMap((each) => (keyOf(each) === keyOf(root) ? each.cause : []))
@@ -74,7 +75,7 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
       ...(causes.some(({ isTransient }) => isTransient) && { isTransient: true }),
       ...(root.problem.isAfterFault === false && { isBeforeFaults: true }),
       symptoms: [...new Set(members.flatMap(({ problem }) => symptomOf(problem)))],
-      explains: [...new Set(explained.map(({ problem, cause }) => signatureOf(problem.outcome, cause)))],
+      explains: [...new Set(explained.map((each) => signatureOf(each.failure)))],
       ...(!isHeadline && {
         headline: { title: headlineOf(focused).title, cause: explanationOf(focused), traits: focused.traits ?? [] },
       }),
@@ -82,6 +83,12 @@ function groupsOf(system: string, judged: Outcome): { failure: RunFailure; focus
     return [{ failure, focused }]
   })
   return hasOwnFailure ? [{ failure: own, focused: judged }, ...groups] : groups
+}
+
+function caused(system: string, problem: Problem): Caused {
+  const cause = causeOfProblem(problem)
+  const failure = { system: systemWord(system), outcome: problem.outcome, cause: cause.name, layer: cause.layer }
+  return { problem, cause, failure }
 }
 
 function keyOf({ cause, problem }: Caused): string {
@@ -94,17 +101,14 @@ function rootOf(own: Caused, all: readonly Caused[]): Caused {
   const same = all.filter((each) => keyOf(each) === keyOf(own))
   if (same.some(({ cause }) => cause.isTransient)) return own
   const firstUs = Math.min(...same.map(({ problem }) => shownUs(problem)))
-  const layers = Object.keys(effects)
+  const mayBeRoot = ({ failure, problem }: Caused): boolean => {
+    const relation = relate(failure, own.failure)
+    if (relation === 'peer') return failure.layer === 'rule' && shownUs(problem) < firstUs
+    return relation === 'deeper' && beganUs(problem) <= firstUs
+  }
   const [root] = all
-    .filter(({ cause, problem }) =>
-      own.cause.layer === 'rule'
-        ? cause.layer === 'rule' && shownUs(problem) < firstUs
-        : effects[cause.layer].includes(own.cause.layer) && beganUs(problem) <= firstUs,
-    )
-    .toSorted(
-      (a, b) =>
-        layers.indexOf(a.cause.layer) - layers.indexOf(b.cause.layer) || beganUs(a.problem) - beganUs(b.problem),
-    )
+    .filter(mayBeRoot)
+    .sort((a, b) => deepestFirst(a.failure, b.failure) || beganUs(a.problem) - beganUs(b.problem))
   return root === undefined ? own : rootOf(root, all)
 }
 
@@ -131,7 +135,9 @@ function withHeadline(judged: Outcome, problem: Problem, root: Problem): Outcome
   const invariant = root.type === 'rule' ? broken.find(({ name }) => name === root.name) : undefined
   return {
     ...others,
-    ...{ outcome, cause, traits: [] },
+    outcome,
+    cause,
+    traits: [],
     ...(title !== undefined && { title }),
     ...(anomaly && { anomaly }),
     ...(invariant && { invariant }),

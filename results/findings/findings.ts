@@ -6,7 +6,7 @@ import { causeOf, findingNamed, isWorse, worstFirst } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import type { CampaignRun, Example, Finding, FindingStatus, KnownIssue, Rate, Sighting } from './finding.ts'
 import { failuresIn, findingOf, type Group, groupsOf, isOwn, joinedCauses, joinedIn, type Member } from './grouping.ts'
-import { anomalyWord, systemWord } from './signatures.ts'
+import { anomalyWord, failureNamed, signatureOf, systemWord } from './signatures.ts'
 
 /** The issue for all that has been seen of a finding. */
 export function knownIssue(name: string, sightings: readonly Sighting[]): KnownIssue {
@@ -109,7 +109,7 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
   )
   const seen = new Set(groups.map(({ cause }) => cause))
   const isExpected = (finding: Finding): boolean =>
-    finding.signature.startsWith(`${systemWord(system)}/`) &&
+    failureNamed(finding).system === systemWord(system) &&
     modes.includes(finding.example.mode) &&
     statusBefore(finding, name) !== 'gone'
   const missed = settled.filter((finding) => !seen.has(causeOf(finding.signature)) && isExpected(finding))
@@ -203,7 +203,10 @@ export function findingCalled(findings: readonly Finding[], name: string): Findi
   const withSymptom = findings.filter(({ signature, sightings }) =>
     sightings
       .flatMap(({ symptoms = {} }) => Object.keys(symptoms))
-      .some((symptom) => `${signature.split('/', 1)[0]}/illegal/${anomalyWord(symptom)}` === cause),
+      .some(
+        (symptom) =>
+          signatureOf({ ...failureNamed({ signature }), outcome: 'illegal', cause: anomalyWord(symptom) }) === cause,
+      ),
   )
   return (
     findingNamed(findings, name) ??

@@ -2,10 +2,13 @@
  * Assigns the failures of a campaign to findings. Failures with one cause are one finding. The evidence of a bug differs
  * from run to run, so a cause is joined to a finding that can explain it. docs/nightly.md states the rules and their limits.
  */
+
 import { causeOf, findingNamed } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import type { CampaignRun, Finding } from './finding.ts'
-import { effects, type Layer, mayAllBe } from './origins.ts'
+import { mayAllBe } from './origins.ts'
+import { deepestFirst, type Failure, isVague, relate } from './relation.ts'
+import { failureNamed } from './signatures.ts'
 
 /** A run with those of its failures that belong to one finding. The finding's own cause comes first, if the run has it. */
 export interface Member {
@@ -23,20 +26,20 @@ export interface Group {
 /** The runs in which a cause has occurred. */
 interface Occurred {
   readonly cause: string
-  readonly layer: Layer | undefined
+  readonly failure: Failure
   readonly isBeforeFaults: boolean
-  /** Those in which it was a failure. The runs of joined causes are added. */
+  /** The runs in which it was a failure. The runs of joined causes are added. */
   readonly runs: Set<CampaignRun>
-  /** Those in which it was a symptom of another failure. */
+  /** The runs in which it was a symptom of another failure. */
   readonly explained: ReadonlySet<CampaignRun>
-  /** Those in which a node was only behind. */
+  /** The runs in which a node was only behind. */
   readonly transient: readonly CampaignRun[]
 }
 
 /** A cause is joined to a deeper finding that shows in at least this share of its runs. */
 const leastShared = 1 / 3
 /** A missing write or a wrong read is also joined to a finding with this many times as many runs. */
-const leastRatio = { deeper: 1, sameLayer: 2 }
+const leastRatio = { deeper: 1, peer: 2 }
 /** A cause is rare beside one with this many times as many runs. */
 const rareRatio = 3
 /** With fewer runs of a cause, a campaign keeps the join that an earlier one has made. */
@@ -70,7 +73,7 @@ function occurrencesOf(all: readonly { run: CampaignRun; failure: RunFailure; ca
     const explaining = all.filter(({ failure }) => failure.explains.some((each) => causeOf(each) === cause))
     return {
       cause,
-      layer: failures[0]?.layer,
+      failure: failureNamed({ signature: cause, layer: failures[0]?.layer }),
       mayBe: mayAllBe(failures),
       isBeforeFaults: failures.some(({ isBeforeFaults }) => isBeforeFaults),
       runs: new Set(same.map(({ run }) => run)),
@@ -80,11 +83,12 @@ function occurrencesOf(all: readonly { run: CampaignRun; failure: RunFailure; ca
   })
   // A rare cause whose evidence also fits a frequent, shallower one moves to that layer.
   const causes = found.map(({ mayBe, ...own }): Occurred => {
-    const isRare = found.some(({ layer, runs }) => layer === mayBe && runs.size >= own.runs.size * rareRatio)
-    return mayBe !== undefined && isRare ? { ...own, layer: mayBe } : own
+    const isRare = found.some(({ failure, runs }) => failure.layer === mayBe && runs.size >= own.runs.size * rareRatio)
+    return mayBe !== undefined && isRare ? { ...own, failure: { ...own.failure, layer: mayBe } } : own
   })
-  const placeOf = ({ layer = 'recovery' }: Occurred): number => Object.keys(effects).indexOf(layer)
-  return causes.sort((a, b) => placeOf(a) - placeOf(b) || b.runs.size - a.runs.size || (a.cause < b.cause ? -1 : 1))
+  return causes.sort(
+    (a, b) => deepestFirst(a.failure, b.failure) || b.runs.size - a.runs.size || (a.cause < b.cause ? -1 : 1),
+  )
 }
 
 /** Maps each joined cause to that of its finding. */
@@ -92,10 +96,10 @@ function joinsOf(causes: readonly Occurred[], known: readonly Finding[]): Map<st
   const joinedTo = new Map<string, string>()
   const findings: Occurred[] = []
   for (const own of causes) {
-    const isFixed = findingNamed(known, own.cause) !== undefined
-    const target = isFixed ? undefined : explanationOf(own, findings)
+    const isStored = findingNamed(known, own.cause) !== undefined
+    const target = isStored ? undefined : explanationOf(own, findings)
     const earlier =
-      isFixed || own.isBeforeFaults || own.runs.size >= enoughRuns
+      isStored || own.isBeforeFaults || own.runs.size >= enoughRuns
         ? undefined
         : known.find((finding) => joinedCauses(finding).includes(own.cause))
     const cause = earlier ? causeOf(earlier.signature) : target?.cause
@@ -108,27 +112,40 @@ function joinsOf(causes: readonly Occurred[], known: readonly Finding[]): Map<st
 
 /** The finding that explains a cause: the one with which it shares most runs, or else the most frequent one. */
 function explanationOf(own: Occurred, findings: readonly Occurred[]): Occurred | undefined {
-  const { layer, isBeforeFaults, runs, explained, transient } = own
-  if (layer === undefined) return undefined
-  const all = [...runs, ...explained]
-  const isVague = layer === 'write' || layer === 'read'
-  const fitting = findings.flatMap((finding) => {
-    const shared = all.filter((run) => finding.runs.has(run)).length
-    const ratio = finding.runs.size / runs.size
-    // A bug that loses writes leaves a node behind only now and then, and in runs that show the loss too.
-    const mayExplain =
-      transient.every((run) => finding.runs.has(run)) && (transient.length - 1) * rareRatio < finding.runs.size
-    const isDeeper =
-      !isBeforeFaults && mayExplain && finding.layer !== undefined && effects[finding.layer].includes(layer)
-    const fits =
-      (isDeeper && shared >= all.length * leastShared) ||
-      (isVague && isDeeper && ratio >= leastRatio.deeper) ||
-      (isVague && finding.layer === layer && ratio >= leastRatio.sameLayer) ||
+  return findings
+    .filter((finding) => explains(finding, own))
+    .sort((a, b) => shareWith(b, own) - shareWith(a, own) || b.runs.size - a.runs.size)[0]
+}
+
+/** The rules for joining a cause to a finding. */
+function explains(finding: Occurred, own: Occurred): boolean {
+  const share = shareWith(finding, own)
+  const isOutnumbered = (ratio: number): boolean => finding.runs.size >= own.runs.size * ratio
+  switch (relate(finding.failure, own.failure)) {
+    case 'deeper':
+      if (own.isBeforeFaults || lagsByItself(own, finding)) return false
+      return share >= leastShared || (isVague(own.failure) && isOutnumbered(leastRatio.deeper))
+    case 'peer':
+      return isVague(own.failure) && isOutnumbered(leastRatio.peer)
+    default:
       // A history that lacks a write can also show any other anomaly.
-      (layer === 'anomaly' && finding.layer === 'write' && !isBeforeFaults && shared === all.length)
-    return fits ? [{ finding, shared }] : []
-  })
-  return fitting.sort((a, b) => b.shared - a.shared || b.finding.runs.size - a.finding.runs.size)[0]?.finding
+      return finding.failure.layer === 'write' && own.failure.layer === 'anomaly' && !own.isBeforeFaults && share === 1
+  }
+}
+
+/** The share of the runs with a cause that also show the finding. */
+function shareWith(finding: Occurred, { runs, explained }: Occurred): number {
+  const all = [...runs, ...explained]
+  return all.filter((run) => finding.runs.has(run)).length / all.length
+}
+
+/**
+ * Whether the reads from nodes that were only behind point to a second bug. A bug that loses writes leaves a node behind
+ * only now and then, and in runs that show the loss too.
+ */
+function lagsByItself({ transient }: Occurred, finding: Occurred): boolean {
+  const isFrequent = transient.length > Math.ceil(finding.runs.size / rareRatio)
+  return isFrequent || transient.some((run) => !finding.runs.has(run))
 }
 
 /** The failures of a run. Summaries of releases up to 0.2.0 have only the signature of its headline. */
@@ -154,7 +171,7 @@ export function isOwn(
   finding: Pick<Finding, 'signature' | 'isByCause'>,
 ): boolean {
   const names = finding.isByCause || formerSignature === undefined ? [signature] : [signature, formerSignature]
-  return names.some((name) => causeOf(name) === causeOf(finding.signature))
+  return names.some((name) => relate(failureNamed({ signature: name }), failureNamed(finding)) === 'same')
 }
 
 /** The reproducer of a finding has the cause and the outcome in its name. */

@@ -1,9 +1,11 @@
 /** Translates the findings and campaign summaries of releases up to 0.2.0 when they are loaded. */
+
 import { headlineOf, nameOf } from '../report/headline.ts'
 import { damageIn, rewordedCause, rewordedWhy, setupErrorIn, traitsIn } from '../store/older-releases.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import { traits } from '../store/traits.ts'
 import type { CampaignRun, Finding, Sighting } from './finding.ts'
+import { failureNamed } from './signatures.ts'
 
 /** Only the id of a run said that a search for a smaller plan had found it. */
 const whileShrinking = 'while shrinking '
@@ -46,11 +48,11 @@ interface Headed {
 }
 
 /** 0.1.0 stored no titles, so the signature names the anomaly. */
-function headlineIn({ cause, outcome, signature = '', title }: Headed): { title: string; cause: string } {
+function headlineIn({ cause, outcome, signature, title }: Headed): { title: string; cause: string } {
   if (title !== undefined) return { title, cause }
   const now = outcome === 'illegal' ? rewordedWhy(cause) : rewordedCause(cause)
-  const [, , kind] = signature.split('/')
-  if (kind === undefined) {
+  const kind = signature === undefined ? '' : failureNamed({ signature }).cause
+  if (kind === '') {
     const setupError = outcome === 'harness' ? setupErrorIn(cause) : undefined
     return { title: headlineOf({ outcome, cause, ...(setupError && { setupError }) }).title, cause: now }
   }

@@ -2,22 +2,11 @@
  * Names the cause of a problem. Which faults an origin lists is mostly chance, so the names are coarser than the origins:
  * they tell a write that went missing from a read that the wrong node served.
  */
+
 import type { Origin, OriginKind } from '../store/origin.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
+import type { Layer } from './relation.ts'
 import { anomalyWord, word } from './signatures.ts'
-
-/** `write`: a write went missing. `read`: a read was wrong, which may have any deeper cause. `anomaly`: any other anomaly. */
-export type Layer = 'rule' | 'write' | 'anomaly' | 'read' | 'crash' | 'recovery'
-
-/** The layers whose problems can result from a problem of each layer, the deepest first. A crash is never a symptom. */
-export const effects: Readonly<Record<Layer, readonly Layer[]>> = {
-  crash: ['recovery'],
-  rule: ['write', 'anomaly', 'read', 'recovery'],
-  write: ['read', 'recovery'],
-  anomaly: ['read', 'recovery'],
-  read: [],
-  recovery: [],
-}
 
 export interface Cause {
   /** The last part of a signature; empty if the outcome says all. */

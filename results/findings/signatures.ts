@@ -1,7 +1,29 @@
-/** The parts of the names of findings. */
+/** Prints and parses the names of failures and findings, such as `raft-kv/illegal/stale-read`. No other file takes one apart. */
 import { parse } from 'node:path'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
-import type { Outcome } from '../store/outcome.ts'
+import { type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
+import type { Failure, Layer } from './relation.ts'
+
+export function signatureOf({ system, outcome, cause }: Failure): string {
+  return cause === '' ? `${system}/${outcome}` : `${system}/${outcome}/${cause}`
+}
+
+/** The failure that a stored record names. A name without an outcome, as a user may type it, matches no other name. */
+export function failureNamed({
+  signature,
+  layer,
+}: {
+  readonly signature: string
+  readonly layer?: Layer | undefined
+}): Failure {
+  const [system = '', outcome = '', ...cause] = signature.split('/')
+  if (!isOutcome(outcome)) return { system: '', outcome: 'unknown', cause: signature }
+  return { system, outcome, cause: cause.join('/'), layer }
+}
+
+function isOutcome(name: string): name is OutcomeName {
+  return Object.hasOwn(outcomes, name)
+}
 
 type Broken = Pick<BrokenInvariant, 'name' | 'isFromEvents'>
 
@@ -25,7 +47,7 @@ const sameCause: Readonly<Record<string, string>> = {
 export function formerSignatureOf(system: string, { outcome, invariant, invariants = [], anomaly }: Facts): string {
   const audited = [invariant, ...invariants].find((each) => outcome === 'invariant' || !each?.isFromEvents)
   const kind = audited?.name ?? anomaly?.class
-  return [systemWord(system), word(outcome), ...(kind === undefined ? [] : [anomalyWord(kind)])].join('/')
+  return signatureOf({ system: systemWord(system), outcome, cause: anomalyWord(kind ?? '') })
 }
 
 export function anomalyWord(kind: string): string {

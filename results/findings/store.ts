@@ -1,14 +1,16 @@
 /** Stores the findings of all campaigns next to their runs, so that the next campaign knows which ones are new. */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { lockDirectory } from '../store/disk.ts'
 import { isFields } from '../store/fields.ts'
 import { writeAtomically } from '../store/store.ts'
-import { causeOf, findingNamed, isWorse, oneForEachCause } from './causes.ts'
+import { causeOf, findingNamed, isWorse } from './causes.ts'
 import type { Finding, Sighting } from './finding.ts'
 import { isProvisional, knownIssue } from './findings.ts'
 import { joinedCauses } from './grouping.ts'
+import { oneForEachCause } from './older-duplicates.ts'
 import { translatedFinding } from './older-releases.ts'
 
 const findingsFile = 'findings.json'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { RunFailure } from './failures.ts'
 import type { Finding } from './finding.ts'
-import type { Layer } from './origins.ts'
+import type { Layer } from './relation.ts'
 import { reproduces, shows, soughtOf } from './wanted.ts'
 
 function failure(name: string, layer: Layer, outcome: RunFailure['outcome'] = 'illegal'): RunFailure {

@@ -1,9 +1,11 @@
 /** Decides whether a run shows a finding, for the searches that repeat or shrink a plan. */
+
 import { causeOf, isWorse } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import type { Finding } from './finding.ts'
 import { findingOf, isOwn, joinedCauses } from './grouping.ts'
-import { effects, type Layer } from './origins.ts'
+import { isVague, type Layer, type Relation, relate } from './relation.ts'
+import { failureNamed } from './signatures.ts'
 
 /** A finding, which no campaign needs to have stored. */
 export interface Wanted extends Pick<Finding, 'signature' | 'sightings' | 'isByCause'> {
@@ -19,7 +21,7 @@ export interface Wanted extends Pick<Finding, 'signature' | 'sightings' | 'isByC
 export interface Sought {
   readonly failure: RunFailure
   readonly finding: Wanted
-  /** Its run allows other causes than the one in its name, so each failure of its layer can be the reproducer. */
+  /** The run allows other causes than the one in its name, so each failure of its layer can be the reproducer. */
   readonly isAmbiguous?: boolean
 }
 
@@ -38,7 +40,7 @@ export function soughtOf(failure: RunFailure, findings: readonly Finding[] = [])
 /** Whether a failure shows this finding, under any symptom. */
 export function shows(failure: RunFailure, wanted: Wanted): boolean {
   const others = [...joinedCauses(wanted), ...(wanted.symptomSignatures ?? []).map(causeOf)]
-  return isOwn(failure, wanted) || others.includes(causeOf(failure.signature)) || kinOf(failure, wanted) !== undefined
+  return relationTo(wanted, failure) !== 'unrelated' || others.includes(causeOf(failure.signature))
 }
 
 /**
@@ -48,23 +50,24 @@ export function shows(failure: RunFailure, wanted: Wanted): boolean {
  */
 export function reproduces(failure: RunFailure, sought: Sought, ofRun: readonly RunFailure[] = [failure]): boolean {
   const { finding } = sought
-  const isSame = isOwn(failure, finding) || causeOf(failure.signature) === causeOf(sought.failure.signature)
+  const relation = relationTo(finding, failure)
+  const isSame = relation === 'same' || relate(failureNamed(failure), failureNamed(sought.failure)) === 'same'
+  const keepsEvidence = isSame || relation === 'deeper' || (relation === 'peer' && sought.isAmbiguous === true)
   const isAsBad = (each: RunFailure): boolean =>
     (each === failure || shows(each, finding)) && !isWorse(sought.failure, each)
-  const kin = kinOf(failure, finding)
-  const isPeer = sought.isAmbiguous === true && kin !== undefined && failure.layer === finding.layer
-  return (isSame || isPeer || kin === 'deeper') && ofRun.some(isAsBad)
+  return keepsEvidence && ofRun.some(isAsBad)
 }
 
 /**
- * How a failure with another name may come from the same bug; `undefined` if it is clearly different. Chance decides
- * whether a client notices a lost write as such, or as a stale read. Crashes and failed recoveries have no such kin.
+ * The relation of a failure to a finding, as far as a single try supports it. Another name counts only if the failure
+ * needs faults, belongs to no other finding, and the shallower of the two is vague.
  */
-function kinOf(failure: RunFailure, { layer, otherCauses = [] }: Wanted): 'deeper' | 'shallower' | undefined {
-  const own = failure.layer
-  if (layer === undefined || own === undefined || failure.isBeforeFaults) return undefined
-  if (otherCauses.includes(causeOf(failure.signature))) return undefined
-  const isVague = (each: Layer): boolean => each === 'write' || each === 'read'
-  if (isVague(layer) && effects[own].includes(layer)) return 'deeper'
-  return isVague(own) && (own === layer || effects[layer].includes(own)) ? 'shallower' : undefined
+function relationTo(wanted: Wanted, tried: RunFailure): Relation {
+  if (isOwn(tried, wanted)) return 'same'
+  if (tried.isBeforeFaults || wanted.otherCauses?.includes(causeOf(tried.signature))) return 'unrelated'
+  const finding = failureNamed(wanted)
+  // The definition may have been renamed since the finding was stored.
+  const failure = { ...failureNamed(tried), system: finding.system }
+  const relation = relate(failure, finding)
+  return isVague(relation === 'deeper' ? finding : failure) ? relation : 'unrelated'
 }
