@@ -11,7 +11,7 @@ import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { systemNamed } from '../plan/parts.ts'
 import type { SessionResult } from '../session/result.ts'
 import { runSimulated } from '../simulate/simulate.ts'
-import type { PlannedRun } from './planned-runs.ts'
+import { asWord, type PlannedRun } from './planned-runs.ts'
 
 export interface FinishedRun {
   readonly run: CampaignRun
@@ -82,6 +82,7 @@ export function finishedRun(
     id,
     mode,
     group,
+    workload: asWord(plan.workload.name),
     outcome: outcome.outcome,
     ...(outcome.outcome !== 'valid' && { title: headlineOf(outcome).title, traits: outcome.traits ?? [] }),
     ...(outcome.warnings && { title: headlineOf(outcome).title }),

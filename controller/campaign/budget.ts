@@ -1,6 +1,8 @@
 /** Divides the time of one part of a campaign between its runs and the work on its findings. */
+
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { isIsolated } from '../simulate/simulate.ts'
+import type { TaskName } from './work/task.ts'
 
 /** The most time for shrinking, retesting or confirming one finding. */
 const mostMs = { sim: 20_000, real: 300_000 }
@@ -8,20 +10,14 @@ const mostMs = { sim: 20_000, real: 300_000 }
 const mostProgramsMs = 100_000
 /** Enough for a few short real runs. */
 const leastMs = { sim: 0, real: 60_000 }
+/** A simulated search with less of its usual time rarely gets to a small plan. */
+const searchShare = 0.4
 /** A long campaign can afford more time for a reproducer that rarely fails. */
 const retestShare = 0.01
 /** The runs keep at least this share of the time. */
 const runsShare = 0.5
 /** A campaign that ends this much before its limit says why. */
 const noticeableMs = 5_000
-
-/** The number of findings that wait for each kind of work. */
-export interface Pending {
-  readonly shrinks: number
-  readonly retests: number
-  /** Simulated findings that wait for tries on real processes. Default: 0. */
-  readonly confirmations?: number
-}
 
 /** The usual time for the work on one finding. */
 export function findingMs(mode: Mode, system: string): number {
@@ -31,7 +27,7 @@ export function findingMs(mode: Mode, system: string): number {
 export class Budget {
   /** `Infinity` without a limit. */
   readonly endMs: number
-  readonly #mode: Mode
+  readonly mode: Mode
   readonly #forMs: number
   readonly #mostMs: number
   readonly #nowMs: () => number
@@ -40,7 +36,7 @@ export class Budget {
   #longestRunMs = 0
 
   constructor({ mode, system }: { mode: Mode; system: string }, forMs: number, nowMs: () => number) {
-    this.#mode = mode
+    this.mode = mode
     this.#mostMs = findingMs(mode, system)
     this.#forMs = forMs
     this.#nowMs = nowMs
@@ -55,12 +51,12 @@ export class Budget {
   /** `seconds` is the duration of a run that has just ended. */
   addRun(seconds: number): void {
     this.#runsEndedMs = this.#nowMs()
-    if (this.#mode === 'real') this.#longestRunMs = Math.max(this.#longestRunMs, seconds * 1000)
+    if (this.mode === 'real') this.#longestRunMs = Math.max(this.#longestRunMs, seconds * 1000)
   }
 
   /** Whether another run would end before the time that is reserved for the pending work. */
-  hasTimeForRun({ shrinks, retests, confirmations = 0 }: Pending): boolean {
-    const neededMs = (shrinks + confirmations) * this.#usualMs('shrinks') + retests * this.#usualMs('retests')
+  hasTimeForRun(pending: readonly TaskName[]): boolean {
+    const neededMs = pending.reduce((sum, task) => sum + this.#usualMs(task), 0)
     return this.leftMs > this.#longestRunMs + Math.min(neededMs, this.#forMs * (1 - runsShare))
   }
 
@@ -72,16 +68,17 @@ export class Budget {
   }
 
   /** The time for the next finding. If the time is too short for all, the first ones get enough for a few runs. */
-  msFor(work: keyof Pending, { shrinks, retests, confirmations = 0 }: Pending): number {
-    const shareMs = Math.max(this.leftMs / Math.max(1, shrinks + retests + confirmations), leastMs[this.#mode])
+  msFor(work: TaskName, pending: readonly TaskName[]): number {
+    const enoughMs = this.mode === 'sim' && work === 'shrink' ? this.#mostMs * searchShare : leastMs[this.mode]
+    const shareMs = Math.max(this.leftMs / Math.max(1, pending.length), enoughMs)
     return Math.min(this.#usualMs(work), shareMs, this.leftMs)
   }
 
   /** Without a limit, a finding gets no more time than the runs took, except for the cheap retests of a simulation. */
-  #usualMs(work: keyof Pending): number {
-    const mode = this.#mode
-    if (Number.isFinite(this.#forMs)) return Math.max(this.#mostMs, work === 'retests' ? this.#forMs * retestShare : 0)
-    if (mode === 'sim' && work === 'retests') return this.#mostMs
+  #usualMs(work: TaskName): number {
+    const mode = this.mode
+    if (Number.isFinite(this.#forMs)) return Math.max(this.#mostMs, work === 'retest' ? this.#forMs * retestShare : 0)
+    if (mode === 'sim' && (work === 'retest' || work === 'recheck')) return this.#mostMs
     return Math.min(this.#mostMs, Math.max(leastMs[mode], this.#runsEndedMs - this.#startMs))
   }
 }

@@ -1,21 +1,19 @@
 /**
- * A campaign: plans in, results out, whether they are simulated or run on real processes. At the end of each part, new
- * findings get a small example, and known ones that were not seen are retested. If it has both parts, the findings of
- * the simulation are also tried on real processes.
+ * A campaign: plans in, results out, whether they are simulated or run on real processes. Each part takes turns
+ * between its runs and the work on their findings, which `work/queue.ts` orders.
  */
+
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { Mode } from '../../cluster/system/runtime.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
-import { isExplained } from '../../results/findings/findings.ts'
+import { isExplained } from '../../results/findings/known-issues.ts'
 import { type FindingRow, findingsText, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
-import { readFindings } from '../../results/findings/store.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'
 import { missingText, type Tested, tableLines } from '../../results/situations/table.ts'
-import { StoreError } from '../../results/store/disk.ts'
+import { reasonOf, StoreError } from '../../results/store/disk.ts'
 import { removeRun } from '../../results/store/list/prune.ts'
 import { readRow } from '../../results/store/list/run-list.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
@@ -29,13 +27,13 @@ import { longestTimerMs, nowOf } from '../batch/try-plans.ts'
 import { NotSimulated } from '../plan/parts.ts'
 import { isIsolated } from '../simulate/simulate.ts'
 import { annotate, showProgress, wrapped } from '../terminal/display.ts'
-import { Budget, type Pending } from './budget.ts'
-import { Confirmations } from './confirm.ts'
-import { Examples, type ExamplesOptions } from './examples.ts'
+import { Budget } from './budget.ts'
+import { CampaignFindings } from './campaign-findings.ts'
 import { ResponseTests } from './first-anomaly.ts'
 import { CampaignResults, type ResultsOptions } from './results.ts'
+import { type QueueOptions, WorkQueue } from './work/queue.ts'
 
-export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, ExamplesOptions {
+export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, QueueOptions {
   /** Does the runs. Default: this machine. */
   readonly doRuns?: (options: RunsOptions) => Promise<void>
   /** Otherwise valid runs only leave their line in the list of runs. */
@@ -57,9 +55,9 @@ const mostBrokenRuns = 5
 export class Campaign {
   readonly results: CampaignResults
   readonly #options: CampaignOptions
-  readonly #examples: Examples
-  /** Present if the campaign has a simulated part and a real one. */
-  readonly #confirmations: Confirmations | undefined
+  readonly #queue: WorkQueue
+  /** Results that could not be repeated or stored. */
+  readonly #problems = new Set<string>()
   readonly #responses: ResponseTests
   #crash: unknown
   #writtenMs = 0
@@ -67,11 +65,20 @@ export class Campaign {
 
   constructor(options: CampaignOptions) {
     this.#options = options
-    this.results = new CampaignResults({ ...options, known: readFindings(options.root) })
+    const findings = new CampaignFindings(options.root, (error) => this.#report(error))
+    this.results = new CampaignResults({ ...options, known: () => findings.all })
     this.results.canary = options.canary
     this.#responses = new ResponseTests(options.signal)
-    this.#examples = new Examples(this.results, options)
-    this.#confirmations = options.modes.length > 1 ? new Confirmations(this.results, options) : undefined
+    this.#queue = new WorkQueue(
+      {
+        results: this.results,
+        findings,
+        addRun: (finished) => this.#add(finished),
+        addProblem: (text) => this.#problems.add(text),
+        onError: (error) => this.fail(error),
+      },
+      options,
+    )
     // Also checks early that the summaries can be written. A continued campaign already has them, and needs what they say.
     if (!existsSync(join(options.dir, summaryFiles.json))) this.results.write({ isCutShort: true })
   }
@@ -88,29 +95,18 @@ export class Campaign {
     const what = Number.isFinite(left) ? `${left} of ${planned.count} runs left, ${first}` : `starting ${first}`
     console.log(`${what}; the campaign is in ${this.#options.dir}`)
     this.#write()
-    const onOther = (finished: FinishedRun): string => this.#add(finished) ?? ''
-    const review = async (): Promise<void> => {
-      if (mode === 'real')
-        await this.#confirmations?.review(() => budget.msFor('confirmations', this.#pending(mode)), onOther)
-      await this.#examples.review(mode, { budget, onOther })
-    }
     // The findings may need less than the time that was reserved for them. Further runs then get the rest.
     for (let isFirst = true, mayGoOn = true; mayGoOn; isFirst = false) {
       mayGoOn = await this.#doRuns(planned, budget, { isFirst })
-      await review().catch((error: unknown) => {
+      await this.#queue.work(budget).catch((error: unknown) => {
         mayGoOn = false
         this.fail(error)
       })
-      mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(this.#pending(mode))
-      mayGoOn &&= mode === 'real' || this.results.notSimulated === undefined
+      mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(this.#queue.pending(budget))
+      mayGoOn &&= mode === 'real' || (this.results.notSimulated === undefined && this.#crash === undefined)
     }
     const unused = this.results.left > 0 && !this.#options.signal.aborted ? budget.unusedText() : undefined
     if (unused !== undefined) console.log(unused)
-  }
-
-  #pending(mode: Mode): Pending {
-    const confirmations = (mode === 'real' && this.#confirmations?.pending) || 0
-    return { ...this.#examples.pending(mode), confirmations }
   }
 
   /** Returns whether only the time has ended the runs. */
@@ -128,13 +124,16 @@ export class Campaign {
     const state = (): string => `${plural(this.results.finished, 'run')}, ${count(this.#failed)} failed`
     const progress = mode === 'sim' ? showProgress(state) : undefined
     const print = progress?.print ?? console.log
-    let pending = this.#pending(mode)
+    let pending = this.#queue.pending(budget)
     let [given, ended, broken] = [0, 0, 0]
     let isOver = false
     const hasTime = (): boolean => !signal.aborted && budget.hasTimeForRun(pending)
     try {
       await (this.#options.doRuns ?? doRuns)({
-        ...{ mode, root, signal, jobs: this.#options.jobs },
+        mode,
+        root,
+        signal,
+        jobs: this.#options.jobs,
         // The first run always begins and finishes, so that a short campaign has a result.
         next: () => {
           const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))
@@ -158,11 +157,11 @@ export class Campaign {
           const text = this.#add(finished)
           if (text !== undefined) print(text)
           // Only a run that gets a line can change the findings that are pending.
-          if (text !== undefined) pending = this.#pending(mode)
+          if (text !== undefined) pending = this.#queue.pending(budget)
           broken = run.outcome === 'harness' ? broken + 1 : 0
           isOver ||= broken >= mostBrokenRuns && !Number.isFinite(planned.count)
           isOver ||= !keepGoing && isFailure(run.outcome) && !isExplained(run, this.results.findings())
-          return this.#examples.storeFirsts()
+          if (text !== undefined && isFailure(run.outcome)) await this.#queue.save()
         },
       })
       return !isOver && ended > 0 && !hasTime() && this.results.left > 0
@@ -177,9 +176,15 @@ export class Campaign {
 
   /** Keeps an error for `end`, so that the results of earlier runs are still reported. */
   fail(error: unknown): void {
-    if (error instanceof StoreError) this.#examples.report(error)
+    if (error instanceof StoreError) this.#report(error)
     else if (error instanceof NotSimulated && this.#options.modes.includes('real')) this.giveUpSimulation(error.why)
     else this.#crash ??= error
+  }
+
+  /** Remembers that a result could not be stored. Throws errors that do not come from the disk. */
+  #report(error: unknown): void {
+    if (!(error instanceof StoreError)) throw error
+    this.#problems.add(`a result could not be stored: ${reasonOf(error)}`)
   }
 
   /** Says why the system cannot be simulated. This changes no exit code. */
@@ -194,7 +199,7 @@ export class Campaign {
     const { run } = finished
     this.results.add(run)
     if (run.mode === 'real') this.#list([run], appendFileSync)
-    const isFirst = this.#examples.addFirst(finished)
+    const isFirst = this.#queue.failedRuns.add(finished)
     if (isFirst || run.mode === 'real' || performance.now() - this.#writtenMs > writeEveryMs) this.#write()
     const { root, keepsValid = true } = this.#options
     if (!keepsValid && run.outcome === 'valid' && run.dir !== undefined && existsSync(run.dir))
@@ -226,7 +231,7 @@ export class Campaign {
     printTested(summary)
     for (const line of blindSpotLines(summary.blindSpots)) console.log(pc.yellow(visible(line)))
     printFindings(this.results.findings().map((finding) => rowOf(finding, root)))
-    for (const problem of this.#examples.problems) console.log(pc.red(problem))
+    for (const problem of this.#problems) console.log(pc.red(problem))
     if (this.#responses.mistake) console.log(pc.yellow(this.#responses.mistake.text))
     if (this.#crash !== undefined) throw this.#crash
     return summary.exitCode
@@ -242,7 +247,7 @@ export class Campaign {
     try {
       write(join(this.#options.dir, 'finished.jsonl'), lines.map((line) => `${line}\n`).join(''))
     } catch (error) {
-      this.#examples.report(error)
+      this.#report(error)
     }
   }
 
@@ -250,7 +255,7 @@ export class Campaign {
   #write({ isOver = false } = {}): CampaignSummary {
     this.#writtenMs = performance.now()
     const codes = [
-      ...(this.#examples.problems.length === 0 ? [] : [outcomes.harness.exitCode]),
+      ...(this.#problems.size === 0 ? [] : [outcomes.harness.exitCode]),
       ...(this.#responses.mistake ? [this.#responses.mistake.exitCode] : []),
       ...(this.#crash === undefined ? [] : [crashExitCode]),
     ]
@@ -258,7 +263,7 @@ export class Campaign {
     try {
       return this.results.write({ isCutShort, codes })
     } catch (error) {
-      this.#examples.report(error)
+      this.#report(error)
       return this.results.summary({ isCutShort, codes: [...codes, outcomes.harness.exitCode] })
     }
   }

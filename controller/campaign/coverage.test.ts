@@ -39,7 +39,7 @@ function resultOf({ plan, ...planned }: PlannedRun, idle?: string): CampaignRun 
 /** Does, or resumes, a campaign whose runs are only imagined. */
 function imagined(options: Partial<CampaignCommandOptions>, count: number, { dir = newDir(), idle = '' } = {}) {
   const planned = realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1000, ...options }))
-  const results = new CampaignResults({ dir, root, system: planned.system, known: [], modes: ['real'] })
+  const results = new CampaignResults({ dir, root, system: planned.system, known: () => [], modes: ['real'] })
   results.begin(planned, { isTimed: true })
   const runs = Array.from({ length: count }, () => {
     const run = results.next()!
@@ -151,7 +151,7 @@ test('clusters that run side by side share their minutes', () => {
 
 test('a simulation of one run plays all named faults', async () => {
   const faults = ['disk', 'kill', 'partition']
-  const results = new CampaignResults({ dir: newDir(), root, system: 'raft-kv-blind', known: [], modes: ['sim'] })
+  const results = new CampaignResults({ dir: newDir(), root, system: 'raft-kv-blind', known: () => [], modes: ['sim'] })
   results.begin(simulatedRuns({ system: 'raft-kv-blind', seed: 'v2-1', faults, durationMs: 10_000, clients: 3 }, 1))
   results.add((await simulate(results.next()!)).run)
   const { coverage, exitCode } = results.summary({ isCutShort: false })

@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { CampaignRun } from '../../results/findings/finding.ts'
+import type { CampaignRun, Finding } from '../../results/findings/finding.ts'
 import { findingsOf } from '../../results/findings/findings.ts'
+import { apply } from '../../results/findings/life-cycle.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { simulate } from '../batch/finished-run.ts'
@@ -22,7 +23,7 @@ afterEach(() => rmSync(join(dir, '..'), { recursive: true }))
 const read = (file: string): string => readFileSync(join(dir, file), 'utf8')
 
 function resultsOf(options: Partial<ResultsOptions> = {}): CampaignResults {
-  return new CampaignResults({ dir, root: 'runs', system: 'raft-kv', known: [], modes: ['real'], ...options })
+  return new CampaignResults({ dir, root: 'runs', system: 'raft-kv', known: () => [], modes: ['real'], ...options })
 }
 
 function finished(id: string, outcome: OutcomeName = 'valid', mode: 'real' | 'sim' = 'real'): CampaignRun {
@@ -318,12 +319,10 @@ describe('a night', () => {
   test('keeps what the repeated example of a known finding has shown', () => {
     const ended = { ...finished('seed 1', 'illegal', 'sim') }
     const before = { name: 'before', modes: ['sim'], system: 'raft-kv', runs: [ended], finished: 1 } as const
-    const [known] = findingsOf(before, [])
-    const results = resultsOf({ modes: ['sim'], known: [known!] })
+    let known: readonly Finding[] = findingsOf(before, [])
+    const results = resultsOf({ modes: ['sim'], known: () => known })
     expect(results.findings()).toMatchObject([{ sightings: [{}, { status: 'not seen' }] }])
-    const [missed] = results.findings()
-    const sightings = missed!.sightings.map((each) => (each.hits === 0 ? { ...each, status: 'gone' as const } : each))
-    results.known = [{ ...missed!, sightings }]
+    known = apply(known, { type: 'fixed', signature: 'raft-kv/illegal', by: { campaign: 'night', runs: 0 } })
     expect(results.findings()).toMatchObject([{ sightings: [{}, { status: 'gone' }] }])
   })
 })

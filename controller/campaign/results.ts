@@ -5,8 +5,9 @@ import { basename, resolve } from 'node:path'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { withOutcome } from '../../results/findings/causes.ts'
 import type { CampaignRun, Finding } from '../../results/findings/finding.ts'
-import { findingsOf, unexplainedIn } from '../../results/findings/findings.ts'
+import { type CampaignRuns, findingsOf } from '../../results/findings/findings.ts'
 import { failuresIn, findingOf } from '../../results/findings/grouping.ts'
+import { unexplainedIn } from '../../results/findings/known-issues.ts'
 import { rowOf } from '../../results/findings/rows.ts'
 import { formerSignatureOf } from '../../results/findings/signatures.ts'
 import { missingRows } from '../../results/situations/coverage.ts'
@@ -34,8 +35,8 @@ export interface ResultsOptions {
   readonly dir: string
   readonly root: string
   readonly system: string
-  /** The findings of earlier campaigns. */
-  readonly known: readonly Finding[]
+  /** Returns the findings of earlier campaigns, with the events of this one. */
+  readonly known: () => readonly Finding[]
   readonly modes: readonly Mode[]
   /** Otherwise the campaign ends with the first failure, and does not look for all known findings. */
   readonly keepGoing?: boolean
@@ -54,8 +55,9 @@ export class CampaignResults {
   readonly #origin: CampaignOrigin
   /** What an earlier process has done of this campaign. */
   readonly #before: CampaignSummary | undefined
-  /** The findings of earlier campaigns, and those that this one has reviewed. */
-  known: readonly Finding[]
+  readonly name: string
+  /** The findings as they were when this process began. */
+  readonly earlier: readonly Finding[]
   canary: Canary | undefined
   /** Why the simulation was given up. Its failures until then still count. */
   notSimulated: string | undefined
@@ -79,7 +81,8 @@ export class CampaignResults {
 
   constructor(options: ResultsOptions) {
     this.#options = options
-    this.known = options.known
+    this.name = basename(options.dir)
+    this.earlier = options.known()
     const { startedAt, command, ...versions } = describeEnvironment('real')
     this.#before = readCampaign(options.dir)
     const { startedAt: first = startedAt } = this.#before ?? {}
@@ -155,11 +158,21 @@ export class CampaignResults {
     return (this.#planned?.count ?? 0) - this.#ended
   }
 
+  soFar(): CampaignRuns {
+    return { name: this.name, runs: this.runs(), finished: this.finished }
+  }
+
   findings(): Finding[] {
-    const { dir, system, modes, keepGoing = true } = this.#options
-    const campaign = { name: basename(dir), modes, system, runs: this.runs(), finished: this.finished }
-    const findings = findingsOf(campaign, this.known)
-    return keepGoing ? findings : findings.filter(({ sightings }) => sightings.at(-1)?.status !== 'not seen')
+    const { known, system, modes, keepGoing = true } = this.#options
+    return findingsOf({ ...this.soFar(), system, modes: keepGoing ? modes : [] }, known())
+  }
+
+  /** Whether the stored run of this name is a run of the campaign, or a reproducer of an earlier one. */
+  refersTo(name: string): boolean {
+    return (
+      this.earlier.some(({ example }) => example.run === name) ||
+      this.runs().some(({ dir = '' }) => basename(dir) === name)
+    )
   }
 
   /** Writes the summaries. Throws a `StoreError` if they cannot be written. */
@@ -173,7 +186,7 @@ export class CampaignResults {
   }
 
   #facts({ isCutShort, codes = [] }: SummaryOptions): CampaignFacts {
-    const { dir, root } = this.#options
+    const { root } = this.#options
     const { notSimulated } = this
     const runs = this.runs()
     const modes = this.#options.modes.filter(
@@ -195,7 +208,7 @@ export class CampaignResults {
     const isOver = this.#isTimed && !isCutShort && this.#ended > 0
     const missing = isOver || !Number.isFinite(this.left) ? 0 : this.left
     return {
-      name: basename(dir),
+      name: this.name,
       ...this.#origin,
       endedAt: new Date().toISOString(),
       ...(mode === undefined || other !== undefined ? {} : { mode }),

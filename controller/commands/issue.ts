@@ -1,15 +1,17 @@
 /** `faultline issue FINDING|RUN`: prints a finding or a failed run as the text of an issue. */
+
 import { isDeepStrictEqual } from 'node:util'
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import { masked, storedOptions } from '../../cluster/base/secrets.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
+import { findingNamed } from '../../results/findings/causes.ts'
 import { failuresOf, type RunFailure } from '../../results/findings/failures.ts'
 import type { Finding } from '../../results/findings/finding.ts'
-import { workloadsOf } from '../../results/findings/findings.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
+import { workloadsOf } from '../../results/findings/known-issues.ts'
 import { headedBy, resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
-import { readFindings, storeIssue } from '../../results/findings/store.ts'
+import { readFindings, record } from '../../results/findings/store.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { defaultRoot, readRun } from '../../results/store/store.ts'
 import { issueText } from '../../results/summaries/issue.ts'
@@ -25,8 +27,15 @@ export function issueCommand(): Command {
       '--known <issue>',
       'mark the finding as known under this issue number or URL, so that it no longer fails campaigns; none removes the mark',
     )
+    .addOption(
+      new Option('--delete', 'forget the finding, such as one that a wrong definition caused; its runs stay')
+        .default(false)
+        .conflicts('known'),
+    )
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
-    .action((given: string, { root, known }: { root: string; known?: string }) => {
+    .action((given: string, options: { root: string; known?: string; delete: boolean }) => {
+      const { root, known } = options
+      if (options.delete) return forget(root, given)
       const { dir, finding: named } = resolveRunOrFinding(root, given)
       if (named !== undefined) return known === undefined ? print(named, readRun(dir)) : remember(root, named, known)
       const run = readJudged(dir)
@@ -55,12 +64,27 @@ function firstFailureOf({ name, outcome, plan }: LoadedRun): RunFailure {
 function remember(root: string, { signature, sightings }: Finding, known: string): void {
   const name = known.trim() === 'none' ? undefined : known.trim()
   if (name === '') throw new UsageError({ given: "--known ''", expected: 'an issue, or none', type: '--known 123' })
-  storeIssue(root, signature, name)
+  record(root, { type: 'filed', signature, issue: name })
   console.log(
     name === undefined
       ? `${signature} is open again. The next campaign that sees it fails.`
       : `${signature} is known as ${name}, and no longer fails a campaign. It does so again if it comes back after it was gone, or appears with another cause, another known bug, or a workload other than ${workloadsOf(sightings).join(', ')}.`,
   )
+}
+
+/** Takes only the finding's own name. That of a symptom or a run could delete another finding than the user means. */
+function forget(root: string, given: string): void {
+  const findings = readFindings(root)
+  const { signature } = findingNamed(findings, given) ?? {}
+  if (signature === undefined) {
+    const names = findings.map((finding) => finding.signature)
+    throw new UsageError({
+      given: `--delete for ${JSON.stringify(given)}, which is no finding in ${root}`,
+      expected: names.length === 0 ? 'a --root with findings' : `one of ${names.join(', ')}`,
+    })
+  }
+  record(root, { type: 'deleted', signature })
+  console.log(`${signature} is deleted. A campaign that sees it again reports it as new.`)
 }
 
 function print(finding: Finding | undefined, run: LoadedRun): void {

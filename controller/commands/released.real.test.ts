@@ -125,7 +125,7 @@ describe.each(archives)('what the archive %s holds', (archive) => {
     const failed = { id: 'while shrinking 1', group: '', outcome: 'illegal', cause: '', dir: `../../runs/${runs[0]}` }
     summary.runs.push({ ...failed, seconds: 1 })
     writeFileSync(join(dir, 'summary.json'), JSON.stringify(summary))
-    const results = new CampaignResults({ dir, root, system: 'raft-kv', modes: ['real'], known: [] })
+    const results = new CampaignResults({ dir, root, system: 'raft-kv', modes: ['real'], known: () => [] })
     results.begin(realRuns(readDefinition(dir)))
     expect([results.next()?.id, results.next()?.id, results.next()]).toEqual([
       'register none 2',

@@ -1,9 +1,11 @@
 /** Stores the findings that a command has seen outside of a campaign. Its name stands in for that of the campaign. */
+import { isDeepStrictEqual } from 'node:util'
+import { findingNamed } from '../../results/findings/causes.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import type { Example } from '../../results/findings/finding.ts'
-import { findingsOf } from '../../results/findings/findings.ts'
 import { findingOf, isNamedAfter } from '../../results/findings/grouping.ts'
-import { readFindings, storeFindings } from '../../results/findings/store.ts'
+import type { FindingEvent } from '../../results/findings/life-cycle.ts'
+import { readFindings, record } from '../../results/findings/store.ts'
 import { soughtOf, type Wanted } from '../../results/findings/wanted.ts'
 import { visible } from '../../results/report/html.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
@@ -11,6 +13,8 @@ import type { FinishedRun } from '../batch/finished-run.ts'
 import { asWord } from '../batch/planned-runs.ts'
 import { keepingOthers } from '../batch/try-plans.ts'
 import { realExample, simulatedExample } from '../findings/example.ts'
+import type { Reproducer } from '../verify/reproducer.ts'
+import type { Verification } from '../verify/verify.ts'
 
 /** Collects the new findings that the tries of another one show. */
 export class OtherFindings {
@@ -57,37 +61,23 @@ export function storeExample(
   { root, campaign }: { root: string; campaign: string },
 ): Example {
   const known = findingOf(failure, readFindings(root))
-  if (known !== undefined) {
-    // A run with a weaker outcome or a joined cause would show the finding less well.
-    if (!isNamedAfter(failure, known) || !isBetter(example, known.example)) return known.example
-    storeFindings(root, [{ ...known, sightings: [], example }]) // Without sightings, only the example changes.
-    return example
-  }
+  // A run with a weaker outcome or a joined cause would show the finding less well.
+  if (known !== undefined && !isNamedAfter(failure, known)) return known.example
+  const { signature } = known ?? failure
   const runs = [{ ...run, group: asWord(plan.workload.name), failures: [failure] }]
-  const found = findingsOf({ name: campaign, modes: [], system: plan.system.name, runs, finished: 1 }, [])
-  storeFindings(
-    root,
-    found.map(({ sightings, ...finding }) => ({
-      ...finding,
-      example,
-      sightings: sightings.map((each) => ({ ...each, isFromCommand: true })),
-    })),
-  )
-  return example
+  const failed: FindingEvent = { type: 'failed', campaign: { name: campaign, isFromCommand: true, runs, finished: 1 } }
+  const stored = record(root, ...(known ? [] : [failed]), { type: 'reproduced', signature, example })
+  return findingNamed(stored, signature)?.example ?? example
 }
 
-/** A reproducer may be this much slower if it has fewer faults, and again if its experiments explain the cause. */
-const slack = 1.5
-
-export function isBetter(example: Example, other: Example): boolean {
-  const [cost, otherCost] = [costOf(example), costOf(other)]
-  if (cost === undefined || otherCost === undefined) return cost !== undefined
-  const fewerFaults = example.size && other.size ? Math.sign(other.size.faults - example.size.faults) : 0
-  return example.mode === other.mode && cost < slack ** fewerFaults * otherCost
-}
-
-/** The seconds per failure, with a margin for few failures. One quick failure may be luck, and a proof needs a rate. */
-function costOf({ experiments, rate, secondsPerFailure }: Example): number | undefined {
-  if (secondsPerFailure === undefined || !rate?.hits) return undefined
-  return ((experiments?.length ? 1 : slack) * secondsPerFailure * rate.hits) / (rate.hits - 0.75)
+/**
+ * Stores the answer of `verify` if it is about the reproducer of a finding. An answer for other options says nothing
+ * about those that campaigns use.
+ */
+export function storeAnswer(root: string, reproducer: Reproducer, { answer, changes }: Verification): void {
+  if (answer === 'undecided' || reproducer.isFromFile || Object.keys(changes).length > 0) return
+  const { signature } = reproducer.finding
+  if (!isDeepStrictEqual(findingNamed(readFindings(root), signature)?.example.plan, reproducer.plan)) return
+  const by = { campaign: `verify ${new Date().toISOString()}`, isFromCommand: true, runs: 0 }
+  record(root, answer === 'fixed' ? { type: 'fixed', signature, by } : { type: 'unfixed', signature })
 }

@@ -15,7 +15,7 @@ import { reproducerNamed } from '../verify/reproducer-file.ts'
 import { passesText, tryText, verificationText } from '../verify/text.ts'
 import { type Answer, usualVerifyMs, verify } from '../verify/verify.ts'
 import { addYes, duration, jobsOption, setOption, timeLeft } from './options.ts'
-import { OtherFindings } from './store-findings.ts'
+import { OtherFindings, storeAnswer } from './store-findings.ts'
 
 interface VerifyCommandOptions {
   readonly set: Assignments
@@ -82,6 +82,7 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
       if (mode === 'real') print(visible(tryText(tried, standing)))
     },
   }).finally(progress?.stop)
+  storeAnswer(root, reproducer, verification)
   await others?.store(`verify ${basename(given)}`)
   const { colour, exitCode } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)

@@ -99,7 +99,7 @@ interface Failed {
   readonly repeat?: string
 }
 
-function exampleOf(failed: Failed, sought: Sought, { experiments, rate, secondsPerFailure }: Shrunk): Example {
+function exampleOf(failed: Failed, sought: Sought, { experiments, hit, rate, secondsPerFailure }: Shrunk): Example {
   const { mode, plan, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
   const outcome =
     failed.outcome && focusedOn(plan.system.name, failed.outcome, (failure) => reproduces(failure, sought))
@@ -107,6 +107,7 @@ function exampleOf(failed: Failed, sought: Sought, { experiments, rate, secondsP
     ...{ mode, plan, run: basename(dir), repeat, cause: '' },
     ...(outcome && { title: headlineOf(outcome).title, cause: explanationOf(outcome), size: sizeOf(plan, outcome) }),
     ...(outcome?.anomaly && { operations: outcome.anomaly.core.length }),
+    isShrunk: hit !== undefined,
     ...(rate && { rate }),
     ...(secondsPerFailure !== undefined && { secondsPerFailure }),
     ...(experiments.length > 0 && { experiments }),

@@ -1,13 +1,13 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { OutcomeName } from '../store/outcome.ts'
 import { findingNamed } from './causes.ts'
-import type { Finding } from './finding.ts'
-import { type EndedCampaign, findingsOf, isExplained } from './findings.ts'
+import { type EndedCampaign, findingsOf } from './findings.ts'
+import { isExplained } from './known-issues.ts'
 import { rowOf, seenText, statusText } from './rows.ts'
-import { readFindings, storeFindings, storeIssue } from './store.ts'
+import { readFindings, record } from './store.ts'
 
 let root = ''
 beforeEach(() => {
@@ -25,15 +25,6 @@ function campaign(name: string, ...signatures: string[]): EndedCampaign {
   return { name, modes: ['sim'], system: 'x', runs, finished: 9 }
 }
 
-/** Stores the findings with an example whose directory exists. */
-function store(findings: readonly Finding[]): void {
-  for (const { outcome } of findings) mkdirSync(join(root, outcome), { recursive: true })
-  storeFindings(
-    root,
-    findings.map((each) => ({ ...each, example: { ...each.example, run: each.outcome } })),
-  )
-}
-
 test('runs that break one invariant are one finding, with the name and the example of the worst', () => {
   const findings = findingsOf(campaign('a', weak, strong, weak, 'x/harness/log-matching', 'x/stuck'), [])
   expect(findings.map(({ signature }) => signature)).toEqual([strong, 'x/harness/log-matching', 'x/stuck'])
@@ -47,14 +38,15 @@ test('runs that break one invariant are one finding, with the name and the examp
 })
 
 test('a finding keeps its sightings and its issue when it gets a worse name, and never gets a weaker one', () => {
-  const weaker = findingsOf(campaign('c', weak), [])
-  store(findingsOf(campaign('a', weak), []))
-  storeIssue(root, weak, '123')
+  record(root, { type: 'failed', campaign: campaign('a', weak) })
+  record(root, { type: 'filed', signature: weak, issue: '123' })
   const worse = campaign('b', strong)
   expect(isExplained(worse.runs[0]!, readFindings(root))).toBe(true)
-  store(findingsOf(worse, readFindings(root)))
-  store(weaker) // This campaign began before the others.
-  store(findingsOf(campaign('d', weak), readFindings(root)))
+  record(root, { type: 'failed', campaign: worse })
+  record(root, { type: 'failed', campaign: campaign('c', weak) })
+  // This search began before the finding was renamed.
+  record(root, { type: 'reproduced', signature: weak, example: { mode: 'sim', cause: weak } })
+  record(root, { type: 'failed', campaign: campaign('d', weak) })
   expect(readFindings(root)).toMatchObject([
     {
       signature: strong,
@@ -63,7 +55,7 @@ test('a finding keeps its sightings and its issue when it gets a worse name, and
       sightings: [{}, { status: 'known' }, {}, {}],
     },
   ])
-  storeIssue(root, weak, undefined)
+  record(root, { type: 'filed', signature: weak, issue: undefined })
   expect(findingNamed(readFindings(root), weak)).not.toHaveProperty('issue')
 })
 

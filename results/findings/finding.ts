@@ -63,7 +63,7 @@ export type FindingStatus = 'new' | 'back' | 'known' | 'not seen' | 'gone'
 /** What one campaign saw of a finding. */
 export interface Sighting {
   readonly campaign: string
-  /** A command such as `shrink` has stored the finding. `campaign` then names that command, and has no directory. */
+  /** A command such as `shrink` or `verify` has stored the sighting. `campaign` then names that command, and has no directory. */
   readonly isFromCommand?: boolean
   readonly status: FindingStatus
   /** Number of runs that failed with this cause, of all runs. */
@@ -76,6 +76,8 @@ export interface Sighting {
   /** Number of these runs for each workload and fault set, and for each known bug of the nodes. */
   readonly groups: Readonly<Record<string, number>>
   readonly bugs: Readonly<Record<string, number>>
+  /** The workloads of these runs. Read them with `workloadsOf`, as older versions stored only `groups`. */
+  readonly workloads?: readonly string[]
   /** Number of these runs for each outcome. Absent if an older version has stored the sighting. */
   readonly outcomes?: Readonly<Record<string, number>>
   /** Number of these runs for each anomaly. Absent if they have none, or an older version has stored the sighting. */
@@ -102,6 +104,8 @@ export interface Example {
   /** Name of the run's directory; absent if the run was not stored. */
   readonly run?: string
   readonly plan?: Plan
+  /** False if it is a failed run as it was found. Absent if an older version has stored the finding. */
+  readonly isShrunk?: boolean
   /** Number of operations that contradict each other; absent if the failure is not an anomaly. */
   readonly operations?: number
   /** How often the plan fails in this way, if its timings are drawn anew. The search has not chosen it by these tries. */
@@ -133,11 +137,13 @@ export interface CampaignRun {
   readonly mode?: 'real' | 'sim'
   /** Workload and faults. Runs of one group differ only in their seeds. */
   readonly group: string
+  /** The workload, as one word. Absent in summaries of older versions. */
+  readonly workload?: string
   readonly outcome: OutcomeName
   /** Absent if the run is valid and has no warning. */
   readonly title?: string
   readonly cause: string
-  /** Those of its outcome. Absent if the run is valid. */
+  /** The traits of its outcome. Absent if the run is valid. */
   readonly traits?: readonly Trait[]
   /** Names the finding that its headline belongs to; absent if the run is valid or vacuous. */
   readonly signature?: string
@@ -160,7 +166,7 @@ export interface CampaignRun {
   readonly repeat?: string
   /** Summaries list them only for real runs, so that a campaign can be resumed. Absent in those of older versions. */
   readonly situations?: RunSituations
-  /** Its workload, faults and scenarios. Listed like `situations`. */
+  /** The workload, faults and scenarios. Listed like `situations`. */
   readonly tally?: Tally
   /** What the audit of messages did not check. Listed like `situations`. */
   readonly blindSpots?: readonly string[]

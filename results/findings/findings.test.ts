@@ -5,11 +5,13 @@ import { expect, test } from 'vitest'
 import { illegalRun, stuckRun } from '../store/examples.fixture.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Trait } from '../store/traits.ts'
+import { commonIn } from './figures.ts'
 import type { Finding, FindingStatus } from './finding.ts'
-import { commonIn, findingsOf, isExplained, knownIssue, withSighting } from './findings.ts'
+import { findingsOf, withSighting } from './findings.ts'
+import { isExplained, knownIssue } from './known-issues.ts'
 import { isOpen, rowOf } from './rows.ts'
 import { formerSignatureOf } from './signatures.ts'
-import { readFindings, storeFindings } from './store.ts'
+import { readFindings, record } from './store.ts'
 
 const anomaly = illegalRun().outcome!.anomaly!
 const invariant = { name: 'log-matching' }
@@ -148,10 +150,9 @@ test('stored findings are read again, and a damaged file is reported', () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-findings-'))
   try {
     expect(readFindings(root)).toEqual([])
-    const [one, other] = findingsOf(night('one', [stale], ['raft-kv/stuck']), [])
-    storeFindings(root, [other!])
-    storeFindings(root, [one!])
-    expect(readFindings(root)).toEqual([one, other])
+    const campaign = night('one', [stale], ['raft-kv/stuck'])
+    record(root, { type: 'failed', campaign })
+    expect(readFindings(root)).toEqual(findingsOf(campaign, []))
     writeFileSync(join(root, 'findings.json'), '{')
     expect(() => readFindings(root)).toThrow(/damaged/)
   } finally {

@@ -1,127 +1,66 @@
 /** Findings: failures with the same cause, over all campaigns of a directory of runs, and how often they occur. */
 
-import { count } from '../report/figures.ts'
-import { traits } from '../store/traits.ts'
 import { causeOf, findingNamed, isWorse, worstFirst } from './causes.ts'
 import type { RunFailure } from './failures.ts'
-import type { CampaignRun, Example, Finding, FindingStatus, KnownIssue, Rate, Sighting } from './finding.ts'
-import { failuresIn, findingOf, type Group, groupsOf, isOwn, joinedCauses, joinedIn, type Member } from './grouping.ts'
+import { figuresOf } from './figures.ts'
+import type { CampaignRun, Example, Finding, FindingStatus, Rate, Sighting } from './finding.ts'
+import { type Group, groupsOf, isOwn, joinedCauses } from './grouping.ts'
 import { anomalyWord, failureNamed, signatureOf, systemWord } from './signatures.ts'
 
-/** The issue for all that has been seen of a finding. */
-export function knownIssue(name: string, sightings: readonly Sighting[]): KnownIssue {
-  const traits = [...new Set(sightings.flatMap((sighting) => sighting.traits ?? []))].sort()
-  const joined = joinedCauses({ sightings })
-  return {
-    name,
-    workloads: workloadsOf(sightings),
-    ...(traits.length > 0 && { traits }),
-    ...(joined.length > 0 && { joined }),
-  }
-}
-
-/** The workloads, bugs and causes of a sighting that the issue does not explain. */
-export function unexplainedBy(issue: KnownIssue, sighting: Sighting): string[] {
-  const { workloads, traits = sighting.traits, joined = [] } = issue
-  return [
-    ...workloadsOf([sighting]).filter((workload) => !workloads.includes(workload)),
-    ...(sighting.traits ?? []).filter((trait) => traits?.includes(trait) === false),
-    ...Object.entries(sighting.joined ?? {}).flatMap(([cause, times]) =>
-      times === 0 || joined.includes(cause) ? [] : `runs with ${cause}`,
-    ),
-  ]
-}
-
-/** The known bug and the cause of a run. Findings store these texts, so changed ones need a look at known issues again. */
-function traitsOf({ bug, traits: own = [] }: CampaignRun): string[] {
-  const [, first] = Object.entries(traits).find(([name]) => own.some((trait) => trait === name)) ?? []
-  return [
-    bug === undefined ? 'runs without a known bug' : `runs with the bug ${bug}`,
-    first === undefined ? 'runs with another cause' : `runs in which ${first.stored}`,
-  ]
-}
-
-/** The words in which a trait of a sighting is shown. */
-export function shownTrait(name: string): string {
-  const trait = Object.values(traits).find(({ stored }) => name === `runs in which ${stored}`)
-  return trait === undefined ? name : `runs in which ${trait.shown}`
-}
-
-/** What most of these runs have in common: `in 41 of 44 runs the node was not the leader`; '' if nothing. */
-export function commonIn(runs: readonly Pick<CampaignRun, 'traits'>[]): string {
-  const [most] = Object.entries(traits)
-    .map(([name, { shown }]) => ({
-      shown,
-      hits: runs.filter((run) => run.traits?.some((each) => each === name)).length,
-    }))
-    .toSorted((a, b) => b.hits - a.hits)
-  if (most === undefined || most.hits < 2 || most.hits * 2 < runs.length) return ''
-  return `in ${count(most.hits)} of ${count(runs.length)} runs ${most.shown}`
-}
-
-/** The workloads of a finding: groups are named `register` in simulation, and `register partition+kill` otherwise. */
-export function workloadsOf(sightings: readonly Sighting[]): string[] {
-  const groups = sightings.flatMap((sighting) => Object.keys(sighting.groups))
-  return [...new Set(groups.map(workloadIn))].sort()
-}
-
-function workloadIn(group: string): string {
-  return group.split(' ', 1)[0] ?? ''
-}
-
-/** Whether known issues explain all failures of this run. Such a run does not fail the campaign. */
-export function isExplained(run: CampaignRun, findings: readonly Finding[]): boolean {
-  return failuresIn(run).length > 0 && unexplainedIn(run, findings).length === 0
-}
-
-/** The failures of a run that no known issue explains. */
-export function unexplainedIn(run: CampaignRun, findings: readonly Finding[]): RunFailure[] {
-  return [...Map.groupBy(failuresIn(run), (failure) => findingOf(failure, findings))].flatMap(([finding, failures]) => {
-    const { issue } = finding ?? {}
-    if (finding === undefined || issue?.workloads.includes(workloadIn(run.group)) !== true) return failures
-    const own = failures.find((failure) => isOwn(failure, finding))
-    const isCovered = joinedIn(failures, finding).every(({ signature }) => issue.joined?.includes(causeOf(signature)))
-    const seen = traitsOf({ ...run, ...(own ?? failures[0])?.headline })
-    return isCovered && seen.every((trait) => issue.traits?.includes(trait) ?? true) ? [] : failures
-  })
-}
-
-export interface EndedCampaign {
+/** The runs of a campaign so far. */
+export interface CampaignRuns extends Pick<Sighting, 'isFromCommand'> {
   readonly name: string
-  readonly modes: readonly ('real' | 'sim')[]
-  readonly system: string
   /** All runs that failed, and perhaps others. */
   readonly runs: readonly CampaignRun[]
   readonly finished: number
 }
 
+export interface EndedCampaign extends CampaignRuns {
+  /** The campaign looks for the findings of this system whose reproducers have one of these modes. */
+  readonly system: string
+  readonly modes: readonly ('real' | 'sim')[]
+}
+
 /**
- * Returns the findings of a campaign, sorted by importance: those that it saw, and those that earlier campaigns of the
- * same kind saw, unless they were gone already.
+ * Returns the findings as a campaign reports them, sorted by importance: those that it saw, and those that it looked for,
+ * unless they were gone already. The last sighting of each is that of this campaign.
  */
 export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): Finding[] {
   const { name, modes, system, finished } = campaign
-  // Later runs may join a finding that only this campaign has seen to another one.
-  const settled = known.filter((finding) => !isProvisional(finding, name))
-  const groups = groupsOf(
-    campaign.runs,
-    settled.map((finding) => ({ ...finding, sightings: finding.sightings.filter((each) => each.campaign !== name) })),
-  )
-  const seen = new Set(groups.map(({ cause }) => cause))
+  const seen = seenFindings(campaign, known)
   const isExpected = (finding: Finding): boolean =>
     failureNamed(finding).system === systemWord(system) &&
     modes.includes(finding.example.mode) &&
-    statusBefore(finding, name) !== 'gone'
-  const missed = settled.filter((finding) => !seen.has(causeOf(finding.signature)) && isExpected(finding))
-  const missing = { campaign: name, hits: 0, runs: finished, groups: {}, bugs: {} } as const
-  return [
-    ...missed.map((finding) => {
-      // This campaign may have retested it already.
-      const repeated = finding.sightings.find(({ campaign, hits }) => campaign === name && hits === 0)
-      return withSighting(finding, { ...missing, status: 'not seen', ...repeated, runs: finished })
-    }),
-    ...groups.flatMap((group) => seenFinding(group, findingNamed(known, group.cause), campaign) ?? []),
-  ].sort(byImportance)
+    !isProvisional(finding, name) &&
+    statusOf(withoutCampaign(finding, name)) !== 'gone'
+  const missed = known
+    .filter((finding) => isExpected(finding) && !findingNamed(seen, finding.signature))
+    .map((finding) => {
+      const retested = finding.sightings.find(({ campaign, hits }) => campaign === name && hits === 0)
+      return withSighting(
+        finding,
+        withoutHits({ ...retested, campaign: name, runs: finished }, retested?.status ?? 'not seen'),
+      )
+    })
+  return [...missed, ...seen].map((finding) => upToCampaign(finding, name)).sort(byImportance)
+}
+
+/** The findings to which the failures of a campaign belong, each with its sighting. */
+export function seenFindings(campaign: CampaignRuns, known: readonly Finding[]): Finding[] {
+  const { name, runs } = campaign
+  const settled = known.flatMap((finding) => (isProvisional(finding, name) ? [] : withoutCampaign(finding, name)))
+  return groupsOf(runs, settled).flatMap(
+    (group) => seenFinding(group, findingNamed(known, group.cause), campaign) ?? [],
+  )
+}
+
+export function statusOf({ sightings }: Finding): FindingStatus | undefined {
+  return sightings.at(-1)?.status
+}
+
+/** Whether the last campaign that looked for a finding saw it. */
+export function isSeen({ sightings }: Finding): boolean {
+  return Boolean(sightings.at(-1)?.hits)
 }
 
 /** Whether only this campaign has seen the finding, and no issue refers to it. */
@@ -129,72 +68,58 @@ export function isProvisional({ isByCause, issue, sightings }: Finding, campaign
   return isByCause === true && issue === undefined && sightings.every((each) => each.campaign === campaign)
 }
 
-function seenFinding(
-  group: Group,
-  before: Finding | undefined,
-  { name, finished }: EndedCampaign,
-): Finding | undefined {
-  const named = before ?? { signature: group.cause, isByCause: true }
-  const withOwnCause = group.members.filter(({ failures }) => isOwn(failures[0], named))
-  const worst = withOwnCause.reduce<Member | undefined>(
-    (worst, each) => (worst === undefined || isWorse(each.failures[0], worst.failures[0]) ? each : worst),
-    undefined,
-  )
-  const own = worst && namedAfter(worst, group.cause)
-  const last = before && statusBefore(before, name)
-  const isRenamed = before && own && (last === 'gone' ? own.outcome !== before.outcome : isWorse(own, before))
-  const found = isRenamed ? { ...before, ...own } : (before ?? (own && { ...own, isByCause: true, sightings: [] }))
+function seenFinding(group: Group, stored: Finding | undefined, campaign: CampaignRuns): Finding | undefined {
+  const { name, finished, isFromCommand } = campaign
+  const hits = group.members.length
+  const found = continued(stored, namedAfterWorst(group, stored), { campaign: name, hits })
   if (found === undefined) return undefined
-  // A bug that comes back was closed, so its old issue no longer explains it.
-  const { issue, confirmation, ...finding }: Finding = found
-  const isCurrent = confirmation !== undefined && (last !== 'gone' || confirmation.campaign === name)
-  return withSighting(
-    { ...finding, ...(issue === undefined || last === 'gone' ? {} : { issue }), ...(isCurrent && { confirmation }) },
-    {
-      campaign: name,
-      status: last === undefined ? 'new' : last === 'gone' ? 'back' : 'known',
-      hits: group.members.length,
-      runs: finished,
-      ...figuresOf(group.members, found),
-    },
-  )
+  const before = statusOf(withoutCampaign(upToCampaign(found, name), name))
+  return withSighting(found, {
+    campaign: name,
+    ...(isFromCommand && { isFromCommand }),
+    status: before === undefined ? 'new' : before === 'gone' ? 'back' : 'known',
+    hits,
+    runs: finished,
+    ...figuresOf(group.members, found),
+  })
 }
 
-function namedAfter(
-  { run, failures: [failure] }: Member,
-  cause: string,
-): Pick<Finding, 'signature' | 'outcome' | 'example'> {
-  const { title, cause: text, repeat, mode = 'real' } = { ...run, ...failure.headline }
-  const example: Example = { mode, ...(title && { title }), cause: text, ...(repeat === undefined ? {} : { repeat }) }
-  const { signature, formerSignature = signature, outcome } = failure
-  return { signature: causeOf(signature) === cause ? signature : formerSignature, outcome, example }
+type Named = Pick<Finding, 'signature' | 'outcome' | 'example'>
+
+/** What remains of a stored finding when it is seen. These are rules 3 and 6 of `life-cycle.ts`. */
+function continued(
+  stored: Finding | undefined,
+  now: Named | undefined,
+  { campaign, hits }: Pick<Sighting, 'campaign' | 'hits'>,
+): Finding | undefined {
+  if (now === undefined) return stored
+  if (stored === undefined) return { ...now, isByCause: true, sightings: [] }
+  const others = withoutCampaign(stored, campaign)
+  const counted = stored.sightings.find((each) => each.campaign === campaign)?.hits ?? 0
+  // A campaign that only counts its failures from before the fix again does not bring the finding back.
+  const isBack = statusOf(stored) === 'gone' && statusOf(others) === 'gone' && hits > counted
+  if (!isBack) return isWorse(now, stored) ? { ...stored, ...now } : stored
+  const { issue: _issue, confirmation: _confirmation, ...history } = others
+  return { ...history, ...now }
 }
 
-function figuresOf(
-  members: readonly Member[],
-  finding: Finding,
-): Omit<Sighting, 'campaign' | 'status' | 'hits' | 'runs'> {
-  const runs = members.map(({ run, failures: [{ outcome, headline }] }) => ({ ...run, outcome, ...headline }))
-  const [first] = runs
-  const common = commonIn(runs)
-  const symptoms = members.flatMap(({ failures }) => [...new Set(failures.flatMap((failure) => failure.symptoms))])
-  const joined: Record<string, number> = {}
-  for (const { failures } of members)
-    for (const failure of failures.filter((each) => !isOwn(each, finding))) {
-      const cause = causeOf(failure.signature)
-      joined[cause] = (joined[cause] ?? 0) + Number(joinedIn(failures, finding).includes(failure))
-    }
+/** Returns `undefined` if all runs of the group have only joined causes. */
+function namedAfterWorst({ cause, members }: Group, stored: Finding | undefined): Named | undefined {
+  const own = members.filter(({ failures }) => isOwn(failures[0], stored ?? { signature: cause, isByCause: true }))
+  if (own.length === 0) return undefined
+  const { run, failures } = own.reduce((worst, each) => (isWorse(each.failures[0], worst.failures[0]) ? each : worst))
+  const { signature, formerSignature = signature, outcome } = failures[0]
   return {
-    ...(first && { first: first.id }),
-    ...(first?.isFromShrinking && { isFirstFromShrinking: true }),
-    groups: countBy(runs.map(({ group }) => group)),
-    bugs: countBy(runs.flatMap(({ bug }) => bug ?? [])),
-    outcomes: countBy(runs.map(({ outcome }) => outcome)),
-    ...(symptoms.length > 0 && { symptoms: countBy(symptoms) }),
-    ...(Object.keys(joined).length > 0 && { joined }),
-    ...(common === '' ? {} : { common }),
-    traits: [...new Set(runs.flatMap(traitsOf))].sort(),
+    signature: causeOf(signature) === cause ? signature : formerSignature,
+    outcome,
+    example: exampleIn(run, failures[0]),
   }
+}
+
+/** Describes a failure whose run is not stored yet. */
+export function exampleIn(run: CampaignRun, { headline }: RunFailure): Example {
+  const { title, cause, repeat, mode = 'real' } = { ...run, ...headline }
+  return { mode, ...(title && { title }), cause, ...(repeat !== undefined && { repeat }) }
 }
 
 /** The finding that a user means: by its name, a joined cause, or an anomaly that is a symptom of no other finding. */
@@ -215,15 +140,25 @@ export function findingCalled(findings: readonly Finding[], name: string): Findi
   )
 }
 
-/** Replaces an earlier sighting of the same campaign, which has been continued. */
+/** Adds a sighting, or replaces that of the same campaign in its place. */
 export function withSighting(finding: Finding, sighting: Sighting): Finding {
-  const others = finding.sightings.filter(({ campaign }) => campaign !== sighting.campaign)
-  return { ...finding, sightings: [...others, sighting] }
+  const { sightings } = finding
+  const at = sightings.findIndex(({ campaign }) => campaign === sighting.campaign)
+  return { ...finding, sightings: at === -1 ? [...sightings, sighting] : sightings.with(at, sighting) }
 }
 
-/** The status that the campaigns before this one gave to a finding. */
-function statusBefore({ sightings }: Finding, campaign: string): FindingStatus | undefined {
-  return sightings.findLast((sighting) => sighting.campaign !== campaign)?.status
+export function withoutHits(by: Pick<Sighting, 'campaign' | 'runs'>, status: FindingStatus): Sighting {
+  return { ...by, status, hits: 0, groups: {}, bugs: {} }
+}
+
+function withoutCampaign(finding: Finding, name: string): Finding {
+  return { ...finding, sightings: finding.sightings.filter(({ campaign }) => campaign !== name) }
+}
+
+/** Leaves out later sightings, which a campaign has if it was resumed or ran beside another. */
+function upToCampaign(finding: Finding, name: string): Finding {
+  const at = finding.sightings.findIndex(({ campaign }) => campaign === name)
+  return at === -1 ? finding : { ...finding, sightings: finding.sightings.slice(0, at + 1) }
 }
 
 /** Findings of the last campaign come first; then the worst outcome, then the rarest finding. */
@@ -235,11 +170,6 @@ export function byImportance(a: Finding, b: Finding): number {
     hitsOf(a) - hitsOf(b) ||
     (a.signature < b.signature ? -1 : 1)
   )
-}
-
-function countBy(names: readonly string[]): Record<string, number> {
-  const groups = [...Map.groupBy(names, (name) => name)].map(([name, same]): [string, number] => [name, same.length])
-  return Object.fromEntries(groups.sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
 /** The 95 % confidence interval of a rate (Wilson 1927). */

@@ -1,16 +1,14 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { illegalRun } from '../store/examples.fixture.ts'
 import type { Fact, Origin, OriginKind, Response } from '../store/origin.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { anomalyProblem, type Problem, ruleProblem } from '../store/problems.ts'
 import { failuresOf, focusedOn } from './failures.ts'
 import type { CampaignRun, Finding } from './finding.ts'
-import { findingCalled, findingsOf, isExplained, knownIssue, withSighting } from './findings.ts'
+import { findingCalled, findingsOf, withSighting } from './findings.ts'
+import { isExplained, knownIssue } from './known-issues.ts'
+import { apply } from './life-cycle.ts'
 import { findingsText, isOpen, rowOf } from './rows.ts'
-import { readFindings, removeJoined, storeFindings } from './store.ts'
 import { reproduces, shows, soughtOf } from './wanted.ts'
 
 const example = illegalRun().outcome!
@@ -269,16 +267,11 @@ test('a join lasts until many runs contradict it, or the finding is gone', () =>
 })
 
 test('a stored finding is joined to another only by the campaign that has found it', () => {
-  const root = mkdtempSync(join(tmpdir(), 'faultline-grouping-'))
-  onTestFinished(() => rmSync(root, { recursive: true }))
-  storeFindings(root, campaign('a', [[stale]]))
-  const runs = [[stale], [lost], [lost]]
-  expect(campaign('b', runs, readFindings(root))).toHaveLength(2)
-  const findings = campaign('a', runs, readFindings(root))
-  storeFindings(root, findings)
-  expect(removeJoined(root, 'b', findings)).toEqual([])
-  expect(removeJoined(root, 'a', findings)).toHaveLength(1)
-  expect(hitsOf(readFindings(root))).toEqual({ 'illegal/missing-write': 3 })
+  const runs = [[stale], [lost], [lost]].map(runOf)
+  const after = (name: string) =>
+    apply(campaign('a', [[stale]]), { type: 'failed', campaign: { name, runs, finished: 3 } })
+  expect(after('b')).toHaveLength(2)
+  expect(hitsOf(after('a'))).toEqual({ 'illegal/missing-write': 3 })
 })
 
 test.each<[string, Problem[], Problem[], boolean, boolean]>([

@@ -10,6 +10,11 @@ import { failureNamed } from './signatures.ts'
 /** Only the id of a run said that a search for a smaller plan had found it. */
 const whileShrinking = 'while shrinking '
 
+/** Older releases stored no workload. Their groups are named `register` in simulation, and `register kill+pause` otherwise. */
+export function workloadInGroup(group: string): string {
+  return group.split(' ', 1)[0] ?? ''
+}
+
 /** A run in the summary of a campaign. */
 export function translatedCampaignRun(run: CampaignRun): CampaignRun {
   if (run.outcome === 'valid') return run

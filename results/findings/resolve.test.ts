@@ -4,9 +4,9 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { freshRoot, makeRun } from '../store/list/runs.fixture.ts'
 import { readSmallFiles } from '../store/load.ts'
 import type { Finding } from './finding.ts'
+import { storeFindings } from './findings.fixture.ts'
 import { isRunOrFinding, resolveRunOrFinding } from './resolve.ts'
 import { rowOf } from './rows.ts'
-import { storeFindings } from './store.ts'
 
 function findingOf(signature: string, run: string): Finding {
   const sightings = [{ campaign: 'monday', status: 'new', hits: 1, runs: 1, groups: {}, bugs: {} } as const]

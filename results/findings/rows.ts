@@ -7,8 +7,9 @@ import { outcomeTitles } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
+import { shownTrait } from './figures.ts'
 import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
-import { shownTrait, unexplainedBy } from './findings.ts'
+import { unexplainedBy } from './known-issues.ts'
 
 /** A finding as its last campaign saw it. */
 export interface FindingRow extends Sighting {
@@ -26,6 +27,7 @@ export interface FindingRow extends Sighting {
   readonly faults?: number
   readonly operations?: number
   readonly rate?: Rate
+  readonly isShrunk?: boolean
   readonly confirmation?: Confirmation
   /** The issue that explains it, and the workloads, bugs and causes of this campaign that it does not. */
   readonly issue?: string
@@ -43,7 +45,7 @@ export function rowOf(
 ): FindingRow {
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
-  const { title, cause, repeat, run, rate } = example
+  const { title, cause, repeat, run, rate, isShrunk } = example
   const size = example.size ?? (run === undefined ? undefined : storedSize(join(root, run)))
   const unexplained = issue === undefined ? [] : unexplainedBy(issue, last)
   return {
@@ -57,6 +59,7 @@ export function rowOf(
     ...(run === undefined ? {} : { dir: join(root, run) }),
     ...(size && { faults: size.faults, operations: size.operations }),
     ...(rate === undefined ? {} : { rate }),
+    ...(isShrunk !== undefined && { isShrunk }),
     ...(confirmation && { confirmation }),
     ...(issue === undefined ? {} : { issue: issue.name }),
     ...(unexplained.length === 0 ? {} : { unexplained }),
@@ -127,11 +130,12 @@ export function symptomsText({ symptoms = {} }: Pick<Sighting, 'symptoms'>): str
 }
 
 /** `2 faults, 310 operations, fails in 9 of 10 tries`; empty if there is no reproducer. */
-export function exampleText({ faults, operations, rate }: FindingRow): string {
+export function exampleText({ faults, operations, rate, isShrunk }: FindingRow): string {
   return [
     ...(faults === undefined ? [] : [plural(faults, 'fault')]),
     ...(operations === undefined ? [] : [plural(operations, 'operation')]),
     ...(!rate?.tries ? [] : [`fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}`]),
+    ...(isShrunk === false ? ['not shrunk'] : []),
   ].join(', ')
 }
 

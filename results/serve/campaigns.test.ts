@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
+import { storeFindings } from '../findings/findings.fixture.ts'
 import { findingsOf } from '../findings/findings.ts'
-import { storeFindings } from '../findings/store.ts'
 import { freshRoot, makeDirectory } from '../store/list/runs.fixture.ts'
 import { campaignSummary } from '../summaries/of-campaign.ts'
 import { campaignPage, campaignsPage } from './campaigns.ts'

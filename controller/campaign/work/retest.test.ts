@@ -1,16 +1,16 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import type { Plan } from '../../nemesis/plan.ts'
-import type { Example } from '../../results/findings/finding.ts'
-import { readFindings, storeFindings } from '../../results/findings/store.ts'
-import { freshRoot } from '../../results/store/list/runs.fixture.ts'
-import { realRuns } from '../batch/planned-runs.ts'
-import { planOf } from '../planner/planner.ts'
-import { type FakeOutcome, fakeSystem } from '../verify/fake-system.fixture.ts'
-import { Budget } from './budget.ts'
-import { Campaign } from './campaign.ts'
-import { wasSearched } from './examples.ts'
+import type { Plan } from '../../../nemesis/plan.ts'
+import type { Example } from '../../../results/findings/finding.ts'
+import { storeFindings } from '../../../results/findings/findings.fixture.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
+import { realRuns } from '../../batch/planned-runs.ts'
+import { planOf } from '../../planner/planner.ts'
+import { type FakeOutcome, fakeSystem } from '../../verify/fake-system.fixture.ts'
+import { Budget } from '../budget.ts'
+import { Campaign } from '../campaign.ts'
 
 let root = ''
 let nights = 0
@@ -83,21 +83,16 @@ test('a reproducer that cannot run does not end the campaign', async () => {
   expect(await night(45, rarely)).toMatchObject({ exitCode: 0, last: { status: 'not seen' } })
 })
 
-test('a known finding is shrunk again only if its search was cut short', () => {
-  const rates = [{}, { rate: { hits: 0, tries: 1 } }, { rate: { hits: 0, tries: 20 } }, { rate: { hits: 2, tries: 3 } }]
-  expect(rates.map(wasSearched)).toEqual([false, false, true, true])
-})
-
 test('a new finding reserves time for shrinking, but at most half of it', () => {
   let nowMs = 0
   const budget = new Budget({ mode: 'real', system: 'raft-kv' }, 3_600_000, () => nowMs)
   budget.addRun(60)
   const lastStartMs = (shrinks: number): number => {
-    for (nowMs = 0; budget.hasTimeForRun({ shrinks, retests: 0 }); ) nowMs += 60_000
+    for (nowMs = 0; budget.hasTimeForRun(Array(shrinks).fill('shrink')); ) nowMs += 60_000
     return nowMs
   }
   expect([0, 1, 20].map((shrinks) => lastStartMs(shrinks) / 60_000)).toEqual([59, 54, 29])
-  expect([1, 20, 100].map((shrinks) => budget.msFor('shrinks', { shrinks, retests: 0 }))).toEqual([
+  expect([1, 20, 100].map((shrinks) => budget.msFor('shrink', Array(shrinks).fill('shrink')))).toEqual([
     300_000, 93_000, 60_000,
   ])
 })

@@ -2,19 +2,19 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Plan } from '../../nemesis/plan.ts'
-import type { Finding } from '../../results/findings/finding.ts'
-import { readFindings, storeFindings } from '../../results/findings/store.ts'
-import { freshRoot } from '../../results/store/list/runs.fixture.ts'
-import { readRun } from '../../results/store/load.ts'
-import { issueText } from '../../results/summaries/issue.ts'
-import { readCampaign } from '../../results/summaries/of-campaign.ts'
-import type { RunsOptions } from '../batch/do-runs.ts'
-import { simulate } from '../batch/finished-run.ts'
-import { realRuns, simulatedRuns } from '../batch/planned-runs.ts'
-import { NotSimulated } from '../plan/parts.ts'
-import { fakeSystem } from '../verify/fake-system.fixture.ts'
-import { Campaign } from './campaign.ts'
+import type { Plan } from '../../../nemesis/plan.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import { readFindings, record } from '../../../results/findings/store.ts'
+import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
+import { readRun } from '../../../results/store/load.ts'
+import { issueText } from '../../../results/summaries/issue.ts'
+import { readCampaign } from '../../../results/summaries/of-campaign.ts'
+import type { RunsOptions } from '../../batch/do-runs.ts'
+import { simulate } from '../../batch/finished-run.ts'
+import { realRuns, simulatedRuns } from '../../batch/planned-runs.ts'
+import { NotSimulated } from '../../plan/parts.ts'
+import { fakeSystem } from '../../verify/fake-system.fixture.ts'
+import { Campaign } from '../campaign.ts'
 
 let root = ''
 let nights = 0
@@ -103,8 +103,7 @@ describe('a simulated finding', () => {
 
   test('loses its confirmation when it is back, as it may be another bug', async () => {
     await night({ outcomeOf: () => failure })
-    const gone = { campaign: 'between', status: 'gone', hits: 0, runs: 1, groups: {}, bugs: {} } as const
-    storeFindings(root, [{ ...stored(), sightings: [gone] }])
+    record(root, { type: 'fixed', signature: stored().signature, by: { campaign: 'between', runs: 1 } })
     await night({})
     expect(stored().confirmation).toMatchObject({ isConfirmed: false, tries: 2 })
   })

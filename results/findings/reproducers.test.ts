@@ -1,11 +1,15 @@
 import { expect, test } from 'vitest'
-import type { Example } from '../../results/findings/finding.ts'
-import { isBetter } from './store-findings.ts'
+import type { Example } from './finding.ts'
+import { isBetter, isPoor } from './reproducers.ts'
 
 /** A reproducer that failed in all its tries. */
 function failing(tries: number, secondsPerFailure: number, faults = 2): Example {
   const size = { faults, operations: 50, nodes: 3, clients: 5 }
   return { mode: 'real', cause: '', rate: { hits: tries, tries }, secondsPerFailure, size }
+}
+
+function unmeasured(faults: number, isShrunk: boolean): Example {
+  return { mode: 'sim', cause: '', isShrunk, size: { faults, operations: 50, nodes: 3, clients: 5 } }
 }
 
 const experiments = [{ type: 'without', fault: 'partition', hits: 0, tries: 2 }] as const
@@ -17,6 +21,16 @@ test.each<[string, Example, Example]>([
   ['is a little slower, but has fewer faults', failing(5, 12, 1), failing(5, 11)],
   ['is much quicker than one that explains the cause', failing(5, 7), { ...failing(5, 30), experiments }],
   ['has a rate', failing(1, 60), { mode: 'real', cause: '' }],
+  ['is slower, but fails often', failing(5, 60), { ...failing(1, 5), rate: { hits: 1, tries: 34 } }],
+  ['is simulated', { ...failing(5, 60), mode: 'sim' }, failing(5, 7)],
+  ['was shrunk by a search that had no time for a rate', unmeasured(2, true), unmeasured(31, false)],
+  ['was shrunk further', unmeasured(7, true), unmeasured(11, true)],
 ])('a reproducer is better if it %s', (_title, better, worse) => {
   expect([isBetter(better, worse), isBetter(worse, better)]).toEqual([true, false])
+})
+
+test('a reproducer is poor unless it is shrunk and fails often', () => {
+  const good = failing(5, 7)
+  const poor = [unmeasured(2, true), { ...good, isShrunk: false }, { ...good, rate: { hits: 3, tries: 100 } }]
+  expect([good, ...poor].map(isPoor)).toEqual([false, true, true, true])
 })

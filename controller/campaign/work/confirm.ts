@@ -1,0 +1,117 @@
+/** Tries the findings of a simulation on real processes. A miss proves nothing, so it changes no status or exit code. */
+
+import { basename } from 'node:path'
+import { UsageError } from '../../../cluster/base/usage.ts'
+import type { Plan } from '../../../nemesis/plan.ts'
+import type { CampaignRun, Confirmation, Finding } from '../../../results/findings/finding.ts'
+import { isSeen } from '../../../results/findings/findings.ts'
+import { failuresIn, findingOf } from '../../../results/findings/grouping.ts'
+import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
+import { resolveRunOrFinding } from '../../../results/findings/resolve.ts'
+import type { Wanted } from '../../../results/findings/wanted.ts'
+import { plural } from '../../../results/report/figures.ts'
+import { DamagedRunError, readWithoutHistory } from '../../../results/store/load.ts'
+import { outcomes } from '../../../results/store/outcome.ts'
+import type { FinishedRun } from '../../batch/finished-run.ts'
+import { endingAtViolation, showing, tryPlans, withSeed } from '../../batch/try-plans.ts'
+import { soughtIn } from '../../findings/example.ts'
+import { focusedPlans } from '../../findings/focus.ts'
+import { runnablePlan } from '../../verify/options.ts'
+import type { Part, Task, Turn } from './task.ts'
+
+/** The most tries of one finding in one campaign. */
+const mostTries = 12
+/** The tries take the reproducer and this many focused plans in turn. */
+const mostFocused = 3
+/** A simulated reproducer is often too short for real timing. The focused plans repeat its faults for up to this time. */
+const focusedMs = 15_000
+
+export const confirm: Task = {
+  name: 'confirm',
+  doing: 'confirming',
+  isDue: (finding, part) => isUnconfirmed(finding, part) && realRunOf(finding, part) === undefined,
+  run: async (finding, turn) => confirmed(finding, turn, await tried(finding, turn)),
+}
+
+/** A real run of the campaign confirms a finding without any try, also after the tries have missed. */
+export const confirmByRun: Task = {
+  name: 'confirm by run',
+  doing: 'confirming',
+  isDue: (finding, part) => isUnconfirmed(finding, part) && realRunOf(finding, part) !== undefined,
+  isInstant: () => true,
+  run: async (finding, turn) => confirmed(finding, turn, { tries: 0, ...confirmedBy(realRunOf(finding, turn)) }),
+}
+
+/** Whether this campaign has seen a failure of the system that only simulations have shown so far. */
+function isUnconfirmed(finding: Finding, { mode, modes }: Part): boolean {
+  const { confirmation, example, outcome } = finding
+  if (mode !== 'real' || !modes.includes('sim') || !isSeen(finding) || outcomes[outcome].exitCode !== 1) return false
+  return confirmation ? !confirmation.isConfirmed : example.mode === 'sim'
+}
+
+function realRunOf({ signature }: Finding, { results }: Part): CampaignRun | undefined {
+  const findings = results.findings()
+  return results
+    .runs()
+    .filter(({ mode }) => mode === 'real')
+    .find((run) => failuresIn(run).some((failure) => findingOf(failure, findings)?.signature === signature))
+}
+
+/** The result of this campaign alone. */
+type Result = Omit<Confirmation, 'campaign'>
+
+function confirmed({ signature, confirmation }: Finding, { results }: Part, result: Result): FindingEvent[] {
+  const tries = (confirmation?.tries ?? 0) + result.tries
+  return [{ type: 'confirmed', signature, confirmation: { campaign: results.name, ...result, tries } }]
+}
+
+async function tried(finding: Finding, turn: Turn): Promise<Result> {
+  let tries = 0
+  try {
+    const { plans, wanted } = realTriesOf(finding, turn)
+    const { hits } = await tryPlans(plans, turn.trials, {
+      forMs: turn.forMs,
+      isHit: showing(wanted),
+      isOver: ({ hits }) => hits.length > 0,
+      keepsHit: () => true,
+      onTry(finished) {
+        tries += Number(isMeaningful(finished))
+        turn.showProgress(`${plural(tries, 'try', 'tries')} on real processes`)
+      },
+    })
+    return { tries, ...confirmedBy(hits[0]?.run) }
+  } catch (error) {
+    if (error instanceof UsageError) return { tries, isConfirmed: false, problem: error.usage.given }
+    if (error instanceof DamagedRunError) return { tries, isConfirmed: false, problem: error.message }
+    throw error
+  }
+}
+
+function confirmedBy(run: CampaignRun | undefined): Omit<Result, 'tries'> {
+  return { isConfirmed: run !== undefined, ...(run?.dir !== undefined && { run: basename(run.dir) }) }
+}
+
+/** A try that tested nothing is no evidence against the finding. */
+function isMeaningful({ run: { outcome } }: FinishedRun): boolean {
+  return outcome === 'valid' || outcomes[outcome].exitCode === 1
+}
+
+/** Throws a `UsageError` if real processes lack a fault of the reproducer. */
+function realTriesOf(
+  finding: Finding,
+  { trials: { root }, settings: { system } }: Turn,
+): { plans: Plan[]; wanted: Wanted } {
+  const run = readWithoutHistory(resolveRunOrFinding(root, finding.signature).dir)
+  const { world: _world, ...simulated } = run.plan
+  // The definition may have been moved.
+  const plan = runnablePlan({ ...simulated, system: { ...simulated.system, name: system } }, 'real', {})
+  const sought = run.outcome && soughtIn(plan, run.outcome, root, finding)
+  const longer = { ...plan, durationMs: Math.max(plan.durationMs, focusedMs) }
+  const focused = sought ? focusedPlans({ ...run, plan: longer }, sought).slice(0, mostFocused) : []
+  const turn = [endingAtViolation(plan), ...focused]
+  const before = finding.confirmation?.tries ?? 0
+  const plans = Array.from({ length: mostTries }, (_none, at) =>
+    withSeed(turn[at % turn.length] ?? plan, `try-${before + at + 1}`),
+  )
+  return { plans, wanted: sought?.finding ?? finding }
+}

@@ -1,0 +1,183 @@
+/**
+ * The work of a campaign on its findings. The queue is not stored: the findings say which tasks are due, so a later
+ * campaign takes up what this one had no time for. A campaign does each task at most once for each finding.
+ */
+import type { Mode } from '../../../cluster/system/runtime.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import { isSeen } from '../../../results/findings/findings.ts'
+import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
+import { StoreError } from '../../../results/store/disk.ts'
+import type { FinishedRun } from '../../batch/finished-run.ts'
+import { keepingOthers, type Trials } from '../../batch/try-plans.ts'
+import { NotSimulated } from '../../plan/parts.ts'
+import { Interrupted } from '../../simulate/simulate.ts'
+import { showProgress } from '../../terminal/display.ts'
+import type { CampaignSettings } from '../../verify/options.ts'
+import type { Budget } from '../budget.ts'
+import type { CampaignFindings } from '../campaign-findings.ts'
+import type { CampaignResults } from '../results.ts'
+import { confirm, confirmByRun } from './confirm.ts'
+import { FailedRuns, storedAsItIs } from './failed-runs.ts'
+import { recheck, retest } from './retest.ts'
+import { measure, shrink } from './shrink.ts'
+import type { Part, Task, TaskName } from './task.ts'
+
+/** The most urgent task comes first. A recheck needs the old reproducer, which shrinking may replace. */
+const tasks: readonly Task[] = [confirmByRun, confirm, recheck, shrink, measure, retest]
+
+/** The longest time between two lines of progress, if the output is no terminal. */
+const progressMs = 60_000
+
+export interface QueueOptions extends CampaignSettings, Pick<Trials, 'root' | 'signal' | 'nowMs' | 'jobs'> {
+  readonly modes: readonly Mode[]
+  /** Otherwise the runs end with the first failure. Default: true. */
+  readonly keepGoing?: boolean
+  /** Does the tries of the tasks. Default: this machine. */
+  readonly doTries?: Trials['doRuns']
+}
+
+/** The campaign for which a queue works. */
+interface Host {
+  readonly results: CampaignResults
+  readonly findings: CampaignFindings
+  /** Returns the line to print. */
+  addRun(finished: FinishedRun): string | undefined
+  addProblem(text: string): void
+  /** Takes an error after which the other tasks can go on. */
+  onError(error: StoreError | NotSimulated): void
+}
+
+interface Item {
+  readonly task: Task
+  readonly finding: Finding
+}
+
+export class WorkQueue {
+  readonly failedRuns = new FailedRuns()
+  readonly #host: Host
+  readonly #options: QueueOptions
+  readonly #done = new Set<string>()
+  #saved: Promise<void> = Promise.resolve()
+
+  constructor(host: Host, options: QueueOptions) {
+    this.#host = host
+    this.#options = options
+  }
+
+  /** Stores the failures so far, and a run for each finding that has none. They are then known even if the campaign is killed. */
+  save(): Promise<void> {
+    // Runs end side by side, and two of them must not both store a first run.
+    const save = (): Promise<void> => this.#save()
+    this.#saved = this.#saved.then(save, save)
+    return this.#saved
+  }
+
+  /** The next task of each finding, if it needs time. */
+  pending(budget: Budget): TaskName[] {
+    const part = this.#partOf(budget)
+    return this.#due(part).flatMap(({ task, finding }) => (task.isInstant?.(finding, part) ? [] : task.name))
+  }
+
+  /** Does all tasks that are due, also those for the findings that their tries discover. */
+  async work(budget: Budget): Promise<void> {
+    for (;;) {
+      await this.save()
+      const [item] = this.#due(this.#partOf(budget))
+      if (item === undefined) break
+      await this.#do(item, budget).catch((error: unknown) => this.#tolerate(error))
+      this.#done.add(keyOf(item))
+    }
+    const missed = this.#host.results.findings().flatMap(({ signature, example, sightings }): FindingEvent[] => {
+      const by = sightings.at(-1)
+      return by?.status === 'not seen' && example.mode === budget.mode ? [{ type: 'missed', signature, by }] : []
+    })
+    this.#host.findings.record(...missed)
+  }
+
+  #due(part: Part): Item[] {
+    const items = this.#host.results.findings().flatMap((finding) => {
+      const task = tasks.find((task) => !this.#done.has(keyOf({ task, finding })) && task.isDue(finding, part))
+      return task === undefined ? [] : { task, finding }
+    })
+    // Retests that had no time in the last campaign come before the others.
+    const hadTurn = ({ finding }: Item): number => Number(Boolean(finding.sightings.at(-2)?.retest?.passes))
+    return items.sort((a, b) => tasks.indexOf(a.task) - tasks.indexOf(b.task) || hadTurn(a) - hadTurn(b))
+  }
+
+  async #do({ task, finding }: Item, budget: Budget): Promise<void> {
+    const { root, signal, jobs, nowMs, doTries } = this.#options
+    const { results, addProblem } = this.#host
+    const part = this.#partOf(budget)
+    const startMs = performance.now()
+    let state = ''
+    const progress = showProgress(
+      () => `${task.doing} ${finding.signature}${state}, after ${Math.round((performance.now() - startMs) / 1000)} s`,
+      progressMs,
+    )
+    const addRun = (finished: FinishedRun): void => {
+      const line = this.#host.addRun(finished)
+      if (line !== undefined) progress.print(line)
+    }
+    const isKept = keepingOthers(results.findings(), addRun)
+    const events = await task
+      .run(finding, {
+        ...part,
+        trials: {
+          mode: part.mode,
+          root,
+          signal,
+          jobs,
+          isKept,
+          ...(nowMs && { nowMs }),
+          ...(doTries && { doRuns: doTries }),
+        },
+        forMs: task.isInstant?.(finding, part) ? 0 : budget.msFor(task.name, this.pending(budget)),
+        leftMs: budget.leftMs,
+        addRun,
+        addProblem,
+        print: progress.print,
+        showProgress(text) {
+          state = `: ${text}`
+        },
+      })
+      .finally(progress.stop)
+    this.#record(events)
+  }
+
+  async #save(): Promise<void> {
+    const { results } = this.#host
+    const seen = results.findings().filter(isSeen)
+    if (seen.length === 0) return
+    const events: FindingEvent[] = [{ type: 'failed', campaign: results.soFar() }]
+    for (const finding of seen.filter(({ example }) => example.run === undefined)) {
+      const first = this.failedRuns.firstOf(finding)
+      const example = first && (await storedAsItIs(first, this.#options.root).catch((error) => this.#tolerate(error)))
+      if (example) events.push({ type: 'reproduced', signature: finding.signature, example })
+    }
+    this.#record(events)
+  }
+
+  /** A simulated run that was stored only as a reproducer is removed when a better one replaces it. */
+  #record(events: readonly FindingEvent[]): void {
+    const { results, findings } = this.#host
+    for (const { mode, run } of events.flatMap((event) => (event.type === 'reproduced' ? event.example : [])))
+      if (mode === 'sim' && run !== undefined && !results.refersTo(run)) findings.keepWhileUsed(run)
+    findings.record(...events)
+  }
+
+  /** After these errors, the finding keeps the reproducer that it has. Throws all others. */
+  #tolerate(error: unknown): undefined {
+    if (error instanceof StoreError || error instanceof NotSimulated) this.#host.onError(error)
+    else if (!(error instanceof Interrupted)) throw error
+  }
+
+  #partOf({ mode, leftMs }: Budget): Part {
+    const { modes, keepGoing = true } = this.#options
+    const isQuick = !keepGoing && !Number.isFinite(leftMs)
+    return { mode, modes, isQuick, settings: this.#options, results: this.#host.results, failedRuns: this.failedRuns }
+  }
+}
+
+function keyOf({ task, finding }: Item): string {
+  return `${task.name} ${finding.signature}`
+}

@@ -1,0 +1,88 @@
+/** Gives a finding a small reproducer and a rate while the code still has the bug. After the fix, it is too late for both. */
+import { existsSync } from 'node:fs'
+import { faultsOf } from '../../../nemesis/plan.ts'
+import type { Example, Finding } from '../../../results/findings/finding.ts'
+import { isSeen } from '../../../results/findings/findings.ts'
+import { failuresIn, isNamedAfter } from '../../../results/findings/grouping.ts'
+import { hasRecurred, isPoor } from '../../../results/findings/reproducers.ts'
+import { soughtOf } from '../../../results/findings/wanted.ts'
+import { readWithoutHistory } from '../../../results/store/load.ts'
+import { longestTimerMs, showing, tryPlans, withSeed } from '../../batch/try-plans.ts'
+import { realExample, simulatedExample } from '../../findings/example.ts'
+import { progressText, type Search } from '../../findings/shrink.ts'
+import type { FailedRun } from './failed-runs.ts'
+import type { Task, Turn } from './task.ts'
+
+const measuringTries = 20
+
+export const shrink: Task = {
+  name: 'shrink',
+  doing: 'shrinking',
+  isDue: (finding) => isSeen(finding) && isPoor(finding.example),
+  // The faults of a real run that could not be carried out are rarely the reason, so it is stored as it is.
+  isInstant: ({ outcome }, { mode, isQuick }) => isQuick || (mode === 'real' && outcome === 'harness'),
+  async run(finding, turn) {
+    const simulated = turn.failedRuns.shortestSimulatedOf(finding)
+    const example = await (simulated ? fromSimulated(simulated, finding, turn) : fromReal(finding, turn))
+    return example === undefined ? [] : [{ type: 'reproduced', signature: finding.signature, example }]
+  },
+}
+
+/** Measures a simulated reproducer whose search ended before it got to that. */
+export const measure: Task = {
+  name: 'measure',
+  doing: 'measuring',
+  isDue(finding, { mode, isQuick }) {
+    const { example } = finding
+    const isMeasured = Boolean(example.rate?.tries) || hasRecurred(example)
+    return mode === 'sim' && example.mode === 'sim' && !isQuick && isSeen(finding) && !isMeasured
+  },
+  async run(finding, { trials, forMs, failedRuns }) {
+    const { signature, example } = finding
+    const { plan } = example
+    const failed = failedRuns.shortestSimulatedOf(finding)
+    // The definition of an earlier campaign may have been moved.
+    if (plan === undefined || failed?.plan.system.name !== plan.system.name) return []
+    const plans = Array.from({ length: measuringTries }, (_none, at) => withSeed(plan, `rate-${at + 1}`))
+    const isHit = showing(soughtOf(failed.failure, [finding]).finding)
+    const { hits, tries } = await tryPlans(plans, trials, { forMs, isHit })
+    const rate = { hits: hits.length, tries }
+    return tries === 0 ? [] : [{ type: 'reproduced', signature, example: { ...example, rate } }]
+  },
+}
+
+async function fromSimulated(
+  { plan, run: { repeat }, failure }: FailedRun,
+  finding: Finding,
+  turn: Turn,
+): Promise<Example | undefined> {
+  const { trials, leftMs } = turn
+  const timeUp = leftMs < longestTimerMs ? [AbortSignal.timeout(Math.ceil(leftMs))] : []
+  const example = await simulatedExample({ plan, repeat }, soughtOf(failure, [finding]), {
+    ...searchIn(turn),
+    // Real runs can regroup the simulated failures into a new finding, so this may be the real part.
+    trials: { ...trials, mode: 'sim' },
+    signal: AbortSignal.any([trials.signal, ...timeUp]),
+  })
+  if (example === undefined)
+    turn.addProblem(
+      `a second run did not reproduce ${finding.signature}${repeat ? `; to repeat it, run ${repeat}` : ''}`,
+    )
+  return example
+}
+
+/** Starts from the stored run with the fewest faults. */
+async function fromReal(finding: Finding, turn: Turn): Promise<Example | undefined> {
+  const kept = turn.results.runs().flatMap((run) => {
+    const failure = failuresIn(run).find((each) => isNamedAfter(each, finding))
+    return failure && run.dir !== undefined && existsSync(run.dir)
+      ? { failure, stored: readWithoutHistory(run.dir) }
+      : []
+  })
+  const [simplest] = kept.sort((a, b) => faultsOf(a.stored.plan).length - faultsOf(b.stored.plan).length)
+  return simplest && realExample(simplest.stored, soughtOf(simplest.failure, [finding]), searchIn(turn))
+}
+
+function searchIn({ trials, forMs, showProgress }: Turn): Search {
+  return { trials, forMs, onProgress: (progress) => showProgress(progressText(progress)) }
+}

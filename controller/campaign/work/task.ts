@@ -1,0 +1,48 @@
+/** The work that a campaign does on a finding. A task makes tries, and returns what they showed as events. */
+import type { Mode } from '../../../cluster/system/runtime.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
+import type { FinishedRun } from '../../batch/finished-run.ts'
+import type { Trials } from '../../batch/try-plans.ts'
+import type { CampaignSettings } from '../../verify/options.ts'
+import type { CampaignResults } from '../results.ts'
+import type { FailedRuns } from './failed-runs.ts'
+
+export type TaskName = 'confirm by run' | 'confirm' | 'recheck' | 'shrink' | 'measure' | 'retest'
+
+export interface Task {
+  readonly name: TaskName
+  /** Begins the line of progress: `shrinking`. */
+  readonly doing: string
+  /** The last sighting of the finding is that of this campaign. */
+  isDue(finding: Finding, part: Part): boolean
+  /** Whether the task needs no tries for this finding, so that no time is reserved. Default: false. */
+  isInstant?(finding: Finding, part: Part): boolean
+  run(finding: Finding, turn: Turn): Promise<FindingEvent[]>
+}
+
+/** The simulated or the real part of a campaign. */
+export interface Part {
+  readonly mode: Mode
+  /** The modes of all parts. */
+  readonly modes: readonly Mode[]
+  /** The campaign has no time limit, and ends with its first failure. */
+  readonly isQuick: boolean
+  readonly settings: CampaignSettings
+  readonly results: CampaignResults
+  readonly failedRuns: FailedRuns
+}
+
+/** The means of one task. */
+export interface Turn extends Part {
+  readonly trials: Trials
+  readonly forMs: number
+  /** The time until the limit of the campaign. */
+  readonly leftMs: number
+  /** Adds a failed try to the runs of the campaign. */
+  addRun(finished: FinishedRun): void
+  /** Reports a fault of the tester, which fails the campaign. */
+  addProblem(text: string): void
+  showProgress(text: string): void
+  print(line: string): void
+}

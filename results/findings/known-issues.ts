@@ -1,0 +1,49 @@
+import type { RunFailure } from './failures.ts'
+import { type Figures, figuresOf } from './figures.ts'
+import type { CampaignRun, Finding, KnownIssue, Sighting } from './finding.ts'
+import { failuresIn, findingOf, isOwn, joinedCauses } from './grouping.ts'
+import { workloadInGroup } from './older-releases.ts'
+
+/** The issue for all that has been seen of a finding. */
+export function knownIssue(name: string, sightings: readonly Sighting[]): KnownIssue {
+  const traits = [...new Set(sightings.flatMap((sighting) => sighting.traits ?? []))].sort()
+  const joined = joinedCauses({ sightings })
+  return {
+    name,
+    workloads: workloadsOf(sightings),
+    ...(traits.length > 0 && { traits }),
+    ...(joined.length > 0 && { joined }),
+  }
+}
+
+/** The workloads, bugs and causes of a sighting that the issue does not explain. */
+export function unexplainedBy(issue: KnownIssue, sighting: Figures): string[] {
+  const { workloads, traits = sighting.traits, joined = [] } = issue
+  return [
+    ...workloadsOf([sighting]).filter((workload) => !workloads.includes(workload)),
+    ...(sighting.traits ?? []).filter((trait) => traits?.includes(trait) === false),
+    ...Object.entries(sighting.joined ?? {}).flatMap(([cause, times]) =>
+      times === 0 || joined.includes(cause) ? [] : `runs with ${cause}`,
+    ),
+  ]
+}
+
+/** Whether known issues explain all failures of this run. Such a run does not fail the campaign. */
+export function isExplained(run: CampaignRun, findings: readonly Finding[]): boolean {
+  return failuresIn(run).length > 0 && unexplainedIn(run, findings).length === 0
+}
+
+/** The failures of a run that no known issue explains. */
+export function unexplainedIn(run: CampaignRun, findings: readonly Finding[]): RunFailure[] {
+  return [...Map.groupBy(failuresIn(run), (failure) => findingOf(failure, findings))].flatMap(([finding, failures]) => {
+    if (finding?.issue === undefined) return failures
+    const [first, ...others] = failures.toSorted((a, b) => Number(isOwn(b, finding)) - Number(isOwn(a, finding)))
+    const figures = figuresOf(first ? [{ run, failures: [first, ...others] }] : [], finding)
+    return unexplainedBy(finding.issue, figures).length === 0 ? [] : failures
+  })
+}
+
+export function workloadsOf(sightings: readonly Figures[]): string[] {
+  const all = sightings.flatMap(({ workloads, groups }) => workloads ?? Object.keys(groups).map(workloadInGroup))
+  return [...new Set(all)].sort()
+}

@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest'
+import { validRun } from '../store/examples.fixture.ts'
+import type { CampaignRun } from './finding.ts'
+import { apply, type FindingEvent } from './life-cycle.ts'
+
+const signature = 'x/stuck'
+const run: CampaignRun = { id: '1', mode: 'sim', group: 'register', outcome: 'stuck', cause: '', seconds: 1, signature }
+const { plan } = validRun()
+
+const failed = (name: string, hits = 1): FindingEvent => ({
+  type: 'failed',
+  campaign: { name, runs: Array.from({ length: hits }, () => ({ ...run })), finished: 9 },
+})
+const missed = (campaign: string): FindingEvent => ({ type: 'missed', signature, by: { campaign, runs: 9 } })
+const filed = (issue?: string): FindingEvent => ({ type: 'filed', signature, issue })
+const reproduced = (name: string, hits: number): FindingEvent => ({
+  type: 'reproduced',
+  signature,
+  example: { mode: 'sim', cause: '', run: name, plan, rate: { hits, tries: 20 } },
+})
+const fixed = { type: 'fixed', signature, by: { campaign: 'verify', isFromCommand: true, runs: 0 } } as const
+const deleted = { type: 'deleted', signature } as const
+
+test.each<[string, FindingEvent[], string]>([
+  ['campaigns side by side keep their sightings', [failed('b'), missed('c'), failed('a', 2)], 'new, known, not seen'],
+  ['an issue outlasts a running campaign', [failed('b'), filed('#1'), failed('b', 2)], 'new, known, #1'],
+  ['an issue can be removed', [filed('#1'), filed()], 'new'],
+  [
+    'the best reproducer stays',
+    [reproduced('rare', 1), reproduced('good', 9), reproduced('late', 1), failed('b')],
+    'new, known, good',
+  ],
+  ['the next bug inherits nothing', [filed('#1'), reproduced('old', 9), fixed, failed('b')], 'new, gone, back'],
+  [
+    'the next bug keeps what it gets',
+    [fixed, failed('b'), filed('#2'), reproduced('own', 9), failed('b', 2)],
+    'new, gone, back, #2, own',
+  ],
+  ['a fix can disown failures', [filed('#1'), failed('b'), { ...fixed, disowns: 'b' }, failed('b')], 'new, gone, back'],
+  ['old failures and misses do not undo a fix', [fixed, failed('a'), missed('b')], 'new, gone'],
+  ['a further failure of a running campaign undoes a fix', [failed('b'), fixed, failed('b', 2)], 'new, gone, back'],
+  ['a fix can be taken back', [filed('#1'), fixed, { type: 'unfixed', signature }], 'new, #1'],
+  ['a deleted finding stays deleted', [deleted, missed('b'), reproduced('late', 9)], ''],
+  ['a deleted finding returns as new', [filed('#1'), deleted, failed('b')], 'new'],
+])('%s', (_title, events, expected) => {
+  const words = [failed('a'), ...events]
+    .reduce(apply, [])
+    .flatMap(({ sightings, issue, example }) => [...sightings.map(({ status }) => status), issue?.name, example.run])
+  expect(words.filter(Boolean).join(', ')).toBe(expected)
+})

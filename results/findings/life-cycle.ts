@@ -1,0 +1,83 @@
+/**
+ * The life cycle of a finding. Each change is an event, and `apply` is the only function that makes one.
+ *
+ *     failed         failed            missed               fixed          failed
+ *     ------>  new  ------->  known  <------->  not seen  ------->  gone  ------->  back, then as from new
+ *                                      failed
+ *
+ * 1. The status is that of the last sighting. Each campaign has one sighting, which its later events replace.
+ * 2. A finding that only one campaign has seen is provisional. That campaign may still join it to another.
+ * 3. A finding is named after its worst outcome so far. A worse one needs a new reproducer.
+ * 4. Otherwise a reproducer gives way only to a better one. See `reproducers.ts`.
+ * 5. Only enough passes of its reproducer make a finding gone, from any status. Its joined causes are then free again.
+ * 6. A finding that is back may be another bug. It starts without reproducer, issue and confirmation.
+ * 7. An event for a finding that was deleted or joined meanwhile changes nothing.
+ */
+import { causeOf, findingNamed } from './causes.ts'
+import type { Confirmation, Example, Finding, Sighting } from './finding.ts'
+import { type CampaignRuns, isProvisional, seenFindings, withoutHits, withSighting } from './findings.ts'
+import { joinedCauses } from './grouping.ts'
+import { knownIssue } from './known-issues.ts'
+import { isBetter } from './reproducers.ts'
+
+export type FindingEvent =
+  /** All failures of a campaign so far. */
+  | { readonly type: 'failed'; readonly campaign: CampaignRuns }
+  | { readonly type: 'deleted'; readonly signature: string }
+  | (Change & { readonly signature: string })
+
+type Change =
+  /** No run of a campaign has shown the finding. */
+  | { readonly type: 'missed'; readonly by: Observer }
+  /** The reproducer has passed often enough. The hits of the campaign `disowns` were those of another bug. */
+  | { readonly type: 'fixed'; readonly by: Observer; readonly disowns?: string }
+  /** The reproducer fails again after a command had called it fixed. */
+  | { readonly type: 'unfixed' }
+  | { readonly type: 'reproduced'; readonly example: Example }
+  | { readonly type: 'confirmed'; readonly confirmation: Confirmation }
+  /** Without an issue, the next campaign that sees the finding fails again. */
+  | { readonly type: 'filed'; readonly issue: string | undefined }
+
+/** The campaign or command that has looked for a finding. */
+export type Observer = Pick<Sighting, 'campaign' | 'isFromCommand' | 'runs' | 'retest'>
+
+export function apply(findings: readonly Finding[], event: FindingEvent): readonly Finding[] {
+  if (event.type === 'failed') return withFailures(findings, event.campaign)
+  const named = findingNamed(findings, event.signature)
+  if (event.type === 'deleted') return findings.filter((finding) => finding !== named)
+  return findings.map((finding) => (finding === named ? changed(finding, event) : finding))
+}
+
+function withFailures(findings: readonly Finding[], campaign: CampaignRuns): Finding[] {
+  const seen = seenFindings(campaign, findings)
+  const joined = seen.flatMap(joinedCauses)
+  const isJoined = (finding: Finding): boolean =>
+    isProvisional(finding, campaign.name) && joined.includes(causeOf(finding.signature))
+  return [...seen, ...findings.filter((finding) => !findingNamed(seen, finding.signature) && !isJoined(finding))]
+}
+
+function changed(finding: Finding, event: Change & { readonly signature: string }): Finding {
+  const { sightings } = finding
+  const last = sightings.at(-1)
+  switch (event.type) {
+    case 'missed':
+      return last?.status === 'gone' ? finding : withSighting(finding, withoutHits(event.by, 'not seen'))
+    case 'fixed': {
+      const own = sightings.filter(({ campaign }) => campaign !== event.disowns && campaign !== event.by.campaign)
+      if (own.at(-1)?.status === 'gone') return { ...finding, sightings: own }
+      return { ...finding, sightings: [...own, withoutHits(event.by, 'gone')] }
+    }
+    case 'unfixed':
+      return last?.status === 'gone' && last.isFromCommand ? { ...finding, sightings: sightings.slice(0, -1) } : finding
+    case 'reproduced': {
+      const isRenamed = event.signature !== finding.signature
+      return !isRenamed && isBetter(event.example, finding.example) ? { ...finding, example: event.example } : finding
+    }
+    case 'confirmed':
+      return { ...finding, confirmation: event.confirmation }
+    case 'filed': {
+      const { issue: _issue, ...open } = finding
+      return event.issue === undefined ? open : { ...open, issue: knownIssue(event.issue, sightings) }
+    }
+  }
+}

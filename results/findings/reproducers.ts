@@ -1,0 +1,52 @@
+/** Compares the reproducers of a finding. */
+import type { Example, Rate } from './finding.ts'
+
+/** A reproducer that fails less often needs dozens of passes to prove a fix. */
+const least = { hits: 2, share: 0.2 }
+/** A reproducer may be this much slower if it has fewer faults, and again if its experiments explain the cause. */
+const slack = 1.5
+
+/** Whether a campaign that sees the finding should search for another reproducer. */
+export function isPoor(example: Example): boolean {
+  return example.isShrunk === false || !failsOften(example)
+}
+
+/** Whether the reproducer has failed in the tries that measured it. */
+export function hasRecurred(example: Example): boolean {
+  return ratesOf(example).some(({ hits }) => hits > 0)
+}
+
+function failsOften(example: Example): boolean {
+  return ratesOf(example).some(({ hits, tries }) => hits >= least.hits && hits >= tries * least.share)
+}
+
+function ratesOf({ rate }: Example): Rate[] {
+  return rate === undefined ? [] : [rate]
+}
+
+/** The first merit that only one of two reproducers has decides between them. */
+const merits: readonly ((example: Example) => boolean)[] = [
+  ({ plan }) => plan !== undefined,
+  // Simulated tries are cheap, and the stored run repeats exactly.
+  (example) => example.mode === 'sim' && hasRecurred(example),
+  failsOften,
+  hasRecurred,
+  // Older releases did not say so, but measured a rate only after a search.
+  ({ rate, isShrunk = rate !== undefined }) => isShrunk,
+]
+
+/** Whether a new reproducer should replace the stored one. In a tie it does, as it has failed on newer code. */
+export function isBetter(example: Example, stored: Example): boolean {
+  const merit = merits.find((has) => has(example) !== has(stored))
+  if (merit !== undefined) return merit(example)
+  const fewerFaults = example.size && stored.size ? Math.sign(stored.size.faults - example.size.faults) : 0
+  const [cost, storedCost] = [costOf(example), costOf(stored)]
+  if (cost === undefined || storedCost === undefined) return !example.isShrunk || fewerFaults >= 0
+  return cost <= slack ** fewerFaults * storedCost
+}
+
+/** The seconds per failure, with a margin for few failures. One quick failure may be luck, and a proof needs a rate. */
+function costOf({ experiments, rate, secondsPerFailure }: Example): number | undefined {
+  if (secondsPerFailure === undefined || !rate?.hits) return undefined
+  return ((experiments?.length ? 1 : slack) * secondsPerFailure * rate.hits) / (rate.hits - 0.75)
+}
