@@ -2,7 +2,7 @@
 
 import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../cluster/base/random.ts'
 import { reportsLeaders } from '../../cluster/system/system-kind.ts'
-import { drawNemesis } from '../../nemesis/draw-nemesis.ts'
+import { drawNemesis, type NemesisOptions } from '../../nemesis/draw-nemesis.ts'
 import { nodeNames, type Plan } from '../../nemesis/plan.ts'
 import { changes, isMembership, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
 import { workloadFor } from '../plan/parts.ts'
@@ -92,51 +92,95 @@ function drawSize(ranges: Ranges, pick: Picker, open: OpenFaults): number {
   return Math.min(Math.max(drawn, fewestNodes(ranges)), subject.kind.nodes.max)
 }
 
+/** The faults that a run could have, and what its cluster supports. */
+interface FaultMenu {
+  readonly wanted: ReturnType<typeof wantedFaults>
+  readonly whyNot: WhyNot
+}
+
 function drawFaults(
   ranges: Ranges,
   { pick, random }: Draw,
   { plan, hasChanges }: { readonly plan: Plan; readonly hasChanges: boolean },
 ): Pick<Plan, 'faults' | 'scenarios' | 'hasDrawnFaults' | 'leftOut' | 'sweep'> {
   const { given, subject } = ranges
-  const { kind, known } = subject
-  const { nodes } = plan.system
-  const naming = { known, names: nodeNames(plan.system) }
-  const whyNot = supportOf(subject, plan.system)
-  const isSupported = (fault: string): boolean => whyNot(fault) === undefined
-  const workload = workloadFor(kind, plan.workload.name, subject.inline)
-  const { names: wanted, needed, rare = [], subset } = wantedFaults(ranges, workload)
-  for (const fault of [...wanted, ...needed]) parseFault(fault, naming)
-  const usable = wanted.filter(isSupported)
-  const isListed = subset === 'random' && !subject.bug && kind.vary?.faults !== undefined
-  refuseUnsupported(given.faults !== undefined || (isListed && usable.length === 0) ? wanted : needed, whyNot)
-  refuseSmallCluster(ranges, nodes)
-  const first = (given.startsWith ?? []).map((name) => (isFault(name, subject) ? choiceFor(name, wanted) : name))
-  const drawnRare = [rarely(pick, 'rare fault', rare, 5) ?? []].flat()
-  const overlapping = rare.filter((name) => [...drawnRare, ...needed].includes(name) && isSupported(name))
-  const faults = [...new Set([...usable, ...overlapping, ...first.filter((name) => isFault(name, subject))])]
-  const added = hasChanges ? addedChanges(ranges, { names: wanted, subset }, whyNot) : []
-  const hasRequestFaults =
-    kind.hasRequestFaults && subset === 'random' && (given.faults ?? kind.vary?.faults) === undefined
+  const menu = checkedMenu(ranges, plan)
+  const { wanted, whyNot } = menu
+  const chosen = chooseFaults(ranges, menu, pick)
+  const added = hasChanges ? addedChanges(ranges, wanted, whyNot) : []
   const nemesis = drawNemesis({
-    ...{ ...naming, random, pick, nodes, subset, added, faults, needed, overlapping, first },
-    requestFaults: hasRequestFaults ? requestFaults.filter(isSupported) : [],
-    without: unsupportedTargets(subject, [...faults, ...added], whyNot),
+    ...chosen,
+    added,
+    needed: wanted.needed,
+    subset: wanted.subset,
+    requestFaults: requestFaultsOf(ranges, menu),
+    without: unsupportedTargets(subject, [...chosen.faults, ...added], whyNot),
+    known: subject.known,
+    names: nodeNames(plan.system),
+    nodes: plan.system.nodes,
     durationMs: plan.durationMs,
     hasScenarios: pick('scenarios', ranges.scenarios),
     only: ranges.onlyScenarios,
     faultLengthMs: ranges.faultLengthMs,
     calmMs: ranges.calmMs,
-    reportsLeaders: reportsLeaders(kind),
+    reportsLeaders: reportsLeaders(subject.kind),
+    random,
+    pick,
   })
   // The sweep kills nodes.
-  const sweep = (ranges.search !== undefined || usable.includes('kill')) && pick('sweep', ranges.sweeps)
-  const hasDrawnFaults = given.faults === undefined && subset !== 'all'
+  const maySweep = ranges.search !== undefined || supported(wanted.names, whyNot).includes('kill')
   return {
     ...nemesis,
-    ...(hasDrawnFaults && { hasDrawnFaults }),
-    ...leftOutOf(wanted, whyNot),
-    ...(sweep && { sweep }),
+    ...(given.faults === undefined && wanted.subset !== 'all' && { hasDrawnFaults: true }),
+    ...leftOutOf(wanted.names, whyNot),
+    ...(maySweep && pick('sweep', ranges.sweeps) && { sweep: true }),
   }
+}
+
+/** Throws a `UsageError` for an unknown fault, or for one that the run must have and the cluster does not support. */
+function checkedMenu(ranges: Ranges, { system, workload }: Plan): FaultMenu {
+  const { given, subject } = ranges
+  const { kind, known } = subject
+  const whyNot = supportOf(subject, system)
+  const wanted = wantedFaults(ranges, workloadFor(kind, workload.name, subject.inline))
+  for (const fault of [...wanted.names, ...wanted.needed]) parseFault(fault, { known, names: nodeNames(system) })
+  // A run may leave out some faults of the definition's list, but not all, and none that the user has named.
+  const isListed = wanted.subset === 'random' && !subject.bug && kind.vary?.faults !== undefined
+  const needsAll = given.faults !== undefined || (isListed && supported(wanted.names, whyNot).length === 0)
+  refuseUnsupported(needsAll ? wanted.names : wanted.needed, whyNot)
+  refuseSmallCluster(ranges, system.nodes)
+  return { wanted, whyNot }
+}
+
+/** A run has the wanted faults that are supported, now and then a rare one, and those of `--start-with`. */
+function chooseFaults(
+  { given, subject }: Ranges,
+  { wanted, whyNot }: FaultMenu,
+  pick: Picker,
+): Pick<NemesisOptions, 'faults' | 'overlapping' | 'first'> {
+  const { names, needed, rare = [] } = wanted
+  const drawn = rarely(pick, 'rare fault', rare, 5)
+  const overlapping = supported(
+    rare.filter((name) => name === drawn || needed.includes(name)),
+    whyNot,
+  )
+  const first = (given.startsWith ?? []).map((name) => (isFault(name, subject) ? choiceFor(name, names) : name))
+  const faults = new Set([
+    ...supported(names, whyNot),
+    ...overlapping,
+    ...first.filter((name) => isFault(name, subject)),
+  ])
+  return { faults: [...faults], overlapping, first }
+}
+
+/** Faults on whole requests are drawn only if neither the user nor the definition lists the faults. */
+function requestFaultsOf({ given, subject: { kind } }: Ranges, { wanted, whyNot }: FaultMenu): string[] {
+  const isOpen = wanted.subset === 'random' && (given.faults ?? kind.vary?.faults) === undefined
+  return kind.hasRequestFaults && isOpen ? supported(requestFaults, whyNot) : []
+}
+
+function supported(faults: readonly string[], whyNot: WhyNot): string[] {
+  return faults.filter((fault) => whyNot(fault) === undefined)
 }
 
 export function changesMembers({ isExcluded, subject }: Ranges, { faults, hasChanges }: OpenFaults): boolean {

@@ -77,49 +77,109 @@ function recoveryFacts({ operations, events, statuses = [], recovery }: Observed
   ]
 }
 
-function anomalyFacts(anomaly: NonNullable<Symptom['anomaly']>, observed: Observed): Facts {
-  const { class: kind = '', core, mentioned } = anomaly
-  const { operations, faults, reads = ['read'], isolation, invariant } = observed
+/** The operations that show an anomaly, and the responses among them. */
+interface Sample {
+  readonly kind: string
+  readonly example: readonly ShownOperation[]
+  readonly all: readonly Response[]
+}
+
+function anomalyFacts(
+  { class: kind = '', core, mentioned }: NonNullable<Symptom['anomaly']>,
+  observed: Observed,
+): Facts {
+  const { operations, reads, isolation, invariant } = observed
   const example = core.filter((_, place) => mentioned?.includes(place) ?? true)
   // A refusal is no response that a node could be blamed for.
   const all = responsesOf(withoutFailed(example, operations), reads)
   if (all.length === 0 || kind === 'unavailable') return []
-  const events = withoutIdleCuts(observed.events, faults)
   // The isolation level decides whether transactions miss changes of others that run at the same time.
-  const isAboutLevel = isolation !== undefined && missedChanges.includes(kind)
-  const fate = isAboutLevel ? undefined : fateOf(example, operations)
-  const responsesTo = (matched: readonly Matched[]): Response[] => responsesOf(matched.map(shownOperation), reads)
+  if (isolation !== undefined && missedChanges.includes(kind))
+    return [{ type: 'isolation-level', level: isolation }, ...backgroundFacts(sceneUntil(all, observed), invariant)]
+  return [
+    kind === 'phantom' ? otherKeyOf(example, operations) : undefined,
+    ...clusterFacts({ kind, example, all }, observed),
+  ]
+}
+
+/** The facts about the nodes that gave the responses, the most telling first. */
+function clusterFacts(sample: Sample, observed: Observed): Facts {
+  const { kind, all } = sample
+  const { invariant } = observed
+  const { scene, loss, isLost, shown } = traceValue(sample, observed)
+  const leaders = twoLeaders(seenBy(all, scene))
+  const responses = suspects(all, { kind, hasReturned: shown !== undefined })
+  const isExplained = leaders !== undefined || hasBroken(invariant, scene)
+  const ofNodes = nodeFacts({ responses, loss, isLost, isExplained }, scene)
+  // The rule of one leader in a term says the same as the two elections.
+  const otherInvariant = invariant?.timeUs === leaders?.second.timeUs ? undefined : invariant
+  return [
+    leaders && { type: 'two-leaders', ...leaders },
+    ...ofNodes,
+    shown && { type: 'returned', shown },
+    ...factsAround(ofNodes[0], responses, scene),
+    ...backgroundFacts(scene, otherInvariant),
+  ]
+}
+
+interface Trace extends Pick<Clues, 'loss' | 'isLost'> {
+  readonly scene: Scene
+  /** The response in which the value returned. */
+  readonly shown: Response | undefined
+}
+
+/** Follows the value that an anomaly lacks through the history. The scene of a lost value ends when it is first missed. */
+function traceValue({ kind, example, all }: Sample, observed: Observed): Trace {
+  const responsesTo = (matched: readonly Matched[]): Response[] =>
+    responsesOf(matched.map(shownOperation), observed.reads)
+  const isLost = lostWrites.includes(kind) || kind === 'lost element'
+  const fate = fateOf(example, observed.operations)
+  const [shown] = responsesTo(fate?.type === 'returned' && !isLost ? [fate.shown] : [])
   const [had, ...lacking] = responsesTo(fate?.type === 'vanished' ? [fate.had, ...fate.lacked] : [])
   const [lacked] = lacking
-  const isLost = lostWrites.includes(kind) || kind === 'lost element'
-  const [shown] = responsesTo(fate?.type === 'returned' && !isLost ? [fate.shown] : [])
-  const responses = isAboutLevel ? [] : suspects(all, { kind, hasReturned: shown !== undefined })
-  const shownUs = Math.max(...all.map(({ timeUs }) => timeUs))
-  const lastUs = isLost && lacked !== undefined ? lacked.timeUs : shownUs
-  const scene = { events, faults, reigns: reignsOf(events), lastUs }
-  const isBroken = invariant !== undefined && invariant.timeUs <= lastUs
-  const leaders = isAboutLevel ? undefined : twoLeaders(seenBy(all, scene))
-  const isUnconfirmed = had !== undefined && !isConfirmed({ example: all, had, lacking }, scene)
-  const loss = had && lacked && { ...lossBetween({ had, lacked }, scene), ...(isUnconfirmed && { isUnconfirmed }) }
-  const known = nodeFacts({ responses, loss, isLost, isExplained: isBroken || leaders !== undefined }, scene)
-  const [first] = known
-  const subject = (first?.type === 'loss' ? first.lacked : first && 'response' in first && first.response) || undefined
-  const response = subject ?? responses.at(-1)
+  if (had === undefined || lacked === undefined)
+    return { scene: sceneUntil(all, observed), loss: undefined, isLost, shown }
+  const scene = sceneUntil(isLost ? [lacked] : all, observed)
+  const isUnconfirmed = !isConfirmed({ example: all, had, lacking }, scene)
+  return {
+    scene,
+    loss: { ...lossBetween({ had, lacked }, scene), ...(isUnconfirmed && { isUnconfirmed }) },
+    isLost,
+    shown,
+  }
+}
+
+function sceneUntil(responses: readonly Response[], { events: recorded, faults }: Observed): Scene {
+  const events = withoutIdleCuts(recorded, faults)
+  return { events, faults, reigns: reignsOf(events), lastUs: Math.max(...responses.map(({ timeUs }) => timeUs)) }
+}
+
+/** The change of members and the system's own fault near the response that the best fact blames, or else near the last one. */
+function factsAround(best: Fact | undefined, responses: readonly Response[], scene: Scene): Facts {
+  const response = (best && blamedBy(best)) ?? responses.at(-1)
+  if (response === undefined) return []
+  const isExplainedLoss = best?.type === 'loss' && kindOf(best) !== undefined
+  return [memberChange(response, scene.events), isExplainedLoss ? undefined : ownFault(response, scene)]
+}
+
+function blamedBy(fact: Fact): Response | undefined {
+  if (fact.type === 'loss') return fact.lacked
+  return 'response' in fact ? fact.response : undefined
+}
+
+/** The facts that hold for the whole cluster at the end of the scene. */
+function backgroundFacts(scene: Scene, invariant: BrokenInvariant | undefined): Facts {
+  const { events, faults, lastUs } = scene
   const upgrade = upgradeOf(events, lastUs)
-  // The rule of one leader in a term says the same as the two elections.
-  const isRepeated = isBroken && leaders !== undefined && invariant.timeUs === leaders.second.timeUs
   return [
-    isAboutLevel ? { type: 'isolation-level', level: isolation } : undefined,
-    kind === 'phantom' ? otherKeyOf(example, operations) : undefined,
-    leaders && { type: 'two-leaders', ...leaders },
-    ...known,
-    shown && { type: 'returned', shown },
-    response && memberChange(response, events),
-    response && (first?.type !== 'loss' || kindOf(first) === undefined) ? ownFault(response, scene) : undefined,
     upgrade && { type: 'versions', upgrade, atUs: lastUs },
-    isBroken && !isRepeated ? { type: 'invariant', invariant } : undefined,
+    invariant && hasBroken(invariant, scene) ? { type: 'invariant', invariant } : undefined,
     withoutFaults(faults, lastUs),
   ]
+}
+
+function hasBroken(invariant: BrokenInvariant | undefined, { lastUs }: Scene): boolean {
+  return invariant !== undefined && invariant.timeUs <= lastUs
 }
 
 /**
@@ -207,7 +267,7 @@ function kindOf(fact: Fact): OriginKind | undefined {
   }
 }
 
-function responsesOf(operations: readonly ShownOperation[], reads: readonly string[]): Response[] {
+function responsesOf(operations: readonly ShownOperation[], reads: readonly string[] = ['read']): Response[] {
   return operations.flatMap(({ f, node, callUs, returnUs, transaction }) => {
     if (node === undefined || returnUs === undefined) return []
     const isRead = transaction?.isReadOnly ?? reads.includes(f)
