@@ -2,9 +2,11 @@
  * Plays the scenarios of a plan. It uses only what a black box shows: which nodes acknowledge writes, and which node says
  * that it leads. Uses callbacks, never promises.
  */
+
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 import { seededRandom } from '../cluster/base/random.ts'
 import { membersOf, type NodeId, type System, votersOf } from '../cluster/system/system.ts'
+import { idInRound } from './fault-id.ts'
 import type { PlannedFault } from './plan.ts'
 import type {
   BeginStep,
@@ -119,7 +121,7 @@ export class Director {
         if (hasOddList()) yield { ms: oddListMs, until: () => !hasOddList() }
         yield* this.#writes(system.nodes, healthyWrites, Math.min(patience * this.#failoverMs, durationMs / 3))
         if (this.#nowMs > Math.max(durationMs / 2, durationMs - quietEndMs)) return
-        yield* this.#play(scenario, round === 1 ? scenario.id : `${scenario.id}-${round}`)
+        yield* this.#play(scenario, round === 1 ? scenario.id : idInRound(scenario.id, round))
         if (scenarios.calmMs !== undefined) yield { ms: scenarios.calmMs }
       }
     }

@@ -28,7 +28,7 @@ test('two threads give the same results as one', { tags: ['slow'] }, async () =>
     ...{ id, mode: 'sim', group: '', repeat: '' },
     plan: { ...plan, world: { seed: id } },
   })
-  const runs = [...['seed 1', 'seed 2', 'seed 3'].map((id) => short.planned(id)), again('4'), again('5')]
+  const runs = [...[0, 1, 2].map((index) => short.at(index)), again('4'), again('5')]
   const seen: FinishedRun[] = []
   await doRuns({ ...options, next: each(runs), onFinished: (finished) => seen.push(finished) })
   expect(inOrder(seen)).toEqual(inOrder(await Promise.all(runs.map((each) => simulate(each)))))
@@ -42,7 +42,7 @@ test('runs that have begun are finished after a stop', { tags: ['slow'] }, async
     ...options,
     next() {
       if (seen.length >= 3) return undefined
-      const run = short.planned(`seed ${given.length + 1}`)
+      const run = short.at(given.length)
       given.push(run.id)
       return run
     },
@@ -53,7 +53,7 @@ test('runs that have begun are finished after a stop', { tags: ['slow'] }, async
 })
 
 test('if a simulation crashes, the error contains its seed, its cause and the command that repeats it', async () => {
-  const run = short.planned('seed 1')
+  const run = short.at(0)
   const broken = { ...run, plan: { ...run.plan, workload: { name: 'no-such-workload', options: {} } } }
   const seen: FinishedRun[] = []
   const runs = doRuns({ ...options, next: each([broken]), onFinished: (finished) => seen.push(finished) })

@@ -1,14 +1,16 @@
 /** Does runs on this machine. */
+
 import { once } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import type { Mode } from '../../cluster/system/runtime.ts'
+import { emptyTally, withTally } from '../../results/situations/tally.ts'
 import { NotSimulated } from '../plan/parts.ts'
 import { closeIdleProcesses, Interrupted, isIsolated } from '../simulate/simulate.ts'
 import { type FinishedRun, simulate } from './finished-run.ts'
 import { keepBusy } from './keep-busy.ts'
-import type { PlannedRun } from './planned-runs.ts'
+import type { PlannedRun, PlannedRuns } from './planned-runs.ts'
 import { clustersAtOnce, doReal, type RealOptions } from './real-runs.ts'
 
 export interface RunsOptions extends RealOptions {
@@ -69,6 +71,28 @@ export class Threads {
  */
 export function doRuns(options: RunsOptions, threads?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {
   return options.mode === 'sim' ? doSimulated(options, threads) : doRealRuns(options)
+}
+
+interface PlannedOptions extends Omit<RunsOptions, 'mode' | 'next'> {
+  /** Asked before each run. Default: all planned runs are done. */
+  readonly isOver?: () => boolean
+}
+
+/** Does runs with the plans that a campaign would give them, but keeps no summary and no findings. For measurements. */
+export function doPlanned(planned: PlannedRuns, options: PlannedOptions, run = doRuns): Promise<void> {
+  const { signal, isOver, onFinished } = options
+  let given = 0
+  let seen = emptyTally
+  return run({
+    ...options,
+    mode: planned.mode,
+    next: () => (signal.aborted || given === planned.count || isOver?.() ? undefined : planned.at(given++, seen)),
+    onFinished(finished) {
+      seen = withTally(seen, finished.run.tally)
+      planned.learn?.(finished.plan, finished.outcome)
+      return onFinished(finished)
+    },
+  })
 }
 
 async function doSimulated(options: RunsOptions, given?: Pick<Threads, 'simulate' | 'stop'>): Promise<void> {

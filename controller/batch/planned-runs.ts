@@ -1,4 +1,5 @@
 /** The planned runs of a campaign: new seeds without end, or workloads × fault sets × seeds on real processes. */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
@@ -9,6 +10,7 @@ import { emptyTally, type Tally } from '../../results/situations/tally.ts'
 import { wrapStoreError } from '../../results/store/disk.ts'
 import { isFields } from '../../results/store/fields.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
+import { readCampaign } from '../../results/summaries/of-campaign.ts'
 import { defaults, type PlanOptions } from '../plan/options.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { numberOf, seedAfter, seedText } from '../plan/seed.ts'
@@ -44,7 +46,7 @@ export interface PlannedRuns {
   readonly count: number
   idAt(index: number): string
   /** With `seen`, which counts the finished runs on real processes, the run gets what those have missed. */
-  planned(id: string, seen?: Tally): PlannedRun & { readonly repeat: string }
+  at(index: number, seen?: Tally): PlannedRun & { readonly repeat: string }
   /** What the runs can draw, and what they leave out. */
   repertoire?(): readonly Offer[]
   /** Lets a finished run change the plans of later ones. */
@@ -53,26 +55,27 @@ export interface PlannedRuns {
 
 /** `options` has the first seed. The runs take `workloads` in turn. Without them, each seed draws one. */
 export function simulatedRuns(options: PlanOptions, count: number, workloads: readonly string[] = []): PlannedRuns {
+  const idAt = (index: number): string => `seed ${seedAfter(options.seed, index)}`
   return {
     mode: 'sim',
     system: options.system ?? defaults.system,
     bug: options.bug,
     systemOptions: options.systemOptions,
     count,
-    idAt: (index) => `seed ${seedAfter(options.seed, index)}`,
-    planned(id, seen) {
-      const seed = id.slice('seed '.length)
+    idAt,
+    at(index, seen) {
+      const seed = seedAfter(options.seed, index)
       const workload = workloads[numberOf(seed) % workloads.length]
       const open = withCampaignChoices({ ...options, ...(workload && { workload }), seed, isSimulated: true })
       // The results must not depend on the order in which threads finish. So only the first run gets the named faults.
-      const asked = seen && seed === options.seed ? new Steering().steered(open, emptyTally) : open
-      return drawnRun(id, asked, asked !== open)
+      const asked = seen && index === 0 ? new Steering().steered(open, emptyTally) : open
+      return drawnRun(idAt(index), asked, asked !== open)
     },
     repertoire: () => repertoireOfAll({ ...options, isSimulated: true }, { workloads }),
   }
 }
 
-function drawnRun(id: string, asked: PlanOptions, isSteered: boolean): ReturnType<PlannedRuns['planned']> {
+function drawnRun(id: string, asked: PlanOptions, isSteered: boolean): ReturnType<PlannedRuns['at']> {
   const { plan, repeat } = repeatablePlan(asked)
   const mode = asked.isSimulated ? 'sim' : 'real'
   return { id, mode, group: asWord(plan.workload.name), plan, repeat, ...(isSteered && { isSteered }) }
@@ -86,6 +89,8 @@ export interface CampaignDefinition {
   readonly open?: OpenCampaign
   /** The faults of `runs` are the defaults of the system, and not named by the user. Default: false. */
   readonly hasDefaultFaults?: boolean
+  /** These runs are the real part of a nightly campaign. Default: false. */
+  readonly isNightly?: boolean
 }
 
 export interface OpenCampaign extends Pick<CampaignMatrix, 'common'> {
@@ -111,7 +116,7 @@ export function planCampaign({ workloads, faultSets, seeds, common }: CampaignMa
   const runs = seeds.flatMap((seed) =>
     workloads.flatMap((workload) =>
       faultSets.map((faults) => ({
-        id: `${asWord(workload)} ${faults.join('+') || 'none'} ${seed}`,
+        id: `${groupOf({ workload, faults })} ${seed}`,
         asked: { ...common, workload, faults, seed },
       })),
     ),
@@ -121,8 +126,7 @@ export function planCampaign({ workloads, faultSets, seeds, common }: CampaignMa
 
 export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): PlannedRuns {
   if (open !== undefined) return openRuns(open)
-  const options = new Map(runs.map(({ id, asked }) => [id, asked]))
-  const [first] = options.values()
+  const first = runs[0]?.asked
   return {
     mode: 'real',
     system: first?.system ?? defaults.system,
@@ -130,13 +134,13 @@ export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): 
     systemOptions: first?.systemOptions,
     count: runs.length,
     idAt: (index) => runs[index]?.id ?? '',
-    planned(id) {
-      const asked = options.get(id)
-      if (asked === undefined) throw new Error(`the campaign has no run ${id}`)
-      return { id, mode: 'real', group: groupOf(id), ...repeatablePlan(asked) }
+    at(index) {
+      const run = runs[index]
+      if (run === undefined) throw new Error(`the campaign has no run ${index}`)
+      return { id: run.id, mode: 'real', group: groupOf(run.asked), ...repeatablePlan(run.asked) }
     },
     repertoire() {
-      const groups = new Map(runs.map(({ id, asked }) => [groupOf(id), asked]))
+      const groups = new Map(runs.map(({ asked }) => [groupOf(asked), asked]))
       const offers = [...groups.values()].flatMap(repertoireOf)
       return offers.map(({ isRequired, ...offer }) =>
         isRequired && !(hasDefaultFaults && offer.kind === 'fault') ? { ...offer, isRequired } : offer,
@@ -145,14 +149,19 @@ export function realRuns({ hasDefaultFaults, open, runs }: CampaignDefinition): 
   }
 }
 
-function groupOf(id: string): string {
-  return id.slice(0, id.lastIndexOf(' '))
+/** `register kill+pause`. */
+function groupOf({
+  workload = defaults.workload,
+  faults = defaults.faults,
+}: Pick<PlanOptions, 'workload' | 'faults'>): string {
+  return `${asWord(workload)} ${faults.join('+') || 'none'}`
 }
 
 function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCampaign): PlannedRuns {
   /** The longest drawn timeout that the system did not meet. */
   let unmetMs = 0
   const steering = new Steering()
+  const idAt = (index: number): string => `run ${seedAfter(String(firstSeed), index)}`
   const switches = switchesFor(String(firstSeed), { isVaried: true, hasScenarios: true })
   return {
     mode: 'real',
@@ -160,17 +169,16 @@ function openRuns({ common, faultSets = [], firstSeed, workloads = [] }: OpenCam
     bug: common.bug,
     systemOptions: common.systemOptions,
     count: Number.POSITIVE_INFINITY,
-    idAt: (index) => `run ${seedAfter(String(firstSeed), index)}`,
-    planned(id, seen) {
-      const seed = id.slice('run '.length)
-      const index = numberOf(seed) - numberOf(String(firstSeed))
+    idAt,
+    at(index, seen) {
+      const seed = seedAfter(String(firstSeed), index)
       const faults = faultSets[index % faultSets.length]
       const workload = workloads[Math.floor(index / Math.max(1, faultSets.length)) % workloads.length]
       const named = { ...(faults && { faults }), ...(workload && { workload }) }
       const drawn = withCampaignChoices({ ...common, ...named, seed, ...switches })
       const open = seen ? steering.steered(drawn, seen) : drawn
       const asked = planOf(open).opTimeoutMs > unmetMs ? open : { ...open, opTimeoutMs: longestTimeoutMs }
-      return drawnRun(id, asked, asked !== drawn)
+      return drawnRun(idAt(index), asked, asked !== drawn)
     },
     repertoire: () => repertoireOfAll({ ...common, ...switches, seed: String(firstSeed) }, { workloads, faultSets }),
     learn({ opTimeoutMs }, { counts, outcome }) {
@@ -203,6 +211,11 @@ export function seedOfNow(): string {
   return seedText({ number: day * 1e6 + Math.floor((now.getTime() % 86_400_000) / 100), isVaried: true })
 }
 
+/** The first simulated seed of a night. A later night begins beyond its last, unless this one ran 1,000 seeds a second. */
+export function simulatedSeedOfNow(): string {
+  return seedText({ number: Date.now(), isVaried: true })
+}
+
 const definitionFile = 'campaign.json'
 
 export function writeDefinition(dir: string, definition: CampaignDefinition): void {
@@ -232,7 +245,8 @@ export function readDefinition(dir: string): CampaignDefinition {
     throw wrong(cause instanceof Error ? cause.message : String(cause), cause)
   }
   if (!isDefinition(definition)) throw wrong('it is damaged or has a different version')
-  return definition
+  // In older releases, only the canaries in its summary tell a nightly campaign from others.
+  return readCampaign(dir)?.canary === undefined ? definition : { ...definition, isNightly: true }
 }
 
 function isDefinition(value: unknown): value is CampaignDefinition {

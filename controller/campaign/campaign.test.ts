@@ -117,9 +117,7 @@ test('junit.xml has a failure while the first run is in progress, and after its 
 /** The timeouts that a campaign uses for a system that responds after 200 ms. */
 async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
   const timeouts: { ms: number; isInCommand: boolean | undefined }[] = []
-  const sample = await simulate(
-    simulatedRuns({ isVaried: false, durationMs: 1000, faults: [], seed: '1' }, 1).planned('seed 1'),
-  )
+  const sample = await simulate(simulatedRuns({ isVaried: false, durationMs: 1000, faults: [], seed: '1' }, 1).at(0))
   const vacuous = { ...sample.outcome, outcome: 'vacuous', counts: { ...sample.outcome.counts, info: 900 } } as const
   const doRuns = async ({ next, onFinished }: RunsOptions): Promise<void> => {
     while (timeouts.length < 9) {

@@ -7,7 +7,7 @@ import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { CampaignRun } from '../../results/findings/finding.ts'
+import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
 import { type FindingRow, findingsText, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
 import { count, plural } from '../../results/report/figures.ts'
@@ -240,7 +240,7 @@ export class Campaign {
   /** Lists real runs in `finished.jsonl`, which other programs can follow. An error is only reported. */
   #list(runs: readonly CampaignRun[], write: (file: string, text: string) => void): void {
     const lines = runs
-      .filter(({ mode, repeat }) => mode === 'real' && repeat !== undefined) // Others were found while a plan was shrunk.
+      .filter((run) => run.mode === 'real' && isPlanned(run))
       .map(({ id, outcome, cause, signature, dir, seconds }) =>
         JSON.stringify({ id, outcome, cause, signature, dir, seconds }),
       )

@@ -140,9 +140,7 @@ test('a scenario counts only if it got to its last fault', () => {
 })
 
 test('clusters that run side by side share their minutes', () => {
-  const run = resultOf(
-    realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1 })).planned('run v2-1'),
-  )
+  const run = resultOf(realRuns(campaignFrom({ root, set: {}, with: {}, firstSeed: 'v2-1', for: 1 })).at(0))
   const coverage = new CampaignCoverage()
   for (const [at, endMs] of [30_000, 30_000, 60_000].entries()) coverage.add({ ...run, id: `run ${at}` }, endMs)
   const { faults = 0, ...pace } = coverage.tested().coverage?.real ?? {}

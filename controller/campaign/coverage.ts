@@ -1,6 +1,6 @@
 /** Collects what the runs of a campaign have tested, for the table in its summary. */
 import type { Mode } from '../../cluster/system/runtime.ts'
-import type { CampaignRun } from '../../results/findings/finding.ts'
+import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
 import { type Coverage, coverageRows, type Offer, paceOf } from '../../results/situations/coverage.ts'
 import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
 import { emptyTally, type Tally, withTally } from '../../results/situations/tally.ts'
@@ -67,7 +67,6 @@ export class CampaignCoverage {
   }
 }
 
-/** Runs without a command were found while a plan was shrunk, and are no part of the search. */
-function tallyIn({ repeat, tally }: CampaignRun): Tally | undefined {
-  return repeat === undefined ? undefined : tally
+function tallyIn(run: CampaignRun): Tally | undefined {
+  return isPlanned(run) ? run.tally : undefined
 }

@@ -74,7 +74,7 @@ describe('a campaign on real processes', () => {
       'append none 2',
       'append kill+pause 2',
     ])
-    expect(planned.planned('append kill+pause 1')).toMatchObject({
+    expect(planned.at(3)).toMatchObject({
       group: 'append kill+pause',
       plan: { clients: 3, workload: { name: 'append' }, seed: '1' },
       repeat: 'npx faultline run --workload append --faults kill,pause --clients 3 --seed 1',
@@ -92,7 +92,7 @@ describe('a campaign on real processes', () => {
 
   test('keeps its situations when it continues, and counts a repeated run once', async () => {
     const { situations } = (
-      await simulate(simulatedRuns({ isVaried: false, faults: [], durationMs: 1000, seed: '1' }, 1).planned('seed 1'))
+      await simulate(simulatedRuns({ isVaried: false, faults: [], durationMs: 1000, seed: '1' }, 1).at(0))
     ).run
     const reached = (id: string, outcome: OutcomeName, times: number): CampaignRun => ({
       ...finished(id, outcome),

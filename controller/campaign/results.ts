@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { withOutcome } from '../../results/findings/causes.ts'
-import type { CampaignRun, Finding } from '../../results/findings/finding.ts'
+import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
 import { type CampaignRuns, findingsOf } from '../../results/findings/findings.ts'
 import { failuresIn, findingOf } from '../../results/findings/grouping.ts'
 import { unexplainedIn } from '../../results/findings/known-issues.ts'
@@ -73,6 +73,8 @@ export class CampaignResults {
   readonly #runs = new Map<string, CampaignRun>()
   readonly #tries = new Map<string, number>()
   readonly #repeated = new Set<string>()
+  /** The place of each real run that `next` has looked at. */
+  readonly #indexes = new Map<string, number>()
   /** Valid simulated runs that are not in `#runs`. An integer sum does not depend on the order of the runs. */
   #onlyCounted = 0
   #onlyCountedUs = 0
@@ -107,15 +109,25 @@ export class CampaignResults {
    */
   next(): PlannedRun | undefined {
     const planned = this.#planned
-    const repeatsFirst = this.#isEndless && this.#repeated.size > 0
-    while (!repeatsFirst && planned !== undefined && this.#given < planned.count) {
-      const id = planned.idAt(this.#given++)
-      if (!this.#tries.has(id)) return planned.planned(id, this.#coverage.realTally())
+    if (planned === undefined) return undefined
+    for (;;) {
+      const isAtEnd = this.#given >= planned.count
+      const again = isAtEnd || this.#isEndless ? this.#takeRepeated() : undefined
+      if (again !== undefined) return planned.at(again, this.#coverage.realTally())
+      if (isAtEnd) return undefined
+      const index = this.#given++
+      const id = planned.idAt(index)
+      if (planned.mode === 'real') this.#indexes.set(id, index)
+      if (!this.#tries.has(id)) return planned.at(index, this.#coverage.realTally())
     }
-    const [again] = this.#repeated
-    if (again === undefined) return undefined
-    this.#repeated.delete(again)
-    return planned?.planned(again, this.#coverage.realTally())
+  }
+
+  /** Returns the index of a run that waits to be repeated. */
+  #takeRepeated(): number | undefined {
+    const id = [...this.#repeated].find((each) => this.#indexes.has(each))
+    if (id === undefined) return undefined
+    this.#repeated.delete(id)
+    return this.#indexes.get(id)
   }
 
   add(run: CampaignRun): void {
@@ -124,16 +136,15 @@ export class CampaignResults {
   }
 
   #list(run: CampaignRun): void {
-    const { id, mode, outcome, repeat, seconds } = run
+    const { id, mode, outcome, seconds } = run
     const tries = (this.#tries.get(id) ?? 0) + 1
     this.#tries.set(id, tries)
-    const isPlanned = repeat !== undefined // Others were found while a plan was shrunk.
-    if (isPlanned && tries === 1) this.#ended++
+    if (isPlanned(run) && tries === 1) this.#ended++
     // Without an end, a new seed is a better use of the time than a vacuous one.
     const isUseless = outcome === 'harness' || (outcome === 'vacuous' && !this.#isEndless)
-    if (isPlanned && mode === 'real' && isUseless && tries === 1) this.#repeated.add(id)
+    if (isPlanned(run) && mode === 'real' && isUseless && tries === 1) this.#repeated.add(id)
     else this.#repeated.delete(id)
-    if (isPlanned && this.#planned) this.#coverage.offer(this.#planned)
+    if (isPlanned(run) && this.#planned) this.#coverage.offer(this.#planned)
     const { situations: _situations, tally: _tally, blindSpots, ...listed } = run
     if (tries === 1) this.#blindSpots.add(blindSpots)
     const { validListed = 10_000 } = this.#options

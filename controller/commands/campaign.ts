@@ -1,10 +1,6 @@
-/** `faultline campaign`: runs on real processes: varied ones for a time, or all combinations. */
-import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { Command } from 'commander'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { scenarioNamed } from '../../nemesis/scenarios.ts'
-import { summaryFiles } from '../../results/summaries/of-run.ts'
 import {
   type CampaignDefinition,
   planCampaign,
@@ -105,8 +101,8 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
       runs: [],
       open: { firstSeed, forMs, workloads, faultSets, common: { ...switches, ...common } },
     }
-    const { idAt, planned } = realRuns(open)
-    for (let index = 0; index < trialPlans; index++) planned(idAt(index))
+    const runs = realRuns(open)
+    for (let index = 0; index < trialPlans; index++) runs.at(index)
     return open
   }
   const [workload] = options.workloads ?? []
@@ -138,8 +134,7 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
 /** A night is refused, as it also contains a simulation. */
 function definitionIn(dir: string): CampaignDefinition {
   const definition = readDefinition(dir)
-  const summary = join(dir, summaryFiles.json)
-  if (!existsSync(summary) || !('canary' in JSON.parse(readFileSync(summary, 'utf8')))) return definition
+  if (!definition.isNightly) return definition
   throw new UsageError({
     given: `--resume ${dir}, which is a nightly campaign`,
     expected: 'a campaign that `campaign` has started',

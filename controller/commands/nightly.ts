@@ -1,11 +1,19 @@
 /** `faultline nightly`: the one command of a night: known findings, simulation, real runs, canaries and retention. */
+
 import { Command, Option } from 'commander'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { canaryFor } from '../../cluster/systems/index.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Canary } from '../../results/summaries/of-campaign.ts'
-import { type PlannedRuns, realRuns, seedOfNow, simulatedRuns, writeDefinition } from '../batch/planned-runs.ts'
+import {
+  type PlannedRuns,
+  realRuns,
+  seedOfNow,
+  simulatedRuns,
+  simulatedSeedOfNow,
+  writeDefinition,
+} from '../batch/planned-runs.ts'
 import { endingAtViolation, type Trials, tryPlans } from '../batch/try-plans.ts'
 import { Campaign } from '../campaign/campaign.ts'
 import { inCampaign } from '../campaign/campaign-directory.ts'
@@ -81,12 +89,12 @@ async function nightly(options: NightlyOptions): Promise<number> {
       text: tried.map(({ text }) => text).join('; '),
     }
     if (isSimulated && !signal.aborted) {
-      const firstRealMs = real.planned(real.idAt(0)).plan.durationMs + realOverheadMs
+      const firstRealMs = real.at(0).plan.durationMs + realOverheadMs
       await night.run(seeds, { forMs: Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs)) })
     }
     try {
       if (!signal.aborted) {
-        writeDefinition(dir, definition)
+        writeDefinition(dir, { ...definition, isNightly: true })
         await night.run(real, { forMs: leftMs() })
       }
       console.log(prunedText(pruneRoot(root, limit)))
@@ -99,13 +107,13 @@ async function nightly(options: NightlyOptions): Promise<number> {
 
 /** The options are valid for real processes, so only the simulation can be the reason if a plan is refused. */
 function seedsOf(options: NightlyOptions): PlannedRuns {
-  const first = planOptionsFrom({ ...options, seed: seedOfToday() })
+  const first = planOptionsFrom({ ...options, seed: simulatedSeedOfNow() })
   const seeds = simulatedRuns(first, Number.POSITIVE_INFINITY, options.workloads)
   return {
     ...seeds,
-    planned(id, seen) {
+    at(index, seen) {
       try {
-        return seeds.planned(id, seen)
+        return seeds.at(index, seen)
       } catch (error) {
         if (!(error instanceof UsageError)) throw error
         throw new NotSimulated(seeds.system, `the simulation refuses ${error.usage.given}`)
@@ -117,16 +125,11 @@ function seedsOf(options: NightlyOptions): PlannedRuns {
 /** A store that does not even work without faults would otherwise fail each simulated run. */
 async function obstacleTo(seeds: PlannedRuns): Promise<string | undefined> {
   try {
-    return await whyNotSimulated(seeds.planned(seeds.idAt(0)).plan)
+    return await whyNotSimulated(seeds.at(0).plan)
   } catch (error) {
     if (error instanceof NotSimulated) return error.why
     throw error
   }
-}
-
-/** `v2-20260131000000` on 31 January 2026 (UTC). The simulated seeds of a night follow it, so that they can be repeated. */
-function seedOfToday(): string {
-  return seedText({ number: Number(new Date().toISOString().slice(0, 10).replaceAll('-', '')) * 1e6, isVaried: true })
 }
 
 /** Runs with a known bug, which a night must catch. If it does not, its valid runs prove nothing. */

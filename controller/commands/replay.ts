@@ -32,7 +32,7 @@ import { doRuns } from '../batch/do-runs.ts'
 import { showing, type Trials, type TryOptions, tryPlans } from '../batch/try-plans.ts'
 import { exitCodeOfRuns } from '../campaign/results.ts'
 import { soughtIn } from '../findings/example.ts'
-import { focusedPlans } from '../findings/focus.ts'
+import { focusedTries } from '../findings/focus.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
 import { repeatPlan } from '../plan/repeat.ts'
 import { runSimulated } from '../simulate/simulate.ts'
@@ -56,9 +56,6 @@ interface ReplayOptions extends InspectOptions {
   readonly set: Assignments
   readonly root: string
 }
-
-/** If the plan of a real run misses, at most so many focused plans are tried. */
-const mostFocused = 3
 
 export function replayCommand(): Command {
   return new Command('replay')
@@ -229,8 +226,8 @@ async function replayReal(replayed: Replayed, { times, root }: ReplayOptions): P
   )
   if (sought && hits.length === 0 && !isCutShort) {
     // A reproducer that the search has seen fail is focused already.
-    const plans = series?.reproducer.rate?.hits ? [] : focusedPlans({ ...run, plan }, sought).slice(0, -1)
-    await tryFocused(plans.slice(0, Math.min(times, mostFocused)), trials, { isHit: isSame, onTry })
+    const plans = series?.reproducer.rate?.hits ? [] : focusedTries({ ...run, plan }, sought)
+    await tryFocused(plans.slice(0, times), trials, { isHit: isSame, onTry })
     if (!seen.some((name) => outcomes[name].exitCode === 1)) printVerifyHint(run, changes, root)
   }
   await others?.store(`replay ${run.name}`)

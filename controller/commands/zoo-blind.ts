@@ -5,9 +5,9 @@
 
 import { plural } from '../../results/report/figures.ts'
 import { headlineOf } from '../../results/report/headline.ts'
-import { emptyTally, withTally } from '../../results/situations/tally.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
-import { doRuns, doRunsHere } from '../batch/do-runs.ts'
+import { doPlanned, doRunsHere } from '../batch/do-runs.ts'
+import type { FinishedRun } from '../batch/finished-run.ts'
 import { keepBusy } from '../batch/keep-busy.ts'
 import { type PlannedRuns, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
 import { switchesFor } from '../planner/v1/planner.ts'
@@ -76,21 +76,16 @@ export async function blindRows(bugs: ReadonlyMap<string, string>, options: Blin
 async function search(planned: PlannedRuns, forMs: number, { root, signal }: BlindOptions): Promise<Search> {
   const { mode } = planned
   let found = notRun
-  let seen = emptyTally
   let isOver = forMs === 0
-  await (mode === 'sim' ? doRunsHere : doRuns)({
-    ...{ mode, root, signal, jobs: 1 },
-    next: () => (isOver || signal.aborted ? undefined : planned.planned(planned.idAt(found.runs), seen)),
-    onFinished({ outcome, run }) {
-      if (mode === 'real') console.log(`  ${run.id}: ${outcome.outcome}: ${headlineOf(outcome).title} (${run.dir})`)
-      seen = withTally(seen, run.tally)
-      const seconds = found.seconds + run.seconds
-      const isLate = seconds * 1000 > forMs
-      const isFinding = outcomes[outcome.outcome].exitCode === 1
-      if (!isLate) found = { runs: found.runs + 1, seconds, ...(isFinding && { finding: outcome }) }
-      isOver = isLate || isFinding
-    },
-  })
+  const onFinished = ({ outcome, run }: FinishedRun): void => {
+    if (mode === 'real') console.log(`  ${run.id}: ${outcome.outcome}: ${headlineOf(outcome).title} (${run.dir})`)
+    const seconds = found.seconds + run.seconds
+    const isLate = seconds * 1000 > forMs
+    const isFinding = outcomes[outcome.outcome].exitCode === 1
+    if (!isLate) found = { runs: found.runs + 1, seconds, ...(isFinding && { finding: outcome }) }
+    isOver = isLate || isFinding
+  }
+  await doPlanned(planned, { root, signal, jobs: 1, isOver: () => isOver, onFinished }, doRunsHere)
   return found
 }
 

@@ -9,7 +9,7 @@ import { plural } from '../../results/report/figures.ts'
 import { headlineOf } from '../../results/report/headline.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { defaultRoot } from '../../results/store/store.ts'
-import { doRuns } from '../batch/do-runs.ts'
+import { doPlanned } from '../batch/do-runs.ts'
 import { type PlannedRuns, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
 import { firstSeed, seedAfter, withVariation } from '../plan/seed.ts'
 import { switchesFor } from '../planner/v1/planner.ts'
@@ -120,19 +120,14 @@ async function zoo(names: readonly string[], options: ZooOptions): Promise<numbe
   return exitCode
 }
 
-async function outcomesOf(
-  name: string,
-  { mode, count, idAt, planned }: PlannedRuns,
-  root: string,
-  signal: AbortSignal,
-) {
+async function outcomesOf(name: string, planned: PlannedRuns, root: string, signal: AbortSignal) {
+  const { mode, count } = planned
   const seen: Outcome[] = []
   const progress =
     mode === 'sim' ? showProgress(() => `${name}: ${seen.length} of ${plural(count, 'run')} simulated`) : undefined
-  let given = 0
-  await doRuns({
-    ...{ mode, root, signal },
-    next: () => (signal.aborted || given === count ? undefined : planned(idAt(given++))),
+  await doPlanned(planned, {
+    root,
+    signal,
     onFinished({ run, outcome }) {
       seen.push(outcome)
       if (mode === 'real') console.log(`${run.id}: ${outcome.outcome}: ${headlineOf(outcome).title} (${run.dir})`)

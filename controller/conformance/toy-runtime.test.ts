@@ -103,7 +103,7 @@ test.each(['v2-1', '1'])(
   async (seed) => {
     const runs = simulatedRuns({ system: 'toy', seed, isVaried: true, durationMs: 10_000 }, 3)
     for (let at = 0; at < runs.count; at++) {
-      const { plan, outcome } = await simulate(runs.planned(runs.idAt(at)))
+      const { plan, outcome } = await simulate(runs.at(at))
       expect(faultsOf(plan).filter(({ fault }) => fault !== 'kill' && fault !== 'pause')).toEqual([])
       expect([plan.leftOut?.partition, outcome.outcome]).toEqual(['toys are simple', 'valid'])
     }

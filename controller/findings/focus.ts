@@ -2,6 +2,7 @@
  * Lists the loops that may repeat the failure of a run: the scenario that was playing at the moment of the damage, its
  * neighbours, and pairs. Timed faults give windows in the same way. The weights only order the first tries.
  */
+import { parseFaultId, scenarioOf } from '../../nemesis/fault-id.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
 import { failuresOf, type RunFailure } from '../../results/findings/failures.ts'
@@ -34,6 +35,15 @@ export interface Candidate {
 export function focusedPlans(run: FailedRun, sought: Sought): Plan[] {
   const focused = candidatesOf(run, sought).filter(({ isBroad }) => !isBroad)
   return [...focused.map(({ loop }) => unrolled(loop)), run.plan].map(endingAtViolation)
+}
+
+/** The few plans that real processes get beside a failed one. A short plan is first extended to `leastMs`. */
+export function focusedTries(run: FailedRun, sought: Sought, leastMs = 0): Plan[] {
+  const mostTries = 3
+  const durationMs = Math.max(run.plan.durationMs, leastMs)
+  const plans = focusedPlans({ ...run, plan: { ...run.plan, durationMs } }, sought)
+  // The whole plan is worth another try only if it has become longer.
+  return (durationMs > run.plan.durationMs ? plans : plans.slice(0, -1)).slice(0, mostTries)
 }
 
 /** A missing write is named after any power cut since it was last seen. An election before that cut may have lost it too. */
@@ -161,11 +171,10 @@ function playsOf({ evidence = [], plan }: FailedRun): Play[] {
   const begun = evidence.flatMap(({ planned, beganUs, endedUs = plan.durationMs * 1000 }) =>
     beganUs === undefined ? [] : { planned, fromMs: beganUs / 1000, toMs: endedUs / 1000 },
   )
-  // The faults of the second performance of `s3` are `s3-2.1`, `s3-2.2` …
-  const plays = [...Map.groupBy(begun, ({ planned }) => planned.id.split('.', 1)[0] ?? '')].map(([group, parts]) => {
+  const plays = [...Map.groupBy(begun, ({ planned }) => parseFaultId(planned.id).play)].map(([group, parts]) => {
     const faults = plan.faults.filter(({ id }) => parts.some(({ planned }) => planned.id === id))
     const list = faults.length > 0 ? [] : (plan.scenarios?.list ?? [])
-    const scenario = list.find(({ id }) => id === group) ?? list.find(({ id }) => id === group.replace(/-\d+$/, ''))
+    const scenario = scenarioOf(list, group)
     const [fromMs, toMs] = [Math.min(...parts.map((part) => part.fromMs)), Math.max(...parts.map((part) => part.toMs))]
     return { id: scenario?.id ?? group, scenario, faults, fromMs, toMs }
   })

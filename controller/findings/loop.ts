@@ -1,6 +1,8 @@
 /** The plans of a search. Each one repeats a few faults until the system fails, so a longer run fails more often. */
+
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
+import { idInRound } from '../../nemesis/fault-id.ts'
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
 import { withOnlyScenarios } from '../plan/fewer-faults.ts'
@@ -26,9 +28,8 @@ export function unrolled({ plan, roundMs = plan.durationMs }: Loop): Plan {
 
 /** Later rounds hit other nodes, because the same draw may choose a follower in all of them. */
 function inRound(fault: PlannedFault, round: number): PlannedFault {
-  const [group, ...part] = fault.id.split('.')
   const target = { ...fault.target, draw: (fault.target.draw + round) >>> 0 }
-  return { ...fault, id: [`${group}-${round + 1}`, ...part].join('.'), target }
+  return { ...fault, id: idInRound(fault.id, round + 1), target }
 }
 
 /** Whether the system accepts the plan. It may need more nodes, or lack a fault. */

@@ -150,7 +150,7 @@ test.each([
   { tags: ['slow'] },
   async (bug, seed, seconds) => {
     const runs = simulatedRuns({ system: 'raft-kv-blind', systemOptions: { bug }, seed }, 1)
-    const failed = await simulate(runs.planned(runs.idAt(0)))
+    const failed = await simulate(runs.at(0))
     const trials = asIfReal()
     const { hit, rate } = await shrink(failed, soughtOf(failuresIn(failed.run)[0]!), { forMs: seconds * 1000, trials })
     expect(trials.nowMs()).toBeLessThanOrEqual(seconds * 1000)

@@ -25,5 +25,5 @@ export function plansOfCommand(words: readonly string[], count = 1): Plan[] {
 
 function firstOf(runs: PlannedRuns, count: number): Planned[] {
   const length = Number.isFinite(runs.count) ? runs.count : count
-  return Array.from({ length }, (_none, at) => runs.planned(runs.idAt(at)))
+  return Array.from({ length }, (_none, at) => runs.at(at))
 }

@@ -44,8 +44,8 @@ test.each([
 
 test('a run is marked as steered if its campaign has added to the seed', () => {
   const runs = realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v2-1', common: {} } })
-  expect(runs.planned('run v2-1', emptyTally)).not.toHaveProperty('isSteered')
-  const { isSteered, plan, repeat } = runs.planned('run v2-2', { ...emptyTally, runs: 1 })
+  expect(runs.at(0, emptyTally)).not.toHaveProperty('isSteered')
+  const { isSteered, plan, repeat } = runs.at(1, { ...emptyTally, runs: 1 })
   expect(isSteered).toBe(true)
   expect(runsOf('run --seed v2-2')[0]?.plan).not.toEqual(plan)
   expect(runsOf(repeat.replace('npx faultline ', ''))[0]?.plan).toEqual(plan)

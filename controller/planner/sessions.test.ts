@@ -7,8 +7,7 @@ const campaigns = (common: { readonly system?: string; readonly sessionTtl?: num
   simulatedRuns({ ...common, seed: 'v2-1' }, 20),
   realRuns({ campaign: 1, runs: [], open: { firstSeed: 'v2-1', common } }),
 ]
-const firstRuns = ({ idAt, planned }: ReturnType<typeof realRuns>) =>
-  Array.from({ length: 20 }, (_none, at) => planned(idAt(at)))
+const firstRuns = (runs: ReturnType<typeof realRuns>) => Array.from({ length: 20 }, (_none, at) => runs.at(at))
 
 test.each(['raft-kv', 'raft-kv-blind'])('some runs of %s draw sessions', (system) => {
   for (const runs of campaigns({ system }).map(firstRuns)) {

@@ -173,7 +173,7 @@ const typed = { root, set: {}, with: {}, firstSeed: 'v2-7' }
 
 test('a campaign for a time has no end, and draws more than the default faults', () => {
   const runs = realRuns(campaignFrom({ ...typed, system: 'zookeeper', for: 1000 }))
-  const planned = Array.from({ length: 30 }, (_none, at) => runs.planned(runs.idAt(at)))
+  const planned = Array.from({ length: 30 }, (_none, at) => runs.at(at))
   expect(runs.count).toBe(Infinity)
   expect(planned[1]?.repeat).toBe('npx faultline run --system zookeeper --seed v2-8')
   expect(

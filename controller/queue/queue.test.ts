@@ -30,7 +30,7 @@ describe.skipIf(postgresPrograms === undefined)('on PostgreSQL (needs the server
     let frozen = boss.fetch<JobData>(name)
     const campaign = distribute(queue, {
       mode: 'sim',
-      next: () => (seed < planned.count ? planned.planned(planned.idAt(seed++)) : undefined),
+      next: () => (seed < planned.count ? planned.at(seed++) : undefined),
       isTimeOver: () => false,
       onFinished: ({ run }) => seen.push(run.id),
       root: 'none',
@@ -57,7 +57,7 @@ describe.skipIf(postgresPrograms === undefined)('on PostgreSQL (needs the server
     const { boss } = queue
     const other = 'faultline-0.0.1'
     await boss.createQueue(other)
-    await boss.send(other, { campaign: 'x', runs: pack([planned.planned('seed 1')]) } satisfies JobData)
+    await boss.send(other, { campaign: 'x', runs: pack([planned.at(0)]) } satisfies JobData)
     const end = new AbortController()
     const refused: string[] = []
     const onOtherVersion = (name: string): void => {

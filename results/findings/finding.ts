@@ -171,3 +171,8 @@ export interface CampaignRun {
   /** What the audit of messages did not check. Listed like `situations`. */
   readonly blindSpots?: readonly string[]
 }
+
+/** Whether a run is one of the campaign's seeds. The tries of searches and retests have no command that draws their plan. */
+export function isPlanned({ repeat }: CampaignRun): boolean {
+  return repeat !== undefined
+}

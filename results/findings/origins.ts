@@ -3,6 +3,7 @@
  * they tell a write that went missing from a read that the wrong node served.
  */
 
+import type { AnomalyKind } from 'porcupine-ts'
 import type { Origin, OriginKind } from '../store/origin.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Layer } from './relation.ts'
@@ -18,9 +19,14 @@ export interface Cause {
   readonly isTransient?: boolean
 }
 
-const staleReads = ['stale read', 'non-monotonic read', 'diverging reads']
+const staleReads: readonly string[] = ['stale read', 'non-monotonic read', 'diverging reads'] satisfies AnomalyKind[]
 /** Chance decides which of these a missing write gives: it depends on the operations that follow. */
-const missingWrites = ['lost acknowledged write', 'lost update', 'split-brain CAS', 'replicas that differ']
+const missingWrites: readonly string[] = [
+  'lost acknowledged write',
+  'lost update',
+  'split-brain CAS',
+  'replicas that differ',
+] satisfies (AnomalyKind | 'replicas that differ')[]
 const lossKinds: readonly OriginKind[] = ['two-leaders', 'outdated-node', 'power-cut', 'election', 'restart']
 
 export function causeOfProblem(problem: Problem): Cause {

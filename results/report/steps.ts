@@ -1,4 +1,5 @@
 /** Words the faults of a plan as a few steps that a person can follow. */
+import { scenarioOf } from '../../nemesis/fault-id.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { ChooseStep, PlannedScenario, Scenarios, Step } from '../../nemesis/scenario.ts'
 import { plural } from './figures.ts'
@@ -18,7 +19,7 @@ export function stepsOf(plan: Plan, begun?: readonly FaultEvidence[]): Steps {
   const setup = `On ${plural(system.nodes, 'node')}, run the workload ${workload.name} with ${plural(clients, 'client')} for ${seconds(durationMs)}.`
   const ids = begun?.toSorted((a, b) => (a.beganUs ?? 0) - (b.beganUs ?? 0)).map(({ planned }) => planned.id)
   const faults = lastOf(plan.faults, ids, most.faults)
-  const played = ids?.map((id) => id.split(/[.-]/, 1)[0] ?? '')
+  const played = ids?.map((id) => scenarioOf(scenarios?.list ?? [], id)?.id ?? id)
   const list = lastOf(scenarios?.list ?? [], played, most.scenarios)
   const steps = [
     ...faults.map(timedStep),

@@ -1,4 +1,5 @@
 /** Counts the workloads, faults and scenarios that really ran. One run and a whole campaign have the same counts. */
+import { parseFaultId, scenarioOf } from '../../nemesis/fault-id.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import type { Outcome } from '../store/outcome.ts'
 
@@ -89,11 +90,10 @@ function faultCount(evidence: FaultEvidence, { outcome, plan }: CountedRun): Nam
 
 /** A scenario took effect if it got to its last fault, and one of its faults took effect. */
 function scenarioCounts({ evidence, plan }: CountedRun): Named[] {
-  // The faults of the scenario `s3` are `s3.1`, `s3.2` …, and those of its second round `s3-2.1` …
-  const plays = Map.groupBy(evidence, ({ planned }) => planned.id.replace(/\.\d+$/, ''))
+  const plays = Map.groupBy(evidence, ({ planned }) => parseFaultId(planned.id).play)
   const list = plan.scenarios?.list ?? []
   return [...plays].flatMap(([play, faults]): Named[] => {
-    const scenario = list.find(({ id }) => id === play) ?? list.find(({ id }) => id === play.replace(/-\d+$/, ''))
+    const scenario = scenarioOf(list, play)
     if (scenario === undefined) return []
     const isComplete = faults.length === scenario.steps.filter(({ step }) => step === 'begin').length
     const hasEffect = faults.some(({ effect }) => effect !== undefined)

@@ -1,7 +1,7 @@
 /** Measures how many findings each known bug gives in a blind simulated campaign: `npm run bench:findings -- --help`. */
 import { Command } from 'commander'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
-import { doRuns } from '../../controller/batch/do-runs.ts'
+import { doPlanned } from '../../controller/batch/do-runs.ts'
 import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
 import { firstSeed } from '../../controller/plan/seed.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
@@ -29,10 +29,10 @@ for (const bug of names) {
     options.runs,
   )
   const runs: CampaignRun[] = []
-  let given = 0
-  await doRuns({
-    ...{ mode: 'sim', root: '', signal: new AbortController().signal, jobs: options.jobs },
-    next: () => (given === seeds.count ? undefined : seeds.planned(seeds.idAt(given++))),
+  await doPlanned(seeds, {
+    root: '',
+    signal: new AbortController().signal,
+    jobs: options.jobs,
     onFinished: ({ run }) => run.signature !== undefined && runs.push(run),
   })
   console.error(`${bug}: ${runs.length} of ${seeds.count} runs failed`)

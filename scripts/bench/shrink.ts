@@ -66,7 +66,7 @@ async function* failuresOfBug(bug: string): AsyncIterable<FinishedRun> {
   const asked = { system: 'raft-kv-blind', systemOptions: { bug }, seed: options.firstSeed }
   const seeds = simulatedRuns({ ...asked, ...(!options.scenarios && { hasScenarios: false }) }, mostSeeds)
   for (let at = 0, found = 0; at < mostSeeds && found < options.failures; at++) {
-    const finished = await simulate(seeds.planned(seeds.idAt(at)))
+    const finished = await simulate(seeds.at(at))
     if (finished.run.outcome !== 'illegal') continue
     found++
     yield finished

@@ -95,7 +95,7 @@ try {
 async function firstFailure(bug: string): Promise<Found> {
   const seeds = simulatedRuns({ system, systemOptions: { bug }, durationMs, seed: firstSeed }, Number.POSITIVE_INFINITY)
   for (let at = 0; ; at++) {
-    const { plan } = seeds.planned(seeds.idAt(at))
+    const { plan } = seeds.at(at)
     const run = await runSimulated(plan)
     const [failure] = failuresOf(system, run.outcome)
     if (failure === undefined) continue

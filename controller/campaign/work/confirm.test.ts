@@ -25,7 +25,7 @@ afterEach(() => rmSync(root, { recursive: true }))
 
 const system = 'stale-replica'
 const seeds = simulatedRuns({ system, seed: 'v2-plain-1', isVaried: false, durationMs: 1_000, faults: [] }, 1)
-const { outcome: failure } = await simulate(seeds.planned(seeds.idAt(0)))
+const { outcome: failure } = await simulate(seeds.at(0))
 const isTry = ({ seed }: Plan): boolean => seed.startsWith('try')
 const refuse = (): Promise<void> => Promise.reject(new NotSimulated(system, 'n1 starts a thread at store.js:7'))
 

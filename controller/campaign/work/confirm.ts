@@ -15,14 +15,12 @@ import { outcomes } from '../../../results/store/outcome.ts'
 import type { FinishedRun } from '../../batch/finished-run.ts'
 import { endingAtViolation, showing, tryPlans, withSeed } from '../../batch/try-plans.ts'
 import { soughtIn } from '../../findings/example.ts'
-import { focusedPlans } from '../../findings/focus.ts'
+import { focusedTries } from '../../findings/focus.ts'
 import { runnablePlan } from '../../verify/options.ts'
 import type { Part, Task, Turn } from './task.ts'
 
 /** The most tries of one finding in one campaign. */
 const mostTries = 12
-/** The tries take the reproducer and this many focused plans in turn. */
-const mostFocused = 3
 /** A simulated reproducer is often too short for real timing. The focused plans repeat its faults for up to this time. */
 const focusedMs = 15_000
 
@@ -106,8 +104,7 @@ function realTriesOf(
   // The definition may have been moved.
   const plan = runnablePlan({ ...simulated, system: { ...simulated.system, name: system } }, 'real', {})
   const sought = run.outcome && soughtIn(plan, run.outcome, root, finding)
-  const longer = { ...plan, durationMs: Math.max(plan.durationMs, focusedMs) }
-  const focused = sought ? focusedPlans({ ...run, plan: longer }, sought).slice(0, mostFocused) : []
+  const focused = sought ? focusedTries({ ...run, plan }, sought, focusedMs) : []
   const turn = [endingAtViolation(plan), ...focused]
   const before = finding.confirmation?.tries ?? 0
   const plans = Array.from({ length: mostTries }, (_none, at) =>

@@ -46,6 +46,9 @@ export class FailedRuns {
 /** Makes a run a reproducer as it is. A simulated run is repeated to get its files. Throws a `StoreError`. */
 export async function storedAsItIs({ run, plan, failure }: FailedRun, root: string): Promise<Example> {
   const { repeat } = run
-  const dir = run.dir ?? (await storeSimulated(plan, await runSimulated(plan), { root, ...(repeat && { repeat }) })).dir
-  return { ...exampleIn(run, failure), run: basename(dir), plan, isShrunk: false }
+  const needsFiles = run.mode === 'sim' && run.dir === undefined
+  const { dir } = needsFiles
+    ? await storeSimulated(plan, await runSimulated(plan), { root, ...(repeat && { repeat }) })
+    : run
+  return { ...exampleIn(run, failure), ...(dir !== undefined && { run: basename(dir) }), plan, isShrunk: false }
 }

@@ -4,7 +4,9 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan.ts'
 import type { Example } from '../../../results/findings/finding.ts'
 import { storeFindings } from '../../../results/findings/findings.fixture.ts'
+import { knownIssue } from '../../../results/findings/known-issues.ts'
 import { readFindings } from '../../../results/findings/store.ts'
+import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
 import { realRuns } from '../../batch/planned-runs.ts'
 import { planOf } from '../../planner/planner.ts'
@@ -81,6 +83,17 @@ test('the finding of an interrupted campaign, which has no rate, is retested too
 test('a reproducer that cannot run does not end the campaign', async () => {
   storeFinding({ plan: { ...plan, workload: { name: './removed.ts', options: {}, isOwn: true } } })
   expect(await night(45, rarely)).toMatchObject({ exitCode: 0, last: { status: 'not seen' } })
+})
+
+test('a cause that was joined to a fixed finding is new, and its issue does not excuse it', async () => {
+  storeFinding()
+  const [first] = readFindings(root)
+  const hidden = `${system}/illegal/stale-read`
+  const sightings = first!.sightings.map((each) => ({ ...each, joined: { [hidden]: 1 } }))
+  storeFindings(root, [{ ...first!, sightings, issue: knownIssue('1', sightings) }])
+  const { exitCode } = await night(160, ({ seed }) => (seed === 'v2-1' ? illegalRun().outcome! : {}))
+  const statuses = readFindings(root).map(({ signature, sightings }) => [signature, sightings.at(-1)?.status])
+  expect([exitCode, Object.fromEntries(statuses)]).toEqual([1, { [hidden]: 'new', [`${system}/stuck`]: 'gone' }])
 })
 
 test('a new finding reserves time for shrinking, but at most half of it', () => {

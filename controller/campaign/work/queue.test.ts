@@ -1,0 +1,103 @@
+/** The work of campaigns on their findings, with simulated runs and tries. */
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { Example, Finding } from '../../../results/findings/finding.ts'
+import { storeFindings } from '../../../results/findings/findings.fixture.ts'
+import { isPoor } from '../../../results/findings/reproducers.ts'
+import { readFindings } from '../../../results/findings/store.ts'
+import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
+import { listRuns } from '../../../results/store/load.ts'
+import { doRunsHere, type RunsOptions } from '../../batch/do-runs.ts'
+import { simulatedRuns } from '../../batch/planned-runs.ts'
+import { issueCommand } from '../../commands/issue.ts'
+import { Interrupted } from '../../simulate/simulate.ts'
+import { fakeSystem } from '../../verify/fake-system.fixture.ts'
+import { Campaign } from '../campaign.ts'
+
+let base = ''
+let root = ''
+let nights = 0
+beforeEach(() => {
+  base = freshRoot()
+  root = join(base, 'runs')
+  mkdirSync(root)
+})
+afterEach(() => rmSync(base, { recursive: true }))
+
+const system = 'stale-replica'
+const seeds = simulatedRuns({ system, seed: 'v2-plain-1', isVaried: false, durationMs: 1_000, faults: [] }, 1)
+const stored = (): Finding => readFindings(root)[0] ?? expect.unreachable()
+const issue = (...words: string[]) => issueCommand().parse([...words, '--root', root], { from: 'user' })
+
+/** As `simulate` without `--keep-going`. Each try takes a second on the campaign's clock. */
+async function simulate(forMs?: number, tries = doRunsHere) {
+  const dir = join(base, `night-${++nights}`)
+  mkdirSync(dir)
+  let count = 0
+  const doTries = (runs: RunsOptions): Promise<void> =>
+    tries({
+      ...runs,
+      onFinished(finished) {
+        count++
+        return runs.onFinished(finished)
+      },
+    })
+  const { signal } = new AbortController()
+  const campaign = new Campaign({
+    dir,
+    root,
+    system,
+    bug: undefined,
+    signal,
+    modes: ['sim'],
+    keepGoing: false,
+    doRuns: doRunsHere,
+    doTries,
+    nowMs: () => count * 1000,
+  })
+  await campaign.run(seeds, { forMs })
+  return { exitCode: campaign.end(), tries: count, markdown: readFileSync(join(dir, 'summary.md'), 'utf8') }
+}
+
+async function storeWith(example: Partial<Example>): Promise<void> {
+  await simulate()
+  storeFindings(root, [{ ...stored(), example: { ...stored().example, isShrunk: true, ...example } }])
+}
+
+test('with a time limit, the first failure leaves one run, which is shrunk and measured', {
+  tags: ['slow'],
+}, async () => {
+  expect((await simulate(600_000)).markdown).not.toContain('not shrunk')
+  expect(isPoor(stored().example)).toBe(false)
+  expect(listRuns(root)).toEqual([stored().example.run])
+})
+
+test('a later campaign replaces a reproducer that rarely fails', { tags: ['slow'] }, async () => {
+  await storeWith({ rate: { hits: 1, tries: 34 } })
+  await simulate(600_000)
+  expect(isPoor(stored().example)).toBe(false)
+})
+
+test('a reproducer is measured although its search was interrupted', { tags: ['slow'] }, async () => {
+  let calls = 0
+  await simulate(600_000, (runs) => (calls++ === 0 ? Promise.reject(new Interrupted()) : doRunsHere(runs)))
+  expect(stored().example).toMatchObject({ isShrunk: false, rate: { tries: 20 } })
+})
+
+test('an issue excuses its finding only while the reproducer still fails', async () => {
+  await storeWith({ rate: { hits: 20, tries: 20 } })
+  issue(stored().signature, '--known', '1')
+  expect(await simulate()).toMatchObject({ exitCode: 0, tries: 1 })
+  const { run } = stored().example
+  expect(await simulate(undefined, fakeSystem(() => ({})).doRuns)).toMatchObject({ exitCode: 1 })
+  expect(stored().sightings.map(({ status }) => status)).toEqual(['new', 'known', 'gone', 'back'])
+  expect(stored().example.run).not.toBe(run)
+})
+
+test('a finding that is not shrunk says so, and can be deleted by its name', async () => {
+  expect((await simulate()).markdown).toContain('not shrunk')
+  expect(() => issue('latest', '--delete')).toThrow(`one of ${stored().signature}`)
+  issue(stored().signature, '--delete')
+  expect(readFindings(root)).toEqual([])
+})
