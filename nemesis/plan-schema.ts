@@ -107,6 +107,7 @@ const plan = object({
   world: v.optional(
     object({
       seed: v.optional(v.string()),
+      branches: v.optional(v.array(object({ atMs: v.pipe(v.number(), v.minValue(0)), seed: v.string() }))),
       encodesMessages: v.optional(v.boolean()),
       splitsSegments: v.optional(v.boolean()),
       mergesSegments: v.optional(v.boolean()),

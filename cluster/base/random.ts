@@ -27,6 +27,11 @@ export function seededRandom(seed: string | number): Random {
   return new Sfc32(hash(emptyHash, String(seed)))
 }
 
+/** Takes each number from the stream whose index `current` returns at that moment. Its forks do the same. */
+export function switchingRandom(streams: readonly Random[], current: () => number): Random {
+  return new Switching(streams, current)
+}
+
 /** Draws one of the values for the decision with this label. A value that is listed twice is twice as likely. */
 export type Picker = <Value>(label: string, values: readonly Value[]) => Value
 
@@ -68,31 +73,10 @@ export function weighted<T>(random: Random, choices: readonly Weighted<T>[]): T 
   return last.item
 }
 
-class Sfc32 implements Random {
-  /** The hash of the seed and the labels, joined by slashes. */
-  #key: Hash
-  #a = 0
-  #b = 0
-  #c = 0
-  #counter = 1
-
-  constructor(key: Hash) {
-    this.#key = key
-    const { a, b, c } = key
-    this.#a = a ^ (b >>> 13)
-    this.#b = b ^ (c >>> 16)
-    this.#c = c ^ (a >>> 14)
-    for (let round = 0; round < 12; round++) this.uint32()
-  }
-
-  uint32(): number {
-    const sum = (this.#a + this.#b + this.#counter) | 0
-    this.#counter = (this.#counter + 1) | 0
-    this.#a = this.#b ^ (this.#b >>> 9)
-    this.#b = (this.#c + (this.#c << 3)) | 0
-    this.#c = (((this.#c << 21) | (this.#c >>> 11)) + sum) | 0
-    return sum >>> 0
-  }
+/** Derives all kinds of draws from 32 random bits. */
+abstract class Draws implements Random {
+  abstract uint32(): number
+  abstract fork(label: string): Random
 
   below(bound: number): number {
     if (!(bound >= 1)) throw new RangeError(`below(${bound}): the bound must be at least 1`)
@@ -127,9 +111,59 @@ class Sfc32 implements Random {
     }
     return result
   }
+}
+
+class Sfc32 extends Draws {
+  /** The hash of the seed and the labels, joined by slashes. */
+  #key: Hash
+  #a = 0
+  #b = 0
+  #c = 0
+  #counter = 1
+
+  constructor(key: Hash) {
+    super()
+    this.#key = key
+    const { a, b, c } = key
+    this.#a = a ^ (b >>> 13)
+    this.#b = b ^ (c >>> 16)
+    this.#c = c ^ (a >>> 14)
+    for (let round = 0; round < 12; round++) this.uint32()
+  }
+
+  uint32(): number {
+    const sum = (this.#a + this.#b + this.#counter) | 0
+    this.#counter = (this.#counter + 1) | 0
+    this.#a = this.#b ^ (this.#b >>> 9)
+    this.#b = (this.#c + (this.#c << 3)) | 0
+    this.#c = (((this.#c << 21) | (this.#c >>> 11)) + sum) | 0
+    return sum >>> 0
+  }
 
   fork(label: string): Random {
     return new Sfc32(hash(hash(this.#key, '/'), label))
+  }
+}
+
+class Switching extends Draws {
+  readonly #streams: readonly Random[]
+  readonly #current: () => number
+
+  constructor(streams: readonly Random[], current: () => number) {
+    super()
+    this.#streams = streams
+    this.#current = current
+  }
+
+  uint32(): number {
+    const stream = this.#streams[this.#current()]
+    if (stream === undefined) throw new RangeError('the current stream does not exist')
+    return stream.uint32()
+  }
+
+  fork(label: string): Random {
+    const forks = this.#streams.map((stream) => stream.fork(label))
+    return new Switching(forks, this.#current)
   }
 }
 

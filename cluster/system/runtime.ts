@@ -105,7 +105,9 @@ export interface RealSetup extends Setup {
 }
 
 export interface SimulatedSetup extends Setup, Observers {
-  readonly world: Omit<World, 'seed'>
+  readonly world: Omit<World, 'seed' | 'branches'>
+  /** The source of all random decisions. Default: the stream of the seed. */
+  readonly random?: Random | undefined
   /** Length of the main phase. */
   readonly durationMs: number
 }
@@ -153,6 +155,8 @@ export interface SharedFile {
 export interface World {
   /** Seed of everything but ops and faults: latencies, time-outs, torn writes. Default: the plan's seed. */
   readonly seed?: string
+  /** In the order of time. Default: none. */
+  readonly branches?: readonly Branch[]
   /** Whether messages are encoded as text on their way, as on a real network. Default: false. */
   readonly encodesMessages?: boolean
   /** Probability that a node is killed at a crash point, each time that it passes one. Default: 0. */
@@ -163,6 +167,12 @@ export interface World {
   readonly mergesSegments?: boolean
   /** Half of the connections between nodes have an extra delay of up to this. Default: 0. */
   readonly connectionDelayUs?: number
+}
+
+/** From this time of the main phase on, operations and timings are drawn from another seed. */
+export interface Branch {
+  readonly atMs: number
+  readonly seed: string
 }
 
 /** The values from which a simulated campaign draws. A value that is listed twice is twice as likely. */

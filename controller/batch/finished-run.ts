@@ -23,6 +23,8 @@ export interface FinishedRun {
   readonly evidence?: readonly FaultEvidence[]
   /** The length of the main phase, if it ended early. */
   readonly mainMs?: number
+  /** See `SimulatedRun`. */
+  readonly branchFingerprint?: string
 }
 
 /** The signatures of the failures that have repeated in a new process. Further ones of these kinds are only counted. */
@@ -42,7 +44,8 @@ export async function simulate(planned: PlannedRun, signal?: AbortSignal): Promi
     situations,
     tally: tallyOf({ ...run, plan }),
   })
-  return withFaults(finished, run)
+  const { branchFingerprint } = run
+  return { ...withFaults(finished, run), ...(branchFingerprint && { branchFingerprint }) }
 }
 
 /** Adds what became of the faults of a run. */

@@ -97,13 +97,18 @@ export function overheadOf({ plan, run }: FinishedRun): number | undefined {
 
 /** The same settings and faults with other operations and timings. */
 export function withSeed({ world, ...plan }: Plan, seed: string): Plan {
-  const { seed: _seed, ...others } = world ?? {}
+  const { seed: _seed, branches: _branches, ...others } = world ?? {}
   return { ...plan, seed, ...(Object.keys(others).length === 0 ? {} : { world: others }) }
 }
 
 /** The same plan, which ends at its first violation. A simulated run of it still replays exactly. */
 export function endingAtViolation(plan: Plan): Plan {
   return { ...plan, endsAtViolation: true }
+}
+
+/** The same plan, with its whole main phase whatever fails. */
+export function runningToEnd({ endsAtViolation: _violation, endsAtBrokenRule: _rule, ...plan }: Plan): Plan {
+  return plan
 }
 
 /** A try is a hit if it shows this finding, under any symptom. */

@@ -2,7 +2,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import { setDeadline } from '../../cluster/base/clock.ts'
-import { seededRandom } from '../../cluster/base/random.ts'
+import type { Random } from '../../cluster/base/random.ts'
 import type { LeaderTracker } from '../../cluster/system/events.ts'
 import type { System } from '../../cluster/system/system.ts'
 import type { Plan } from '../../nemesis/plan.ts'
@@ -16,6 +16,7 @@ export interface ClientsOptions {
   readonly clock: Clock
   readonly leaders: LeaderTracker
   readonly history: History
+  readonly random: Random
 }
 
 export interface Work {
@@ -54,7 +55,7 @@ export class Clients {
       generator,
       prefersLeader,
       opTimeoutMs: opTimeoutMs ?? plan.opTimeoutMs,
-      random: seededRandom(plan.seed).fork('interpreter'),
+      random: options.random.fork('interpreter'),
       done: () => {
         this.#cancelDeadline()
         this.#interpreter = undefined

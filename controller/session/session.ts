@@ -6,7 +6,7 @@
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { MessageAudit } from '../../cluster/audit/messages/audit.ts'
 import type { Cancel } from '../../cluster/base/clock.ts'
-import { seededRandom } from '../../cluster/base/random.ts'
+import { type Random, seededRandom } from '../../cluster/base/random.ts'
 import { CrashAtStart, crashesIn, type Death } from '../../cluster/system/crashes.ts'
 import { LeaderTracker } from '../../cluster/system/events.ts'
 import type { MessageCounts, NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
@@ -43,6 +43,8 @@ export interface SessionOptions extends FinalReadsOptions {
   /** Listens to the messages of the system. The session passes the events on to it, and may end at a violation. */
   readonly audit?: MessageAudit | undefined
   readonly isSimulated?: boolean
+  /** Draws the operations. Default: the stream of the plan's seed. */
+  readonly random?: Random | undefined
   readonly done: (result: SessionResult) => void
 }
 
@@ -76,6 +78,7 @@ export class Session {
   #isInterrupted = false
   /** The plan ends at a violation, and one has been seen. */
   #hasViolation = false
+  #ruleBrokenAtStart: string | undefined
   #log: EventLog
   #cancelTimer: Cancel = () => undefined
   #failFast: FailFast | undefined
@@ -183,7 +186,7 @@ export class Session {
 
   #main(): void {
     this.#enter('main')
-    const { plan, parts, system, clock, failFast } = this.#options
+    const { plan, parts, system, clock, failFast, random = seededRandom(plan.seed) } = this.#options
     const startUs = clock.monotonicUs()
     this.#startUs = startUs
     this.#messagesBefore = system.messageCounts?.()
@@ -205,7 +208,7 @@ export class Session {
           this.#schedule?.acknowledged(event.node)
       },
     })
-    const clients = new Clients({ plan, system, clock, leaders: this.leaders, history })
+    const clients = new Clients({ plan, system, clock, leaders: this.leaders, history, random })
     const reads = new FinalReads(this.#options, clients, () => this.#isInterrupted)
     this.#clients = clients
     this.#finalReads = reads
@@ -219,13 +222,20 @@ export class Session {
       startUs,
       onMistake: (what) => this.fail(what),
     })
-    const generator = this.#workload.generator(plan.workload.options, seededRandom(plan.seed).fork('workload'))
+    const generator = this.#workload.generator(plan.workload.options, random.fork('workload'))
     const spread = plan.availability === undefined ? generator : atEveryNode(generator)
     clients.run(
       { generator: spread, prefersLeader: plan.prefersLeader },
       () => this.#phase === 'main' && this.#recover(),
     )
     this.#cancelTimer = this.#schedule.after(plan.durationMs * 1000, () => this.#endMain())
+    // The first election may have broken a rule already.
+    if (plan.endsAtBrokenRule) this.#endIfRuleIsBroken()
+  }
+
+  #endIfRuleIsBroken(): void {
+    const rule = this.#ruleBrokenAtStart ?? checkRules(this.#log.events, this.#options.kind.protocol).broken[0]?.name
+    if (rule !== undefined) this.#endAtViolation(`the rule ${rule} had been broken`)
   }
 
   #endMain(): void {
@@ -414,10 +424,7 @@ export class Session {
     this.#failFast?.observeSystem(event)
     if (event.type === 'node-dead' && this.#options.plan.endsAtViolation && isCertainCrash(event, this.#log.events))
       this.#endAtViolation(`${event.node} had crashed`)
-    if (this.#options.plan.endsAtBrokenRule && this.#phase === 'main' && mayBreakRule(event)) {
-      const [broken] = checkRules(this.#log.events, this.#options.kind.protocol).broken
-      if (broken !== undefined) this.#endAtViolation(`the rule ${broken.name} had been broken`)
-    }
+    if (this.#options.plan.endsAtBrokenRule && this.#phase === 'main' && mayBreakRule(event)) this.#endIfRuleIsBroken()
     if (event.type !== 'harness') return
     this.#harness.push(event.what)
     // Not synchronously, because this may have been called by a fault.
@@ -426,6 +433,7 @@ export class Session {
 
   #onBrokenRule(rule: string, timeUs: number): void {
     const { clock, failFast, plan } = this.#options
+    if (this.#phase === 'start') this.#ruleBrokenAtStart ??= rule
     if (this.#phase === 'start' || this.#phase === 'over') return
     // Not synchronously, because a node is sending the message.
     if (failFast) clock.after(0, () => this.#freeze({ rule, time: timeUs - this.#startUs }))

@@ -18,6 +18,7 @@ import { Session } from '../session/session.ts'
 import { watcherOf } from '../session/watcher.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
 import { sharedFileNotes } from './shared-file.ts'
+import { Branches } from './branches.ts'
 
 /** A simulated run in memory. `storeSimulated` writes its directory. */
 export interface SimulatedRun extends SessionResult {
@@ -29,6 +30,8 @@ export interface SimulatedRun extends SessionResult {
   readonly startUs: number
   /** A hash of time, node and kind of every event. Empty unless `hashes` was set. */
   readonly digest: string
+  /** A hash of the run before the last branch of its plan. Absent if the plan has none. */
+  readonly branchFingerprint?: string
   /** The messages to store, on the history's clock. Absent if they were not recorded. */
   readonly messages?: readonly NodeMessage[]
   /** What each node has printed, if the nodes are the user's programs. */
@@ -70,11 +73,15 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
   const parts = partsOf(plan)
   const { system: kind, workload } = parts
   const hash = hashes ? createHash('sha256') : undefined
+  const { seed = plan.seed, branches: planned, ...world } = plan.world ?? {}
+  let historyMs = (): number => -1
+  const branches = planned && new Branches(planned, () => historyMs())
   const traced = (timeUs: number, node: string, what: string): void => {
-    hash?.update(`${timeUs} ${node} ${what}\n`)
+    const event = `${timeUs} ${node} ${what}\n`
+    hash?.update(event)
+    branches?.observe(event)
     onTrace?.(timeUs, node, what)
   }
-  const { seed = plan.seed, ...world } = plan.world ?? {}
   const runtime = runtimeOf(plan.system.name, kind, 'sim')
   const audit = auditOf(plan, kind)
   const traffic = !isDiscarded && (keepsMessagesAt ?? runtime.isolation) ? new RunWire(kind, audit) : undefined
@@ -83,7 +90,8 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     ...setupOf(plan, workload),
     ...{ seed, world, wire: traffic?.wire ?? (audit && wireTo(audit, kind)), ...observers },
     durationMs: plan.durationMs,
-    onTrace: (hash ?? onTrace) && traced,
+    random: branches?.random(seed),
+    onTrace: (hash ?? branches ?? onTrace) && traced,
   })
   const { system, clock } = simulation
   traffic?.follow(system)
@@ -91,6 +99,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
   const session = new Session({
     ...{ plan, parts, kind, system, clock, audit },
     isSimulated: true,
+    random: branches?.random(plan.seed),
     comparesReplicas: kind.isBlackBox,
     onHistory: () => undefined,
     onSystem: (event) => onSystem?.(event),
@@ -100,6 +109,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       result = ended
     },
   })
+  historyMs = () => (session.startUs === undefined ? -1 : (clock.monotonicUs() - session.startUs) / 1000)
   let uncaught: string | undefined
   const ignoreUncaught = onUncaught((what) => {
     uncaught ??= what
@@ -130,6 +140,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       steps,
       startUs: startUs ?? 0,
       digest: hash?.digest('hex').slice(0, 16) ?? '',
+      ...(branches && { branchFingerprint: branches.fingerprint() }),
       ...(traffic && { messages: traffic.messagesOf(outcome, result, startUs ?? 0) }),
       ...(!isDiscarded && simulation.logs && { logs: simulation.logs(startUs ?? 0) }),
     }

@@ -22,7 +22,7 @@ const maxEvents = 50_000_000
 export function simulation(setup: SimulationOptions): Simulation {
   const { program, links, nodes, options, sessions, seed, world, onTrace, onMessage } = setup
   const scheduler = new Scheduler()
-  const random = seededRandom(seed).fork('world')
+  const random = (setup.random ?? seededRandom(seed)).fork('world')
   const nodesInSimulation = new SimSystem({
     ...{ program, links, nodes, options, sessions, scheduler, random },
     listener: setup.wire?.listener,

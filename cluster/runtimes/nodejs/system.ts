@@ -96,7 +96,7 @@ class NodeSystem implements System {
   readonly #stopped = new AbortController()
 
   constructor(setup: SimulatedSetup, loop: Loop, programsAt: (site: Site) => Programs) {
-    const random = seededRandom(setup.seed).fork('world')
+    const random = (setup.random ?? seededRandom(setup.seed)).fork('world')
     const emit = (event: EventWithoutTime): void => this.#emit(event)
     this.#setup = setup
     this.#loop = loop
