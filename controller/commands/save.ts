@@ -13,7 +13,7 @@ import { defaultRoot } from '../../results/store/run.ts'
 import { type Assignments, runnablePlan } from '../verify/options.ts'
 import { reproducerGiven } from '../verify/reproducer.ts'
 import { isReproducerText, reproducerText } from '../verify/reproducer-file.ts'
-import { Series } from '../verify/series.ts'
+import { fewestPasses, Series } from '../verify/series.ts'
 import { passesNeeded } from '../verify/tries.ts'
 import { setOption } from './options.ts'
 
@@ -51,7 +51,7 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
   const { rate } = series.standing()
   if (rate.hits === 0) {
     throw new UsageError({
-      given: `${given}, whose reproducer has not failed again yet`,
+      given: `${given}, whose reproducer has not failed again yet${reproducer.branch ? ' with a new seed' : ''}`,
       expected: 'a reproducer with a measured rate, because that decides how many tries must pass',
       type: `${commandOn('verify', given, root)}, with the code that has the bug`,
     })
@@ -63,7 +63,8 @@ function save(given: string, file: string, { root, set }: SaveOptions): void {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, text)
   })
-  console.log(`wrote ${file}; it must pass ${plural(passesNeeded(rate), 'try', 'tries')} in a row
+  const needed = Math.max(fewestPasses[reproducer.mode], passesNeeded(rate))
+  console.log(`wrote ${file}; it must pass ${plural(needed, 'try', 'tries')} in a row
   command  npx faultline verify ${quoted(file)}
   test     const { answer, text } = await verify({ file: ${JSON.stringify(file)} })
            expect(answer, text).toBe('fixed')`)

@@ -140,7 +140,7 @@ function resultText(
   example: Example,
   { root, run, before }: { root: string; run: RunWithoutHistory; before: RunSize },
 ): string {
-  const { experiments = [], plan, rate, secondsPerFailure, size = before } = example
+  const { branch, experiments = [], plan, rate, secondsPerFailure, size = before } = example
   const speed = secondsPerFailure === undefined ? '' : `, once in ${secondsPerFailure} s`
   const isUnchanged = plan === run.plan
   const rows = [
@@ -150,6 +150,7 @@ function resultText(
       isUnchanged ? 'unchanged, as no try showed the failure in time. Give it more with --for' : sizeText(size),
     ],
     ...(rate === undefined ? [] : [['fails', `in ${rateText(rate)}${speed}`]]),
+    ...(branch === undefined ? [] : [['branch', `fails in ${rateText(branch.rate)} that keep the start of the run`]]),
     ...experimentSentences(experiments).map((sentence, at) => [at === 0 ? 'cause' : '', sentence]),
     ['reproducer', example.run === basename(run.dir) ? run.dir : join(root, example.run ?? '')],
     ['repeat', example.repeat],

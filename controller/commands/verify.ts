@@ -8,14 +8,15 @@ import { plural } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'
 import { defaultRoot } from '../../results/store/run.ts'
 import { doRunsHere, type RunsOptions } from '../batch/do-runs.ts'
+import { progressText } from '../findings/shrink.ts'
 import { showProgress, wrapped } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
 import type { Assignments } from '../verify/options.ts'
 import { reproducerNamed } from '../verify/reproducer-file.ts'
-import { passesText, tryText, verificationText } from '../verify/text.ts'
+import { passesText, storedText, tryText, verificationText } from '../verify/text.ts'
 import { type Answer, usualVerifyMs, verify } from '../verify/verify.ts'
 import { addYes, duration, jobsOption, setOption, timeLeft } from './options.ts'
-import { OtherFindings, storeAnswer } from './store-findings.ts'
+import { OtherFindings, storeAnswer, storeExample } from './store-findings.ts'
 
 interface VerifyCommandOptions {
   readonly set: Assignments
@@ -68,22 +69,32 @@ async function verifyInTerminal(given: string, options: VerifyCommandOptions): P
   const print = progress?.print ?? console.log
   const others = reproducer.isFromFile ? undefined : new OtherFindings(root, finding, print)
   const trials = {
-    ...{ root, jobs, signal: interruptSignal().signal },
+    root,
+    jobs,
+    signal: interruptSignal().signal,
     ...(others && { isKept: others.isKept }),
     doRuns: (runs: RunsOptions) => doRunsHere({ ...runs, consent: { mayTouch: yes } }),
   }
+  const campaign = `verify ${basename(given)}`
   const verification = await verify(reproducer, {
     trials,
     set: storedOptions(options.set),
     forMs: timeLeft(options.for),
+    onStored: (tried) => print(visible(storedText(tried))),
+    search: others && {
+      onExample: (failed, example) => storeExample(failed, example, { root, campaign }),
+      onProgress(now) {
+        state = `searching for a better reproducer, ${progressText(now)}`
+      },
+    },
     onTry(tried, standing) {
       const goal = tried.purpose === 'test' ? passesText(standing) : 'measuring the rate with the old options'
       state = `${plural(++tries, 'try', 'tries')}, ${goal}`
       if (mode === 'real') print(visible(tryText(tried, standing)))
     },
   }).finally(progress?.stop)
-  storeAnswer(root, reproducer, verification)
-  await others?.store(`verify ${basename(given)}`)
+  storeAnswer(root, verification.used, verification)
+  await others?.store(campaign)
   const { colour, exitCode } = answers[verification.answer]
   const [first = '', ...lines] = verificationText(reproducer, verification).split('\n').map(visible)
   console.log(['', colour(first), ...lines.map((line) => wrapped(line))].join('\n'))

@@ -11,12 +11,14 @@ import {
   nowOf,
   overheadOf,
   reproducing,
+  runningToEnd,
   showing,
   type Trials,
   tryPlans,
   usualOverheadMs,
   withSeed,
 } from '../batch/try-plans.ts'
+import { withBranch } from '../simulate/branches.ts'
 import { type Loop, roundedMs, unrolled } from './loop.ts'
 
 /** The tries of one loop. */
@@ -47,6 +49,8 @@ export interface Measured {
 /** A loop whose tally grows with each try that ends. */
 export interface Counting {
   readonly loop: Loop
+  /** The tries keep the run of the loop's own seed until this time. Default: they differ from the start. */
+  readonly branchMs?: number | undefined
   tally: Tally
 }
 
@@ -62,6 +66,8 @@ export class Attempts {
   readonly mode: Trials['mode']
   readonly endMs: number
   count = 0
+  /** The signatures of the other failures that tries have shown. */
+  readonly others = new Set<string>()
   readonly #trials: Trials
   readonly #onTry: () => void
   /** The directories that are kept only for this search. */
@@ -89,6 +95,11 @@ export class Attempts {
   /** The time that a real try takes beyond its main phase. */
   get overheadMs(): number {
     return this.mode === 'real' ? this.#overheadMs : 0
+  }
+
+  /** The moment at which this share of the remaining time is over. */
+  afterShare(share: number): number {
+    return this.nowMs + share * (this.endMs - this.nowMs)
   }
 
   isOver(untilMs: number): boolean {
@@ -122,9 +133,11 @@ export class Attempts {
     if (startMs + this.passMs(counting.loop) >= untilMs) return false
     const plan = this.#planOf(counting.loop)
     const seed = `try-${++this.#begun}`
+    const { branchMs: atMs } = counting
+    const varied = atMs === undefined ? withSeed(plan, seed) : withBranch(plan, { atMs, seed })
     const isKept = (finished: FinishedRun): boolean => this.#isKept(finished, counting.tally.best === finished)
     const { tries } = await tryPlans(
-      [keepsSeed ? plan : withSeed(plan, seed)],
+      [keepsSeed ? plan : varied],
       { ...this.#trials, isKept },
       {
         isHit: showing(this.sought.finding),
@@ -142,6 +155,11 @@ export class Attempts {
     return true
   }
 
+  /** Adds tries one after another, until the tally is enough or the time is over. */
+  async addUntil(counting: Counting, isEnough: (tally: Tally) => boolean, options?: AttemptOptions): Promise<void> {
+    while (!isEnough(counting.tally)) if (!(await this.add(counting, options))) return
+  }
+
   /** Removes the files of all tries except this one. */
   finish(kept: FinishedRun | undefined): void {
     for (const dir of this.#dirs) if (dir !== kept?.run.dir) rmSync(dir, { recursive: true, force: true })
@@ -149,7 +167,7 @@ export class Attempts {
 
   /** Tries stop ending early once another failure keeps ending them, because that would hide the sought one. */
   #planOf(loop: Loop): Plan {
-    const { endsAtViolation: _violation, endsAtBrokenRule: _rule, ...plan } = unrolled(loop)
+    const plan = runningToEnd(unrolled(loop))
     if (this.#masked >= 2) return plan
     return endingAtViolation(this.sought.failure.outcome === 'invariant' ? { ...plan, endsAtBrokenRule: true } : plan)
   }
@@ -161,6 +179,7 @@ export class Attempts {
     const isDeep = failuresIn(run).some((each) =>
       reproduces(each, { ...this.sought, failure: { ...failure, outcome: each.outcome } }),
     )
+    for (const each of failuresIn(run)) if (!shows(each, this.sought.finding)) this.others.add(each.signature)
     const isEarly = mainMs < plan.durationMs
     if (isEarly && !this.#isSettled) this.#masked += isDeep ? -1 : 1
     this.#overheadMs = overheadOf(finished) ?? this.#overheadMs
@@ -211,18 +230,29 @@ export const quickMs = 30_000
 const shortestMeanMs = { sim: 250, real: 3_000 }
 
 /**
- * The loop with a duration of `times` its mean time to the violation. Only a pass takes that long, if hits end early. An
+ * The loop with a main phase that is long enough for most tries to fail: `times` the mean time to the violation. An
  * exponential time exceeds twice its mean in 14 % of tries, and three times in 5 %.
  */
 export function fitted({ loop, tally }: Measured, mode: Trials['mode'], times = 3): Loop {
   const { earlyHits, hits, mainMs, tries } = tally
   const { plan, roundMs = 0 } = loop
   const isRepeating = plan.faults.length === 0 || roundMs > 0
-  if (hits === 0 || !isRepeating || (hits === tries && 2 * earlyHits < hits)) return loop
+  const endsEarly = 2 * earlyHits >= hits
+  if (hits === 0 || !isRepeating || (hits === tries && !endsEarly)) return loop
   // A few hits often underestimate the mean.
   const meanMs = mainMs / (hits - 0.5)
-  const longestMs = Math.min(Math.max(quickMs, 2.5 * meanMs), Math.max(2 * quickMs, plan.durationMs))
-  const grownMs = 2 * earlyHits < hits ? (plan.durationMs * tries) / hits : times * meanMs
-  const durationMs = roundedMs(Math.max(Math.min(grownMs, longestMs), times * shortestMeanMs[mode], roundMs))
+  // A failure that shows only after the main phase has no time, so its rate decides.
+  const wantedMs = endsEarly ? times * meanMs : (plan.durationMs * tries) / hits
+  const shortestMs = Math.max(times * shortestMeanMs[mode], roundMs)
+  const durationMs = roundedMs(Math.max(shortestMs, Math.min(wantedMs, longestMs(plan, meanMs))))
   return { ...loop, plan: { ...plan, durationMs } }
+}
+
+/** Limits the main phase, because each pass of a proof takes all of it. */
+function longestMs({ durationMs }: Plan, meanMs: number): number {
+  const neededMs = 2.5 * meanMs
+  if (neededMs <= quickMs) return quickMs
+  // A slow failure gets the time that it needs, but no plan grows beyond twice that of a quick one.
+  const ceilingMs = Math.max(2 * quickMs, durationMs)
+  return Math.min(neededMs, ceilingMs)
 }

@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
-import { failuresOf, focusedOn } from '../../results/findings/failures.ts'
+import { failuresOf, focusedOn, type RunFailure } from '../../results/findings/failures.ts'
 import type { Example } from '../../results/findings/finding.ts'
 import { isOwn } from '../../results/findings/grouping.ts'
 import { sizeOf } from '../../results/findings/rows.ts'
@@ -42,7 +42,8 @@ export function soughtIn(plan: Plan, outcome: Outcome, root: string, named?: Wan
 /**
  * Shrinks a plan that failed in simulation, and stores a run of the smallest one. Throws a `StoreError` if it cannot be
  * stored, and returns `undefined` if the plan does not fail again, which is a bug in the simulation.
- * `signal` ends the runs before and after the search, which then rejects with `Interrupted`.
+ * `signal` ends the run before the search, which then rejects with `Interrupted`. A search that is interrupted later
+ * still stores its best plan.
  */
 export async function simulatedExample(
   { plan, repeat }: FailedPlan,
@@ -53,11 +54,11 @@ export async function simulatedExample(
   const startMs = nowOf(trials)
   const first = await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal })
   if (!hasFailure(plan, first.outcome, sought)) return undefined
-  // Storing a run simulates it twice more.
-  const forMs = search.forMs - 3 * (nowOf(trials) - startMs)
+  // Storing the result simulates it twice more, but it is usually much shorter.
+  const forMs = search.forMs - 2 * (nowOf(trials) - startMs)
   const shrunk = forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : { experiments: [] }
   const smallest = shrunk.hit?.plan ?? plan
-  const run = search.forMs > 0 ? await runSimulated(smallest, { signal }) : first
+  const run = search.forMs > 0 ? await runSimulated(smallest, shrunk.hit ? {} : { signal }) : first
   if (!hasFailure(smallest, run.outcome, sought)) return undefined
   const own = smallest === plan && repeat !== undefined ? { repeat } : {}
   const outcome = withFacts(run.outcome, shrunk)
@@ -86,8 +87,10 @@ function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {
   return failuresOf(plan.system.name, outcome).some((failure) => shows(failure, sought.finding))
 }
 
-function withFacts(outcome: Outcome, { experiments, rate }: Shrunk): Outcome {
-  return rate === undefined ? outcome : { ...outcome, reproducer: { ...rate, experiments } }
+function withFacts(outcome: Outcome, { branch, experiments, others, rate }: Shrunk): Outcome {
+  if (rate === undefined && branch === undefined) return outcome
+  const reproducer = { hits: 0, tries: 0, ...rate, experiments, ...(branch && { branch }), ...(others && { others }) }
+  return { ...outcome, reproducer }
 }
 
 interface Failed {
@@ -99,16 +102,24 @@ interface Failed {
   readonly repeat?: string
 }
 
-function exampleOf(failed: Failed, sought: Sought, { experiments, hit, rate, secondsPerFailure }: Shrunk): Example {
+function exampleOf(failed: Failed, sought: Sought, shrunk: Shrunk): Example {
+  const { branch, experiments, hit, rate, secondsPerFailure } = shrunk
   const { mode, plan, dir, repeat = repeatPlan(mode, `${dir}/plan.json`) } = failed
-  const outcome =
-    failed.outcome && focusedOn(plan.system.name, failed.outcome, (failure) => reproduces(failure, sought))
+  // A search that aims at a broken rule may end with a milder outcome.
+  const isSought = (failure: RunFailure): boolean =>
+    reproduces(failure, sought) || (failure.layer === 'rule' && isOwn(failure, sought.finding))
+  const outcome = failed.outcome && focusedOn(plan.system.name, failed.outcome, isSought)
   return {
-    ...{ mode, plan, run: basename(dir), repeat, cause: '' },
+    mode,
+    plan,
+    run: basename(dir),
+    repeat,
+    cause: '',
     ...(outcome && { title: headlineOf(outcome).title, cause: explanationOf(outcome), size: sizeOf(plan, outcome) }),
     ...(outcome?.anomaly && { operations: outcome.anomaly.core.length }),
     isShrunk: hit !== undefined,
     ...(rate && { rate }),
+    ...(branch && { branch }),
     ...(secondsPerFailure !== undefined && { secondsPerFailure }),
     ...(experiments.length > 0 && { experiments }),
   }

@@ -3,7 +3,8 @@ import { faultsOf } from '../../nemesis/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import type { Experiment, Variation } from '../../results/store/experiments.ts'
 import { withoutKind } from '../plan/fewer-faults.ts'
-import { type Attempts, type Counting, type Tally, untried } from './attempts.ts'
+import { chanceOfPasses } from '../verify/tries.ts'
+import { type Attempts, type Tally, untried } from './attempts.ts'
 import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop.ts'
 
 /** A kill keeps the unsynced data that a power cut removes. A pause keeps the memory that a kill removes. */
@@ -22,13 +23,10 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
     loop: varied,
     tally: untried,
   }))
-  const measure = async (counting: Counting): Promise<void> => {
-    for (let hasTime = true; hasTime && needsMore(counting.tally); ) hasTime = await attempts.add(counting)
-  }
   const left = [...all]
   await attempts.sideBySide(loop, () => {
     const next = left.shift()
-    return next && measure(next)
+    return next && attempts.addUntil(next, (tally) => !needsMore(tally))
   })
   // A vacuous try, or one with another failure, says nothing about this one.
   return all.flatMap(({ variation, tally: { hits, passes } }) => {
@@ -37,11 +35,9 @@ export async function experimentsOn(loop: Loop, rate: Rate, attempts: Attempts):
   })
 }
 
-/** Whether so many passes in a row differ from the rate, by Fisher's exact test (one-sided, p < 0.05). */
-export function isBeyondChance(passes: number, { hits, tries }: Rate): boolean {
-  let chance = 1
-  for (let pass = 1; pass <= passes; pass++) chance *= (tries - hits + pass) / (tries + pass)
-  return chance < 0.05
+/** Whether so many passes in a row differ from the rate (p < 0.05). */
+export function isBeyondChance(passes: number, rate: Rate): boolean {
+  return chanceOfPasses(passes, rate) < 0.05
 }
 
 /** One for each kind of fault. Those with a milder fault say most, so they come first. */

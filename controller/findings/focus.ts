@@ -54,11 +54,33 @@ export function isAmbiguous(run: FailedRun, sought: Sought): boolean {
   })
 }
 
+/** When the failure first showed, or else the end of the main phase. */
+export function shownMs(run: FailedRun, sought: Sought): number {
+  return Math.min(firstMsOf(soughtProblems(run, sought)), run.plan.durationMs)
+}
+
+/** Whether tries should end at the broken rule of this failure, because clients noticed it much later or never. */
+export function aimsAtRule(run: FailedRun, sought: Sought): boolean {
+  if (sought.failure.outcome === 'invariant') return true
+  const { isFromEvents, lines, timeUs = 0 } = run.outcome?.invariant ?? {}
+  // The audit of built-in nodes cannot end a run.
+  if (sought.failure.layer !== 'rule' || !(isFromEvents || lines)) return false
+  const symptoms = soughtProblems(run, sought).filter(({ type }) => type !== 'rule')
+  return firstMsOf(symptoms) - timeUs / 1000 > promptSymptomMs
+}
+
+/** A symptom within this time of the broken rule is worth waiting for, as it shows the harm. */
+const promptSymptomMs = 2_000
+
+function firstMsOf(problems: readonly Problem[]): number {
+  return Math.min(...problems.flatMap(({ timesUs }) => timesUs.slice(0, 1))) / 1000
+}
+
 /** The heaviest comes first. */
 export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const { plan } = run
   const problems = soughtProblems(run, sought)
-  const firstMs = Math.min(...problems.flatMap(({ timesUs }) => timesUs.slice(0, 1))) / 1000
+  const firstMs = Math.max(0, firstMsOf(problems))
   const moments = momentsOf(problems, firstMs, plan.durationMs)
   const { sweep: _sweep, ...unswept } = plan
   const base: Loop = { plan: mayNeedSweep(plan, problems, firstMs) ? plan : unswept }

@@ -1,4 +1,5 @@
 /** The second phase of a search: makes a loop smaller, as long as it fails about as quickly and as often. */
+import { isRare } from '../../results/findings/reproducers.ts'
 import { withSeed } from '../batch/try-plans.ts'
 import { type Attempts, costOf, fitted, isFaithful, type Measured, type Tally, untried } from './attempts.ts'
 import { canRun, type Loop } from './loop.ts'
@@ -14,23 +15,21 @@ export interface ReduceOptions {
 const enoughHits = { sim: 6, real: 2 }
 /** A smaller loop may take this many times the seconds per failure of the quickest one. Few tries measure no finer. */
 const slack = 1.35
-/** A simulated loop that fails more rarely is reduced with its failing seed, as its rate would take too long to measure. */
-const leastRate = 0.2
 
 /** Returns the tally of a smaller loop if that can replace the present one. */
 type Trial = (loop: Loop, untilMs: number) => Promise<Tally | undefined>
 
 export async function reduce(found: Measured, attempts: Attempts, options: ReduceOptions): Promise<Measured> {
   const { mode } = attempts
-  const { hits, tries } = found.tally
-  const isRare = hits < 2 || hits < leastRate * tries
-  if (isRare && mode === 'real') return { ...found, loop: fitted(found, mode) }
-  const trial = isRare ? withFailingSeed(found, attempts) : withNewSeeds(found, attempts)
+  // The rate of each smaller loop would take too long to measure. Only a simulation can repeat a failing seed instead.
+  const keepsSeed = isRare(found.tally)
+  if (keepsSeed && mode === 'real') return { ...found, loop: fitted(found, mode) }
+  const trial = keepsSeed ? withFailingSeed(found, attempts) : withNewSeeds(found, attempts)
   let smallest = found
-  const result = (): Measured => (isRare ? smallest : { ...smallest, loop: fitted(smallest, mode) })
+  const result = (): Measured => (keepsSeed ? smallest : { ...smallest, loop: fitted(smallest, mode) })
   // Most proposals pass, and a real pass is expensive. So they get less time than the result.
   const proposing = (): Loop => (mode === 'real' ? fitted(smallest, mode, 1.75) : result().loop)
-  const inTime: Pass = (loop) => (isRare || 2 * smallest.tally.earlyHits < smallest.tally.hits ? shorter(loop) : [])
+  const inTime: Pass = (loop) => (keepsSeed || 2 * smallest.tally.earlyHits < smallest.tally.hits ? shorter(loop) : [])
   const seen = new Set<string>()
   const isNew = (loop: Loop): boolean => seen.size < seen.add(JSON.stringify(loop)).size && canRun(loop, mode)
   for (let before: Measured | undefined; before !== smallest; ) {
@@ -80,9 +79,13 @@ function withNewSeeds({ tally: first }: Measured, attempts: Attempts): Trial {
 
 function withFailingSeed(found: Measured, attempts: Attempts): Trial {
   const { seed, world } = found.tally.best?.plan ?? found.loop.plan
+  const timing = {
+    ...(world?.seed !== undefined && { seed: world.seed }),
+    ...(world?.branches && { branches: world.branches }),
+  }
   return async (loop, untilMs) => {
     const plan = withSeed(loop.plan, seed)
-    const seeded = world?.seed === undefined ? plan : { ...plan, world: { ...plan.world, seed: world.seed } }
+    const seeded = Object.keys(timing).length === 0 ? plan : { ...plan, world: { ...plan.world, ...timing } }
     const counting = { loop: { ...loop, plan: seeded }, tally: untried }
     await attempts.add(counting, { untilMs, keepsSeed: true })
     return counting.tally.best && counting.tally

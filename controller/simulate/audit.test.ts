@@ -5,8 +5,8 @@ import { auditPanel, violationLines } from '../../results/report/audit.ts'
 import { simulate } from '../batch/finished-run.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { planOf } from '../planner/planner.ts'
+import { judged } from '../verify/judged.ts'
 import { needsOf } from '../verify/reproducer.ts'
-import { judged } from '../verify/series.ts'
 import { runSimulated } from './simulate.ts'
 
 const options: PlanOptions = {

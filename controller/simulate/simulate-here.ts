@@ -17,8 +17,8 @@ import type { SessionResult } from '../session/result.ts'
 import { Session } from '../session/session.ts'
 import { watcherOf } from '../session/watcher.ts'
 import { onUncaught } from '../terminal/uncaught.ts'
-import { sharedFileNotes } from './shared-file.ts'
 import { Branches } from './branches.ts'
+import { sharedFileNotes } from './shared-file.ts'
 
 /** A simulated run in memory. `storeSimulated` writes its directory. */
 export interface SimulatedRun extends SessionResult {

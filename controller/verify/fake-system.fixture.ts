@@ -5,7 +5,7 @@ import type { Outcome } from '../../results/store/outcome.ts'
 import type { RunsOptions } from '../batch/do-runs.ts'
 import { finishedRun } from '../batch/finished-run.ts'
 
-export type FakeOutcome = Partial<Outcome> & { readonly effects?: readonly string[] }
+export type FakeOutcome = Partial<Outcome> & { readonly effects?: readonly string[]; readonly mainMs?: number }
 
 export function fakeSystem(outcomeOf: (plan: Plan) => FakeOutcome) {
   const { outcome: valid } = validRun()
@@ -17,8 +17,12 @@ export function fakeSystem(outcomeOf: (plan: Plan) => FakeOutcome) {
     async doRuns({ next, onFinished }: RunsOptions): Promise<void> {
       for (let run = next(); run !== undefined; run = next()) {
         plans.push(run.plan)
-        const { effects = ['kill'], ...changed } = outcomeOf(run.plan)
-        await onFinished({ ...finishedRun(run, { ...valid, ...changed }, { seconds: 10 }), effects })
+        const { effects = ['kill'], mainMs, ...changed } = outcomeOf(run.plan)
+        await onFinished({
+          ...finishedRun(run, { ...valid, ...changed }, { seconds: 10 }),
+          effects,
+          ...(mainMs && { mainMs }),
+        })
       }
     },
   }

@@ -49,7 +49,7 @@ test('the library finds the bug of a saved reproducer, and confirms its fix', { 
   const file = saved()
   const failing = await verify({ file, root })
   expect(failing).toMatchObject({ answer: 'still failing', dir: expect.stringContaining(root) })
-  expect(await verify({ file, root, systemOptions: { bug: '' } })).toMatchObject({ answer: 'fixed', passes: 2 })
+  expect(await verify({ file, root, systemOptions: { bug: '' } })).toMatchObject({ answer: 'fixed', passes: 10 })
 })
 
 test.each([

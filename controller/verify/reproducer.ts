@@ -6,14 +6,17 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { effectiveKinds, type Plan } from '../../nemesis/plan.ts'
 import { causeOf, findingNamed } from '../../results/findings/causes.ts'
-import type { Finding, Rate } from '../../results/findings/finding.ts'
+import { failuresOf } from '../../results/findings/failures.ts'
+import type { Finding, Rate, Sighting } from '../../results/findings/finding.ts'
 import { findingGiven, resolveRunOrFinding } from '../../results/findings/resolve.ts'
 import { readFindings } from '../../results/findings/store.ts'
 import type { Wanted } from '../../results/findings/wanted.ts'
 import { headlineOf } from '../../results/report/headline.ts'
+import type { BranchFacts } from '../../results/store/experiments.ts'
 import { files, type RunWithoutHistory } from '../../results/store/run.ts'
 import { readWithoutHistory } from '../../results/store/store.ts'
 import { soughtIn } from '../findings/example.ts'
+import { aimsAtRule } from '../findings/focus.ts'
 import { requireObjects } from '../plan/parts.ts'
 
 export interface Reproducer {
@@ -27,6 +30,14 @@ export interface Reproducer {
   readonly keepsSeed: boolean
   /** What the search has measured. */
   readonly rate?: Rate
+  /** How often it failed from the last branch of its plan. */
+  readonly branch?: BranchFacts
+  /** Present if its tries vary only what follows that branch: the fingerprint that they must have before it. */
+  readonly keptFingerprint?: string
+  /** Whether a try ends at the first broken rule, even if its plan does not say so. */
+  readonly aimsAtRule?: boolean
+  /** The other bugs that are known to have existed while this one still showed. */
+  readonly older?: readonly Wanted[]
   /** The kinds of faults that must take effect in a pass. */
   readonly faults: readonly string[]
   /** How many operations succeeded in the failed run. Absent if that is unknown. */
@@ -46,7 +57,7 @@ export function reproducerGiven(root: string, given: string): Reproducer {
 
 /** Returns `undefined` if the finding has no plan, as when its run could not be stored. */
 export function reproducerOfFinding(root: string, finding: Finding): Reproducer | undefined {
-  const { mode, plan, rate, run: name, title = finding.signature } = finding.example
+  const { branch, mode, plan, rate, run: name, title = finding.signature } = finding.example
   if (plan === undefined) return undefined
   const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined
   const sought = run?.outcome && soughtIn(plan, run.outcome, root, finding)
@@ -57,12 +68,15 @@ export function reproducerOfFinding(root: string, finding: Finding): Reproducer 
     plan,
     ...(run && { planFile: join(run.dir, files.plan) }),
     ...measuredAs(mode, rate),
+    ...(branch && { branch }),
+    ...(run && sought && { aimsAtRule: aimsAtRule(run, sought) }),
+    older: olderThan(finding, run, root),
     ...(run ? needsOf(run) : { faults: [] }),
   }
 }
 
 /** Throws a `UsageError` if the run did not fail. A try of a finding's reproducer stands for that reproducer. */
-export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Finding): Reproducer {
+export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Wanted): Reproducer {
   const { plan, outcome, environment, dir, name } = run
   const planFile = join(dir, files.plan)
   requireObjects(plan, {}, planFile)
@@ -79,8 +93,41 @@ export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Fi
   const finding = findingNamed(readFindings(root), sought.finding.signature)
   const known = finding && reproducerOfFinding(root, finding)
   if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
-  const { hits = 0, tries = 0 } = outcome.reproducer ?? {}
-  return { ...own, ...measuredAs(mode, { hits, tries }), ...needsOf(run) }
+  const { branch, hits = 0, tries = 0 } = outcome.reproducer ?? {}
+  return {
+    ...own,
+    ...measuredAs(mode, { hits, tries }),
+    ...(branch && { branch }),
+    aimsAtRule: aimsAtRule(run, sought),
+    older: olderThan(sought.finding, run, root),
+    ...needsOf(run),
+  }
+}
+
+/**
+ * Nothing records when a bug was fixed, and a finding that is stored by now may be an effect of the fix. So this lists only
+ * the failures of the run and its search, the findings with an earlier run, and those of a campaign that saw this bug.
+ */
+function olderThan({ sightings }: Wanted, run: RunWithoutHistory | undefined, root: string): Wanted[] {
+  const unfixed = sightings.flatMap(({ campaign, hits, isFromCommand }) => (hits > 0 && !isFromCommand ? campaign : []))
+  const isOpen = ({ status }: Sighting): boolean => status !== 'gone'
+  const findings = readFindings(root)
+  const stored = findings.filter((other) => {
+    const sinceGone = other.sightings.slice(other.sightings.findLastIndex((each) => !isOpen(each)) + 1)
+    // The name of a run begins with its time.
+    const hasEarlierRun = run !== undefined && (other.example.run ?? run.name) < run.name
+    return (
+      sinceGone.some(({ campaign }) => unfixed.includes(campaign)) || (hasEarlierRun && other.sightings.every(isOpen))
+    )
+  })
+  const ofRun = run?.outcome ? failuresOf(run.plan.system.name, run.outcome).map(({ signature }) => signature) : []
+  const seen = [...ofRun, ...(run?.outcome?.reproducer?.others ?? [])]
+  const wasFixed = (signature: string): boolean => findingNamed(findings, signature)?.sightings.every(isOpen) === false
+  return [...stored, ...seen.filter((signature) => !wasFixed(signature)).map(wantedNamed)]
+}
+
+export function wantedNamed(signature: string): Wanted {
+  return { signature, sightings: [], isByCause: true }
 }
 
 /** The search measures with new seeds. Otherwise a real run keeps the operations that are known to show the bug. */
@@ -102,10 +149,17 @@ export function needsOf({
 }
 
 /** The name under which the tries are stored. It stays the same if the definition of the system is moved. */
-export function idOf(reproducer: Pick<Reproducer, 'finding' | 'mode' | 'plan' | 'keepsSeed'>): string {
-  const { finding, mode, plan, keepsSeed } = reproducer
-  const { seed, endsAtViolation: _ends, world: { seed: _worldSeed, ...world } = {}, ...settings } = plan
-  const same = { ...settings, world, system: { ...plan.system, name: '' }, ...(keepsSeed && { seed }) }
+export function idOf(
+  reproducer: Pick<Reproducer, 'finding' | 'mode' | 'plan' | 'keepsSeed' | 'keptFingerprint'>,
+): string {
+  const { finding, mode, plan, keepsSeed, keptFingerprint } = reproducer
+  const {
+    seed,
+    endsAtViolation: _ends,
+    world: { seed: _worldSeed, branches: _branches, ...world } = {},
+    ...settings
+  } = plan
+  const same = { ...settings, keptFingerprint, world, system: { ...plan.system, name: '' }, ...(keepsSeed && { seed }) }
   const text = JSON.stringify([causeOf(finding.signature), mode, same], withSortedFields)
   return createHash('sha256').update(text).digest('hex').slice(0, 16)
 }

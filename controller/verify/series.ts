@@ -1,36 +1,38 @@
-/** Judges and stores the tries of a reproducer, and says how far they are from a proof. `tries.ts` has the statistics. */
+/** Stores the tries of a reproducer, and says how far they are from a proof. `tries.ts` has the statistics. */
 import { randomUUID } from 'node:crypto'
 import type { Options } from '../../cluster/base/settings.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
-import { headlineOf } from '../../results/report/headline.ts'
-import { outcomes } from '../../results/store/outcome.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
-import { endingAtViolation, showing, withSeed } from '../batch/try-plans.ts'
-import { fewOks } from '../judge/reasons.ts'
+import { endingAtViolation, runningToEnd, withSeed } from '../batch/try-plans.ts'
+import { withBranch } from '../simulate/branches.ts'
+import { type Judgement, judged } from './judged.ts'
 import { type Assignments, changesOf, runnablePlan, withChanges } from './options.ts'
-import { idOf, type Reproducer } from './reproducer.ts'
+import { idOf, type Reproducer, wantedNamed } from './reproducer.ts'
 import {
   assumedRate,
+  failuresBeside,
   passesNeeded,
   readTries,
   type StoredTry,
   storeTry,
   sumOf,
   type Tally,
-  type TryResult,
   tallyOf,
 } from './tries.ts'
 
-export interface Try {
+export interface Try extends Judgement {
   readonly finished: FinishedRun
   readonly purpose: StoredTry['purpose']
-  readonly result: TryResult
-  /** It repeated a simulated run with its own seed. Only its failure counts. */
+  /** The try repeated the stored run, or a search chose it. Only its failure counts, and not for the rate. */
   readonly isExact: boolean
-  /** Why it is neither a failure nor a pass. */
-  readonly reason?: string
 }
+
+/**
+ * An edit that only shifts the timing can lower the rate of a small reproducer. Simulated passes are cheap, and ten of them
+ * also exclude a rate of 30 %.
+ */
+export const fewestPasses = { sim: 10, real: 1 }
 
 /** How far a proof is. */
 export interface Standing {
@@ -52,6 +54,8 @@ export class Series {
   readonly #call = randomUUID().slice(0, 13)
   readonly #tries: StoredTry[]
   #isProved = false
+  /** Another failure has ended a try early, so later tries run to their end. */
+  #isMasked = false
 
   /** Throws a `UsageError` for a wrong option. */
   constructor(reproducer: Reproducer, root: string, set: Assignments = {}) {
@@ -71,31 +75,50 @@ export class Series {
 
   /** The plan with its own seed. Throws a `UsageError` if it cannot run. */
   plan(): Plan {
-    const { plan, mode, rate, isFromFile, planFile } = this.reproducer
+    const { plan, mode, rate, isFromFile, planFile, aimsAtRule, branch } = this.reproducer
     const runnable = runnablePlan(plan, mode, this.changes, planFile)
     // The search lets a plan run to its end if another failure would hide this one.
-    return rate === undefined || isFromFile ? endingAtViolation(runnable) : runnable
+    if ((rate ?? branch) !== undefined && !isFromFile) return runnable
+    return endingAtViolation(aimsAtRule ? { ...runnable, endsAtBrokenRule: true } : runnable)
   }
 
   /** The plans of its next tries, without end. */
   *plans(nextSeed = (): string => `try ${randomUUID().slice(0, 13)}`): Generator<Plan> {
-    const plan = this.plan()
-    for (;;) yield this.reproducer.keepsSeed ? plan : withSeed(plan, nextSeed())
+    const { keepsSeed, keptFingerprint } = this.reproducer
+    const own = this.plan()
+    const branch = keptFingerprint === undefined ? undefined : own.world?.branches?.at(-1)
+    for (;;) {
+      const plan = this.#isMasked ? runningToEnd(own) : own
+      if (branch) yield withBranch(plan, { ...branch, seed: nextSeed() })
+      else yield keepsSeed ? plan : withSeed(plan, nextSeed())
+    }
   }
 
   /** Judges and stores a try. Only a caller that reports the answer may complete a count. */
-  add(finished: FinishedRun, purpose: Try['purpose'], { mayProve = false } = {}): Try {
-    const { finding } = this.reproducer
+  add(finished: FinishedRun, purpose: Try['purpose'], { mayProve = false, isChosen = false } = {}): Try {
+    const { finding, mode, older = [] } = this.reproducer
     const { run, plan } = finished
-    const tried = { finished, purpose, ...judged(this.reproducer, finished) }
-    const isExact = this.reproducer.mode === 'sim' && plan.seed === this.reproducer.plan.seed
+    const beside = failuresBeside([...this.#tries, ...(this.original ? this.original.#tries : [])]).map(wantedNamed)
+    const tried = { finished, purpose, ...judged({ ...this.reproducer, older: [...older, ...beside] }, finished) }
+    const { isNewFailure, others, result } = tried
+    if (result === 'neither' && others.length > 0 && finished.mainMs !== undefined) this.#isMasked = true
+    const isExact = isChosen || (mode === 'sim' && lastSeedOf(plan) === lastSeedOf(this.reproducer.plan))
     const lastSeenIn = this.#lastSeenIn()
     const stored: StoredTry = {
-      ...{ reproducer: this.#id, finding: finding.signature, ...(this.original && { set: this.changes }) },
-      ...{ call: this.#call, purpose, ...(lastSeenIn !== undefined && { lastSeenIn }) },
-      ...{ endedAt: new Date().toISOString(), seed: plan.seed, result: tried.result, outcome: run.outcome },
+      reproducer: this.#id,
+      finding: finding.signature,
+      ...(this.original && { set: this.changes }),
+      call: this.#call,
+      purpose,
+      ...(lastSeenIn !== undefined && { lastSeenIn }),
+      endedAt: new Date().toISOString(),
+      seed: lastSeedOf(plan),
+      result,
+      outcome: run.outcome,
       seconds: Math.round(run.seconds * 10) / 10,
       ...(isExact && { isExact }),
+      ...(others.length > 0 && { others }),
+      ...(isNewFailure && { isNewFailure }),
     }
     this.#tries.push(stored)
     const { passes, needed } = this.standing()
@@ -106,7 +129,11 @@ export class Series {
 
   standing(): Standing {
     const { passes, attempt } = this.tally()
-    return { rate: this.#measured(), passes, needed: passesNeeded(this.earlierRate(), attempt) }
+    return {
+      rate: this.#measured(),
+      passes,
+      needed: Math.max(fewestPasses[this.reproducer.mode], passesNeeded(this.earlierRate(), attempt)),
+    }
   }
 
   tally(): Tally {
@@ -138,18 +165,6 @@ export class Series {
 
 const none: Rate = { hits: 0, tries: 0 }
 
-export function judged(reproducer: Reproducer, finished: FinishedRun): Pick<Try, 'result' | 'reason'> {
-  const { finding, faults, operations = fewOks * 2, isFromFile, rule } = reproducer
-  const { outcome, effects = [] } = finished
-  if (showing(finding)(finished) || (isFromFile && outcomes[outcome.outcome].exitCode === 1))
-    return { result: 'failed' }
-  // A small reproducer may never have the operations of a valid run. It showed the bug with about as many.
-  const { ok } = outcome.counts
-  const isSmall = ok < fewOks && ok * 2 >= operations && outcome.verdict === 'valid' && !outcome.isInterrupted
-  if (outcome.outcome !== 'valid' && !(outcome.outcome === 'vacuous' && isSmall))
-    return { result: 'neither', reason: headlineOf(outcome).title }
-  if (rule !== undefined && (!outcome.audited?.understood || outcome.audited.uncheckedRules.includes(rule)))
-    return { result: 'neither', reason: `The rule ${rule} was not checked` }
-  const missing = faults.find((fault) => !effects.includes(fault))
-  return missing ? { result: 'neither', reason: `The fault ${missing} had no effect` } : { result: 'passed' }
+function lastSeedOf({ seed, world }: Plan): string {
+  return world?.branches?.at(-1)?.seed ?? seed
 }

@@ -1,4 +1,5 @@
 /** Words the tries and the answer of a verification, for the terminal and the library. */
+import { dirname } from 'node:path'
 import type { Options } from '../../cluster/base/settings.ts'
 import { rateText } from '../../results/findings/findings.ts'
 import { count, plural } from '../../results/report/figures.ts'
@@ -18,6 +19,13 @@ export function tryText({ finished, purpose, result, reason }: Try, { passes, ne
   return `${result.padEnd(7)} ${run.seconds.toFixed(1).padStart(5)} s  ${[where, detail].filter(Boolean).join(': ')}`.trimEnd()
 }
 
+/** Says how the exact repetition of a simulated run has ended. */
+export function storedText({ result, reason }: Try): string {
+  if (result === 'failed') return 'The stored run still fails.'
+  if (result === 'neither') return `The stored run no longer shows the bug, but is no pass (${reason}).`
+  return 'The stored run passes now. Any edit can cause that, so new tries follow.'
+}
+
 export function passesText({ passes, needed }: Pick<Standing, 'passes' | 'needed'>): string {
   return `${count(passes)} of ${plural(needed, 'pass', 'passes')}`
 }
@@ -31,18 +39,29 @@ export function setFlags(options: Options): string {
 
 /** The first line begins with the answer. */
 export function verificationText(reproducer: Reproducer, verification: Verification): string {
-  const { answer, changes, failure, tries } = verification
+  const { answer, changes, failure, tries, used } = verification
+  const exact = tries.find(({ isExact, result }) => isExact && result === 'failed')
+  const isStored = reproducer.mode === 'sim' && exact?.finished.plan.seed === reproducer.plan.seed
   const timed = tries.filter(({ isExact }) => !isExact)
   const [failed, passed] = [countOf(timed, 'failed'), countOf(timed, 'passed')]
   const now = [
-    ...(timed.length < tries.length ? ['with its stored timing'] : []),
+    ...(exact ? [isStored ? 'with its stored timing' : 'with another plan'] : []),
     ...(failed + passed > 0 ? [`in ${count(failed)} of ${plural(failed + passed, 'try', 'tries')}`] : []),
   ]
   const useless = [...Map.groupBy(tries, ({ reason }) => reason)]
+  const beside = tries.flatMap(({ others, result }) => (result === 'passed' ? others : []))
   const rows: readonly Row[] = [
     ['options', setFlags(changes)],
+    [
+      'reproducer',
+      used.planFile === reproducer.planFile ? '' : `${dirname(used.planFile ?? '')}, which fails more often`,
+    ],
+    ['branch', branchText(verification)],
     ['now', now.length === 0 ? '' : `failed ${now.join(', and ')}`],
     ...useless.map(([reason, same]): Row => ['not counted', reason ? `${reason} (${count(same.length)})` : '']),
+    ...[...Map.groupBy(beside, String)].map(
+      ([name, same]): Row => ['older bug', `${name}, in ${count(same.length)} of the passes`],
+    ),
     ...(failure && reproducer.isFromFile ? [] : standingRows(verification)),
     ['failure', failure ? explanationOf(failure.outcome) : ''],
     ['run', failure?.run.dir ?? ''],
@@ -57,7 +76,13 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
 /** A row without a text is left out. */
 type Row = readonly [label: string, text: string]
 
-function standingRows({ failure, rate, tries, passes, needed }: Verification): Row[] {
+function branchText({ hasDiverged, used }: Verification): string {
+  const at = `${((used.plan.world?.branches?.at(-1)?.atMs ?? 0) / 1000).toFixed(1)} s`
+  if (hasDiverged) return `not used, because the run now differs before ${at}`
+  return used.keptFingerprint === undefined ? '' : `the run is unchanged until ${at}, and the tries vary what follows`
+}
+
+function standingRows({ failure, newFailure, rate, tries, passes, needed }: Verification): Row[] {
   const later = rate.tries === 0 ? 'its rate was never measured' : `then in 0 of ${plural(rate.tries, 'try', 'tries')}`
   const failed = rate.hits > 0 ? `failed in ${rateText(rate)}` : `failed once; ${later}`
   const before = passes - countOf(tries, 'passed')
@@ -65,7 +90,7 @@ function standingRows({ failure, rate, tries, passes, needed }: Verification): R
   const counted = `${count(passes)} in a row${earlier}; ${count(needed)} are needed`
   return [
     [failure ? 'so far' : 'before', failed],
-    ['passes', failure ? `a fix needs ${count(needed)} in a row` : counted],
+    ['passes', failure || newFailure ? `a fix needs ${count(needed)} in a row` : counted],
   ]
 }
 
@@ -73,7 +98,8 @@ function countOf(tries: readonly Try[], result: Try['result']): number {
   return tries.filter((each) => each.result === result).length
 }
 
-function adviceFor({ plan, mode, isFromFile }: Reproducer, { answer, changes, rate, tries }: Verification): string[] {
+function adviceFor({ plan, mode, isFromFile }: Reproducer, verification: Verification): string[] {
+  const { answer, changes, hasSearched, newFailure, rate, tries } = verification
   if (answer === 'fixed') return []
   if (answer === 'still failing') {
     const { bug, name, options } = plan.system
@@ -97,8 +123,15 @@ function adviceFor({ plan, mode, isFromFile }: Reproducer, { answer, changes, ra
       ...(outcome.outcome === 'valid' ? [] : [`The last one: ${explanationOf(outcome)}`]),
     ]
   }
+  if (newFailure) {
+    return [
+      `The new failure: ${explanationOf(newFailure.outcome)}`,
+      'It may be the same bug in another form. Fix it, and then try again.',
+    ]
+  }
   return [
     isFromFile ? 'It needs more time.' : 'Repeat the command, or give it more time with --for. The passes add up.',
+    ...(hasSearched && verification.used.plan === plan ? ['A search found no plan that fails with this code.'] : []),
     ...(rate.hits < 2
       ? [
           'The reproducer has hardly ever failed. To need fewer passes, run shrink or verify on the code that has the bug.',

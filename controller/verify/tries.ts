@@ -11,6 +11,8 @@
  *    5 % / (n (n + 1)). These risks sum to 5 %.
  * 4. A call that saw a failure ran unfixed code, so its later passes belong to the rate and not to the next count.
  * 5. The run that found the bug is no try: it was chosen because it failed. See `assumedRate`.
+ * 6. A failure that is new since the fix may be the same bug in another form, such as a failed assertion. Leaving out
+ *    such tries would leave only the passes, so their call ends the count.
  *
  * "Fixed" means that the earlier rate is excluded. A change that only makes a bug much rarer can pass too.
  */
@@ -47,6 +49,10 @@ export interface StoredTry {
   readonly seconds: number
   /** It repeated the simulated run that found the bug, so it says nothing about the rate. */
   readonly isExact?: boolean
+  /** The signatures of the failures that do not show the finding. */
+  readonly others?: readonly string[]
+  /** One of these failures was not known while the bug still showed. */
+  readonly isNewFailure?: boolean
   /** This pass completed a count. The next call starts a new one, because the code may have changed again. */
   readonly isProof?: boolean
 }
@@ -96,10 +102,17 @@ export function tallyOf(tries: readonly StoredTry[], lastSeenIn?: string): Tally
     const attempt = tally.attempt + Number(last?.purpose === 'test' || tally.passes > 0)
     if (call.some(({ result }) => result === 'failed'))
       tally = { rate: sumOf(tally.rate, { hits, tries: hits + passes }), passes: 0, attempt }
+    else if (passes > 0 && call.some(({ isNewFailure }) => isNewFailure)) tally = { ...tally, passes: 0, attempt }
     else tally = { ...tally, passes: last?.isProof ? 0 : passes }
   }
   noteSighting(lastSeenIn)
   return tally
+}
+
+/** The other failures of the calls that saw the bug, which therefore existed before its fix. */
+export function failuresBeside(tries: readonly StoredTry[]): string[] {
+  const unfixed = new Set(tries.flatMap(({ call, result }) => (result === 'failed' ? call : [])))
+  return tries.flatMap(({ call, others = [] }) => (unfixed.has(call) ? others : []))
 }
 
 export function sumOf(a: Rate, b: Rate): Rate {
@@ -109,12 +122,19 @@ export function sumOf(a: Rate, b: Rate): Rate {
 const risk = 0.05
 
 /** How many tries in a row must pass in this count. The rate has at least one hit. */
-export function passesNeeded({ hits, tries }: Rate, attempt = 1): number {
+export function passesNeeded(rate: Rate, attempt = 1): number {
   const allowed = risk / (attempt * (attempt + 1))
   let passes = 0
   // With the margin, rounding does not decide a chance that equals the risk.
-  for (let chance = 1; chance > allowed * (1 + 1e-9); chance *= 1 - hits / (tries + passes)) passes++
+  while (chanceOfPasses(passes, rate) > allowed * (1 + 1e-9)) passes++
   return passes
+}
+
+/** The chance that all hits fall before so many later passes, if nothing has changed (Fisher's exact test, one-sided). */
+export function chanceOfPasses(passes: number, { hits, tries }: Rate): number {
+  let chance = 1
+  for (let hit = 0; hit < hits; hit++) chance *= (tries - hit) / (tries + passes - hit)
+  return chance
 }
 
 /** Few runs say little about a bug, as nothing records how many others passed before them. */

@@ -6,7 +6,7 @@ import { freshRoot } from '../../results/store/list/runs.fixture.ts'
 import { planOf } from '../planner/planner.ts'
 import { type FakeOutcome, fakeSystem } from './fake-system.fixture.ts'
 import { campaignOptions, changesOf } from './options.ts'
-import type { Reproducer } from './reproducer.ts'
+import { type Reproducer, wantedNamed } from './reproducer.ts'
 import { verificationText } from './text.ts'
 import { verify } from './verify.ts'
 
@@ -73,6 +73,44 @@ test.each<[string, FakeOutcome]>([
   expect([answer, passes, plans.length]).toEqual(['undecided', 0, 5])
   expect(text).toMatch(/not counted +.+ \(5\)\n.*\n.*\nNo try tested the bug\.(\nThe last one: .+)?$/)
   expect(text.includes('The last one: ')).toBe(outcome.outcome !== undefined)
+})
+
+const crash: FakeOutcome = { outcome: 'node-crash', counts: { ok: 1_000, fail: 0, info: 0, keys: 1 } }
+const besideCrash: Reproducer = { ...measured, older: [wantedNamed('raft-kv/node-crash')] }
+
+/** Gives these outcomes in turn, and then starts over. */
+function inTurn(...outcomes: readonly FakeOutcome[]): () => FakeOutcome {
+  let at = 0
+  return () => outcomes[at++ % outcomes.length] ?? {}
+}
+
+test('a bug that has become a crash is not fixed, however many calls try it', async () => {
+  for (let call = 0; call < 3; call++) {
+    const { answer, passes, text } = await verified(inTurn({}, {}, crash))
+    expect([answer, passes]).toEqual(['undecided', 0])
+    expect(text).toMatch(
+      /not counted {2}raft-kv\/node-crash, which is new \(\d\)\n {2}before.*The new failure: Node crash/s,
+    )
+  }
+  expect((await verified(() => ({}))).answer).toBe('fixed')
+})
+
+test('a try with only an older bug passes, once it runs to its end', async () => {
+  const reproducer = { ...besideCrash, plan: { ...plan, endsAtViolation: true } }
+  const { text } = await verified((tried) => (tried.endsAtViolation ? { ...crash, mainMs: 500 } : crash), {
+    reproducer,
+  })
+  expect(text).toMatch(/^fixed: .*node-crash, which may hide this bug \(1\)\n.*node-crash, in 5 of the passes/s)
+})
+
+test('an older bug that stops most operations gives no pass', async () => {
+  const { answer } = await verified(() => ({ ...crash, counts: few.counts }), { reproducer: besideCrash })
+  expect(answer).toBe('undecided')
+})
+
+test('a failure that a call has seen beside the bug is older than the fix', async () => {
+  expect((await verified(inTurn(crash, stuck))).answer).toBe('still failing')
+  expect((await verified(() => crash)).answer).toBe('fixed')
 })
 
 test('a small reproducer passes with as few operations as it failed with, unless it is interrupted', async () => {

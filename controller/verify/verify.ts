@@ -1,14 +1,22 @@
-/** Repeats a reproducer until it fails, or has passed often enough. `verify`, campaigns and the library share this. */
+/**
+ * Repeats a reproducer until it fails, or has passed often enough. `verify`, campaigns and the library share this.
+ *
+ * 1. A simulated run is repeated exactly. That also shows whether the rate of its branch still holds.
+ * 2. If the fix is an option, the old options measure an unknown rate.
+ * 3. New tries count passes. After a failure they measure the rate, so that a later fix needs few passes.
+ * 4. If a few tries leave a need for many passes, the call looks for a better reproducer, and starts over with that.
+ */
 import type { Options } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { Plan } from '../../nemesis/plan.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { nowOf, type Trials, tryPlans } from '../batch/try-plans.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
+import { type Better, type BetterSearch, betterThan } from './better.ts'
+import { judged } from './judged.ts'
 import type { Assignments } from './options.ts'
 import type { Reproducer } from './reproducer.ts'
-import { judged, Series, type Standing, type Try } from './series.ts'
+import { Series, type Standing, type Try } from './series.ts'
 
 export type Answer = 'fixed' | 'still failing' | 'undecided'
 
@@ -18,6 +26,10 @@ export interface VerifyOptions {
   /** The options of the system that contain the fix. Default: those of the reproducer. */
   readonly set?: Assignments
   readonly onTry?: (tried: Try, standing: Standing) => void
+  /** Receives the exact repetition of a simulated run, before all other tries. */
+  readonly onStored?: (tried: Try) => void
+  /** Allows the search for a better reproducer. Default: there is none. */
+  readonly search?: Pick<BetterSearch, 'onExample' | 'onProgress'> | undefined
   /** Draws the seed of each try. Default: random, as a repeated simulated try would count twice. */
   readonly nextSeed?: () => string
 }
@@ -30,6 +42,14 @@ export interface Verification extends Standing {
   readonly tries: readonly Try[]
   /** The first try that failed. Its run is stored. */
   readonly failure?: FinishedRun
+  /** Without such a try, the first one with a failure that is new since the fix. */
+  readonly newFailure?: FinishedRun
+  /** The reproducer of the last tries: the given one, its branch, or a better one. */
+  readonly used: Reproducer
+  /** The stored run now differs before its branch, so the rate of that branch was not used. */
+  readonly hasDiverged: boolean
+  /** The call has looked for a better reproducer. */
+  readonly hasSearched: boolean
 }
 
 export const usualVerifyMs = 300_000
@@ -42,74 +62,181 @@ const mostMeasuring = 100
 const measuringShare = 1 / 3
 /** A call ends after so many tries in a row that were neither failures nor passes. */
 const mostUseless = { real: 5, sim: 100 }
+/** A call that has seen a new failure ends after at most so many tries. */
+const mostWithNewFailure = 30
+/** A search begins if a proof still needs so many passes after so many tries. It gets this share of the remaining time. */
+const searching = { needed: 100, afterTries: { real: 5, sim: 10 }, share: 0.5 }
 
 /** Throws a `UsageError` if the reproducer cannot run with these options, and a `StoreError` if a try cannot be stored. */
 export async function verify(reproducer: Reproducer, options: VerifyOptions): Promise<Verification> {
-  const { set = {}, forMs, trials } = options
-  const endMs = nowOf(trials) + forMs
-  const series = new Series(reproducer, trials.root, set)
-  const { original, changes } = series
-  const isMeasured = (): boolean => series.standing().rate.hits >= enoughHits
-  if (original !== undefined && !reproducer.isFromFile) {
+  const { search, trials } = options
+  const endMs = nowOf(trials) + options.forMs
+  let proof = new Proof(reproducer, options, endMs)
+  await proof.begin()
+  const wantsBetter = (): boolean => search !== undefined && proof.wantsBetter()
+  await proof.test(wantsBetter)
+  if (search === undefined || !wantsBetter()) return proof.result({ hasSearched: false })
+
+  const hasOwnOptions = proof.series.original === undefined
+  const failed = proof.tries.find(isFailed)?.finished
+  const better: Better = await betterThan(reproducer, {
+    ...search,
+    trials: { ...trials, mode: reproducer.mode },
+    forMs: searching.share * (endMs - nowOf(trials)),
+    hit: hasOwnOptions ? failed : undefined,
+  }).catch(withoutOldOptions)
+  const hit = failed ?? (hasOwnOptions ? better.hit : undefined)
+  if (hit && !failed) proof.addChosen(hit)
+  if (better.reproducer) {
+    proof = new Proof(better.reproducer, options, endMs)
+    if (hit) proof.addChosen(hit)
+    else await proof.begin()
+  }
+  await proof.test()
+  return proof.result({ hasSearched: true })
+}
+
+/** The tries of one reproducer in one call. */
+class Proof {
+  series: Series
+  readonly tries: Try[] = []
+  readonly #options: VerifyOptions
+  readonly #endMs: number
+  #hasDiverged = false
+
+  constructor(reproducer: Reproducer, options: VerifyOptions, endMs: number) {
+    this.series = new Series(reproducer, options.trials.root, options.set)
+    this.#options = options
+    this.#endMs = endMs
+  }
+
+  async begin(): Promise<void> {
+    const { mode, isFromFile } = this.series.reproducer
+    if (mode === 'sim') {
+      // A simulation repeats its failure for certain while the code behaves as before, however rare the failure is.
+      const onTry = (finished: FinishedRun): void => this.#addStored(finished)
+      await tryPlans([this.series.plan()], this.#trials(), { forMs: this.#leftMs(), isHit: () => false, onTry })
+    }
+    const { original } = this.series
+    if (original === undefined || isFromFile) return
     // The reproducer's own options still have the bug, unless it now passes three times as often as expected.
     const isOver = (): boolean => {
       const { hits, tries } = original.earlierRate()
-      return isMeasured() || original.tally().passes >= (3 * tries) / hits
+      return this.#isMeasured() || original.tally().passes >= (3 * tries) / hits
     }
-    const measuring = { ...options, trials: { ...trials, isKept: () => false }, forMs: forMs * measuringShare }
-    await repeat(original, measuring, { purpose: 'measure', isOver }).catch((error: unknown) => {
-      // The old options may no longer run, for example if their program was removed.
-      if (!(error instanceof UsageError)) throw error
+    await this.#repeat(original, 'measure', isOver).catch(withoutOldOptions)
+  }
+
+  test(isPaused = (): boolean => false): Promise<void> {
+    const { series, tries } = this
+    const { isFromFile } = series.reproducer
+    return this.#repeat(series, 'test', (running) => {
+      if (isPaused()) return true
+      if (tries.some(isFailed)) return isFromFile || this.#isMeasured() || tries.length >= mostMeasuring
+      const { passes, needed } = series.standing()
+      // A new failure rules out a proof, but a few more tries may still show the bug itself.
+      if (tries.some(isNew)) return tries.length >= Math.min(needed, mostWithNewFailure)
+      // The pass that completes the count must be the last try to end, because a failure may take longer than a pass.
+      return series.isProved || (running > 0 && passes + running >= needed)
     })
   }
-  // After a failure, further tries measure the rate, so that a later fix needs few passes.
-  const isOver = (tries: readonly Try[], running: number): boolean => {
-    if (tries.some(isFailed)) return reproducer.isFromFile || isMeasured() || tries.length >= mostMeasuring
-    // The pass that completes the count must be the last try to end, because a failure may take longer than a pass.
+
+  wantsBetter(): boolean {
+    const { series, tries } = this
     const { passes, needed } = series.standing()
-    return series.isProved || (running > 0 && passes + running >= needed)
+    const counted = tries.filter(({ result }) => result !== 'neither').length
+    const isBlocked = tries.some(isNew) && !tries.some(isFailed)
+    return !isBlocked && needed - passes >= searching.needed && counted >= searching.afterTries[series.reproducer.mode]
   }
-  const tries = await repeat(series, { ...options, forMs: endMs - nowOf(trials) }, { purpose: 'test', isOver })
-  const failure = await withDirectory(tries.find(isFailed)?.finished, trials.root)
-  const answer = failure ? 'still failing' : series.isProved ? 'fixed' : 'undecided'
-  return { answer, ...series.standing(), changes, tries, ...(failure && { failure }) }
+
+  /** Adds a failure of another plan. It ends the count, but says nothing about the rate. */
+  addChosen(hit: FinishedRun): void {
+    this.tries.push(this.series.add(hit, 'test', { isChosen: true }))
+  }
+
+  async result({ hasSearched }: Pick<Verification, 'hasSearched'>): Promise<Verification> {
+    const { series, tries } = this
+    const failure = await withDirectory(tries.find(isFailed)?.finished, this.#options.trials.root)
+    const newFailure = failure ? undefined : tries.find(isNew)?.finished
+    return {
+      answer: failure ? 'still failing' : series.isProved ? 'fixed' : 'undecided',
+      ...series.standing(),
+      changes: series.changes,
+      tries,
+      ...(failure && { failure }),
+      ...(newFailure && { newFailure }),
+      used: series.reproducer,
+      hasDiverged: this.#hasDiverged,
+      hasSearched,
+    }
+  }
+
+  /** Goes on from the branch if the stored run has reached it as before, and no longer fails. */
+  #addStored(finished: FinishedRun): void {
+    const { onStored, set, trials } = this.#options
+    const { reproducer } = this.series
+    const tried = this.series.add(finished, 'test')
+    if (isFailed(tried) || isNew(tried)) this.tries.push(tried)
+    onStored?.(tried)
+    if (reproducer.branch === undefined) return
+    const { fingerprint, rate } = reproducer.branch
+    const branched = new Series({ ...reproducer, rate, keptFingerprint: fingerprint }, trials.root, set)
+    branched.add(finished, 'test') // A failure ends the count of the branch too.
+    this.#hasDiverged = finished.branchFingerprint !== fingerprint
+    const isShorter = branched.standing().needed < this.series.standing().needed
+    if (!this.#hasDiverged && !isFailed(tried) && isShorter) this.series = branched
+  }
+
+  async #repeat(series: Series, purpose: Try['purpose'], isOver: (running: number) => boolean): Promise<void> {
+    const { nextSeed, onTry } = this.#options
+    const isTest = purpose === 'test'
+    const tries = isTest ? this.tries : []
+    const isUseless = (): boolean =>
+      tries.length - tries.findLastIndex(({ reason }) => !reason) > mostUseless[series.reproducer.mode]
+    await tryPlans(series.plans(nextSeed), isTest ? this.#trials() : { ...this.#trials(), isKept: () => false }, {
+      forMs: this.#leftMs() * (isTest ? 1 : measuringShare),
+      isHit: (finished) => this.#isHit(finished),
+      keepsHit: () => isTest,
+      isOver: (_tried, running) => isOver(running) || isUseless(),
+      onTry(finished) {
+        const tried = series.add(finished, purpose, { mayProve: isTest })
+        tries.push(tried)
+        onTry?.(tried, series.standing())
+      },
+    })
+  }
+
+  #trials(): Trials {
+    const { trials } = this.#options
+    const isKept = (finished: FinishedRun): boolean => !this.#isHit(finished) && trials.isKept?.(finished) === true
+    return { ...trials, mode: this.series.reproducer.mode, isKept }
+  }
+
+  #isHit(finished: FinishedRun): boolean {
+    return judged(this.series.reproducer, finished).result === 'failed'
+  }
+
+  #isMeasured(): boolean {
+    return this.series.standing().rate.hits >= enoughHits
+  }
+
+  #leftMs(): number {
+    return this.#endMs - nowOf(this.#options.trials)
+  }
 }
 
 function isFailed({ result }: Try): boolean {
   return result === 'failed'
 }
 
-async function repeat(
-  series: Series,
-  { trials, forMs, onTry, nextSeed }: VerifyOptions,
-  { purpose, isOver }: { readonly purpose: Try['purpose']; isOver(tries: readonly Try[], running: number): boolean },
-): Promise<Try[]> {
-  const { mode } = series.reproducer
-  const tries: Try[] = []
-  const isUseless = (): boolean => tries.length - tries.findLastIndex(({ reason }) => !reason) > mostUseless[mode]
-  const isHit = (finished: FinishedRun): boolean => judged(series.reproducer, finished).result === 'failed'
-  function* plans(): Generator<Plan> {
-    // A simulation repeats its failure for certain while the code behaves as before, however rare the failure is.
-    if (mode === 'sim' && purpose === 'test') yield series.plan()
-    yield* series.plans(nextSeed)
-  }
-  await tryPlans(
-    plans(),
-    { ...trials, mode, isKept: (finished) => !isHit(finished) && trials.isKept?.(finished) === true },
-    {
-      forMs,
-      isHit,
-      keepsHit: () => purpose === 'test',
-      isOver: (_tried, running) => isOver(tries, running) || isUseless(),
-      onTry(finished) {
-        const tried = series.add(finished, purpose, { mayProve: purpose === 'test' })
-        if (tried.isExact && !isFailed(tried)) return
-        tries.push(tried)
-        onTry?.(tried, series.standing())
-      },
-    },
-  )
-  return tries
+function isNew({ isNewFailure = false }: Try): boolean {
+  return isNewFailure
+}
+
+/** The old options may no longer run, for example if their program was removed. */
+function withoutOldOptions(error: unknown): Better {
+  if (error instanceof UsageError) return {}
+  throw error
 }
 
 /** A simulated try has no files until it is repeated. */

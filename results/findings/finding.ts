@@ -2,7 +2,7 @@
 import type { Plan } from '../../nemesis/plan.ts'
 import type { RunSituations } from '../situations/of-run.ts'
 import type { Tally } from '../situations/tally.ts'
-import type { Experiment } from '../store/experiments.ts'
+import type { BranchFacts, Experiment } from '../store/experiments.ts'
 import type { OutcomeName } from '../store/outcome.ts'
 import type { Trait } from '../store/traits.ts'
 import type { RunFailure } from './failures.ts'
@@ -110,6 +110,8 @@ export interface Example {
   readonly operations?: number
   /** How often the plan fails in this way, if its timings are drawn anew. The search has not chosen it by these tries. */
   readonly rate?: Rate
+  /** Present if the plan rarely fails with new seeds, but often from a branch. */
+  readonly branch?: BranchFacts
   /** The time of these tries, divided by their failures. Simulated time for a simulated run. */
   readonly secondsPerFailure?: number
   /** Absent if an older version has stored the finding. */

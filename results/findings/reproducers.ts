@@ -16,12 +16,18 @@ export function hasRecurred(example: Example): boolean {
   return ratesOf(example).some(({ hits }) => hits > 0)
 }
 
-function failsOften(example: Example): boolean {
-  return ratesOf(example).some(({ hits, tries }) => hits >= least.hits && hits >= tries * least.share)
+export function failsOften(example: Measured): boolean {
+  return ratesOf(example).some((rate) => !isRare(rate))
 }
 
-function ratesOf({ rate }: Example): Rate[] {
-  return rate === undefined ? [] : [rate]
+export function isRare({ hits, tries }: Rate): boolean {
+  return hits < least.hits || hits < tries * least.share
+}
+
+type Measured = Pick<Example, 'branch' | 'rate'>
+
+function ratesOf({ branch, rate }: Measured): Rate[] {
+  return [rate ?? [], branch?.rate ?? []].flat()
 }
 
 /** The first merit that only one of two reproducers has decides between them. */
@@ -30,6 +36,8 @@ const merits: readonly ((example: Example) => boolean)[] = [
   // Simulated tries are cheap, and the stored run repeats exactly.
   (example) => example.mode === 'sim' && hasRecurred(example),
   failsOften,
+  // The rate of a branch is lost with each edit that changes the start of the run.
+  ({ rate }) => rate !== undefined && !isRare(rate),
   hasRecurred,
   // Older releases did not say so, but measured a rate only after a search.
   ({ rate, isShrunk = rate !== undefined }) => isShrunk,

@@ -20,4 +20,14 @@ export interface ReproducerFacts {
   readonly hits: number
   readonly tries: number
   readonly experiments: readonly Experiment[]
+  readonly branch?: BranchFacts
+  /** The signatures of the other failures that the search has seen. Absent if there were none. */
+  readonly others?: readonly string[]
+}
+
+/** How often a simulated plan fails if only its last branch gets new seeds. */
+export interface BranchFacts {
+  readonly rate: { readonly hits: number; readonly tries: number }
+  /** A hash of the run before that branch. The rate says nothing about code that gives another hash. */
+  readonly fingerprint: string
 }

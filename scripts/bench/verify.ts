@@ -2,13 +2,14 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
 import { asIfReal } from '../../controller/batch/trials.fixture.ts'
 import { endingAtViolation, showing, type Tried, tryPlans, usualOverheadMs } from '../../controller/batch/try-plans.ts'
 import { focusedPlans } from '../../controller/findings/focus.ts'
 import { firstSeed } from '../../controller/plan/seed.ts'
 import { runSimulated, type SimulatedRun } from '../../controller/simulate/simulate.ts'
+import { seedsOf } from '../../controller/verify/edited-store.fixture.ts'
 import { withChanges } from '../../controller/verify/options.ts'
 import { needsOf, type Reproducer } from '../../controller/verify/reproducer.ts'
 import { Series } from '../../controller/verify/series.ts'
@@ -18,6 +19,7 @@ import { failuresOf } from '../../results/findings/failures.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import { type Sought, soughtOf } from '../../results/findings/wanted.ts'
 import { wholeNumber } from './contenders.ts'
+import { editsTable } from './verify-edits.ts'
 
 const system = 'raft-kv-blind'
 const bugs = [
@@ -65,11 +67,19 @@ interface Case {
 const program = new Command('npm run bench:verify --')
   .description('Verifies simulated reproducers of ten bugs, with the bug and after it was removed from the code.')
   .option('--cases <n>', 'cases for each bug and kind of reproducer', wholeNumber, 5)
+  .addOption(new Option('--only <part>', 'the ten bugs, or the edits of a Node.js store').choices(['bugs', 'edits']))
   .parse()
-const { cases: casesEach } = program.opts<{ cases: number }>()
+const { cases: casesEach, only } = program.opts<{ cases: number; only?: string }>()
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-bench-'))
 try {
+  if (only !== 'edits') console.log(`${tableOf(await casesOfBugs())}\n`)
+  if (only !== 'bugs') console.log(await editsTable(root, casesEach))
+} finally {
+  rmSync(root, { recursive: true })
+}
+
+async function casesOfBugs(): Promise<Case[]> {
   const cases: Case[] = []
   for (const bug of bugs) {
     const found = await firstFailure(bug)
@@ -87,9 +97,7 @@ try {
       }
     }
   }
-  console.log(tableOf(cases))
-} finally {
-  rmSync(root, { recursive: true })
+  return cases
 }
 
 async function firstFailure(bug: string): Promise<Found> {
@@ -147,11 +155,6 @@ async function verified(reproducer: Reproducer, name: string, forMs: number): Pr
     nextSeed: seedsOf(name),
     onTry: ({ result }) => result === 'failed' && decided.abort(),
   })
-}
-
-function seedsOf(name: string): () => string {
-  let count = 0
-  return () => `${name} ${++count}`
 }
 
 function shown({ answer, tries }: Verification): string {

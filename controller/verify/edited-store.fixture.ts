@@ -1,0 +1,87 @@
+/** A simulated Node.js store that is edited between the search and `verify`, for tests and the benchmark. */
+import assert from 'node:assert/strict'
+import { cpSync, mkdtempSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { failuresIn } from '../../results/findings/grouping.ts'
+import { soughtOf } from '../../results/findings/wanted.ts'
+import { readWithoutHistory } from '../../results/store/store.ts'
+import { doRunsHere } from '../batch/do-runs.ts'
+import { simulate } from '../batch/finished-run.ts'
+import type { Trials } from '../batch/try-plans.ts'
+import { simulatedExample } from '../findings/example.ts'
+import { planOf } from '../planner/planner.ts'
+import { type Reproducer, reproducerOfRun } from './reproducer.ts'
+import { type Verification, verify } from './verify.ts'
+
+/** The settings at the head of `journal.mjs`. */
+export type Edits = Readonly<Record<string, number | boolean>>
+
+const settings = { faults: ['kill'], clients: 3, durationMs: 3_000, faultLengthMs: 300, calmMs: 1_500 }
+
+export class EditedStore {
+  readonly #dir: string
+
+  constructor(parent: string) {
+    this.#dir = mkdtempSync(join(parent, 'store-'))
+    for (const file of ['journal.mjs', 'journal.yaml'])
+      cpSync(join(import.meta.dirname, '../fixtures/stores', file), join(this.#dir, file))
+  }
+
+  edit(edits: Edits): void {
+    writeFileSync(join(this.#dir, 'edits.json'), JSON.stringify(edits))
+  }
+
+  /** Shrinks the first run that loses a value. The limit is in simulated seconds. */
+  async reproducer({ firstSeed, seconds }: { firstSeed: number; seconds: number }): Promise<Reproducer> {
+    const system = join(this.#dir, 'journal.yaml')
+    for (let seed = firstSeed; ; seed++) {
+      const plan = planOf({
+        ...settings,
+        system,
+        seed: `v2-plain-${seed}`,
+        isSimulated: true,
+        workloadOptions: { rate: 10, keys: 3 },
+      })
+      const { run } = await simulate({ id: '1', mode: 'sim', group: '', plan })
+      const failure = failuresIn(run).find(({ symptoms }) => !symptoms.includes('phantom'))
+      if (failure === undefined) continue
+      const trials = this.#trials()
+      const sought = soughtOf(failure)
+      const example = await simulatedExample({ plan, repeat: undefined }, sought, { trials, forMs: seconds * 1000 })
+      assert(example?.run !== undefined)
+      return reproducerOfRun(trials.root, readWithoutHistory(join(trials.root, example.run)), sought.finding)
+    }
+  }
+
+  /** One call without earlier tries. The first failure decides the answer, and ends the call. */
+  verify(reproducer: Reproducer, { name, seconds }: { name: string; seconds: number }): Promise<Verification> {
+    const decided = new AbortController()
+    const onTry = ({ result }: Verification['tries'][number]): unknown => result === 'failed' && decided.abort()
+    const trials = { ...this.#trials(), signal: decided.signal }
+    return verify(reproducer, { trials, forMs: seconds * 1000, nextSeed: seedsOf(name), onTry, onStored: onTry })
+  }
+
+  /** The clock advances by the simulated time, so that all machines get the same results. */
+  #trials(): Trials {
+    let nowMs = 0
+    return {
+      mode: 'sim',
+      root: mkdtempSync(join(this.#dir, 'runs-')),
+      signal: new AbortController().signal,
+      nowMs: () => nowMs,
+      doRuns: (options) =>
+        doRunsHere({
+          ...options,
+          onFinished(finished) {
+            nowMs += finished.run.seconds * 1000
+            return options.onFinished(finished)
+          },
+        }),
+    }
+  }
+}
+
+export function seedsOf(name: string): () => string {
+  let count = 0
+  return () => `${name} ${++count}`
+}

@@ -1,0 +1,46 @@
+/** The second part of `bench:verify`: a simulated Node.js store gets a fix, or an edit that fixes nothing. */
+import { EditedStore, type Edits } from '../../controller/verify/edited-store.fixture.ts'
+import type { Verification } from '../../controller/verify/verify.ts'
+
+const bugs: readonly Edits[] = [{ lateWriteMs: 150 }, { lateWriteMs: 8 }, { lateLoadMs: 150 }, { lateLoadMs: 4 }]
+const secondBugs: Readonly<Record<string, Edits>> = { no: {}, yes: { wrongKeyShare: 0.005 } }
+const edits: Readonly<Record<string, Edits>> = {
+  'delays each request': { requestDelayMs: 7 },
+  'delays only restarts': { restartDelayMs: 40 },
+  'adds an `fsync`': { syncs: true },
+  'turns the bug into a crash': { asserts: true },
+  'adds the crash and a delay': { asserts: true, requestDelayMs: 3 },
+  'fixes the bug': { lateWriteMs: 0, lateLoadMs: 0 },
+}
+/** The simulated time of each search and each call. A Raft store takes about 30 CPU seconds for it. */
+const seconds = 300
+
+interface Case extends Verification {
+  /** The first cells of its row. */
+  readonly kind: string
+}
+
+/** Each bug gets so many searches alone, and as many beside a second bug. Each result is verified after each edit. */
+export async function editsTable(root: string, searches: number): Promise<string> {
+  const store = new EditedStore(root)
+  const cases: Case[] = []
+  for (const [hasSecond, second] of Object.entries(secondBugs)) {
+    for (const bug of bugs.flatMap((each) => Array<Edits>(searches).fill({ ...each, ...second }))) {
+      store.edit(bug)
+      const reproducer = await store.reproducer({ firstSeed: 1 + 100 * cases.length, seconds })
+      const { branch, finding, rate } = reproducer
+      console.error(finding.signature, JSON.stringify({ ...bug, rate, branch: branch?.rate }))
+      for (const [name, edit] of Object.entries(edits)) {
+        store.edit({ ...bug, ...edit })
+        const verified = await store.verify(reproducer, { name: `case ${cases.length}`, seconds })
+        console.error(`  ${name}: ${verified.answer} after ${verified.tries.length}, needs ${verified.needed}`)
+        cases.push({ ...verified, kind: `${name} | ${hasSecond}` })
+      }
+    }
+  }
+  const rows = [...Map.groupBy(cases, ({ kind }) => kind)].map(([kind, same]) => {
+    const answers = ['fixed', 'still failing', 'undecided'].map((each) => same.filter(({ answer }) => answer === each))
+    return `| ${[kind, ...answers.map(({ length }) => length)].join(' | ')} |`
+  })
+  return ['| edit | second bug | fixed | still failing | undecided |', '|---|---|---|---|---|', ...rows].join('\n')
+}
