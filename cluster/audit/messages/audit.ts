@@ -1,6 +1,6 @@
 /**
  * Audits Raft from the messages between the nodes of any store, while the run goes on. `cluster.ts` says what the order
- * of messages proves, and `assumptions.ts` when a rule switches itself off.
+ * of messages proves, and `doubts/` when a rule switches itself off.
  */
 import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { rolesOfKind } from '../../messages/raft/roles.ts'
@@ -8,13 +8,13 @@ import type { Gap, WireListener, WireMessage } from '../../messages/wire.ts'
 import { type AuditSettings, type MessageKind, type MessageRule, messageRules } from '../../system/audit-settings.ts'
 import type { BrokenInvariant, QuotedLine, Reading, SystemEvent } from '../../system/system.ts'
 import { factsOf, rules } from '../rules.ts'
-import { assumptionsOf, type Doubt, rolesOf } from './assumptions.ts'
-import { type BlindSpot, blindness, blindSpots } from './blind-spots.ts'
 import { Cluster, none, pushRecent, type Suspicion, termOf } from './cluster.ts'
+import { assumptionsOf, type Doubt, rolesOf } from './doubts/assumptions.ts'
+import { type BlindSpot, blindness, blindSpots } from './doubts/blind-spots.ts'
+import { Understanding } from './doubts/understanding.ts'
 import { Followers } from './followers.ts'
 import { acknowledgementDelivered, leaderSent, typeOfEntry } from './leaders.ts'
 import { quoteEntries } from './quote.ts'
-import { Understanding } from './understanding.ts'
 import { grantDelivered, voteReplied, voteRequestDelivered, voteRequested } from './votes.ts'
 
 export interface MessageAuditResult {

@@ -1,8 +1,8 @@
 /** The rules of what a follower accepts and refuses. Raft 5.3. */
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import type { NodeId } from '../../system/system.ts'
-import { needing } from './assumptions.ts'
 import { type Cluster, isPromise, none, pushRecent, type Term, termOf } from './cluster.ts'
+import { needing } from './doubts/assumptions.ts'
 import { mayHold } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
 import { endOf, realEntries, revealAppend } from './leaders.ts'

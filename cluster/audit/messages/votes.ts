@@ -1,8 +1,8 @@
 /** The rules of terms and votes. Raft 5.1, 5.2 and 5.4.1. */
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import { termWentBack, withoutMajority } from '../elections.ts'
-import { needing } from './assumptions.ts'
 import { type Cluster, isPromise, none, pushRecent, type Term, termOf } from './cluster.ts'
+import { needing } from './doubts/assumptions.ts'
 import { isBehind, mayHold, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
 

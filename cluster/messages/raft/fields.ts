@@ -94,7 +94,7 @@ export class FieldFinder {
   fieldsOf(body: unknown): Fields {
     const fields = noFields()
     this.found.length = 0
-    this.rivals.length = 0
+    if (this.rivals.length > 0) this.rivals.length = 0
     if (typeof body === 'object' && body !== null) this.#visit(body, this.#root, fields)
     else if (body !== undefined) leaveUnread(this.#root, body, fields)
     return fields

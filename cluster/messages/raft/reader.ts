@@ -213,7 +213,8 @@ export class RaftReader {
     // The most telling example has the most fields, or may matter although it was not understood.
     const pathsBefore = seen.paths.size
     if (kind !== 'other') for (const path of this.#finder.found) seen.paths.add(path)
-    for (const { path, value } of fields.unread) if (seen.unread.size < maxUnread) seen.unread.set(path, value)
+    for (const { path, value } of fields.unread)
+      if (seen.count <= 1_000 && seen.unread.size < maxUnread) seen.unread.set(path, value)
     if (isOpaque || seen.paths.size > pathsBefore) seen.example = wire
   }
 }

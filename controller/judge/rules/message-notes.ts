@@ -1,6 +1,6 @@
 /** Says which rules the audit of messages could not check in a run, and why. */
 import type { MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
-import type { BlindSpot } from '../../../cluster/audit/messages/blind-spots.ts'
+import type { BlindSpot } from '../../../cluster/audit/messages/doubts/blind-spots.ts'
 import { masked } from '../../../cluster/base/secrets.ts'
 import { messageRules } from '../../../cluster/system/audit-settings.ts'
 import { moment } from '../../../results/report/figures.ts'

@@ -2,10 +2,10 @@
  * Watches for signs that messages were misread or read only in part, and ends the assumptions that this breaks. The reader
  * judges each message alone. These checks compare it with the rest of the traffic.
  */
-import { hasFlag, unreadParts } from '../../messages/raft/kinds.ts'
-import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
-import { type AuditSettings, type MessageKind, messageRules } from '../../system/audit-settings.ts'
-import { type Cluster, none } from './cluster.ts'
+import { hasFlag, unreadParts } from '../../../messages/raft/kinds.ts'
+import type { RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
+import { type AuditSettings, type MessageKind, messageRules } from '../../../system/audit-settings.ts'
+import { type Cluster, none } from '../cluster.ts'
 import { Groups } from './groups.ts'
 
 /** The unread parts of the first message of a kind. */
@@ -50,7 +50,7 @@ export class Understanding {
     if (kind === 'vote') this.#voteRequested(message)
     if (kind !== 'snapshot' && (wire.status ?? 200) < 400) this.#compareOutline(message)
     // openraft orders leaders by their term and their node, so a term may have several.
-    if (/leader_?id$/i.test(fields.envelope))
+    if (fields.envelope !== '' && /leader_?id$/i.test(fields.envelope))
       this.#cluster.assumptions.end('terms', {
         why: 'the term is a part of the id of its leader, so it may have several leaders',
       })
@@ -88,7 +88,9 @@ export class Understanding {
     if (!mayBeRefusal && (label.isGiven || this.#leaderForms.has(form))) return true
     const term = this.#cluster.terms.get(fields.term ?? none)
     const isClear = !mayBeRefusal && (label.topic !== undefined || fields.type === undefined || entryTerms.length > 0)
-    const isElected = term?.parts.get(wire.from)?.candidacy !== undefined || (isClear && this.#leaderForms.size === 0)
+    const part = term?.parts.get(wire.from)
+    const hasMajority = part !== undefined && part.grants.size > 0 && part.grants.size + 1 >= this.#cluster.majority
+    const isElected = isClear ? part?.candidacy !== undefined || this.#leaderForms.size === 0 : hasMajority
     const leads = term?.leader ? term.leader.node === wire.from : isElected
     if (leads && isClear && this.#leaderForms.size < maxForms) this.#leaderForms.add(form)
     return leads
@@ -118,8 +120,9 @@ export class Understanding {
   #compareOutline(message: RaftMessage): void {
     const { fields, kind } = message
     const parts = unreadParts(fields)
-    const outline = this.#outlines.get(kind) ?? { first: message, parts }
-    if (outline.first === message) this.#outlines.set(kind, outline)
+    const outline = this.#outlines.get(kind)
+    if (outline === undefined) this.#outlines.set(kind, { first: message, parts })
+    if (outline === undefined || outline.parts.length + parts.length === 0) return
     const dropped = outline.parts.findLast((part) => !parts.includes(part))
     const part = dropped ?? parts.findLast((each) => !outline.parts.includes(each))
     if (part === undefined) return

@@ -2,7 +2,7 @@
  * What the rules assume. A violation is proof only while all its assumptions hold. Some end at a moment of the run. The
  * others are about the meaning of the messages: the store's own traffic must confirm them, at any time of the run.
  */
-import { type FieldRole, type MessageKind, type MessageRule, messageRules } from '../../system/audit-settings.ts'
+import { type FieldRole, type MessageKind, type MessageRule, messageRules } from '../../../system/audit-settings.ts'
 
 export type Assumption =
   /** No node has lost data that it had synced. */

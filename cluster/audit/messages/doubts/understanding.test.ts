@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import type { WireMessage } from '../../messages/wire.ts'
-import { Script } from './script.fixture.ts'
+import type { WireMessage } from '../../../messages/wire.ts'
+import { Script } from '../script.fixture.ts'
 
 const entry13 = { term: 1, prev: '12/1', entries: [1], commit: 12 }
 const append = { term: 1, prevLogIndex: 12, prevLogTerm: 1, entries: [{ term: 1 }], commit: 12 }
@@ -105,6 +105,13 @@ test('a node in a higher term may refuse with the term of the request', () => {
   const s = new Script().begin()
   s.ask('n3', 'n2', 2, '12/1')
   s.answer(s.append('n1', 'n2', entry13), false)
+  expect(rulesOf(s)).toEqual([])
+})
+
+test('a candidate whose refusal has all fields is no leader', () => {
+  const s = new Script().begin()
+  s.ask('n2', 'n3', 2, '12/1')
+  s.send('n2', 'n1', { type: 4, term: 2, prevLogIndex: 0, prevLogTerm: 0, entries: [], reject: true })
   expect(rulesOf(s)).toEqual([])
 })
 

@@ -5,8 +5,8 @@
  * elections: a request of a leader, or one that names an entry, follows vote requests of that term with the same value.
  * Counters, times and the names of senders soon break this, and are then known to be no group.
  */
-import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
-import type { NodeId } from '../../system/system.ts'
+import type { RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
+import type { NodeId } from '../../../system/system.ts'
 
 interface Sample {
   readonly from: NodeId

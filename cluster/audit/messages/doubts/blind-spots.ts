@@ -1,7 +1,7 @@
 /** Lists the rules that the audit did not check in full, with the reason and the line of a definition that changes it. */
-import type { KindSummary, RaftReader } from '../../messages/raft/reader.ts'
-import { rolesOfKind, valueAs } from '../../messages/raft/roles.ts'
-import type { FieldRole, MessageRule } from '../../system/audit-settings.ts'
+import type { KindSummary, RaftReader } from '../../../messages/raft/reader.ts'
+import { rolesOfKind, valueAs } from '../../../messages/raft/roles.ts'
+import type { FieldRole, MessageRule } from '../../../system/audit-settings.ts'
 import { type Assumptions, assumptionsOf, type Doubt, type Fix, helpful, needing } from './assumptions.ts'
 
 export interface BlindSpot {
