@@ -115,6 +115,13 @@ test('a candidate whose refusal has all fields is no leader', () => {
   expect(rulesOf(s)).toEqual([])
 })
 
+test.each([true, false])('a second first election suggests another group only if it gets a vote: %s', (isGranted) => {
+  const s = new Script().begin()
+  s.answer(s.ask('n2', 'n3', 1, '0/0'), isGranted)
+  const switchedOff = isGranted ? [{ why: expect.stringContaining('several Raft groups') }] : []
+  expect(s.audit.result()).toMatchObject({ broken: [], switchedOff })
+})
+
 test('a vote that is broadcast is no second vote', () => {
   const s = new Script(false).begin()
   s.send('n2', 'n3', { term: 1, granted: true, for: 'n1' })

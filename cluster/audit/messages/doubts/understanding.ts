@@ -5,7 +5,7 @@
 import { hasFlag, unreadParts } from '../../../messages/raft/kinds.ts'
 import type { RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
 import { type AuditSettings, type MessageKind, messageRules } from '../../../system/audit-settings.ts'
-import { type Cluster, none } from '../cluster.ts'
+import { type Cluster, none, termOf } from '../cluster.ts'
 import { Groups } from './groups.ts'
 
 /** The unread parts of the first message of a kind. */
@@ -30,6 +30,8 @@ export class Understanding {
   /** By receiver: where its last append would end if the items were lists of entries, if that is further. */
   readonly #unpackedEnds = new Map<string, number | undefined>()
   #hasShortList = false
+  /** The nodes whose first vote request in term 1 came after they had followed its leader. */
+  readonly #lateCandidates = new Set<string>()
 
   constructor(cluster: Cluster, reader: RaftReader, { fields }: AuditSettings) {
     this.#cluster = cluster
@@ -55,6 +57,9 @@ export class Understanding {
         why: 'the term is a part of the id of its leader, so it may have several leaders',
       })
     if (isYes) this.#saidYes(message)
+    // In one group, such a request has only been delayed, and the voters refuse it.
+    if (isYes && kind === 'vote-reply' && termOf(message) === 1 && this.#lateCandidates.has(wire.to))
+      this.#cluster.habits.beginsTwice ||= this.#cluster.terms.get(1)?.election.votes.has(wire.from) === true
     return message
   }
 
@@ -168,7 +173,7 @@ export class Understanding {
     // Groups without any visible mark may show when the second one holds its first election.
     const part = this.#cluster.terms.get(fields.term ?? none)?.parts.get(wire.from)
     const beginsAgain = part?.hasFollowed && part.candidacy === undefined && fields.term === 1 && !fields.lastTerm
-    if (beginsAgain && this.#groups && wire.sentUs < firstFaultUs) this.#cluster.habits.beginsTwice = true
+    if (beginsAgain && this.#groups && wire.sentUs < firstFaultUs) this.#lateCandidates.add(wire.from)
   }
 
   /** If replies are also sent as requests, a response that says yes may only be a receipt. */
