@@ -2,7 +2,7 @@
  * What the rules assume. A violation is proof only while all its assumptions hold. Some end at a moment of the run. The
  * others are about the meaning of the messages: the store's own traffic must confirm them, at any time of the run.
  */
-import { type FieldRole, type MessageKind, type MessageRule, messageRules } from '../../system/audit-settings.ts'
+import { type FieldRole, type MessageKind, type MessageRule, messageRules } from '../../../system/audit-settings.ts'
 
 export type Assumption =
   /** No node has lost data that it had synced. */
@@ -100,7 +100,7 @@ export class Habits {
   /** The place in requests that may name a Raft group, and the roles that two fields claim. */
   groupMark: string | undefined
   rivals: ReadonlyMap<FieldRole, readonly string[]> = new Map()
-  /** A follower of term 1 has asked for votes in that term, with an empty log and before any fault. */
+  /** A follower of term 1 has asked for a vote in that term and got it, with an empty log and before any fault. */
   beginsTwice = false
   hasAppends = false
   hasGrants = false

@@ -2,10 +2,10 @@
  * Watches for signs that messages were misread or read only in part, and ends the assumptions that this breaks. The reader
  * judges each message alone. These checks compare it with the rest of the traffic.
  */
-import { hasFlag, unreadParts } from '../../messages/raft/kinds.ts'
-import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
-import { type AuditSettings, type MessageKind, messageRules } from '../../system/audit-settings.ts'
-import { type Cluster, none } from './cluster.ts'
+import { hasFlag, unreadParts } from '../../../messages/raft/kinds.ts'
+import type { RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
+import { type AuditSettings, type MessageKind, messageRules } from '../../../system/audit-settings.ts'
+import { type Cluster, none, termOf } from '../cluster.ts'
 import { Groups } from './groups.ts'
 
 /** The unread parts of the first message of a kind. */
@@ -30,6 +30,8 @@ export class Understanding {
   /** By receiver: where its last append would end if the items were lists of entries, if that is further. */
   readonly #unpackedEnds = new Map<string, number | undefined>()
   #hasShortList = false
+  /** The nodes whose first vote request in term 1 came after they had followed its leader. */
+  readonly #lateCandidates = new Set<string>()
 
   constructor(cluster: Cluster, reader: RaftReader, { fields }: AuditSettings) {
     this.#cluster = cluster
@@ -50,11 +52,14 @@ export class Understanding {
     if (kind === 'vote') this.#voteRequested(message)
     if (kind !== 'snapshot' && (wire.status ?? 200) < 400) this.#compareOutline(message)
     // openraft orders leaders by their term and their node, so a term may have several.
-    if (/leader_?id$/i.test(fields.envelope))
+    if (fields.envelope !== '' && /leader_?id$/i.test(fields.envelope))
       this.#cluster.assumptions.end('terms', {
         why: 'the term is a part of the id of its leader, so it may have several leaders',
       })
     if (isYes) this.#saidYes(message)
+    // In one group, such a request has only been delayed, and the voters refuse it.
+    if (isYes && kind === 'vote-reply' && termOf(message) === 1 && this.#lateCandidates.has(wire.to))
+      this.#cluster.habits.beginsTwice ||= this.#cluster.terms.get(1)?.election.votes.has(wire.from) === true
     return message
   }
 
@@ -88,7 +93,9 @@ export class Understanding {
     if (!mayBeRefusal && (label.isGiven || this.#leaderForms.has(form))) return true
     const term = this.#cluster.terms.get(fields.term ?? none)
     const isClear = !mayBeRefusal && (label.topic !== undefined || fields.type === undefined || entryTerms.length > 0)
-    const isElected = term?.parts.get(wire.from)?.candidacy !== undefined || (isClear && this.#leaderForms.size === 0)
+    const part = term?.parts.get(wire.from)
+    const hasMajority = part !== undefined && part.grants.size > 0 && part.grants.size + 1 >= this.#cluster.majority
+    const isElected = isClear ? part?.candidacy !== undefined || this.#leaderForms.size === 0 : hasMajority
     const leads = term?.leader ? term.leader.node === wire.from : isElected
     if (leads && isClear && this.#leaderForms.size < maxForms) this.#leaderForms.add(form)
     return leads
@@ -118,8 +125,9 @@ export class Understanding {
   #compareOutline(message: RaftMessage): void {
     const { fields, kind } = message
     const parts = unreadParts(fields)
-    const outline = this.#outlines.get(kind) ?? { first: message, parts }
-    if (outline.first === message) this.#outlines.set(kind, outline)
+    const outline = this.#outlines.get(kind)
+    if (outline === undefined) this.#outlines.set(kind, { first: message, parts })
+    if (outline === undefined || outline.parts.length + parts.length === 0) return
     const dropped = outline.parts.findLast((part) => !parts.includes(part))
     const part = dropped ?? parts.findLast((each) => !outline.parts.includes(each))
     if (part === undefined) return
@@ -165,7 +173,7 @@ export class Understanding {
     // Groups without any visible mark may show when the second one holds its first election.
     const part = this.#cluster.terms.get(fields.term ?? none)?.parts.get(wire.from)
     const beginsAgain = part?.hasFollowed && part.candidacy === undefined && fields.term === 1 && !fields.lastTerm
-    if (beginsAgain && this.#groups && wire.sentUs < firstFaultUs) this.#cluster.habits.beginsTwice = true
+    if (beginsAgain && this.#groups && wire.sentUs < firstFaultUs) this.#lateCandidates.add(wire.from)
   }
 
   /** If replies are also sent as requests, a response that says yes may only be a receipt. */
