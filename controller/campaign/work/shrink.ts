@@ -11,14 +11,14 @@ import { longestTimerMs, showing, tryPlans, withSeed } from '../../batch/try-pla
 import { realExample, simulatedExample } from '../../findings/example.ts'
 import { progressText, type Search } from '../../findings/shrink.ts'
 import type { FailedRun } from './failed-runs.ts'
-import type { Task, Turn } from './task.ts'
+import type { Part, Task, Turn } from './task.ts'
 
 const measuringTries = 20
 
 export const shrink: Task = {
   name: 'shrink',
   doing: 'shrinking',
-  isDue: (finding) => isSeen(finding) && isPoor(finding.example),
+  isDue: (finding, part) => isSeen(finding) && isPoor(finding.example) && !wasSearched(finding, part),
   // The faults of a real run that could not be carried out are rarely the reason, so it is stored as it is.
   isInstant: ({ outcome }, { mode, isQuick }) => isQuick || (mode === 'real' && outcome === 'harness'),
   async run(finding, turn) {
@@ -49,6 +49,12 @@ export const measure: Task = {
     const rate = { hits: hits.length, tries }
     return tries === 0 ? [] : [{ type: 'reproduced', signature, example: { ...example, rate } }]
   },
+}
+
+/** Whether this campaign had searched for the finding before it was resumed. */
+function wasSearched({ signature }: Finding, { results }: Part): boolean {
+  const before = results.earlier.find((each) => each.signature === signature)
+  return before?.sightings.at(-1)?.campaign === results.name && Boolean(before.example.rate?.tries)
 }
 
 async function fromSimulated(
