@@ -74,7 +74,11 @@ export function storeExample(
  * Stores the answer of `verify` if it is about the reproducer of a finding. An answer for other options says nothing
  * about those that campaigns use.
  */
-export function storeAnswer(root: string, reproducer: Reproducer, { answer, changes }: Verification): void {
+export function storeAnswer(
+  root: string,
+  reproducer: Reproducer,
+  { answer, changes }: Pick<Verification, 'answer' | 'changes'>,
+): void {
   if (answer === 'undecided' || reproducer.isFromFile || Object.keys(changes).length > 0) return
   const { signature } = reproducer.finding
   if (!isDeepStrictEqual(findingNamed(readFindings(root), signature)?.example.plan, reproducer.plan)) return

@@ -254,9 +254,10 @@ function logsAround(run: LoadedRun, timeUs: number): string[] {
 function seenLines({ sightings, example: { rate }, confirmation }: Finding): string[] {
   const hits = sightings.reduce((sum, sighting) => sum + sighting.hits, 0)
   const runs = sightings.reduce((sum, sighting) => sum + sighting.runs, 0)
+  const campaigns = sightings.filter((sighting) => sighting.runs > 0)
   const { symptoms } = sightings.findLast((sighting) => sighting.hits > 0) ?? {}
   return [
-    `- Seen in ${count(hits)} of ${plural(runs, 'run')} (${share(hits, Math.max(1, runs))}) of ${plural(sightings.length, 'campaign')}.`,
+    `- Seen in ${count(hits)} of ${plural(runs, 'run')} (${share(hits, Math.max(1, runs))}) of ${plural(campaigns.length, 'campaign')}.`,
     ...(symptoms ? [`- Symptoms in the runs of the last one: ${escapeMarkdown(symptomsText({ symptoms }))}.`] : []),
     ...(!rate?.tries
       ? []
