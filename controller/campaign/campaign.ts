@@ -27,10 +27,10 @@ import { longestTimerMs, nowOf } from '../batch/try-plans.ts'
 import { NotSimulated } from '../plan/parts.ts'
 import { isIsolated } from '../simulate/simulate.ts'
 import { annotate, showProgress, wrapped } from '../terminal/display.ts'
-import { Budget } from './budget.ts'
-import { CampaignFindings } from './campaign-findings.ts'
 import { ResponseTests } from './first-anomaly.ts'
 import { CampaignResults, type ResultsOptions } from './results.ts'
+import { Budget } from './work/budget.ts'
+import { CampaignFindings } from './work/campaign-findings.ts'
 import { type QueueOptions, WorkQueue } from './work/queue.ts'
 
 export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, QueueOptions {

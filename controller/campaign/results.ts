@@ -29,6 +29,7 @@ import type { PlannedRun, PlannedRuns } from '../batch/planned-runs.ts'
 import { numberOf } from '../plan/seed.ts'
 import { describeEnvironment } from '../run/environment.ts'
 import { CampaignCoverage } from './coverage.ts'
+import type { Results } from './work/task.ts'
 
 export interface ResultsOptions {
   /** The directory of the campaign, and that of the runs. */
@@ -51,12 +52,11 @@ export interface SummaryOptions {
   readonly codes?: readonly number[]
 }
 
-export class CampaignResults {
+export class CampaignResults implements Results {
   readonly #origin: CampaignOrigin
   /** What an earlier process has done of this campaign. */
   readonly #before: CampaignSummary | undefined
   readonly name: string
-  /** The findings as they were when this process began. */
   readonly earlier: readonly Finding[]
   canary: Canary | undefined
   /** Why the simulation was given up. Its failures until then still count. */
@@ -178,7 +178,6 @@ export class CampaignResults {
     return findingsOf({ ...this.soFar(), system, modes: keepGoing ? modes : [] }, known())
   }
 
-  /** Whether the stored run of this name is a run of the campaign, or a reproducer of an earlier one. */
   refersTo(name: string): boolean {
     return (
       this.earlier.some(({ example }) => example.run === name) ||

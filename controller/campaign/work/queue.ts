@@ -13,14 +13,13 @@ import { NotSimulated } from '../../plan/parts.ts'
 import { Interrupted } from '../../simulate/simulate.ts'
 import { showProgress } from '../../terminal/display.ts'
 import type { CampaignSettings } from '../../verify/options.ts'
-import type { Budget } from '../budget.ts'
-import type { CampaignFindings } from '../campaign-findings.ts'
-import type { CampaignResults } from '../results.ts'
+import type { Budget } from './budget.ts'
+import type { CampaignFindings } from './campaign-findings.ts'
 import { confirm, confirmByRun } from './confirm.ts'
 import { FailedRuns, storedAsItIs } from './failed-runs.ts'
 import { recheck, retest } from './retest.ts'
 import { measure, shrink } from './shrink.ts'
-import type { Part, Task, TaskName } from './task.ts'
+import type { Part, Results, Task, TaskName } from './task.ts'
 
 /** The most urgent task comes first. A recheck needs the old reproducer, which shrinking may replace. */
 const tasks: readonly Task[] = [confirmByRun, confirm, recheck, shrink, measure, retest]
@@ -38,7 +37,7 @@ export interface QueueOptions extends CampaignSettings, Pick<Trials, 'root' | 's
 
 /** The campaign for which a queue works. */
 interface Host {
-  readonly results: CampaignResults
+  readonly results: Results
   readonly findings: CampaignFindings
   /** Returns the line to print. */
   addRun(finished: FinishedRun): string | undefined

@@ -11,8 +11,8 @@ import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
 import { realRuns } from '../../batch/planned-runs.ts'
 import { planOf } from '../../planner/planner.ts'
 import { type FakeOutcome, fakeSystem } from '../../verify/fake-system.fixture.ts'
-import { Budget } from '../budget.ts'
 import { Campaign } from '../campaign.ts'
+import { Budget } from './budget.ts'
 
 let root = ''
 let nights = 0

@@ -1,11 +1,11 @@
 /** The work that a campaign does on a finding. A task makes tries, and returns what they showed as events. */
 import type { Mode } from '../../../cluster/system/runtime.ts'
-import type { Finding } from '../../../results/findings/finding.ts'
+import type { CampaignRun, Finding } from '../../../results/findings/finding.ts'
+import type { CampaignRuns } from '../../../results/findings/findings.ts'
 import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
 import type { FinishedRun } from '../../batch/finished-run.ts'
 import type { Trials } from '../../batch/try-plans.ts'
 import type { CampaignSettings } from '../../verify/options.ts'
-import type { CampaignResults } from '../results.ts'
 import type { FailedRuns } from './failed-runs.ts'
 
 export type TaskName = 'confirm by run' | 'confirm' | 'recheck' | 'shrink' | 'measure' | 'retest'
@@ -29,8 +29,21 @@ export interface Part {
   /** The campaign has no time limit, and ends with its first failure. */
   readonly isQuick: boolean
   readonly settings: CampaignSettings
-  readonly results: CampaignResults
+  readonly results: Results
   readonly failedRuns: FailedRuns
+}
+
+/** The results of the campaign so far, which tasks only read. */
+export interface Results {
+  readonly name: string
+  readonly finished: number
+  /** The findings as they were when this process began. */
+  readonly earlier: readonly Finding[]
+  runs(): CampaignRun[]
+  soFar(): CampaignRuns
+  findings(): Finding[]
+  /** Whether the stored run of this name is a run of the campaign, or a reproducer of an earlier one. */
+  refersTo(name: string): boolean
 }
 
 /** The means of one task. */

@@ -4,9 +4,9 @@
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Finding } from '../../results/findings/finding.ts'
-import { apply, type FindingEvent } from '../../results/findings/life-cycle.ts'
-import { readFindings, record } from '../../results/findings/store.ts'
+import type { Finding } from '../../../results/findings/finding.ts'
+import { apply, type FindingEvent } from '../../../results/findings/life-cycle.ts'
+import { readFindings, record } from '../../../results/findings/store.ts'
 
 export class CampaignFindings {
   readonly #root: string

@@ -1,8 +1,8 @@
 /** Divides the time of one part of a campaign between its runs and the work on its findings. */
 
-import type { Mode } from '../../cluster/system/runtime.ts'
-import { isIsolated } from '../simulate/simulate.ts'
-import type { TaskName } from './work/task.ts'
+import type { Mode } from '../../../cluster/system/runtime.ts'
+import { isIsolated } from '../../simulate/simulate.ts'
+import type { TaskName } from './task.ts'
 
 /** The most time for shrinking, retesting or confirming one finding. */
 const mostMs = { sim: 20_000, real: 300_000 }
