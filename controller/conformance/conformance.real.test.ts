@@ -32,8 +32,9 @@ describe.concurrent.each(Object.entries(faultSets))('%s', (workload, faults) => 
   test(`single-copy is valid under ${faults.join(', ')}, and each fault takes effect`, options, async () => {
     // A valid run needs 50 responses. On a busy machine, each client may get only one before the first fault.
     const settings = { durationMs: 6_000, opTimeoutMs: 3_000, clients: 80, workloadOptions: { rate: 3 } }
-    const { outcome } = await run({ seed: '1', system: 'single-copy', workload, faults, ...settings })
-    expect([outcome.verdict, outcome.outcome, outcome.cause]).toEqual([
+    // This seed plays the other faults before the node dies, so their effect does not depend on a quick restart.
+    const { outcome } = await run({ seed: '9', system: 'single-copy', workload, faults, ...settings })
+    expect([outcome.verdict, outcome.outcome, outcome.cause], outcome.cause).toEqual([
       'valid',
       'valid',
       expect.stringContaining('single copy'),
