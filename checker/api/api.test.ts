@@ -132,7 +132,7 @@ describe('time', () => {
   })
 })
 
-test('progress is reported at most once every 65,536 configurations and operations', () => {
+test('progress is reported at most once every 65,536 configurations and operations', { tags: ['slow'] }, () => {
   const operations = Array.from({ length: 300 }, (_, key) =>
     Array.from({ length: 1000 }, (_, i) => write(key * 1000 + i, i, 2 * i, 2 * i + 1, `k${key}`)),
   ).flat()

@@ -75,7 +75,7 @@ describe('the page', () => {
     expect(page).toMatch(/<b>p1<\/b>.*title="new leader: n2"/)
   })
 
-  test('of a large history shows only the operations near the core', () => {
+  test('of a large history shows only the operations near the core', { tags: ['slow'] }, () => {
     const many = Array.from({ length: 5000 }, (_, i) => write(i, i, i * 10, i * 10 + 5))
     const page = pageOf([...many, read(5001, 2000, 30_002, 30_004)])
     expect(page).toContain('300 of 5001')

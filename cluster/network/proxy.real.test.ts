@@ -111,7 +111,7 @@ test('bytes and the end of a connection pass in both directions independently', 
   expect(await textOf(client)).toBe('answer')
 })
 
-test('a slow reader slows its sender down, and no byte is lost', async () => {
+test('a slow reader slows its sender down, and no byte is lost', { tags: ['slow'] }, async () => {
   const client = dial()
   const upstream = await connectionAtNode()
   upstream.pause()

@@ -52,7 +52,9 @@ test('runs that have begun are finished after a stop', { tags: ['slow'] }, async
   expect(seen.toSorted()).toEqual(given.toSorted())
 })
 
-test('if a simulation crashes, the error contains its seed, its cause and the command that repeats it', async () => {
+test('if a simulation crashes, the error contains its seed, its cause and the command that repeats it', {
+  tags: ['slow'],
+}, async () => {
   const run = short.planned('seed 1')
   const broken = { ...run, plan: { ...run.plan, workload: { name: 'no-such-workload', options: {} } } }
   const seen: FinishedRun[] = []

@@ -136,7 +136,9 @@ async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
   return timeouts
 }
 
-test('a campaign stops drawing a timeout that the system does not meet, and its commands say so', async () => {
+test('a campaign stops drawing a timeout that the system does not meet, and its commands say so', {
+  tags: ['slow'],
+}, async () => {
   const timeouts = await timeoutsOfSlowSystem({})
   expect(timeouts.map(({ ms }) => ms).sort((a, b) => a - b)).toEqual([150, 300, 300, 300, 1000, 1000, 1000, 1000, 1000])
   expect(timeouts.filter(({ isInCommand }) => isInCommand)).toHaveLength(2)

@@ -67,7 +67,7 @@ test('a scenario that few runs can play still gets its turns after its first one
   expect(Math.min(...times)).toBeGreaterThanOrEqual(5)
 })
 
-test('a resumed campaign keeps its counts, and does not ask again for what it has', () => {
+test('a resumed campaign keeps its counts, and does not ask again for what it has', { tags: ['slow'] }, () => {
   const dir = newDir()
   imagined({}, 14, { dir })
   const { runs, summary } = imagined({}, 1, { dir })

@@ -28,7 +28,7 @@ const shared = sharedProcess(cwd)
 afterAll(shared.end)
 const typed = (args: readonly string[]) => shared.typed(...args)
 
-test('control characters in a text of others are shown and not sent to the terminal', async () => {
+test('control characters in a text of others are shown and not sent to the terminal', { tags: ['slow'] }, async () => {
   const { err } = await typed(['replay', 'a\u009b2J', '--times', '\u001b]0;title'])
   expect(err).toContain('␛]0;title')
   expect((await typed(['report', 'a\u009b2J'])).err).toContain('a⟨U+009B⟩2J')

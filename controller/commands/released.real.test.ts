@@ -13,6 +13,7 @@ import { type Recovered, Storage } from '../../cluster/raft-kv/node/storage.ts'
 import { run as runOnce } from '../../index.ts'
 import { type Site, serving } from '../../results/serve/serving.fixture.ts'
 import { listRuns } from '../../results/store/load.ts'
+import { sampled } from '../../scripts/case-count.ts'
 import { readDefinition, realRuns } from '../batch/planned-runs.ts'
 import { CampaignResults } from '../campaign/results.ts'
 import { sharedProcess } from '../fixtures/launch.ts'
@@ -82,7 +83,7 @@ describe.each(archives)('what the archive %s holds', (archive) => {
     }
   })
 
-  test('gives the same reports again, and the same runs', async () => {
+  test('gives the same reports again, and the same runs', sampled(archives.indexOf(archive)), async () => {
     for (const run of runs) {
       const [summary, text] = [summaryOf(run), read(run, 'report.txt')]
       const wasRewound =
@@ -165,7 +166,7 @@ async function expectFindings({ project, command }: ReturnType<typeof projectOf>
   }
 }
 
-describe('the project that 4cf280b has left', () => {
+describe('the project that 4cf280b has left', { tags: ['slow'] }, () => {
   const left = projectOf('4cf280b')
   const { project, typedThere, command, runNamed } = left
   const eventsIn = (dir: string) => readFileSync(join(dir, 'history.jsonl'), 'utf8').split('\n').slice(1)
@@ -358,55 +359,59 @@ describe.each([
     valid: '20261226-234144-register-flawed-v2-plain-36',
     illegal: '20261226-234600-register-follower-local-read-try-58',
   },
-])('other programs for $release find', ({ bug, campaign = 'two-bugs', file, illegal, release, valid }) => {
-  const shapes: Readonly<Record<string, object>> = jsonIn(released, file)
-  const root = join(cwd, `served-${release}`)
-  const runs = join(root, 'runs')
-  let site: Site
-  beforeAll(async () => {
-    unpacked(release, root)
-    site = await serving(runs, join(root, 'campaigns'))
-  })
-  afterAll(() => site.close())
-  const get = (path: string) => fetch(new URL(path, site.serving.url), { redirect: 'manual' })
-  const expectShape = (name: string, text: string) => {
-    expect(shapes).toHaveProperty([name])
-    expect(shapeOf(JSON.parse(text))).toMatchObject(shapes[name]!)
-  }
-
-  test('the fields of check --json, runs --json and /runs.json', async () => {
-    expectShape('check --json', (await typed('check', '--json', join(runs, illegal, 'history.jsonl'))).out)
-    expectShape('runs --json', (await typed('runs', '--json', '--root', runs)).out)
-    expectShape('runs --json', await (await get('/runs.json')).text())
-  })
-
-  test('the fields of the files of a simulated failure', async () => {
-    await typed('simulate', '--plan', join(runs, illegal, 'plan.json'), '--root', join(root, 'again'))
-    for (const file of Object.keys(shapes).filter((name) => name.endsWith('.json'))) {
-      expectShape(file, readFileSync(join(root, 'again', 'latest', file), 'utf8'))
+])(
+  'other programs for $release find',
+  { tags: ['slow'] },
+  ({ bug, campaign = 'two-bugs', file, illegal, release, valid }) => {
+    const shapes: Readonly<Record<string, object>> = jsonIn(released, file)
+    const root = join(cwd, `served-${release}`)
+    const runs = join(root, 'runs')
+    let site: Site
+    beforeAll(async () => {
+      unpacked(release, root)
+      site = await serving(runs, join(root, 'campaigns'))
+    })
+    afterAll(() => site.close())
+    const get = (path: string) => fetch(new URL(path, site.serving.url), { redirect: 'manual' })
+    const expectShape = (name: string, text: string) => {
+      expect(shapes).toHaveProperty([name])
+      expect(shapeOf(JSON.parse(text))).toMatchObject(shapes[name]!)
     }
-  })
 
-  test('the fields of the stream of a run', async () => {
-    const text = await (await get(`/runs/${valid}/live`)).text()
-    expectShape('live', /^data: (.*)/.exec(text)?.[1] ?? '')
-    expect(text).toMatch(/\n\nevent: over\ndata: {}\n\n$/)
-  })
+    test('the fields of check --json, runs --json and /runs.json', async () => {
+      expectShape('check --json', (await typed('check', '--json', join(runs, illegal, 'history.jsonl'))).out)
+      expectShape('runs --json', (await typed('runs', '--json', '--root', runs)).out)
+      expectShape('runs --json', await (await get('/runs.json')).text())
+    })
 
-  test.each([
-    ['/', 'text/html', valid],
-    ['/campaigns/', 'text/html', campaign],
-    [`/campaigns/${campaign}/`, 'text/html', 'raft-kv/illegal/'],
-    [`/campaigns/${campaign}/summary.json`, 'application/json', '"faultline-campaign-summary": 1'],
-    [`/runs/${illegal}/`, 'text/html', bug],
-    [`/runs/${illegal}/report.html`, 'text/html', bug],
-    [`/runs/${valid}/history.jsonl`, 'text/plain', '"faultline-history":1'],
-    [`/runs/${valid}/live`, 'text/event-stream', '"isOver":true'],
-    [`/runs/${valid}/archive.tar.gz`, 'application/gzip', '\x1f'],
-    [`/compare?run=${valid}&run=${illegal}`, 'text/html', /Two runs compared.*ok read, median.*×.*system\.bug/s],
-  ])('the route %s', async (path, type, part) => {
-    const response = await get(path)
-    expect([response.status, response.headers.get('content-type')?.split(';')[0]]).toEqual([200, type])
-    expect(await response.text()).toMatch(part)
-  })
-})
+    test('the fields of the files of a simulated failure', async () => {
+      await typed('simulate', '--plan', join(runs, illegal, 'plan.json'), '--root', join(root, 'again'))
+      for (const file of Object.keys(shapes).filter((name) => name.endsWith('.json'))) {
+        expectShape(file, readFileSync(join(root, 'again', 'latest', file), 'utf8'))
+      }
+    })
+
+    test('the fields of the stream of a run', async () => {
+      const text = await (await get(`/runs/${valid}/live`)).text()
+      expectShape('live', /^data: (.*)/.exec(text)?.[1] ?? '')
+      expect(text).toMatch(/\n\nevent: over\ndata: {}\n\n$/)
+    })
+
+    test.each([
+      ['/', 'text/html', valid],
+      ['/campaigns/', 'text/html', campaign],
+      [`/campaigns/${campaign}/`, 'text/html', 'raft-kv/illegal/'],
+      [`/campaigns/${campaign}/summary.json`, 'application/json', '"faultline-campaign-summary": 1'],
+      [`/runs/${illegal}/`, 'text/html', bug],
+      [`/runs/${illegal}/report.html`, 'text/html', bug],
+      [`/runs/${valid}/history.jsonl`, 'text/plain', '"faultline-history":1'],
+      [`/runs/${valid}/live`, 'text/event-stream', '"isOver":true'],
+      [`/runs/${valid}/archive.tar.gz`, 'application/gzip', '\x1f'],
+      [`/compare?run=${valid}&run=${illegal}`, 'text/html', /Two runs compared.*ok read, median.*×.*system\.bug/s],
+    ])('the route %s', async (path, type, part) => {
+      const response = await get(path)
+      expect([response.status, response.headers.get('content-type')?.split(';')[0]]).toEqual([200, type])
+      expect(await response.text()).toMatch(part)
+    })
+  },
+)

@@ -13,7 +13,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(cwd, { recursive: true }))
 
-test('an invalid option exits with 254', async () => {
+test('an invalid option exits with 254', { tags: ['slow'] }, async () => {
   const { exitCode, stderr } = await launch(['runs', '--outcome', 'fine'], { cwd })
   expect(exitCode).toBe(254)
   expect(stderr).toContain('valid, illegal')

@@ -6,7 +6,9 @@ import { planOf } from '../planner/planner.ts'
 import { simulateHere } from '../simulate/simulate-here.ts'
 
 export function recordingTest(name: string, options: Omit<PlanOptions, 'seed'>): void {
-  test(`the messages of ${name} are reported in order, and recording them does not change a run`, async () => {
+  test(`the messages of ${name} are reported in order, and recording them does not change a run`, {
+    tags: ['slow'],
+  }, async () => {
     const small = { durationMs: 4000, clients: 1, workloadOptions: { rate: 3, keys: 1 }, faults: ['kill'] }
     const plan = planOf({ ...small, ...options, seed: 'v2-plain-1', isSimulated: true })
     const wire = new WireLog()

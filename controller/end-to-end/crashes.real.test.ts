@@ -60,7 +60,7 @@ test('a crash before the clients begin is a failure of the system, with its erro
   expect(stdout).toMatch(/The log of n1 ends with:\n.*at Server\.serve/s)
 })
 
-test('a program that cannot start is an error of the setup', async () => {
+test('a program that cannot start is an error of the setup', { tags: ['slow'] }, async () => {
   const { outcome } = await run("import 'no-such-package'")
   expect([outcome?.outcome, outcome?.setupError?.kind]).toEqual(['harness', 'start'])
 })

@@ -54,10 +54,9 @@ async function put(url: string, value: string): Promise<void> {
 }
 
 describe.each(['raft-kv', 'single-copy'])('%s', (program) => {
-  const testOf = (title: string, run: () => Promise<void>) =>
-    test(title, { tags: program === 'raft-kv' ? [] : ['slow'] }, run)
+  const options = { tags: program === 'raft-kv' ? [] : ['slow'] }
 
-  testOf('serves as a single node, and still has all acknowledged writes after a restart', async () => {
+  test('serves as a single node, and still has all acknowledged writes after a restart', options, async () => {
     const first = await started(['--program', program])
     await put(`${first.url}/kv/greeting`, 'hello')
     expect(await request(`${first.url}/kv/greeting/append`, 'POST', { value: ' world' })).toEqual([200, { version: 2 }])
@@ -87,7 +86,9 @@ describe.each(['raft-kv', 'single-copy'])('%s', (program) => {
     expect(await second.stop('SIGTERM')).toBe(0)
   })
 
-  testOf('refuses to start on a damaged file, reports the file and the place, and exits with 1', async () => {
+  test('refuses to start on a damaged file, reports the file and the place, and exits with 1', {
+    tags: ['slow'],
+  }, async () => {
     const node = await started(['--program', program])
     await put(`${node.url}/kv/a`, 'first')
     await put(`${node.url}/kv/a`, 'second')

@@ -4,7 +4,9 @@ import { plansOfCommand } from '../planner/commands.fixture.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { withResponders } from './responses.ts'
 
-test('a simulated black box with retries is judged with the node that responded, and not the paused one that was asked', async () => {
+test('a simulated black box with retries is judged with the node that responded, and not the paused one that was asked', {
+  tags: ['slow'],
+}, async () => {
   const run = await runSimulated(
     plansOfCommand(
       'simulate --system raft-kv-blind --sessions 1000 --faults pause:leader --time 8 --seed 1'.split(' '),

@@ -55,7 +55,9 @@ test('each run draws what the definition leaves open, and some runs have no scen
   expect(valuesOf(plans, ({ scenarios }) => scenarios === undefined)).toEqual([false, true])
 })
 
-test('an operation that the defaults make rare has its usual weight in half of the runs, unless it is switched off', () => {
+test('an operation that the defaults make rare has its usual weight in half of the runs, unless it is switched off', {
+  tags: ['slow'],
+}, () => {
   const weights = (more: string, workloadOptions = {}) =>
     valuesOf(
       plansOf({ system: yaml(more), workload: 'register', workloadOptions }),

@@ -197,6 +197,7 @@ test.each([
   ['stuck', 38, false, ['n1', 'n2', 'n3']],
 ])(
   'nodes that return 50 s after a heal are %s: cut of %d s, by a firewall: %s',
+  { tags: ['slow'] },
   (expected, seconds, isByFirewall, late) => {
     const { outcome, cause } = run(() => ({
       ...{ workload: 'g-set', cut: { seconds, isByFirewall } },

@@ -44,18 +44,21 @@ const faultline = (...words: string[]) =>
   })
 
 describe('the verdict', () => {
-  test.each([
+  for (const [store, systemOptions, faults, expected] of [
     ['primary', {}, ['power:all', 'kill', 'pause', 'clock'], 'valid'],
     ['primary', { quirk: 'unsynced' }, ['power:all'], 'illegal'],
     ['primary', { quirk: 'unsynced' }, ['kill:n1'], 'valid'],
     ['primary', { quirk: 'early-crash' }, [], 'node-crash'],
     ['raft', {}, ['partition', 'pause', 'weather:slow'], 'valid'],
     ['raft', { bugs: 'local-read' }, ['partition'], 'illegal'],
-  ])('of %s with %j and the faults %j is %s', async (store, systemOptions, faults, expected) => {
-    const { outcome } = await simulate(join(stores, `${store}.yaml`), { systemOptions, faults, faultLengthMs: 1200 })
-    expect(outcome.outcome, outcome.cause).toBe(expected)
-    expect(outcome.faults.tookEffect > 0).toBe(faults.length > 0)
-  })
+  ] as const) {
+    const title = `of ${store} with ${JSON.stringify(systemOptions)} and the faults [${faults}] is ${expected}`
+    test(title, { tags: store === 'raft' ? ['slow'] : [] }, async () => {
+      const { outcome } = await simulate(join(stores, `${store}.yaml`), { systemOptions, faults, faultLengthMs: 1200 })
+      expect(outcome.outcome, outcome.cause).toBe(expected)
+      expect(outcome.faults.tookEffect > 0).toBe(faults.length > 0)
+    })
+  }
 
   test.each([
     'disk:slow:n1',
@@ -63,13 +66,15 @@ describe('the verdict', () => {
     'disk:error:n1',
     'crash-point:before-sync:n1',
     'crash-point:before-write:n1',
-  ])('of a correct store is valid after %s has taken effect', async (fault) => {
+  ])('of a correct store is valid after %s has taken effect', { tags: ['slow'] }, async (fault) => {
     const { outcome } = await simulate(join(stores, 'primary.yaml'), { faults: [fault], faultLengthMs: 1200 })
     expect([outcome.outcome, outcome.faults.tookEffect > 0], outcome.cause).toEqual(['valid', true])
   })
 })
 
-test('a definition in YAML names a file that decodes its messages, and an exception there is only a note', async () => {
+test('a definition in YAML names a file that decodes its messages, and an exception there is only a note', {
+  tags: ['slow'],
+}, async () => {
   const directory = mkdtempSync(join(root, 'store-'))
   const definition = join(directory, 'raft.yaml')
   cpSync(join(stores, 'raft.mjs'), join(directory, 'raft.mjs'))
@@ -143,12 +148,14 @@ test('nodes can destroy their HTTP/2 sessions while these write', { tags: ['slow
   expect(outcome.outcome, outcome.cause).toBe('valid')
 })
 
-test('earlier runs in the same process do not change a run', async () => {
+test('earlier runs in the same process do not change a run', { tags: ['slow'] }, async () => {
   const digest = async () => (await simulate(join(stores, 'raft.yaml'), { faults: [], durationMs: 2000 })).digest
   expect(await digest()).toBe(await digest())
 })
 
-test('a store that takes each chunk for one message fails only if segments are split, and a note says so', async () => {
+test('a store that takes each chunk for one message fails only if segments are split, and a note says so', {
+  tags: ['slow'],
+}, async () => {
   const system = primaryWith(
     (code) => `${code}const net = process.getBuiltinModule('net')
       if (leads) net.createServer((socket) => socket.on('data', (chunk) => JSON.parse(chunk))).listen(7000)

@@ -67,7 +67,7 @@ test('a campaign writes the same summaries with one thread and with two, and ref
   expect(again).toMatchObject([refused, refused])
 })
 
-describe('a campaign with a known bug', () => {
+describe('a campaign with a known bug', { tags: ['slow'] }, () => {
   const root = 'stops'
   const bugged = '--plain --bug leader-local-read --time 10 --first-seed 7 --runs 5 --jobs 1 --name bugged'.split(' ')
   const campaign = typed('simulate', ...bugged, '--root', root)
@@ -155,7 +155,7 @@ test('after Ctrl-C a campaign finishes its current runs and prints its report, b
   expect([exitCode, Number(next)]).toEqual([2, Number(runs) + 1])
 })
 
-test('a seed gives the same events in every process', async () => {
+test('a seed gives the same events in every process', { tags: ['slow'] }, async () => {
   const digests = new Set<string>()
   for (let seed = 1; seed <= caseCount(16); seed++) {
     const { out } = await typed('simulate', '--seed', `${seed}`, '--time', '2', '--root', 'same')
@@ -182,7 +182,7 @@ test('for a single seed the whole report is printed, with the fingerprint of its
   expect(environment).toMatchObject({ mode: 'sim', repeat })
 })
 
-test('with --plan, the plan in the file is simulated unchanged', async () => {
+test('with --plan, the plan in the file is simulated unchanged', { tags: ['slow'] }, async () => {
   const plan = planOf({ seed: '2', bug: 'leader-local-read', durationMs: 10_000 })
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify(plan))
   const { outcome, cause } = (await runSimulated(plan)).outcome

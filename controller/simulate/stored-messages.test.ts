@@ -32,7 +32,9 @@ async function findFailing(): Promise<{ plan: Plan; run: SimulatedRun }> {
 
 const options = () => ({ root, command: 'faultline simulate', repeat: 'faultline simulate --seed 1' })
 
-test('the messages around a failure are stored, on the history’s clock and in order, and the page shows them', async () => {
+test('the messages around a failure are stored, on the history’s clock and in order, and the page shows them', {
+  tags: ['slow'],
+}, async () => {
   const { plan, run } = await failing()
   const { dir } = await storeSimulated(plan, run, options())
   const loaded = readRun(dir)

@@ -61,7 +61,7 @@ test.each(['eio', 'enospc'] as const)(
   },
 )
 
-test('a paused node with a slow disk is reported as paused, and as resumed', async () => {
+test('a paused node with a slow disk is reported as paused, and as resumed', { tags: ['slow'] }, async () => {
   const { disk, pause } = run.system.controls
   disk?.slow('n1', 10_000)
   await run.event('disk-broken')

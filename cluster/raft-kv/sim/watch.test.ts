@@ -29,13 +29,17 @@ function run(seed: number, isWatched: boolean, encodesMessages = false) {
   return { trace, seen, events: cluster.events }
 }
 
-test.each([false, true])('observing the messages does not change a run (messages as text: %j)', (encodes) => {
-  for (const seed of [1, 2, 3]) {
-    const watched = run(seed, true, encodes)
-    expect(watched.trace).toEqual(run(seed, false, encodes).trace)
-    expect(watched.seen.length).toBeGreaterThan(500)
-  }
-})
+test.each([false, true])(
+  'observing the messages does not change a run (messages as text: %j)',
+  { tags: ['slow'] },
+  (encodes) => {
+    for (const seed of [1, 2, 3]) {
+      const watched = run(seed, true, encodes)
+      expect(watched.trace).toEqual(run(seed, false, encodes).trace)
+      expect(watched.seen.length).toBeGreaterThan(500)
+    }
+  },
+)
 
 test('every message is reported with its fate', () => {
   const { seen, events } = run(1, true)

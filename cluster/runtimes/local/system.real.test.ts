@@ -47,6 +47,7 @@ describe('links to clients', () => {
     ['answers', { from: 'n1', to: 'clients' }, 1],
   ] as const)(
     'calls time out while the %s are cut; before the heal they take effect only if the answers are cut',
+    { tags: ['slow'] },
     async (_, link, effect) => {
       const run = makeRun({ nodes: ['n1'], links: 'clients' })
       try {

@@ -100,7 +100,9 @@ export default {
   expect([exitCode, stdout]).toEqual([3, expect.stringContaining('n2 did not respond to reads. A run would be stuck')])
 })
 
-test('a mistake in a definition is named, without advice to type the same command again', async () => {
+test('a mistake in a definition is named, without advice to type the same command again', {
+  tags: ['slow'],
+}, async () => {
   writeFileSync(join(root, 'typo.yaml'), 'ports: { http: both }\nstart: ls\nopertions: {}\n')
   const { stderr } = await launch(['check-system', './typo.yaml'], { cwd: root })
   expect(stderr).toContain("did you mean 'operations'?")

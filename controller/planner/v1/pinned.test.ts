@@ -1,8 +1,10 @@
 /** The seeds of 0.2.0 give the plans and the simulated runs that they gave there. Never edit the stored hashes. */
+
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/system/runtime.ts'
+import { sampled } from '../../../scripts/case-count.ts'
 import { runSimulated } from '../../simulate/simulate.ts'
 import { plansOfCommand } from '../commands.fixture.ts'
 import { planOf } from '../planner.ts'
@@ -15,9 +17,10 @@ const { hashes, optionNames } = stored('plans.json')
 
 const bySystem = Map.groupBy(Object.keys(hashes), (command) => /--system (\S+)/.exec(command)?.[1] ?? 'known bugs')
 
-test.for([...bySystem])('the plans of %s are those of 0.2.0', ([, commands]) => {
-  expect(commands.filter((command) => hashOfPlans(withSeeds(command), optionNames) !== hashes[command])).toEqual([])
-})
+for (const [row, [system, commands]] of [...bySystem].entries())
+  test(`the plans of ${system} are those of 0.2.0`, system.endsWith('.yaml') ? {} : sampled(row), () => {
+    expect(commands.filter((command) => hashOfPlans(withSeeds(command), optionNames) !== hashes[command])).toEqual([])
+  })
 
 test('seeds without scenarios give the plans of version 0.1.0', () => {
   const plans = Array.from({ length: 50 }, (_none, seed) =>
