@@ -32,8 +32,8 @@ await installPackages()
 await installMongodb()
 rmSync('.cache', { recursive: true, force: true })
 const checked = await sh`npm run check`
-const guests = await Promise.all(otherNodes.map(testSimulationOn))
-const example = await sh`npm run example`
+// The example mostly waits, which leaves the processors to the simulations.
+const [example, ...guests] = await Promise.all([sh`npm run example`, ...otherNodes.map(testSimulationOn)])
 // The correct nodes under all faults, and three known bugs, three runs of each. A run needs about a third of a core.
 const zoo = await Promise.all(
   ['none', 'vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote'].map(
