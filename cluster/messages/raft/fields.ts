@@ -33,6 +33,8 @@ export interface Fields {
   otherNumber: number | undefined
   /** A field without a role is a boolean, which may be inverted, or a word such as `rejected`. */
   mayRefuse: boolean
+  /** The path of a term or an index such as `"1a"`, which shows that `"20"` is not twenty. */
+  hexadecimal: string | undefined
   /** The first fields without a role. */
   readonly unread: Unread[]
   /** The number of objects that have a term together with a position, entries or an answer. */
@@ -202,6 +204,8 @@ function betterOf(one: Path, other: Path): Path | undefined {
 
 function leaveUnread(path: Path, value: unknown, fields: Fields): void {
   fields.mayRefuse ||= typeof value === 'boolean' || (typeof value === 'string' && refusals.test(value))
+  if (path.role && typeof value === 'string' && /(term|index)$/i.test(path.role) && /^\d*[a-f]$/i.test(value))
+    fields.hexadecimal = path.text
   const number = wholeNumber(value)
   const highest = path.mentionsCommit ? 'otherCommit' : 'otherNumber'
   if (number !== undefined) fields[highest] = Math.max(number, fields[highest] ?? number)
@@ -262,6 +266,7 @@ function noFields(): Fields {
     otherCommit: none,
     otherNumber: none,
     mayRefuse: false,
+    hexadecimal: none,
     unread: [],
     messageCount: 0,
   }

@@ -118,6 +118,8 @@ export class Habits {
   hasPrevious = false
   hasEntries = false
   hasEntryTerms = false
+  /** An append did not begin with an entry of its previous term. Some stores send the previous entry first. */
+  omitsPreviousEntry = false
   /** An append followed an entry, or had a part that may hold entries. */
   hasLog = false
   /** A vote request had an index, and one named the term of an entry without an index. */
@@ -194,7 +196,8 @@ export class Assumptions {
           this.#unconfirmed('appends') ??
           unless(habits.hasPrevious, 'no previous position was recognized', 'prevIndex', 'prevTerm') ??
           unless(habits.hasEntries || habits.hasLog, 'no leader sent an entry') ??
-          unless(habits.hasEntries, 'no entry was recognized', 'entries')
+          unless(habits.hasEntries, 'no entry was recognized', 'entries') ??
+          unless(habits.omitsPreviousEntry, 'each append seems to begin with a copy of its previous entry')
         )
       case 'last-position':
         return unless(

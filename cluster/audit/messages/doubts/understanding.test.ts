@@ -15,6 +15,7 @@ test.each<[string, unknown]>([
   ['JSON in a string', { payload: JSON.stringify(append) }],
   ['packed entries', { ...append, entries: btoa('eight entries') }],
   ['entries by term', { ...append, entries: ['1', '2345678'].map(([...commands]) => ({ term: 1, commands })) }],
+  ['a hexadecimal index', { ...append, prevLogIndex: 'c' }],
   ['a transfer of state', { type: 'StateTransfer', term: 1, upTo: 20, data: { k: 1 } }],
   ['a snapshot without a term', { upTo: 20, data: { k: 1 } }],
   ['the number of a chunk', { type: 'SnapshotTransfer', term: 1, chunk: { index: 0 }, upTo: 20 }],
@@ -49,6 +50,15 @@ test.each<[string, (s: Script) => unknown]>([
     broken: [{ rule: 'accepted-without-previous-entry' }],
     switchedOff: [],
   })
+})
+
+test('appends that begin with their previous entry accuse no follower', () => {
+  const s = new Script()
+  s.answer(s.ask('n1', 'n2', 1, '0/0'))
+  s.answer(s.append('n1', 'n2', { term: 1, prev: '0/0', entries: [0, 1] }))
+  s.answer(s.append('n1', 'n2', { term: 1, prev: '1/1', entries: [1, 1] }))
+  expect(rulesOf(s)).toEqual([])
+  expect(s.audit.result().switchedOff.map(({ why }) => why)).toContainEqual(expect.stringContaining('previous entry'))
 })
 
 test('a snapshot with an unknown index excuses no later commit', () => {

@@ -44,6 +44,10 @@ export class Understanding {
     const message = read.kind === 'append' && !this.#isOfLeader(read) ? this.#reader.retract(read) : read
     const { fields, isOpaque, isYes, kind, wire } = message
     if (isOpaque) this.#opaque(message)
+    if (fields.hexadecimal !== undefined && (isOpaque || kind !== 'other')) {
+      const why = `the numbers in ${fields.hexadecimal} are not decimal`
+      this.#cluster.assumptions.end('terms', { why, fix: { decodes: true } })
+    }
     if (kind === 'other') return message
     this.inGroup('field', fields.group)
     this.#groups?.sent(message)
