@@ -18,6 +18,16 @@ test('a secret is masked in each form in which programs print it', () => {
   expect(maskedBytes(Buffer.from(`ü ${secret}\0`)).toString()).toBe(`ü ${'*'.repeat(13)}\0`)
 })
 
+test.each(['\n', '\r\n', '\n    ', '\\n'])('a secret is masked in Base64 that is wrapped with %j', (lineBreak) => {
+  use('WRAPPED', 'a wrapped>>>phrase')
+  const whole = btoa('me:a wrapped>>>phrase')
+  for (let at = 5; at < whole.length; at++) {
+    const text = whole.slice(0, at) + lineBreak + whole.slice(at)
+    expect(masked(text)).toBe('bWU6{env.WRAPPED|base64}')
+    expect(maskedBytes(Buffer.from(text)).toString()).toBe('bWU6'.padEnd(text.length, '*'))
+  }
+})
+
 test.each(['base64', 'base64url'] as const)(
   'a secret is masked at each alignment in %s of a longer string',
   (encoding) => {

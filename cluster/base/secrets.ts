@@ -10,10 +10,14 @@ import { UsageError } from './usage.ts'
 const secrets = new Map<string, string>()
 /** The same for each form in which a program may print a secret. */
 const spellings = new Map<string, string>()
+/** The same for the spellings in Base64, which `base64`, MIME and PEM wrap into lines. */
+const wrappable = new Map<string, string>()
 let textPattern: RegExp | undefined
 
 /** Shorter values occur by chance inside other words. */
 const shortestInWord = 6
+/** Keeps the pattern of a wrapped spelling small. */
+const longestWrappable = 256
 
 /** Begins the names of the variables that hold secrets which the user wrote out. */
 const ownPrefix = 'FAULTLINE_'
@@ -41,7 +45,10 @@ export function addSecret(value: string, placeholder: string): void {
   secrets.set(value, placeholder)
   for (const spelling of spellingsOf(value)) if (!isTooCommon(spelling)) spellings.set(spelling, placeholder)
   const encoded = placeholder.replace(/^(\{env\.\w+)\}$/, '$1|base64}')
-  for (const part of spellingsOf(value).flatMap(base64PartsOf)) spellings.set(part, encoded)
+  for (const part of spellingsOf(value).flatMap(base64PartsOf)) {
+    spellings.set(part, encoded)
+    if (part.length <= longestWrappable) wrappable.set(part, encoded)
+  }
   textPattern = undefined
   if (encoded !== placeholder) addSecret(Buffer.from(value).toString('base64'), encoded)
 }
@@ -54,14 +61,16 @@ export function knownSecrets(): readonly (readonly [value: string, placeholder: 
 export function masked(text: string): string {
   textPattern ??= patternOf([...spellings.keys()])
   const known = spellings.size === 0 ? text : text.replace(textPattern, (found) => spellings.get(found) ?? found)
-  return replacePasswords(known, () => 'PASSWORD')
+  const unwrapped = replaceWrapped(known, (_found, placeholder) => placeholder)
+  return replacePasswords(unwrapped, () => 'PASSWORD')
 }
 
 /** Overwrites each secret and password with asterisks, so that all other bytes stay in place. */
 export function maskedBytes(bytes: Buffer): Buffer {
   const stars = (found: string): string => (found.startsWith('{env.') ? found : '*'.repeat(found.length))
   const pattern = patternOf([...spellings.keys()].map((spelling) => Buffer.from(spelling).toString('latin1')))
-  return Buffer.from(replacePasswords(bytes.toString('latin1').replace(pattern, stars), stars), 'latin1')
+  const known = replaceWrapped(bytes.toString('latin1').replace(pattern, stars), stars)
+  return Buffer.from(replacePasswords(known, stars), 'latin1')
 }
 
 /** Masks the text of a definition in YAML or JSON: its passwords, and the values of fields with the name of a secret. */
@@ -176,6 +185,20 @@ function base64PartsOf(value: string): string[] {
       bytes.toString(encoding).slice(Math.ceil((offset * 4) / 3), Math.floor((bytes.length * 4) / 3))
     return [partIn('base64'), partIn('base64url'), encodeURIComponent(partIn('base64'))]
   })
+}
+
+/** A line break with its indentation, also as JSON escapes it. */
+const lineBreak = /(?:\r?\n|(?:\\r)?\\n)[ \t]*/g
+
+/** Replaces Base64 that continues on the next line. Its pattern is slow to compile, so a plain search comes first. */
+function replaceWrapped(text: string, replace: (found: string, placeholder: string) => string): string {
+  const joined = wrappable.size === 0 ? text : text.replace(lineBreak, '')
+  if (joined.length === text.length) return text
+  const present = [...wrappable].filter(([part]) => joined.includes(part)).sort(([a], [b]) => b.length - a.length)
+  return present.reduce((current, [part, placeholder]) => {
+    const pattern = [...part].map((letter) => `[${letter}]`).join(`(?:${lineBreak.source})?`)
+    return current.replace(new RegExp(pattern, 'g'), (found) => replace(found, placeholder))
+  }, text)
 }
 
 /**
