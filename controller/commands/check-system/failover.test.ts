@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Reply } from '../../../cluster/system/operation.ts'
 import type { NodeId, System } from '../../../cluster/system/system.ts'
-import { fittingPace, measureFailover, recommend } from './failover.ts'
+import { fittingPace, measureFailover, recommend, restartMsIn } from './failover.ts'
 
 let lines: string[]
 beforeEach(() => {
@@ -87,4 +87,10 @@ test.each([
 test('the settings are printed as a line of a definition, and become options of a run', () => {
   expect(recommend({ faultLengthMs: 16_000, timeLimitS: 96 })).toEqual({ faultLengthMs: 16_000, durationMs: 96_000 })
   expect(lines.join().split('\n').at(-1)).toBe('  defaults: { faultLengthMs: 16000, timeLimitS: 96 }')
+})
+
+test('the first start of a node is no restart', () => {
+  const ready = { type: 'node-ready', node: 'n1', timeUs: 9e9 } as const
+  const dead = { type: 'node-dead', node: 'n1', timeUs: 9e9 - 5000, wanted: true, how: 'SIGKILL' } as const
+  expect([restartMsIn([ready]), restartMsIn([dead, ready])]).toEqual([0, 5])
 })

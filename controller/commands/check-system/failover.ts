@@ -135,10 +135,11 @@ async function accepts({ change, system, timeoutMs }: FailoverOptions, node: Nod
   return reply.type === 'ok'
 }
 
-/** The time that the last killed node needed to become ready again. */
+/** The time that the last killed node needed to become ready again. Zero if no node was restarted. */
 export function restartMsIn(events: readonly SystemEvent[]): number {
-  const timeOfLast = (type: SystemEvent['type']): number => events.findLast((event) => event.type === type)?.timeUs ?? 0
-  return (timeOfLast('node-ready') - timeOfLast('node-dead')) / 1000
+  const dead = events.findLast(({ type }) => type === 'node-dead')
+  const ready = events.findLast(({ type }) => type === 'node-ready')
+  return dead && ready ? Math.max(0, ready.timeUs - dead.timeUs) / 1000 : 0
 }
 
 type Pace = Pick<RunSettings, 'faultLengthMs' | 'calmMs' | 'recoveryMs' | 'timeLimitS' | 'prefersLeader'>
