@@ -55,6 +55,7 @@ test('an excused violation, and a run without terms, have a note', () => {
   ])
   expect(notesOf(leads('n1', 1, ambiguous))).toEqual([expect.stringContaining('the elections were not checked')])
   expect(notesOf(leads('n1', 1))).toEqual([])
+  expect(checkRules(timed([leads('n1', 1, ambiguous)]), 'raft', undefined, false).notes).toEqual([])
 })
 
 test('each broken rule is kept once with its first time, and the audit of traces has the say on its own', () => {

@@ -34,7 +34,7 @@ export function checkRules(
   }))
   const proven = suspicions.flatMap(({ excuse, ...broken }) => (excuse === undefined ? broken : []))
   const excused = suspicions.filter(({ name }) => !proven.some((broken) => broken.name === name))
-  const hasStarted = events.some(({ timeUs }) => timeUs >= 0)
+  const hasStarted = hasMainPhase && events.some(({ timeUs }) => timeUs >= 0)
   return {
     broken: firstOfEachRule(byTime(proven)),
     notes: [
