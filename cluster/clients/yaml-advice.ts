@@ -30,6 +30,7 @@ export function looksRefused(response: Received | undefined): boolean {
   const fields = [...(response ? fieldsOf(response) : [])]
   // A store that reports a success beside an error has still acknowledged the request.
   if (fields.some(([path, value]) => successFlag.test(path) && value === true)) return false
+  if (onlyNamesLeader(fields)) return true
   return fields.some(([path, value]) => {
     const name = lastName(path)
     if (successFlag.test(name)) return value === false || value === 0
@@ -37,6 +38,12 @@ export function looksRefused(response: Received | undefined): boolean {
       return Boolean(value) && !/^(ok|none|0)$/i.test(String(value))
     return typeof value === 'string' && tellingNames.some((names) => names.test(name)) && refusalWords.test(value)
   })
+}
+
+/** A response with nothing but the leader and its term sends the client elsewhere. */
+function onlyNamesLeader(fields: readonly (readonly [path: string, value: Scalar])[]): boolean {
+  const content = fields.filter(([path]) => !/^\$status$|term$/i.test(path))
+  return content.length > 0 && content.every(([path, value]) => /leader|primary|master/i.test(path) && value !== true)
 }
 
 /**
@@ -101,7 +108,7 @@ function firstFitting(
 export function differsFromAbsent(response: Received, absent: Received): boolean {
   const [own, others] = [fieldsOf(response), fieldsOf(absent)]
   const lacksValue = [...others].some(([path, value]) => value === null && !own.has(path))
-  return lacksValue || tellingDifferences(own, others).length > 0
+  return lacksValue || (looksRefused(response) && !looksRefused(absent)) || tellingDifferences(own, others).length > 0
 }
 
 /** A condition on the field that has this value, such as `{ value: '' }`. */

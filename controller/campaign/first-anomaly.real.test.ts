@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
@@ -7,6 +7,7 @@ import { simulatedRuns } from '../batch/planned-runs.ts'
 import { planOf } from '../planner/planner.ts'
 import { testOnProcesses } from '../responses/own-cluster.ts'
 import { closeIdleProcesses, runSimulated } from '../simulate/simulate.ts'
+import { storeSimulated } from '../simulate/store-simulated.ts'
 import { Campaign } from './campaign.ts'
 import { ResponseTests } from './first-anomaly.ts'
 
@@ -60,10 +61,14 @@ test('a campaign stores no finding for a refusal that counts as a success', { ta
 
 test('a store that drops writes keeps its anomaly, and the test changes no run', { tags: ['slow'] }, async () => {
   const plan = planOf(optionsOf('drops'))
-  const { digest, outcome } = await runSimulated(plan, { repeats: 'never' })
+  const simulated = await runSimulated(plan, { repeats: 'never' })
+  const { digest, outcome } = simulated
+  const run = await storeSimulated(plan, simulated, { root })
   const printed: string[] = []
-  expect(await new ResponseTests().discredits({ plan, outcome }, 'sim', (text) => printed.push(text))).toBe(false)
+  expect(await new ResponseTests().discredits({ plan, outcome, run }, 'sim', (text) => printed.push(text))).toBe(false)
   expect(printed).toEqual([expect.stringContaining('n2 acknowledged a write, but it had no effect')])
+  for (const file of ['report.txt', 'report.html', 'summary.json'])
+    expect(readFileSync(join(run.dir, file), 'utf8')).toContain('In a test, n2 acknowledged a write')
   expect((await runSimulated(plan, { repeats: 'never' })).digest).toBe(digest)
 })
 

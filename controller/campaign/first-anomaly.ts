@@ -8,8 +8,12 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import { type Mode, SimulationRefused } from '../../cluster/system/runtime.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import { readSmallFiles } from '../../results/store/load.ts'
 import { type Outcome, outcomes } from '../../results/store/outcome.ts'
 import { problemsOf } from '../../results/store/problems.ts'
+import { DamagedRunError, StoreError, writeOutcome } from '../../results/store/store.ts'
+import { writeReport } from '../../results/summaries/of-run.ts'
+import { misreadNotes } from '../judge/notes.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { testOnProcesses } from '../responses/own-cluster.ts'
 import { type Finding, firstMisread } from '../responses/verdicts.ts'
@@ -18,6 +22,8 @@ import { Interrupted, testResponsesIsolated } from '../simulate/isolated.ts'
 interface Judged {
   readonly plan: Plan
   readonly outcome: Outcome
+  /** Has a directory if the run is stored. */
+  readonly run?: { readonly dir?: string }
 }
 
 export class ResponseTests {
@@ -32,13 +38,14 @@ export class ResponseTests {
   }
 
   /** Whether the anomalies of a run prove nothing about the store. Prints a doubt that is too weak for that. */
-  async discredits({ plan, outcome }: Judged, mode: Mode, print = console.log): Promise<boolean> {
+  async discredits({ plan, outcome, run }: Judged, mode: Mode, print = console.log): Promise<boolean> {
     const problems = problemsOf(outcome)
     if (!problems.some(({ type }) => type === 'anomaly') || !isTestable(plan.system.name)) return false
     const earlier = this.#misreads.get(plan.workload.name)
     const test = earlier ?? this.#test(plan, mode).then(firstMisread)
     this.#misreads.set(plan.workload.name, test)
     const misread = await test
+    if (misread && run?.dir !== undefined) noteDoubt(run.dir, misread)
     if (!misread?.isEvident) {
       if (misread && !earlier) print(pc.yellow(masked(`In a test of the definition, ${misread.text}`)))
       return false
@@ -67,6 +74,22 @@ export class ResponseTests {
       if (error instanceof Interrupted || error instanceof SimulationRefused || error instanceof UsageError) return []
       throw error
     }
+  }
+}
+
+/** Adds the doubt to the report and the summaries of a stored run. Its outcome stays, as a replay gives the same. */
+function noteDoubt(dir: string, { isEvident, text }: Finding): void {
+  const doubt = isEvident ? 'this anomaly is no finding, as the definition seems to' : 'the definition may'
+  const note = masked(`${doubt} misread a response. In a test, ${text.replace(/:\n +/g, ': ').replace(/\n +/g, '; ')}`)
+  try {
+    const { outcome, plan } = readSmallFiles(dir)
+    if (outcome === undefined) return
+    const superseded = misreadNotes(plan, problemsOf(outcome))
+    writeOutcome(dir, { ...outcome, notes: [note, ...outcome.notes.filter((each) => !superseded.includes(each))] })
+    writeReport(dir)
+  } catch (error) {
+    // The doubt is also printed, so a removed run or a full disk need not end the campaign.
+    if (!(error instanceof DamagedRunError || error instanceof StoreError)) throw error
   }
 }
 

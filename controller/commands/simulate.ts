@@ -165,7 +165,7 @@ async function simulateOne(options: SimulateOptions): Promise<number> {
   const repeat = file === undefined ? repeatCommand(planOptions) : repeatPlan('sim', file)
   const { dir, text } = await storeSimulated(plan, run, { root, repeat, repeatsPlanFile: file !== undefined })
   const tests = new ResponseTests()
-  if ((await tests.discredits({ plan, outcome: run.outcome }, 'sim')) && tests.mistake) {
+  if ((await tests.discredits({ plan, outcome: run.outcome, run: { dir } }, 'sim')) && tests.mistake) {
     console.log(`${pc.yellow(tests.mistake.text)}\nThe run is in ${dir}`)
     return tests.mistake.exitCode
   }

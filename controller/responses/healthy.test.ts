@@ -67,6 +67,10 @@ async function check(quirk: Quirk, fields: Readonly<Record<string, string>> = {}
 
 const notLeader = { success: false, error: 'not the leader, try n1' }
 
+test.each(['read', 'write'])('a response to a %s that only names the leader is an evident refusal', async (f) => {
+  expect(await check(refusing([200, { leader: 'n1' }], f))).toMatch(/ok: \{ success: true \}.*\(evident\)/s)
+})
+
 test('a correct definition passes', async () => {
   expect(await check(refusing([409, {}], 'read', 'write', 'cas', 'delete'), { all: 'surelyFailed: [409]' })).toBe(
     [
