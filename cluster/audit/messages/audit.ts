@@ -11,10 +11,10 @@ import { factsOf, rules } from '../rules.ts'
 import { Cluster, none, pushRecent, type Suspicion, termOf } from './cluster.ts'
 import { assumptionsOf, type Doubt, rolesOf } from './doubts/assumptions.ts'
 import { type BlindSpot, blindness, blindSpots } from './doubts/blind-spots.ts'
-import { Understanding } from './doubts/understanding.ts'
 import { Followers } from './followers.ts'
 import { acknowledgementDelivered, leaderSent, typeOfEntry } from './leaders.ts'
 import { quoteEntries } from './quote.ts'
+import { Understanding } from './understanding.ts'
 import { grantDelivered, voteReplied, voteRequestDelivered, voteRequested } from './votes.ts'
 
 export interface MessageAuditResult {

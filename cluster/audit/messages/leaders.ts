@@ -50,6 +50,7 @@ export function revealAppend(cluster: Cluster, leader: Leader, append: RaftMessa
   habits.hasPrevious ||= prevIndex !== undefined && prevTerm !== undefined
   habits.hasEntries ||= entryTerms.length > 0
   habits.hasEntryTerms ||= entryTerms[0] !== undefined
+  habits.lacksEntryTerms ||= entryTerms.length > 1 && entryTerms.includes(undefined)
   habits.omitsPreviousEntry ||= entryTerms[0] !== prevTerm
   habits.hasLog ||= (prevTerm ?? 0) > 0 || append.fields.unread.some(({ shape }) => shape !== 'scalar')
   const count = realEntries(append)

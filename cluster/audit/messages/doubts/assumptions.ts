@@ -118,6 +118,8 @@ export class Habits {
   hasPrevious = false
   hasEntries = false
   hasEntryTerms = false
+  /** One of several entries had no term. A single one may be the placeholder of a heartbeat. */
+  lacksEntryTerms = false
   /** An append did not begin with an entry of its previous term. Some stores send the previous entry first. */
   omitsPreviousEntry = false
   /** An append followed an entry, or had a part that may hold entries. */

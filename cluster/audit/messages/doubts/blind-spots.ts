@@ -21,6 +21,8 @@ export function blindSpots(assumptions: Assumptions, checked: readonly MessageRu
   const weakened = [...assumptions.weakened.values()]
   if (!assumptions.habits.hasEntryTerms)
     weakened.push({ rules: needing('positions'), doubt: { why: 'no entry had a term', fix: { roles: ['entryTerm'] } } })
+  else if (assumptions.habits.lacksEntryTerms)
+    weakened.push({ rules: needing('positions'), doubt: { why: 'some entries had no term' } })
   const all = checked.flatMap((rule): { rule: MessageRule; isOff: boolean; doubt: Doubt }[] => {
     const doubt = assumptions.doubtAt(end, assumptionsOf(rule))
     const off = doubt ? [{ rule, isOff: true, doubt }] : []

@@ -2,11 +2,11 @@
  * Watches for signs that messages were misread or read only in part, and ends the assumptions that this breaks. The reader
  * judges each message alone. These checks compare it with the rest of the traffic.
  */
-import { hasFlag, unreadParts } from '../../../messages/raft/kinds.ts'
-import type { RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
-import { type AuditSettings, type MessageKind, messageRules } from '../../../system/audit-settings.ts'
-import { type Cluster, none, termOf } from '../cluster.ts'
-import { Groups } from './groups.ts'
+import { hasFlag, unreadParts } from '../../messages/raft/kinds.ts'
+import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
+import { type AuditSettings, type MessageKind, messageRules } from '../../system/audit-settings.ts'
+import { type Cluster, none, termOf } from './cluster.ts'
+import { Groups } from './doubts/groups.ts'
 
 /** The unread parts of the first message of a kind. */
 interface Outline {

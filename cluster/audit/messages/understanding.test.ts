@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import type { WireMessage } from '../../../messages/wire.ts'
-import { Script } from '../script.fixture.ts'
+import type { WireMessage } from '../../messages/wire.ts'
+import { Script } from './script.fixture.ts'
 
 const entry13 = { term: 1, prev: '12/1', entries: [1], commit: 12 }
 const append = { term: 1, prevLogIndex: 12, prevLogTerm: 1, entries: [{ term: 1 }], commit: 12 }
@@ -59,6 +59,12 @@ test('appends that begin with their previous entry accuse no follower', () => {
   s.answer(s.append('n1', 'n2', { term: 1, prev: '1/1', entries: [1, 1] }))
   expect(rulesOf(s)).toEqual([])
   expect(s.audit.result().switchedOff.map(({ why }) => why)).toContainEqual(expect.stringContaining('previous entry'))
+})
+
+test('a note says that some entries had no term', () => {
+  const s = new Script().begin()
+  tell(s, { ...append, entries: [{ term: 1 }, { command: 'x' }] })
+  expect(s.audit.result().switchedOff).toMatchObject([{ why: 'some entries had no term' }])
 })
 
 test('a snapshot with an unknown index excuses no later commit', () => {
