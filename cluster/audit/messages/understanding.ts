@@ -2,11 +2,11 @@
  * Watches for signs that messages were misread or read only in part, and ends the assumptions that this breaks. The reader
  * judges each message alone. These checks compare it with the rest of the traffic.
  */
-import { hasFlag, unreadParts } from '../../../messages/raft/kinds.ts'
-import type { RaftMessage, RaftReader } from '../../../messages/raft/reader.ts'
-import { type AuditSettings, type MessageKind, messageRules } from '../../../system/audit-settings.ts'
-import { type Cluster, none, termOf } from '../cluster.ts'
-import { Groups } from './groups.ts'
+import { hasFlag, unreadParts } from '../../messages/raft/kinds.ts'
+import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
+import { type AuditSettings, type MessageKind, messageRules } from '../../system/audit-settings.ts'
+import { type Cluster, none, termOf } from './cluster.ts'
+import { Groups } from './doubts/groups.ts'
 
 /** The unread parts of the first message of a kind. */
 interface Outline {
@@ -44,6 +44,10 @@ export class Understanding {
     const message = read.kind === 'append' && !this.#isOfLeader(read) ? this.#reader.retract(read) : read
     const { fields, isOpaque, isYes, kind, wire } = message
     if (isOpaque) this.#opaque(message)
+    if (fields.hexadecimal !== undefined && (isOpaque || kind !== 'other')) {
+      const why = `the numbers in ${fields.hexadecimal} are not decimal`
+      this.#cluster.assumptions.end('terms', { why, fix: { decodes: true } })
+    }
     if (kind === 'other') return message
     this.inGroup('field', fields.group)
     this.#groups?.sent(message)
