@@ -138,6 +138,16 @@ test.each([true, false])('a second first election suggests another group only if
   expect(s.audit.result()).toMatchObject({ broken: [], switchedOff })
 })
 
+test.each([
+  ['14/2', []],
+  ['14/1', ['leader-contradicts-itself']],
+])('falling terms in an append, followed by an append after entry %s, break %j', (prev, rules) => {
+  const s = new Script().begin()
+  s.append('n1', 'n2', { ...entry13, entries: [2, 1] })
+  s.append('n1', 'n2', { ...entry13, prev, entries: [2] })
+  expect(rulesOf(s)).toEqual(rules)
+})
+
 test('a vote that is broadcast is no second vote', () => {
   const s = new Script(false).begin()
   s.send('n2', 'n3', { term: 1, granted: true, for: 'n1' })

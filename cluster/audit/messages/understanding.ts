@@ -7,6 +7,7 @@ import type { RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { type AuditSettings, type MessageKind, messageRules } from '../../system/audit-settings.ts'
 import { type Cluster, none, termOf } from './cluster.ts'
 import { Groups } from './doubts/groups.ts'
+import type { Position } from './leader-log.ts'
 
 /** The unread parts of the first message of a kind. */
 interface Outline {
@@ -30,6 +31,8 @@ export class Understanding {
   /** By receiver: where its last append would end if the items were lists of entries, if that is further. */
   readonly #unpackedEnds = new Map<string, number | undefined>()
   #hasShortList = false
+  /** By sender: where its last append with falling terms would end if it listed the newest entry first. */
+  readonly #reversedEnds = new Map<string, Position>()
   /** The nodes whose first vote request in term 1 came after they had followed its leader. */
   readonly #lateCandidates = new Set<string>()
 
@@ -53,6 +56,7 @@ export class Understanding {
     this.#groups?.sent(message)
     if (this.#groups && (kind === 'vote' || message.entryTerms.length > 0)) this.#comparePort(message)
     if (kind === 'append') this.#countEntries(message)
+    if (kind === 'append') this.#compareOrder(message)
     if (kind === 'vote') this.#voteRequested(message)
     if (kind !== 'snapshot' && (wire.status ?? 200) < 400) this.#compareOutline(message)
     // openraft orders leaders by their term and their node, so a term may have several.
@@ -158,6 +162,18 @@ export class Understanding {
     // Commands may be lists too, such as `["set", "x", 1]`. But a run of entries often has only one.
     this.#hasShortList ||= lengths.includes(1)
     this.#unpackedEnds.set(wire.to, this.#hasShortList && count > entries.length ? prevIndex + count : undefined)
+  }
+
+  /** Falling terms mean a damaged log, unless the leader then continues after the first entry of the list. */
+  #compareOrder({ entryTerms, fields: { prevIndex = 0, prevTerm }, wire }: RaftMessage): void {
+    const end = this.#reversedEnds.get(wire.from)
+    if (end !== undefined && prevIndex === end.index && prevTerm === end.term) {
+      const why = 'appends seem to list their newest entry first'
+      this.#cluster.assumptions.end('positions', { why, fix: { decodes: true } })
+    }
+    const [term = 0] = entryTerms
+    if (term > (entryTerms.at(-1) || term))
+      this.#reversedEnds.set(wire.from, { index: prevIndex + entryTerms.length, term })
   }
 
   #comparePort({ kind, wire: { port, to } }: RaftMessage): void {
