@@ -145,6 +145,7 @@ export class Campaign {
           // With workers, this machine may be unable to start the nodes.
           const mayTest = mode === 'sim' || this.#options.doRuns === undefined
           if (mayTest && (await this.#responses.discredits(finished, mode, print))) {
+            this.results.mistake = this.#responses.mistake?.text
             isOver = true
             return
           }

@@ -57,6 +57,7 @@ test('a campaign stores no finding for a refusal that counts as a success', { ta
   await campaign.run(simulatedRuns(optionsOf('refuses'), 5))
   expect([campaign.end(), readFindings(root)]).toEqual([3, []])
   expect(log.mock.calls.join()).toContain('ok: { success: true }')
+  expect(readFileSync(join(root, 'summary.md'), 'utf8')).toContain('seems to misread a response')
 })
 
 test('a store that drops writes keeps its anomaly, and the test changes no run', { tags: ['slow'] }, async () => {

@@ -61,6 +61,8 @@ export class CampaignResults implements Results {
   canary: Canary | undefined
   /** Why the simulation was given up. Its failures until then still count. */
   notSimulated: string | undefined
+  /** The mistake in the definition that has ended the campaign. */
+  mistake: string | undefined
   readonly #options: ResultsOptions
   /** The present part of the campaign. */
   #planned: PlannedRuns | undefined
@@ -230,6 +232,7 @@ export class CampaignResults implements Results {
       ]),
       ...(this.canary === undefined ? {} : { canary: this.canary }),
       ...(notSimulated === undefined ? {} : { notSimulated }),
+      ...(this.mistake === undefined ? {} : { mistake: this.mistake }),
       findings: findings.map((finding) => rowOf(finding, root)),
       ...tested,
       ...(blindSpots.length > 0 && { blindSpots }),

@@ -96,7 +96,7 @@ function resultOf({ isRunning, summary }: Campaign): Html {
 /** What a campaign found, and its runs that prove little. The valid ones are in the list of runs. */
 function panels(campaign: Campaign, campaigns: string, root: string): Html {
   const { name, summary } = campaign
-  const { canary, notSimulated, findings = [], runs = [], planned = 0, finished = 0 } = summary ?? {}
+  const { canary, mistake, notSimulated, findings = [], runs = [], planned = 0, finished = 0 } = summary ?? {}
   /** Links to a run if it is one of those that are served. */
   const linkTo = (dir: string | undefined, text: string): Part => {
     const path = resolve(campaigns, name, dir ?? '')
@@ -108,6 +108,7 @@ function panels(campaign: Campaign, campaigns: string, root: string): Html {
   return html`<section class="panel">
 <h1>Campaign ${cellsOf(campaign)[0]}: ${resultOf(campaign)}</h1>
 <p>${plural(finished, 'run')} of ${count(planned)} finished. ${canary && `${canary.isCaught ? '✓' : '✕'} Canary: ${canary.text}`}</p>
+${mistake && html`<pre>${mistake}</pre>`}
 ${notSimulated && html`<p>${notSimulatedText(notSimulated)}</p>`}
 ${blindSpotLines(summary?.blindSpots).map((line) => html`<p>${line}</p>`)}
 ${summary && html`<p class="hint">${originText(summary)}</p><p class="chips">${Object.values(summaryFiles).map((file) => html`<a href="/campaigns/${encodeURIComponent(name)}/${file}">${file}</a>`)}</p>`}

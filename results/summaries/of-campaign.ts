@@ -65,6 +65,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly canary?: Canary
   /** Why a nightly campaign did not simulate its system, or stopped doing so. A clause. */
   readonly notSimulated?: string
+  /** Describes the response that the definition misreads, if that has ended the campaign. */
+  readonly mistake?: string
   /** The most important first. Absent in summaries of older versions. */
   readonly findings?: readonly FindingRow[]
   /** What the runs have reached. Empty if no run has finished, and absent in summaries of older versions. */
@@ -235,6 +237,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(planned === finished ? [] : ['', `${plural(planned - finished, 'planned run')} without a result.`]),
     ...(missing === undefined ? [] : ['', `✕ ${escapeMarkdown(missing)}`]),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
+    ...(summary.mistake === undefined ? [] : ['', `✕ ${escapeMarkdown(summary.mistake)}`]),
     ...(summary.notSimulated === undefined ? [] : ['', escapeMarkdown(notSimulatedText(summary.notSimulated))]),
     ...(findings.length === 0
       ? []
