@@ -66,6 +66,8 @@ export class Attempts {
   readonly mode: Trials['mode']
   readonly endMs: number
   count = 0
+  /** The signatures of the failures that counted as hits since `settle`. */
+  readonly counted = new Set<string>()
   /** The signatures of the other failures that tries have shown. */
   readonly others = new Set<string>()
   readonly #trials: Trials
@@ -179,7 +181,10 @@ export class Attempts {
     const isDeep = failuresIn(run).some((each) =>
       reproduces(each, { ...this.sought, failure: { ...failure, outcome: each.outcome } }),
     )
-    for (const each of failuresIn(run)) if (!shows(each, this.sought.finding)) this.others.add(each.signature)
+    for (const each of failuresIn(run)) {
+      if (!shows(each, this.sought.finding)) this.others.add(each.signature)
+      else if (this.#isSettled) this.counted.add(each.signature)
+    }
     const isEarly = mainMs < plan.durationMs
     if (isEarly && !this.#isSettled) this.#masked += isDeep ? -1 : 1
     this.#overheadMs = overheadOf(finished) ?? this.#overheadMs

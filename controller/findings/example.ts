@@ -54,8 +54,8 @@ export async function simulatedExample(
   const startMs = nowOf(trials)
   const first = await runSimulated(plan, { repeats: search.forMs > 0 ? 'never' : undefined, signal })
   if (!hasFailure(plan, first.outcome, sought)) return undefined
-  // Storing the result simulates it twice more, but it is usually much shorter.
-  const forMs = search.forMs - 2 * (nowOf(trials) - startMs)
+  // Storing a run simulates it twice more, once in a new process.
+  const forMs = search.forMs - 3 * (nowOf(trials) - startMs)
   const shrunk = forMs > 0 ? await shrink({ ...first, plan }, sought, { ...search, forMs }) : { experiments: [] }
   const smallest = shrunk.hit?.plan ?? plan
   const run = search.forMs > 0 ? await runSimulated(smallest, shrunk.hit ? {} : { signal }) : first
@@ -87,9 +87,9 @@ function hasFailure(plan: Plan, outcome: Outcome, sought: Sought): boolean {
   return failuresOf(plan.system.name, outcome).some((failure) => shows(failure, sought.finding))
 }
 
-function withFacts(outcome: Outcome, { branch, experiments, others, rate }: Shrunk): Outcome {
+function withFacts(outcome: Outcome, { branch, experiments, rate, signatures }: Shrunk): Outcome {
   if (rate === undefined && branch === undefined) return outcome
-  const reproducer = { hits: 0, tries: 0, ...rate, experiments, ...(branch && { branch }), ...(others && { others }) }
+  const reproducer = { hits: 0, tries: 0, ...rate, experiments, ...(branch && { branch }), ...signatures }
   return { ...outcome, reproducer }
 }
 

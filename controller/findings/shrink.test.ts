@@ -185,3 +185,23 @@ test('a search on real processes keeps as many tries running as it has jobs', as
   ])
   expect(most).toMatchObject({ reduce: 3, rate: 3, experiments: 2 })
 })
+
+test('tries end at a broken rule only if its symptom came much later', { tags: ['slow'] }, async () => {
+  const system = { system: 'raft-kv-blind', systemOptions: { bug: 'rpc-failure-counts-as-vote' } }
+  const whole = planOf({ ...system, isVaried: true, hasScenarios: true, seed: 'v2-1001', isSimulated: true })
+  const failed = await simulate({ id: '1', mode: 'sim', group: '', plan: whole })
+  const sought = soughtOf(failuresIn(failed.run)[0]!)
+  expect(sought.failure).toMatchObject({ outcome: 'illegal', layer: 'rule' })
+  const endsAtRule = async (lateUs: number): Promise<unknown[]> => {
+    const timesUs = [failed.outcome.invariant!.timeUs + lateUs]
+    const problems = failed.outcome.problems!.map((each) => (each.type === 'rule' ? each : { ...each, timesUs }))
+    const ends = new Set<unknown>()
+    const trials = stuckIf(({ endsAtBrokenRule }) => !ends.add(endsAtBrokenRule))
+    await shrink({ ...failed, outcome: { ...failed.outcome, problems } }, sought, {
+      forMs,
+      trials: { ...trials, mode: 'real' },
+    })
+    return [...ends]
+  }
+  expect([await endsAtRule(16e6), await endsAtRule(1e5)]).toEqual([[true], [undefined]])
+})

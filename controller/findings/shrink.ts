@@ -12,7 +12,7 @@ import type { Rate } from '../../results/findings/finding.ts'
 import { isRare } from '../../results/findings/reproducers.ts'
 import type { Sought } from '../../results/findings/wanted.ts'
 import { plural } from '../../results/report/figures.ts'
-import type { BranchFacts, Experiment } from '../../results/store/experiments.ts'
+import type { BranchFacts, Experiment, ReproducerFacts } from '../../results/store/experiments.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import type { Trials } from '../batch/try-plans.ts'
 import { passesNeeded } from '../verify/tries.ts'
@@ -46,8 +46,7 @@ export interface Shrunk {
   readonly rate?: Rate
   readonly secondsPerFailure?: number
   readonly branch?: BranchFacts
-  /** The signatures of the other failures that the tries have shown. */
-  readonly others?: readonly string[]
+  readonly signatures?: Pick<ReproducerFacts, 'counted' | 'others'>
   readonly experiments: readonly Experiment[]
 }
 
@@ -109,7 +108,7 @@ export async function shrink(run: FailedRun, sought: Sought, { trials, forMs, on
     const found = {
       ...(hit && { hit }),
       ...(branched && { branch: branched.facts }),
-      ...(attempts.others.size > 0 && { others: [...attempts.others] }),
+      ...(attempts.count > 0 && { signatures: { counted: [...attempts.counted], others: [...attempts.others] } }),
     }
     // An earlier hit may have had a shorter plan than the one that was measured.
     const isOverstated = tally.hits > 0 && (hit?.plan ?? run.plan).durationMs < loop.plan.durationMs

@@ -9,12 +9,20 @@ import { doRunsHere } from '../batch/do-runs.ts'
 import { simulate } from '../batch/finished-run.ts'
 import type { Trials } from '../batch/try-plans.ts'
 import { simulatedExample } from '../findings/example.ts'
+import type { Progress } from '../findings/shrink.ts'
 import { planOf } from '../planner/planner.ts'
 import { type Reproducer, reproducerOfRun } from './reproducer.ts'
 import { type Verification, verify } from './verify.ts'
 
 /** The settings at the head of `journal.mjs`. */
 export type Edits = Readonly<Record<string, number | boolean>>
+
+interface SearchOptions {
+  readonly firstSeed: number
+  /** The limit, in simulated time. */
+  readonly seconds: number
+  readonly interruptsAt?: Progress['phase']
+}
 
 const settings = { faults: ['kill'], clients: 3, durationMs: 3_000, faultLengthMs: 300, calmMs: 1_500 }
 
@@ -31,8 +39,8 @@ export class EditedStore {
     writeFileSync(join(this.#dir, 'edits.json'), JSON.stringify(edits))
   }
 
-  /** Shrinks the first run that loses a value. The limit is in simulated seconds. */
-  async reproducer({ firstSeed, seconds }: { firstSeed: number; seconds: number }): Promise<Reproducer> {
+  /** Shrinks the first run that loses a value. */
+  async reproducer({ firstSeed, seconds, interruptsAt }: SearchOptions): Promise<Reproducer> {
     const system = join(this.#dir, 'journal.yaml')
     for (let seed = firstSeed; ; seed++) {
       const plan = planOf({
@@ -45,9 +53,17 @@ export class EditedStore {
       const { run } = await simulate({ id: '1', mode: 'sim', group: '', plan })
       const failure = failuresIn(run).find(({ symptoms }) => !symptoms.includes('phantom'))
       if (failure === undefined) continue
-      const trials = this.#trials()
+      const interrupt = new AbortController()
+      const { signal } = interrupt
+      const onProgress = ({ phase }: Progress): unknown => phase === interruptsAt && interrupt.abort()
+      const trials = { ...this.#trials(), signal }
       const sought = soughtOf(failure)
-      const example = await simulatedExample({ plan, repeat: undefined }, sought, { trials, forMs: seconds * 1000 })
+      const example = await simulatedExample({ plan, repeat: undefined }, sought, {
+        trials,
+        signal,
+        onProgress,
+        forMs: seconds * 1000,
+      })
       assert(example?.run !== undefined)
       return reproducerOfRun(trials.root, readWithoutHistory(join(trials.root, example.run)), sought.finding)
     }

@@ -16,7 +16,7 @@ export interface Judgement {
   readonly reason?: string
   /** The names of the other bugs that the try showed. */
   readonly others: readonly string[]
-  /** One of them is not known to have existed before the fix, so it may be the same bug in another form. */
+  /** One of them is not known as another bug from before the fix, so it may be this one in another form. */
   readonly isNewFailure?: boolean
 }
 
@@ -29,6 +29,8 @@ export function judged(reproducer: Reproducer, finished: FinishedRun): Judgement
   if (failures.length < all.length || (isFromFile && isOfSystem(finished.outcome))) return { result: 'failed', others }
   const newer = failures.find((failure) => olderOf(failure) === undefined)
   if (newer) return { result: 'neither', reason: `${newer.signature}, which is new`, others, isNewFailure: true }
+  const twin = failures.find((failure) => isInRate(failure, reproducer))
+  if (twin) return { result: 'neither', reason: `${twin.signature}, which may be this bug`, others, isNewFailure: true }
   const hiding = failures.find((failure) => mayHide(failure, reproducer, finished))
   const reason = hiding ? `${olderOf(hiding)?.signature}, which may hide this bug` : whyUntested(reproducer, finished)
   return reason === undefined ? { result: 'passed', others } : { result: 'neither', reason, others }
@@ -36,6 +38,12 @@ export function judged(reproducer: Reproducer, finished: FinishedRun): Judgement
 
 function isOfSystem({ outcome }: Pick<RunFailure, 'outcome'>): boolean {
   return outcomes[outcome].exitCode === 1
+}
+
+/** A failure may have counted as a symptom when the rate was measured, and become a finding of its own since. */
+function isInRate(failure: RunFailure, { counted, finding, rate }: Reproducer): boolean {
+  if (counted) return counted.some((signature) => causeOf(signature) === causeOf(failure.signature))
+  return rate !== undefined && shows(failure, { ...finding, otherCauses: [] })
 }
 
 /** Whether an older bug has cut the try short, left it unchecked, or taken the blame for a symptom of this one. */
@@ -48,7 +56,7 @@ function mayHide(failure: RunFailure, { finding, operations = fewOks }: Reproduc
 
 /** Says what a try lacks that the failed run had. */
 function whyUntested(reproducer: Reproducer, finished: FinishedRun): string | undefined {
-  const { faults, keptFingerprint, operations = fewOks * 2, rule } = reproducer
+  const { faults, keptFingerprint, operations = fewOks * 2, rule, weakenedRules } = reproducer
   const { outcome, effects = [], branchFingerprint } = finished
   if (keptFingerprint !== undefined && branchFingerprint !== keptFingerprint) return 'The run changed before its branch'
   // A small reproducer may never have the operations of a valid run. It showed the bug with about as many.
@@ -57,6 +65,8 @@ function whyUntested(reproducer: Reproducer, finished: FinishedRun): string | un
   if (outcome.outcome === 'vacuous' && !isSmall) return headlineOf(outcome).title
   if (rule !== undefined && (!outcome.audited?.understood || outcome.audited.uncheckedRules.includes(rule)))
     return `The rule ${rule} was not checked`
+  if (rule !== undefined && outcome.audited?.weakenedRules?.includes(rule) && weakenedRules?.includes(rule) === false)
+    return `The rule ${rule} was checked only in part`
   const missing = faults.find((fault) => !effects.includes(fault))
   return missing && `The fault ${missing} had no effect`
 }

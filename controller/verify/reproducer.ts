@@ -36,6 +36,8 @@ export interface Reproducer {
   readonly keptFingerprint?: string
   /** Whether a try ends at the first broken rule, even if its plan does not say so. */
   readonly aimsAtRule?: boolean
+  /** The signatures of the failures in its rates. Absent if that is unknown. */
+  readonly counted?: readonly string[] | undefined
   /** The other bugs that are known to have existed while this one still showed. */
   readonly older?: readonly Wanted[]
   /** The kinds of faults that must take effect in a pass. */
@@ -44,6 +46,8 @@ export interface Reproducer {
   readonly operations?: number
   /** The rule that the messages of the failed run broke. A pass must have checked it. */
   readonly rule?: string
+  /** The rules that the failed run checked only in part. Absent if that is unknown. */
+  readonly weakenedRules?: readonly string[]
   /** It is a regression test. Each failure of the system then counts, and the tries of earlier calls do not. */
   readonly isFromFile?: boolean
 }
@@ -70,6 +74,7 @@ export function reproducerOfFinding(root: string, finding: Finding): Reproducer 
     ...measuredAs(mode, rate),
     ...(branch && { branch }),
     ...(run && sought && { aimsAtRule: aimsAtRule(run, sought) }),
+    counted: run?.outcome?.reproducer?.counted,
     older: olderThan(finding, run, root),
     ...(run ? needsOf(run) : { faults: [] }),
   }
@@ -93,12 +98,13 @@ export function reproducerOfRun(root: string, run: RunWithoutHistory, named?: Wa
   const finding = findingNamed(readFindings(root), sought.finding.signature)
   const known = finding && reproducerOfFinding(root, finding)
   if (known && idOf(known) === idOf({ ...own, keepsSeed: known.keepsSeed })) return known
-  const { branch, hits = 0, tries = 0 } = outcome.reproducer ?? {}
+  const { branch, counted, hits = 0, tries = 0 } = outcome.reproducer ?? {}
   return {
     ...own,
     ...measuredAs(mode, { hits, tries }),
     ...(branch && { branch }),
     aimsAtRule: aimsAtRule(run, sought),
+    counted,
     older: olderThan(sought.finding, run, root),
     ...needsOf(run),
   }
@@ -139,12 +145,16 @@ function measuredAs(mode: Mode, rate: Rate | undefined): Pick<Reproducer, 'keeps
 export function needsOf({
   evidence,
   outcome,
-}: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Pick<Reproducer, 'faults' | 'operations' | 'rule'> {
+}: Pick<RunWithoutHistory, 'evidence' | 'outcome'>): Pick<
+  Reproducer,
+  'faults' | 'operations' | 'rule' | 'weakenedRules'
+> {
   const untilUs = outcome?.explained?.timeUs ?? Number.POSITIVE_INFINITY
   return {
     faults: effectiveKinds(evidence.filter(({ beganUs = 0 }) => beganUs <= untilUs)),
     ...(outcome && { operations: outcome.counts.ok }),
     ...(outcome?.invariant?.lines && outcome.invariant.rule !== undefined && { rule: outcome.invariant.rule }),
+    ...(outcome?.audited?.weakenedRules && { weakenedRules: outcome.audited.weakenedRules }),
   }
 }
 

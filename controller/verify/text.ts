@@ -125,7 +125,7 @@ function adviceFor({ plan, mode, isFromFile }: Reproducer, verification: Verific
   }
   if (newFailure) {
     return [
-      `The new failure: ${explanationOf(newFailure.outcome)}`,
+      `The other failure: ${explanationOf(newFailure.outcome)}`,
       'It may be the same bug in another form. Fix it, and then try again.',
     ]
   }

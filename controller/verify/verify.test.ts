@@ -89,7 +89,7 @@ test('a bug that has become a crash is not fixed, however many calls try it', as
     const { answer, passes, text } = await verified(inTurn({}, {}, crash))
     expect([answer, passes]).toEqual(['undecided', 0])
     expect(text).toMatch(
-      /not counted {2}raft-kv\/node-crash, which is new \(\d\)\n {2}before.*The new failure: Node crash/s,
+      /not counted {2}raft-kv\/node-crash, which is new \(\d\)\n {2}before.*The other failure: Node crash/s,
     )
   }
   expect((await verified(() => ({}))).answer).toBe('fixed')
@@ -103,6 +103,11 @@ test('a try with only an older bug passes, once it runs to its end', async () =>
   expect(text).toMatch(/^fixed: .*node-crash, which may hide this bug \(1\)\n.*node-crash, in 5 of the passes/s)
 })
 
+test('an older finding whose failures are a part of the rate gives no proof', async () => {
+  const reproducer = { ...besideCrash, counted: ['raft-kv/stuck', 'raft-kv/node-crash'] }
+  expect((await verified(inTurn({}, crash), { reproducer })).answer).toBe('undecided')
+})
+
 test('an older bug that stops most operations gives no pass', async () => {
   const { answer } = await verified(() => ({ ...crash, counts: few.counts }), { reproducer: besideCrash })
   expect(answer).toBe('undecided')
@@ -111,6 +116,14 @@ test('an older bug that stops most operations gives no pass', async () => {
 test('a failure that a call has seen beside the bug is older than the fix', async () => {
   expect((await verified(inTurn(crash, stuck))).answer).toBe('still failing')
   expect((await verified(() => crash)).answer).toBe('fixed')
+})
+
+test('a rule that is checked only in part gives passes only if the failed run had that limit too', async () => {
+  const rule = 'vote-for-stale-log'
+  const audited = { messages: 9, understood: 9, mapping: {}, uncheckedRules: [], weakenedRules: [rule] }
+  const answerFor = async (weakenedRules: string[]) =>
+    (await verified(() => ({ audited }), { reproducer: { ...measured, rule, weakenedRules } })).answer
+  expect([await answerFor([]), await answerFor([rule])]).toEqual(['undecided', 'fixed'])
 })
 
 test('a small reproducer passes with as few operations as it failed with, unless it is interrupted', async () => {

@@ -27,6 +27,8 @@ export interface FindingRow extends Sighting {
   readonly faults?: number
   readonly operations?: number
   readonly rate?: Rate
+  /** The rate of tries that keep the start of the run. */
+  readonly branchRate?: Rate
   readonly isShrunk?: boolean
   readonly confirmation?: Confirmation
   /** The issue that explains it, and the workloads, bugs and causes of this campaign that it does not. */
@@ -59,6 +61,7 @@ export function rowOf(
     ...(run === undefined ? {} : { dir: join(root, run) }),
     ...(size && { faults: size.faults, operations: size.operations }),
     ...(rate === undefined ? {} : { rate }),
+    ...(example.branch && { branchRate: example.branch.rate }),
     ...(isShrunk !== undefined && { isShrunk }),
     ...(confirmation && { confirmation }),
     ...(issue === undefined ? {} : { issue: issue.name }),
@@ -130,11 +133,12 @@ export function symptomsText({ symptoms = {} }: Pick<Sighting, 'symptoms'>): str
 }
 
 /** `2 faults, 310 operations, fails in 9 of 10 tries`; empty if there is no reproducer. */
-export function exampleText({ faults, operations, rate, isShrunk }: FindingRow): string {
+export function exampleText({ branchRate, faults, operations, rate, isShrunk }: FindingRow): string {
   return [
     ...(faults === undefined ? [] : [plural(faults, 'fault')]),
     ...(operations === undefined ? [] : [plural(operations, 'operation')]),
     ...(!rate?.tries ? [] : [`fails in ${rate.hits} of ${plural(rate.tries, 'try', 'tries')}`]),
+    ...(branchRate ? [`fails in ${branchRate.hits} of ${branchRate.tries} with the start of the run kept`] : []),
     ...(isShrunk === false ? ['not shrunk'] : []),
   ].join(', ')
 }

@@ -39,7 +39,8 @@ export function soughtOf(failure: RunFailure, findings: readonly Finding[] = [])
 
 /** Whether a failure shows this finding, under any symptom. */
 export function shows(failure: RunFailure, wanted: Wanted): boolean {
-  const others = [...joinedCauses(wanted), ...(wanted.symptomSignatures ?? []).map(causeOf)]
+  const symptoms = (wanted.symptomSignatures ?? []).map(causeOf).filter((cause) => !wanted.otherCauses?.includes(cause))
+  const others = [...joinedCauses(wanted), ...symptoms]
   return relationTo(wanted, failure) !== 'unrelated' || others.includes(causeOf(failure.signature))
 }
 

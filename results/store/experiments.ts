@@ -21,7 +21,8 @@ export interface ReproducerFacts {
   readonly tries: number
   readonly experiments: readonly Experiment[]
   readonly branch?: BranchFacts
-  /** The signatures of the other failures that the search has seen. Absent if there were none. */
+  /** The signatures of the failures in these rates, and of the search's other failures. Absent in older runs. */
+  readonly counted?: readonly string[]
   readonly others?: readonly string[]
 }
 

@@ -87,6 +87,8 @@ export interface AuditCoverage {
   readonly uncheckedRules: readonly string[]
   /** Those notes without their times, for the summary of a campaign. Absent in runs of older versions. */
   readonly blindSpots?: readonly string[]
+  /** The rules that stayed on, but may have missed violations. Absent in runs of older versions. */
+  readonly weakenedRules?: readonly string[]
 }
 
 /** Durations that the workload has measured, such as the time until every node shows an element. */

@@ -2,7 +2,12 @@
 import { EditedStore, type Edits } from '../../controller/verify/edited-store.fixture.ts'
 import type { Verification } from '../../controller/verify/verify.ts'
 
-const bugs: readonly Edits[] = [{ lateWriteMs: 150 }, { lateWriteMs: 8 }, { lateLoadMs: 150 }, { lateLoadMs: 4 }]
+const bugs: readonly Edits[] = [
+  { lateWriteMs: 150 },
+  { lateWriteMs: 8 },
+  { lateLoadMs: 25 },
+  { lateLoadMs: 150, blockSize: 41 },
+]
 const secondBugs: Readonly<Record<string, Edits>> = { no: {}, yes: { wrongKeyShare: 0.005 } }
 const edits: Readonly<Record<string, Edits>> = {
   'delays each request': { requestDelayMs: 7 },
@@ -12,8 +17,8 @@ const edits: Readonly<Record<string, Edits>> = {
   'adds the crash and a delay': { asserts: true, requestDelayMs: 3 },
   'fixes the bug': { lateWriteMs: 0, lateLoadMs: 0 },
 }
-/** The simulated time of each search and each call. A Raft store takes about 30 CPU seconds for it. */
-const seconds = 300
+/** The limits of each search and each call, in simulated seconds. */
+const seconds = { search: 300, verify: 900 }
 
 interface Case extends Verification {
   /** The first cells of its row. */
@@ -27,12 +32,12 @@ export async function editsTable(root: string, searches: number): Promise<string
   for (const [hasSecond, second] of Object.entries(secondBugs)) {
     for (const bug of bugs.flatMap((each) => Array<Edits>(searches).fill({ ...each, ...second }))) {
       store.edit(bug)
-      const reproducer = await store.reproducer({ firstSeed: 1 + 100 * cases.length, seconds })
+      const reproducer = await store.reproducer({ firstSeed: 1 + 100 * cases.length, seconds: seconds.search })
       const { branch, finding, rate } = reproducer
       console.error(finding.signature, JSON.stringify({ ...bug, rate, branch: branch?.rate }))
       for (const [name, edit] of Object.entries(edits)) {
         store.edit({ ...bug, ...edit })
-        const verified = await store.verify(reproducer, { name: `case ${cases.length}`, seconds })
+        const verified = await store.verify(reproducer, { name: `case ${cases.length}`, seconds: seconds.verify })
         console.error(`  ${name}: ${verified.answer} after ${verified.tries.length}, needs ${verified.needed}`)
         cases.push({ ...verified, kind: `${name} | ${hasSecond}` })
       }

@@ -1,11 +1,12 @@
 /** Gives a finding a small reproducer and a rate while the code still has the bug. After the fix, it is too late for both. */
 import { existsSync } from 'node:fs'
 import { faultsOf } from '../../../nemesis/plan.ts'
+import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { isSeen } from '../../../results/findings/findings.ts'
 import { failuresIn, isNamedAfter } from '../../../results/findings/grouping.ts'
 import { hasRecurred, isPoor } from '../../../results/findings/reproducers.ts'
-import { soughtOf } from '../../../results/findings/wanted.ts'
+import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
 import { longestTimerMs, showing, tryPlans, withSeed } from '../../batch/try-plans.ts'
 import { realExample, simulatedExample } from '../../findings/example.ts'
@@ -37,14 +38,15 @@ export const measure: Task = {
     const isMeasured = Boolean(example.rate?.tries) || hasRecurred(example)
     return mode === 'sim' && example.mode === 'sim' && !isQuick && isSeen(finding) && !isMeasured
   },
-  async run(finding, { trials, forMs, failedRuns }) {
+  async run(finding, turn) {
+    const { trials, forMs, failedRuns } = turn
     const { signature, example } = finding
     const { plan } = example
     const failed = failedRuns.shortestSimulatedOf(finding)
     // The definition of an earlier campaign may have been moved.
     if (plan === undefined || failed?.plan.system.name !== plan.system.name) return []
     const plans = Array.from({ length: measuringTries }, (_none, at) => withSeed(plan, `rate-${at + 1}`))
-    const isHit = showing(soughtOf(failed.failure, [finding]).finding)
+    const isHit = showing(soughtFor(failed.failure, finding, turn).finding)
     const { hits, tries } = await tryPlans(plans, trials, { forMs, isHit })
     const rate = { hits: hits.length, tries }
     return tries === 0 ? [] : [{ type: 'reproduced', signature, example: { ...example, rate } }]
@@ -64,7 +66,7 @@ async function fromSimulated(
 ): Promise<Example | undefined> {
   const { trials, leftMs } = turn
   const timeUp = leftMs < longestTimerMs ? [AbortSignal.timeout(Math.ceil(leftMs))] : []
-  const example = await simulatedExample({ plan, repeat }, soughtOf(failure, [finding]), {
+  const example = await simulatedExample({ plan, repeat }, soughtFor(failure, finding, turn), {
     ...searchIn(turn),
     // Real runs can regroup the simulated failures into a new finding, so this may be the real part.
     trials: { ...trials, mode: 'sim' },
@@ -86,9 +88,14 @@ async function fromReal(finding: Finding, turn: Turn): Promise<Example | undefin
       : []
   })
   const [simplest] = kept.sort((a, b) => faultsOf(a.stored.plan).length - faultsOf(b.stored.plan).length)
-  return simplest && realExample(simplest.stored, soughtOf(simplest.failure, [finding]), searchIn(turn))
+  return simplest && realExample(simplest.stored, soughtFor(simplest.failure, finding, turn), searchIn(turn))
 }
 
 function searchIn({ trials, forMs, showProgress }: Turn): Search {
   return { trials, forMs, onProgress: (progress) => showProgress(progressText(progress)) }
+}
+
+/** The failures of the other findings stay out of the rate, because `verify` counts them as passes. */
+function soughtFor(failure: RunFailure, finding: Finding, { results }: Turn): Sought {
+  return soughtOf(failure, [finding, ...results.findings().filter(({ signature }) => signature !== finding.signature)])
 }

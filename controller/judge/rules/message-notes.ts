@@ -12,6 +12,7 @@ export function coverageOf({ mapping, messages, understood, switchedOff }: Messa
     understood,
     mapping,
     uncheckedRules: switchedOff.flatMap(({ fromUs = 0, rules }) => (fromUs > 0 ? [] : rules)),
+    weakenedRules: [...new Set(switchedOff.flatMap(({ weakened }) => weakened))],
     blindSpots: switchedOff.map((spot) => textOf(spot, (spot.fromUs ?? 0) > 0 ? 'from some moment on, ' : '')),
   }
 }

@@ -1,0 +1,87 @@
+import { rmSync } from 'node:fs'
+import { basename } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { Plan } from '../../nemesis/plan.ts'
+import type { Example, Finding, Sighting } from '../../results/findings/finding.ts'
+import { storeFindings } from '../../results/findings/findings.fixture.ts'
+import { freshRoot } from '../../results/store/list/runs.fixture.ts'
+import { doRunsHere } from '../batch/do-runs.ts'
+import type { Trials } from '../batch/try-plans.ts'
+import { planOf } from '../planner/planner.ts'
+import { runSimulated } from '../simulate/simulate.ts'
+import { storeSimulated } from '../simulate/store-simulated.ts'
+import { seedsOf } from './edited-store.fixture.ts'
+import { withChanges } from './options.ts'
+import { reproducerGiven, reproducerOfFinding } from './reproducer.ts'
+import { verify } from './verify.ts'
+
+let root = ''
+beforeEach(() => {
+  root = freshRoot()
+})
+afterEach(() => rmSync(root, { recursive: true }))
+
+const workloadOptions = { rate: 100, keys: 1, anyReads: 0.6 }
+const plan = planOf({
+  seed: 'v2-plain-1',
+  bug: 'follower-local-read',
+  faults: [],
+  durationMs: 1_500,
+  nodes: 3,
+  clients: 4,
+  workloadOptions,
+  isSimulated: true,
+})
+
+/** Only some plans run with the bug. Each try takes a second. */
+function trialsWithBugIn(hasBug: (plan: Plan) => boolean): Trials {
+  let nowMs = 0
+  const doRuns: Trials['doRuns'] = (options) =>
+    doRunsHere({
+      ...options,
+      next() {
+        const run = options.next()
+        if (run) nowMs += 1_000
+        return run === undefined || hasBug(run.plan) ? run : { ...run, plan: withChanges(run.plan, { bug: '' }) }
+      },
+    })
+  return { mode: 'sim', root, signal: new AbortController().signal, nowMs: () => nowMs, doRuns }
+}
+
+test.each([
+  ['finds one while the bug exists', ({ seed }: Plan) => /^(focused|try)-/.test(seed), 'still failing', 1],
+  ['finds none after the fix', () => false, 'undecided', 0],
+])(
+  'before it asks for hundreds of passes, verify searches for a reproducer, and %s',
+  { tags: ['slow'] },
+  async (_title, hasBug, answer, found) => {
+    const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
+    const examples: Example[] = []
+    const verification = await verify(reproducerGiven(root, basename(dir)), {
+      trials: trialsWithBugIn(hasBug),
+      forMs: 40_000,
+      nextSeed: seedsOf('unlucky'),
+      search: { onExample: (_failed, example) => examples.push(example) },
+    })
+    expect(verification).toMatchObject({ answer, hasSearched: true })
+    expect([examples.length, verification.needed < 100]).toEqual([found, found > 0])
+  },
+)
+
+test('a finding is older than the fix only if it was open while the bug still showed', () => {
+  const findingOf = (name: string, nights: Record<string, Sighting['status']>): Finding => ({
+    signature: `raft-kv/illegal/${name}`,
+    outcome: 'illegal',
+    example: { mode: 'sim', cause: '', plan },
+    sightings: Object.entries(nights).map(([campaign, status]) => {
+      return { campaign, status, hits: Number(status === 'new' || status === 'back'), runs: 1, groups: {}, bugs: {} }
+    }),
+  })
+  storeFindings(root, [
+    findingOf('beside', { monday: 'new' }),
+    findingOf('later', { tuesday: 'new' }),
+    findingOf('returned', { monday: 'new', tuesday: 'gone', wednesday: 'back' }),
+  ])
+  const { older } = reproducerOfFinding(root, findingOf('own', { monday: 'new', tuesday: 'not seen' }))!
+  expect(older).toMatchObject([{ signature: 'raft-kv/illegal/beside' }])
+})

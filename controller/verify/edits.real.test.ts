@@ -1,0 +1,39 @@
+/** Verifies a rare bug of a simulated Node.js store, after edits that fix it and edits that do not. */
+import { rmSync } from 'node:fs'
+import { afterAll, expect, test } from 'vitest'
+import { isRare } from '../../results/findings/reproducers.ts'
+import { freshRoot } from '../../results/store/list/runs.fixture.ts'
+import { EditedStore, type Edits } from './edited-store.fixture.ts'
+
+const root = freshRoot()
+afterAll(() => rmSync(root, { recursive: true }))
+
+test('the rate of a branch proves a fix only if the run is unchanged before it', {
+  tags: ['slow'],
+  timeout: 600_000,
+}, async () => {
+  const store = new EditedStore(root)
+  const bug = { lateLoadMs: 150, blockSize: 41 }
+  store.edit(bug)
+  const reproducer = await store.reproducer({ firstSeed: 1, seconds: 120 })
+  expect(reproducer.branch && isRare(reproducer.branch.rate)).toBe(false)
+  const after = (edit: Edits) => {
+    store.edit({ ...bug, ...edit })
+    return store.verify(reproducer, { name: 'try', seconds: 60 })
+  }
+  expect(await after({ lateLoadMs: 0 })).toMatchObject({ answer: 'fixed', rate: reproducer.branch?.rate })
+  expect(await after({ asserts: true })).toMatchObject({
+    answer: 'undecided',
+    newFailure: { run: { outcome: 'node-crash' } },
+  })
+  const shifted = await after({ requestDelayMs: 7 })
+  expect([shifted.hasDiverged, shifted.used]).toEqual([true, reproducer])
+  expect(shifted.answer).not.toBe('fixed')
+})
+
+test('an interrupted search stores its best try', { tags: ['slow'], timeout: 600_000 }, async () => {
+  const store = new EditedStore(root)
+  store.edit({ lateWriteMs: 500 })
+  const { plan, rate } = await store.reproducer({ firstSeed: 1, seconds: 100, interruptsAt: 'reduce' })
+  expect([plan.seed, rate]).toEqual([expect.stringMatching(/^try-/), undefined])
+})
