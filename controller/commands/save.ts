@@ -10,11 +10,11 @@ import { plural } from '../../results/report/figures.ts'
 import { commandOn, quoted } from '../../results/report/shell.ts'
 import { wrapStoreError } from '../../results/store/disk.ts'
 import { defaultRoot } from '../../results/store/run.ts'
+import { passesNeeded } from '../findings/chance.ts'
 import { type Assignments, runnablePlan } from '../verify/options.ts'
 import { reproducerGiven } from '../verify/reproducer.ts'
 import { isReproducerText, reproducerText } from '../verify/reproducer-file.ts'
 import { fewestPasses, Series } from '../verify/series.ts'
-import { passesNeeded } from '../verify/tries.ts'
 import { setOption } from './options.ts'
 
 interface SaveOptions {

@@ -3,8 +3,8 @@ import { faultsOf } from '../../nemesis/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import type { Experiment, Variation } from '../../results/store/experiments.ts'
 import { withoutKind } from '../plan/fewer-faults.ts'
-import { chanceOfPasses } from '../verify/tries.ts'
 import { type Attempts, type Tally, untried } from './attempts.ts'
+import { chanceOfPasses } from './chance.ts'
 import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop.ts'
 
 /** A kill keeps the unsynced data that a power cut removes. A pause keeps the memory that a kill removes. */

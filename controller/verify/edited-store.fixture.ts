@@ -90,7 +90,9 @@ export class EditedStore {
           ...options,
           onFinished(finished) {
             nowMs += finished.run.seconds * 1000
-            return options.onFinished(finished)
+            // Without its mode, a failed try is not repeated in a new process to store it, which takes a second.
+            const { mode: _mode, ...run } = finished.run
+            return options.onFinished({ ...finished, run })
           },
         }),
     }

@@ -1,10 +1,12 @@
 /** Stores the tries of a reproducer, and says how far they are from a proof. `tries.ts` has the statistics. */
+
 import { randomUUID } from 'node:crypto'
 import type { Options } from '../../cluster/base/settings.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { endingAtViolation, runningToEnd, withSeed } from '../batch/try-plans.ts'
+import { passesNeeded } from '../findings/chance.ts'
 import { withBranch } from '../simulate/branches.ts'
 import { type Judgement, judged } from './judged.ts'
 import { type Assignments, changesOf, runnablePlan, withChanges } from './options.ts'
@@ -12,7 +14,6 @@ import { idOf, type Reproducer, wantedNamed } from './reproducer.ts'
 import {
   assumedRate,
   failuresBeside,
-  passesNeeded,
   readTries,
   type StoredTry,
   storeTry,

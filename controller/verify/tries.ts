@@ -119,24 +119,6 @@ export function sumOf(a: Rate, b: Rate): Rate {
   return { hits: a.hits + b.hits, tries: a.tries + b.tries }
 }
 
-const risk = 0.05
-
-/** How many tries in a row must pass in this count. The rate has at least one hit. */
-export function passesNeeded(rate: Rate, attempt = 1): number {
-  const allowed = risk / (attempt * (attempt + 1))
-  let passes = 0
-  // With the margin, rounding does not decide a chance that equals the risk.
-  while (chanceOfPasses(passes, rate) > allowed * (1 + 1e-9)) passes++
-  return passes
-}
-
-/** The chance that all hits fall before so many later passes, if nothing has changed (Fisher's exact test, one-sided). */
-export function chanceOfPasses(passes: number, { hits, tries }: Rate): number {
-  let chance = 1
-  for (let hit = 0; hit < hits; hit++) chance *= (tries - hit) / (tries + passes - hit)
-  return chance
-}
-
 /** Few runs say little about a bug, as nothing records how many others passed before them. */
 const fewestRunsPerFailure = 10
 

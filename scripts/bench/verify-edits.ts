@@ -18,7 +18,7 @@ const edits: Readonly<Record<string, Edits>> = {
   'fixes the bug': { lateWriteMs: 0, lateLoadMs: 0 },
 }
 /** The limits of each search and each call, in simulated seconds. */
-const seconds = { search: 300, verify: 900 }
+const seconds = { search: 200, verify: 900 }
 
 interface Case extends Verification {
   /** The first cells of its row. */
