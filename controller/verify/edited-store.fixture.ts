@@ -18,13 +18,14 @@ import { type Verification, verify } from './verify.ts'
 export type Edits = Readonly<Record<string, number | boolean>>
 
 interface SearchOptions {
-  readonly firstSeed: number
+  /** Searches use the same seeds, so each variant has other settings. Default: 0. */
+  readonly variant?: number
   /** The limit, in simulated time. */
   readonly seconds: number
   readonly interruptsAt?: Progress['phase']
 }
 
-const settings = { faults: ['kill'], clients: 3, durationMs: 3_000, faultLengthMs: 300, calmMs: 1_500 }
+const settings = { faults: ['kill'], durationMs: 3_000, calmMs: 1_500 }
 
 export class EditedStore {
   readonly #dir: string
@@ -40,15 +41,17 @@ export class EditedStore {
   }
 
   /** Shrinks the first run that loses a value. */
-  async reproducer({ firstSeed, seconds, interruptsAt }: SearchOptions): Promise<Reproducer> {
+  async reproducer({ variant = 0, seconds, interruptsAt }: SearchOptions): Promise<Reproducer> {
     const system = join(this.#dir, 'journal.yaml')
-    for (let seed = firstSeed; ; seed++) {
+    for (let seed = 1 + 1_000 * variant; ; seed++) {
       const plan = planOf({
         ...settings,
+        clients: 3 - (variant % 2),
+        faultLengthMs: 300 + 7 * variant,
         system,
         seed: `v2-plain-${seed}`,
         isSimulated: true,
-        workloadOptions: { rate: 10, keys: 3 },
+        workloadOptions: { rate: 10 + (variant % 5), keys: 3 },
       })
       const { run } = await simulate({ id: '1', mode: 'sim', group: '', plan })
       const failure = failuresIn(run).find(({ symptoms }) => !symptoms.includes('phantom'))

@@ -15,7 +15,7 @@ test('the rate of a branch proves a fix only if the run is unchanged before it',
   const store = new EditedStore(root)
   const bug = { lateLoadMs: 150, blockSize: 41 }
   store.edit(bug)
-  const reproducer = await store.reproducer({ firstSeed: 1, seconds: 120 })
+  const reproducer = await store.reproducer({ seconds: 120 })
   expect(reproducer.branch && isRare(reproducer.branch.rate)).toBe(false)
   const after = (edit: Edits) => {
     store.edit({ ...bug, ...edit })
@@ -34,6 +34,6 @@ test('the rate of a branch proves a fix only if the run is unchanged before it',
 test('an interrupted search stores its best try', { tags: ['slow'], timeout: 600_000 }, async () => {
   const store = new EditedStore(root)
   store.edit({ lateWriteMs: 500 })
-  const { plan, rate } = await store.reproducer({ firstSeed: 1, seconds: 100, interruptsAt: 'reduce' })
+  const { plan, rate } = await store.reproducer({ seconds: 100, interruptsAt: 'reduce' })
   expect([plan.seed, rate]).toEqual([expect.stringMatching(/^try-/), undefined])
 })

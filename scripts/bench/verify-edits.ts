@@ -4,7 +4,7 @@ import type { Verification } from '../../controller/verify/verify.ts'
 
 const bugs: readonly Edits[] = [
   { lateWriteMs: 150 },
-  { lateWriteMs: 8 },
+  { lateWriteMs: 5 },
   { lateLoadMs: 25 },
   { lateLoadMs: 150, blockSize: 41 },
 ]
@@ -29,10 +29,11 @@ interface Case extends Verification {
 export async function editsTable(root: string, searches: number): Promise<string> {
   const store = new EditedStore(root)
   const cases: Case[] = []
+  let variant = 0
   for (const [hasSecond, second] of Object.entries(secondBugs)) {
     for (const bug of bugs.flatMap((each) => Array<Edits>(searches).fill({ ...each, ...second }))) {
       store.edit(bug)
-      const reproducer = await store.reproducer({ firstSeed: 1 + 100 * cases.length, seconds: seconds.search })
+      const reproducer = await store.reproducer({ variant: variant++, seconds: seconds.search })
       const { branch, finding, rate } = reproducer
       console.error(finding.signature, JSON.stringify({ ...bug, rate, branch: branch?.rate }))
       for (const [name, edit] of Object.entries(edits)) {
