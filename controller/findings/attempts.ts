@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs'
 import type { Plan } from '../../nemesis/plan.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
 import { reproduces, type Sought, shows } from '../../results/findings/wanted.ts'
+import { isFailure } from '../../results/store/outcome.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import { keepBusy } from '../batch/keep-busy.ts'
 import { clustersAtOnce } from '../batch/real-runs.ts'
@@ -76,7 +77,7 @@ export class Attempts {
   readonly #dirs = new Set<string>()
   #begun = 0
   #overheadMs = usualOverheadMs
-  /** The time that the last simulated try took for each millisecond of its plan. */
+  /** The time that the last simulated try took for each millisecond of its plan, or of its run if that failed. */
   #pace = 0
   /** The tries that another failure has ended early, minus those that the sought one has. */
   #masked = 0
@@ -152,7 +153,10 @@ export class Attempts {
     )
     if (tries === 0) return false
     this.count++
-    this.#pace = (this.nowMs - startMs) / plan.durationMs
+    // A failed try may have ended early, or waited long for the recovery.
+    const { run } = counting.tally.last ?? {}
+    const simulatedMs = run && isFailure(run.outcome) ? run.seconds * 1000 : plan.durationMs
+    this.#pace = (this.nowMs - startMs) / Math.max(1_000, simulatedMs)
     this.#onTry()
     return true
   }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { OutcomeName } from '../store/outcome.ts'
-import { findingNamed } from './causes.ts'
+import { causeOf, findingNamed } from './causes.ts'
 import { type EndedCampaign, findingsOf } from './findings.ts'
 import { isExplained } from './known-issues.ts'
 import { rowOf, seenText, statusText } from './rows.ts'
@@ -84,4 +84,14 @@ test('findings of one cause that an older version has stored apart are read as o
   ])
   expect(statusText(rowOf(read[0]!, ''))).toBe('known, issue 12, 34, first seen in sat')
   expect(campaign('tue', weak, strong).runs.map((run) => isExplained(run, read))).toEqual([true, true])
+})
+
+test.each([
+  ['unterminated-string-in-json-at-position-n-line-n-column-n-in-recover', true],
+  ['unexpected-token-x-is-not-valid-json-in-recover', true],
+  ['unexpected-end-of-json-input-in-receive', false],
+  ['invalid-regular-expression-in-recover', false],
+])('whether the crash %s has the cause of another JSON error in recover: %s', (error, isSame) => {
+  const causeOfError = (text: string): string => causeOf(`kv/node-crash/syntaxerror-${text}`)
+  expect(causeOfError(error) === causeOfError('unexpected-end-of-json-input-in-recover')).toBe(isSame)
 })

@@ -18,8 +18,11 @@ export function failureNamed({
 }): Failure {
   const [system = '', outcome = '', ...cause] = signature.split('/')
   if (!isOutcome(outcome)) return { system: '', outcome: 'unknown', cause: signature }
-  return { system, outcome, cause: cause.join('/'), layer }
+  return { system, outcome, cause: cause.join('/').replace(jsonError, 'syntaxerror-in-json'), layer }
 }
+
+/** `JSON.parse` words its error after the byte at which a torn file ends, so all its messages are one cause. */
+const jsonError = /^syntaxerror-.*?json(-input|-at-position-n(-line-n-column-n)?)?(?=-in-|$)/
 
 function isOutcome(name: string): name is OutcomeName {
   return Object.hasOwn(outcomes, name)
