@@ -26,6 +26,14 @@ test.each<[string, RunFailure, RunFailure, boolean, boolean]>([
   expect([shows(tried, sought.finding), reproduces(tried, sought)]).toEqual([isHit, isReproducer])
 })
 
+test('a read that is only behind before any fault is no symptom of a missing write', () => {
+  const { finding } = soughtOf({ ...missing, explains: [stale.signature] })
+  const early = { ...stale, isBeforeFaults: true }
+  const behind = { ...early, isTransient: true }
+  expect([shows(early, finding), shows(behind, finding)]).toEqual([true, false])
+  expect(shows(behind, soughtOf(stale).finding)).toBe(true)
+})
+
 test('the failure of another stored finding is no hit', () => {
   const other: Finding = { ...stale, isByCause: true, sightings: [], example: { mode: 'sim', cause: '' } }
   expect(shows(stale, soughtOf(missing, [other]).finding)).toBe(false)

@@ -40,7 +40,9 @@ export function soughtOf(failure: RunFailure, findings: readonly Finding[] = [])
 /** Whether a failure shows this finding, under any symptom. */
 export function shows(failure: RunFailure, wanted: Wanted): boolean {
   const symptoms = (wanted.symptomSignatures ?? []).map(causeOf).filter((cause) => !wanted.otherCauses?.includes(cause))
-  const others = [...joinedCauses(wanted), ...symptoms]
+  // A node that is only behind, in a healthy cluster, has its own bug. The name of such a read may also be a symptom's.
+  const isIndependent = failure.isTransient && failure.isBeforeFaults
+  const others = [...joinedCauses(wanted), ...(isIndependent ? [] : symptoms)]
   return relationTo(wanted, failure) !== 'unrelated' || others.includes(causeOf(failure.signature))
 }
 
