@@ -2,6 +2,8 @@
 import { dirname } from 'node:path'
 import type { Options } from '../../cluster/base/settings.ts'
 import { rateText } from '../../results/findings/findings.ts'
+import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
+import { shows } from '../../results/findings/wanted.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { explanationOf, headlineOf } from '../../results/report/headline.ts'
 import { quoted } from '../../results/report/shell.ts'
@@ -39,7 +41,7 @@ export function setFlags(options: Options): string {
 
 /** The first line begins with the answer. */
 export function verificationText(reproducer: Reproducer, verification: Verification): string {
-  const { answer, changes, failure, tries, used } = verification
+  const { answer, changes, failure, newFailure, tries, used } = verification
   const exact = tries.find(({ isExact, result }) => isExact && result === 'failed')
   const isStored = reproducer.mode === 'sim' && exact?.finished.plan.seed === reproducer.plan.seed
   const timed = tries.filter(({ isExact }) => !isExact)
@@ -64,7 +66,8 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
     ),
     ...(failure && reproducer.isFromFile ? [] : standingRows(verification)),
     ['failure', failure ? explanationOf(failure.outcome) : ''],
-    ['run', failure?.run.dir ?? ''],
+    ['shown as', otherFormText(reproducer, verification)],
+    ['run', (failure ?? (reproducer.mode === 'sim' ? newFailure : undefined))?.run.dir ?? ''],
   ]
   return [
     `${answer}: ${reproducer.finding.signature}`,
@@ -75,6 +78,14 @@ export function verificationText(reproducer: Reproducer, verification: Verificat
 
 /** A row without a text is left out. */
 type Row = readonly [label: string, text: string]
+
+/** A failure counts under any related name. After an edit, another name often belongs to the next bug. */
+function otherFormText({ finding, isFromFile }: Reproducer, { failure }: Verification): string {
+  const failures = failure && !isFromFile ? failuresIn(failure.run) : []
+  if (failures.some((each) => isOwn(each, finding))) return ''
+  const other = failures.find((each) => shows(each, finding))
+  return other ? `${other.signature}, which is this bug in another form, or a second bug` : ''
+}
 
 function branchText({ hasDiverged, used }: Verification): string {
   const at = `${((used.plan.world?.branches?.at(-1)?.atMs ?? 0) / 1000).toFixed(1)} s`

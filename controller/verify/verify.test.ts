@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs'
+import { readdirSync, rmSync } from 'node:fs'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Plan } from '../../nemesis/plan.ts'
@@ -93,6 +93,21 @@ test('a bug that has become a crash is not fixed, however many calls try it', as
     )
   }
   expect((await verified(() => ({}))).answer).toBe('fixed')
+})
+
+test('a new simulated failure is stored, and the answer names its run', { tags: ['slow'] }, async () => {
+  const simulated = planOf({ seed: 'v2-plain-1', faults: [], durationMs: 500, isSimulated: true })
+  const { newFailure, text } = await verified(() => crash, {
+    reproducer: { ...measured, mode: 'sim', plan: simulated },
+  })
+  expect(readdirSync(newFailure?.run.dir ?? '')).toContain('report.html')
+  expect(text).toContain(newFailure?.run.dir)
+})
+
+test('a failure that counts under another name is shown with that name', async () => {
+  const finding = { ...measured.finding, symptomSignatures: ['raft-kv/node-crash'] }
+  const { text } = await verified(() => crash, { reproducer: { ...measured, finding } })
+  expect(text).toMatch(/^still failing: raft-kv\/stuck.*shown as +raft-kv\/node-crash, /s)
 })
 
 test('a try with only an older bug passes, once it runs to its end', async () => {

@@ -42,7 +42,7 @@ export interface Verification extends Standing {
   readonly tries: readonly Try[]
   /** The first try that failed. Its run is stored. */
   readonly failure?: FinishedRun
-  /** Without such a try, the first one with a failure that is new since the fix. */
+  /** Without such a try, the first one with a failure that is new since the fix. A simulated one is stored. */
   readonly newFailure?: FinishedRun
   /** The reproducer of the last tries: the given one, its branch, or a better one. */
   readonly used: Reproducer
@@ -156,8 +156,9 @@ class Proof {
 
   async result({ hasSearched }: Pick<Verification, 'hasSearched'>): Promise<Verification> {
     const { series, tries } = this
-    const failure = await withDirectory(tries.find(isFailed)?.finished, this.#options.trials.root)
-    const newFailure = failure ? undefined : tries.find(isNew)?.finished
+    const { root } = this.#options.trials
+    const failure = await withDirectory(tries.find(isFailed)?.finished, root)
+    const newFailure = failure ? undefined : await withDirectory(tries.find(isNew)?.finished, root)
     return {
       answer: failure ? 'still failing' : series.isProved ? 'fixed' : 'undecided',
       ...series.standing(),
