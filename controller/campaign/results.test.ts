@@ -42,6 +42,13 @@ function finished(id: string, outcome: OutcomeName = 'valid', mode: 'real' | 'si
   }
 }
 
+test('a failed retest is a run of the campaign, but takes the place of no seed', () => {
+  const results = resultsOf({ modes: ['sim'] })
+  const { repeat: _repeat, ...retest } = finished('retest 1', 'illegal', 'sim')
+  for (const run of [finished('seed 1', 'illegal', 'sim'), retest]) results.add(run)
+  expect([results.finished, results.ended]).toEqual([2, 1])
+})
+
 describe('a campaign on real processes', () => {
   const planned = realRuns(
     planCampaign({

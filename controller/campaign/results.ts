@@ -166,6 +166,11 @@ export class CampaignResults implements Results {
     return this.#runs.size + this.#onlyCounted
   }
 
+  /** How many planned runs of this part have a result. Unlike `finished`, this leaves out the failed tries of findings. */
+  get ended(): number {
+    return this.#ended
+  }
+
   /** How many planned runs of this part have no result. */
   get left(): number {
     return (this.#planned?.count ?? 0) - this.#ended
