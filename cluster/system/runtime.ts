@@ -169,7 +169,7 @@ export interface World {
   readonly connectionDelayUs?: number
 }
 
-/** From this time of the main phase on, operations and timings are drawn from another seed. */
+/** From this time on the history's clock, operations and timings are drawn from another seed. */
 export interface Branch {
   readonly atMs: number
   readonly seed: string

@@ -54,9 +54,10 @@ export function isAmbiguous(run: FailedRun, sought: Sought): boolean {
   })
 }
 
-/** When the failure first showed, or else the end of the main phase. */
+/** When the failure first showed, which may be in the sweep. A failed recovery gets the end of the main phase. */
 export function shownMs(run: FailedRun, sought: Sought): number {
-  return Math.min(firstMsOf(soughtProblems(run, sought)), run.plan.durationMs)
+  const firstMs = firstMsOf(soughtProblems(run, sought))
+  return Number.isFinite(firstMs) ? firstMs : run.plan.durationMs
 }
 
 /** Whether tries should end at the broken rule of this failure, because clients noticed it much later or never. */
