@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { execa, execaSync } from '../../base/lazy-packages.ts'
 import { orphanGuard } from '../../processes/children.ts'
-import { tracerPids } from '../../processes/process-tree.ts'
+import { signalTo, tracerPids } from '../../processes/process-tree.ts'
 import { type CallEvents, CallReader } from './calls.ts'
 import { straceOptions } from './options.ts'
 
@@ -46,7 +46,12 @@ export class Attachment {
     })
     this.#pid = strace.pid
     this.#signal = (name) => void strace.kill(name)
-    if (strace.pid !== undefined) tracerPids.add(strace.pid)
+    const { pid } = strace
+    if (pid !== undefined) {
+      tracerPids.add(pid)
+      // At its start, `strace` tests ptrace on a child. A signal at that moment leaves the child stopped, with the pipe open.
+      strace.once('exit', () => signalTo(-pid, 'SIGKILL'))
+    }
     let message: string | undefined
     const reader = new CallReader({
       ...options,

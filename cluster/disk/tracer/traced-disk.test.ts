@@ -2,7 +2,8 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, w
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execa } from 'execa'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Attachment } from './attachment.ts'
 import { TracedDisk, whyNoTracing } from './traced-disk.ts'
 
 test('an strace without the options of a run is refused before the run', async () => {
@@ -17,6 +18,22 @@ test('an strace without the options of a run is refused before the run', async (
   const { stdout } = await execa(process.execPath, ['--input-type=module', '-e', script], { env })
   rmSync(directory, { recursive: true })
   expect(stdout).toContain("invalid option -- 'y'); install version 5.6 or later")
+})
+
+test('an attachment ends although its strace leaves a child behind', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'faultline-strace-'))
+  writeFileSync(join(directory, 'strace'), '#!/bin/sh\nsleep 300 &\n', { mode: 0o755 })
+  vi.stubEnv('PATH', `${directory}:${process.env.PATH}`)
+  onTestFinished(() => {
+    vi.unstubAllEnvs()
+    rmSync(directory, { recursive: true })
+  })
+  const ignore = () => undefined
+  const events = { line: ignore, began: ignore, returned: ignore, attached: ignore, missed: ignore }
+  const problem = new Promise(
+    (ended) => new Attachment([], { ...events, options: [], directory, pids: () => [], ended }),
+  )
+  expect(await problem).toBeUndefined()
 })
 
 test('a failing disk does not break the files outside the directory to which links lead', async ({ skip }) => {
