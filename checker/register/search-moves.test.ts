@@ -73,7 +73,7 @@ test('a configuration can be completed if and only if it can be completed after 
   expect(seen.choices).toBeGreaterThan(1500)
 })
 
-test('a configuration that covers another one can be completed if the other one can', () => {
+test('a configuration that covers another one can be completed if the other one can', { tags: ['slow'] }, () => {
   let covered = 0
   for (const history of histories(2000, 18)) {
     const configurations = reachable(history, 200)

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { freePorts } from './free-ports.ts'
 
-test('another process gets none of the ports that this one has taken but not opened', () => {
+test('another process gets none of the ports that this one has taken but not opened', { tags: ['slow'] }, () => {
   const mine = freePorts(150)
   const code = `
     import { freePorts } from '${new URL('./free-ports.ts', import.meta.url)}'

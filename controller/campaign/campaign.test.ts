@@ -142,7 +142,7 @@ test('a campaign stops drawing a timeout that the system does not meet, and its 
   expect(timeouts.filter(({ isInCommand }) => isInCommand)).toHaveLength(2)
 })
 
-test('a campaign keeps the timeout that it was given', async () => {
+test('a campaign keeps the timeout that it was given', { tags: ['slow'] }, async () => {
   const timeouts = await timeoutsOfSlowSystem({ opTimeoutMs: 150 })
   expect(new Set(timeouts.map(({ ms }) => ms))).toEqual(new Set([150]))
 })

@@ -242,7 +242,7 @@ describe('a simulated campaign', () => {
     return results
   }
 
-  test('has the same summaries for any order of runs and any number of writes', () => {
+  test('has the same summaries for any order of runs and any number of writes', { tags: ['slow'] }, () => {
     const seen: OutcomeName[] = ['valid', 'valid', 'illegal', 'valid', 'stuck', 'valid', 'vacuous', 'valid']
     const runs = seen.map((outcome, at) => ({ ...finished(`seed ${7 + at}`, outcome, 'sim'), seconds: at / 7 }))
     let first: string[] | undefined

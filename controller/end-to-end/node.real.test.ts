@@ -132,7 +132,7 @@ test('by default each node has its own data directory', { tags: ['slow'] }, asyn
   expect([exitCode, stderr]).toEqual([254, expect.stringContaining('../n3')])
 })
 
-test('a port that is in use is reported, and the exit code is 1', async () => {
+test('a port that is in use is reported, and the exit code is 1', { tags: ['slow'] }, async () => {
   const server = createServer().listen(0, '127.0.0.1')
   try {
     await eventually('a port', () => server.listening)

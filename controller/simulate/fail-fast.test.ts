@@ -70,7 +70,7 @@ test('an alarm during a run whose history is valid after all is a failure of the
   })
 })
 
-test('a plan that ends at its violation heals the faults and does the final reads', async () => {
+test('a plan that ends at its violation heals the faults and does the final reads', { tags: ['slow'] }, async () => {
   const { outcome, frozen, recovery, seconds } = await runSimulated({ ...buggy, endsAtViolation: true })
   expect([outcome.outcome, outcome.isInterrupted, frozen]).toEqual(['illegal', undefined, undefined])
   expect(recovery?.servedMs).toBeDefined()

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFile
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { execa } from 'execa'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { readRun } from '../../results/store/store.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { eventually, launch, sharedProcess } from '../fixtures/launch.ts'
@@ -70,7 +70,10 @@ test('a campaign writes the same summaries with one thread and with two, and ref
 describe('a campaign with a known bug', { tags: ['slow'] }, () => {
   const root = 'stops'
   const bugged = '--plain --bug leader-local-read --time 10 --first-seed 7 --runs 5 --jobs 1 --name bugged'.split(' ')
-  const campaign = typed('simulate', ...bugged, '--root', root)
+  let campaign: ReturnType<typeof typed>
+  beforeAll(() => {
+    campaign = typed('simulate', ...bugged, '--root', root)
+  })
 
   const first = /^new {7}raft-kv\/illegal\/stale-read-from-deposed-leader {2}1 of (\d+) runs?, first in seed (\d+): /m
 

@@ -49,7 +49,7 @@ test('the messages around a failure are stored, on the history’s clock and in 
   expect(readFileSync(join(dir, 'report.html'), 'utf8')).toContain('<section class="panel" id="messages">')
 })
 
-test('recording the messages does not change a run', async () => {
+test('recording the messages does not change a run', { tags: ['slow'] }, async () => {
   const { plan, run } = await failing()
   let seen = 0
   const watched = await runSimulated(plan, { hashes: true, onMessage: () => seen++ })

@@ -1,6 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { caseCount } from '../../../scripts/case-count.ts'
 import type { Decode } from '../formats.ts'
 import { decoded, decodedInAnyPieces, listening, type Seen, type Write } from './decode.fixture.ts'
 import { Framing } from './framing.ts'
@@ -120,7 +121,7 @@ test.each<[string, (json: Buffer) => Buffer | string]>([
     const { messages, gaps } = decoded([['n1', stream]], {}, pieces)
     expect([messages.map(({ body }) => JSON.stringify(body)), gaps]).toEqual([texts, []])
   })
-  fc.assert(property, { numRuns: 25, examples })
+  fc.assert(property, { numRuns: examples.length + caseCount(19), examples })
 })
 
 test('an integer that a number would round keeps its digits', () => {

@@ -31,7 +31,7 @@ describe('random schedules', () => {
   })
 })
 
-describe('random schedules with changes of the members and transfers', () => {
+describe('random schedules with changes of the members and transfers', { tags: ['slow'] }, () => {
   it('keep all safety properties. Once healed, all members make progress, and removed nodes do not disturb them', () => {
     for (let seed = 0; seed < caseCount(500); seed++) runSchedule(seed, rules, 'changes')
   })

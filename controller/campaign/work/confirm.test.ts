@@ -78,12 +78,14 @@ describe('a simulated finding', () => {
     expect(stored().confirmation?.isConfirmed).toBe(true)
   })
 
-  test('needs no try if a planned real run shows it', async () => {
+  test('needs no try if a planned real run shows it', { tags: ['slow'] }, async () => {
     expect((await night({ outcomeOf: () => failure })).order).toBe('rrrrrr')
     expect(stored().confirmation).toMatchObject({ isConfirmed: true, tries: 0 })
   })
 
-  test('fails the campaign without a confirmation, and its tries add up within the time of each night', async () => {
+  test('fails the campaign without a confirmation, and its tries add up within the time of each night', {
+    tags: ['slow'],
+  }, async () => {
     expect(await night({})).toMatchObject({ order: 'rrrttr', exitCode: 1 })
     expect((await night({})).markdown).toContain('not confirmed on real processes in 4 tries')
   })
@@ -95,13 +97,13 @@ describe('a simulated finding', () => {
     expect((await night(options)).markdown).toContain('not tested on real processes yet')
   })
 
-  test('is not confirmed by another failure', async () => {
+  test('is not confirmed by another failure', { tags: ['slow'] }, async () => {
     await night({ outcomeOf: (plan) => (isTry(plan) ? { outcome: 'stuck' } : {}) })
     const confirmations = readFindings(root).map(({ outcome, confirmation }) => [outcome, confirmation?.isConfirmed])
     expect(Object.fromEntries(confirmations)).toEqual({ illegal: false, stuck: undefined })
   })
 
-  test('loses its confirmation when it is back, as it may be another bug', async () => {
+  test('loses its confirmation when it is back, as it may be another bug', { tags: ['slow'] }, async () => {
     await night({ outcomeOf: () => failure })
     record(root, { type: 'fixed', signature: stored().signature, by: { campaign: 'between', runs: 1 } })
     await night({})

@@ -69,13 +69,13 @@ test('a retest that fails counts as a run of the campaign, and fails it', async 
   expect({ exitCode, last }).toMatchObject({ exitCode: 1, last: { status: 'known', hits: 1 } })
 })
 
-test('a finding is not gone if its reproducer fails in another way', async () => {
+test('a finding is not gone if its reproducer fails in another way', { tags: ['slow'] }, async () => {
   storeFinding()
   const { last } = await night(600, (each) => (isTry(each) ? { outcome: 'unknown' } : {}))
   expect(last).toMatchObject({ status: 'not seen', retest: { passes: 0 } })
 })
 
-test('the finding of an interrupted campaign, which has no rate, is retested too', async () => {
+test('the finding of an interrupted campaign, which has no rate, is retested too', { tags: ['slow'] }, async () => {
   storeFinding({})
   expect((await night(600, rarely)).last).toMatchObject({ status: 'gone' })
 })
