@@ -160,16 +160,20 @@ describe.each(names)('%s', (workload) => {
   })
 })
 
-test.each(Object.keys(faults))('a correct cluster passes under %s alone, which takes effect', (fault) => {
-  for (const [seed, nodes] of [
-    ['1', 3],
-    ['2', 5],
-  ] as const) {
-    const options = { snapshotEvery: 40, keepEntries: 10, maxEntriesPerAppend: 4 }
-    const episode = { program: programs['raft-kv'], nodes, options, workload: 'append', faultNames: [fault], seed }
-    const { verdict, evidence, recovery, crashes } = play(episode)
-    expect([verdict, crashes]).toEqual(['valid', []])
-    expect(effective(evidence)).toEqual(new Set([fault]))
-    expect(recovery?.caughtUpMs).toBeLessThan(10_000)
-  }
-})
+test.each(Object.keys(faults))(
+  'a correct cluster passes under %s alone, which takes effect',
+  { tags: ['slow'] },
+  (fault) => {
+    for (const [seed, nodes] of [
+      ['1', 3],
+      ['2', 5],
+    ] as const) {
+      const options = { snapshotEvery: 40, keepEntries: 10, maxEntriesPerAppend: 4 }
+      const episode = { program: programs['raft-kv'], nodes, options, workload: 'append', faultNames: [fault], seed }
+      const { verdict, evidence, recovery, crashes } = play(episode)
+      expect([verdict, crashes]).toEqual(['valid', []])
+      expect(effective(evidence)).toEqual(new Set([fault]))
+      expect(recovery?.caughtUpMs).toBeLessThan(10_000)
+    }
+  },
+)

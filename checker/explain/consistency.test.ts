@@ -115,7 +115,7 @@ describe.each(Object.entries(shapes))('over small histories with %s', (_, shape)
     expect(answers.get('no')).toBeGreaterThan(100)
   })
 
-  test('the answers about the session guarantees agree with their definitions', () => {
+  test('the answers about the session guarantees agree with their definitions', { tags: ['slow'] }, () => {
     const broken = { readYourWrites: 0, monotonicReads: 0, monotonicWrites: 0, writesFollowReads: 0 }
     for (let seed = 0; seed < 4000; seed++) {
       const { model, operations } = recorded(shape, seed)

@@ -55,7 +55,7 @@ test('a plain history is read, and gives what the general reader gives', () => {
   )
 })
 
-test('a changed history is left to the general reader, or gives what that gives', () => {
+test('a changed history is left to the general reader, or gives what that gives', { tags: ['slow'] }, () => {
   const inserted = fc.constantFrom('', ...'09-.e",:{}[]\n\\', 'null', ',"key":"b"', ',"call":1', '99999999999999999')
   fc.assert(
     fc.property(texts, fc.nat(), fc.nat(2), inserted, (plain, place, removed, insert) => {

@@ -199,7 +199,7 @@ test('an unchanged copy of the search decides all these histories correctly', as
   expect(firstWrong(copy, listsSubject, 1, { history: joined })).toBe(-1)
 })
 
-test.each(mutations)('a wrong answer reveals this mutation: $name', async (mutation) => {
+test.each(mutations)('a wrong answer reveals this mutation: $name', { tags: ['slow'] }, async (mutation) => {
   expect(firstWrong(await searchWith(mutation), mutation.testObject, 30_000, mutation)).toBeGreaterThanOrEqual(0)
 })
 

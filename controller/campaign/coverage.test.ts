@@ -147,7 +147,7 @@ test('clusters that run side by side share their minutes', () => {
   expect([faults > 0, pace]).toEqual([true, { seconds: 60, faultsPerMinute: faults }])
 })
 
-test('a simulation of one run plays all named faults', async () => {
+test('a simulation of one run plays all named faults', { tags: ['slow'] }, async () => {
   const faults = ['disk', 'kill', 'partition']
   const results = new CampaignResults({ dir: newDir(), root, system: 'raft-kv-blind', known: () => [], modes: ['sim'] })
   results.begin(simulatedRuns({ system: 'raft-kv-blind', seed: 'v2-1', faults, durationMs: 10_000, clients: 3 }, 1))

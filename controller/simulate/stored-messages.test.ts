@@ -68,7 +68,9 @@ test('for a valid run no messages are stored', async () => {
   expect(readRun(dir).messages).toBeUndefined()
 })
 
-test('messages and events use the same clock: a leader sends its first append when it is elected', async () => {
+test('messages and events use the same clock: a leader sends its first append when it is elected', {
+  tags: ['slow'],
+}, async () => {
   const { plan } = await failing()
   const run = await runSimulated(plan, { keepsMessagesAt: [0] })
   const elected = run.events.find(

@@ -349,7 +349,7 @@ test('a run in progress is in the list, also at its own address', async () => {
   rmSync(dir, { recursive: true })
 })
 
-test('the stream of a run sends its state until it has an outcome', async () => {
+test('the stream of a run sends its state until it has an outcome', { tags: ['slow'] }, async () => {
   const { dir } = makeRun(root, { name: 'followed' })
   const response = await fetch(`${site.serving.url}runs/followed/live`)
   writeFileSync(join(dir, 'outcome.json'), '{}')

@@ -162,7 +162,7 @@ test('each built-in system has a smoke test', () => {
 })
 
 /** The systems that start quickly. */
-const quick = ['raft-kv', 'etcd', 'maelstrom']
+const quick = ['raft-kv', 'maelstrom']
 
 for (const name of Object.keys(smokeTests) as (keyof typeof systems)[]) {
   const options = { tags: quick.includes(name) ? [] : ['slow'], timeout: 240_000 }

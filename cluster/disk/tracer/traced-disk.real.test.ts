@@ -27,7 +27,7 @@ beforeEach(async ({ skip }) => {
 })
 afterEach(() => run?.end())
 
-test('a slow disk delays the writes of its node until it is healed', async () => {
+test('a slow disk delays the writes of its node until it is healed', { tags: ['slow'] }, async () => {
   const { system } = run
   system.controls.disk?.slow('n1', 200_000)
   expect(await run.event('disk-broken')).toMatchObject({ node: 'n1', how: 'slow' })

@@ -7,7 +7,7 @@ import { TestCluster } from './fixtures/cluster.ts'
 
 const seeds = Array.from({ length: caseCount(12) }, (_none, seed) => seed)
 
-describe('no acknowledged write is lost', () => {
+describe('no acknowledged write is lost', { tags: ['slow'] }, () => {
   test.each(seeds)('when all nodes repeatedly lose power (seed %i)', (seed) => {
     const cluster = new TestCluster(seed, { options: { snapshotEvery: 40, keepEntries: 5 } }).run(1000)
     const random = seededRandom(`power ${seed}`)

@@ -32,9 +32,9 @@ test('seeds without scenarios give the plans of version 0.1.0', () => {
   expect(createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 16)).toBe('efa107c29cabc777')
 })
 
-describe('a simulated run is that of 0.2.0', () => {
-  for (const [at, [command, expected]] of Object.entries(stored('runs.json')).entries())
-    test(command, { tags: at % 6 === 0 ? [] : ['slow'] }, async () => {
+describe('a simulated run is that of 0.2.0', { tags: ['slow'] }, () => {
+  for (const [command, expected] of Object.entries(stored('runs.json')))
+    test(command, async () => {
       const [plan] = plansOfCommand(command.split(' '))
       const { digest, history, outcome } = await runSimulated(plan!, { hashes: true })
       const withoutWording = history.map(({ error: _error, ...event }) => event)
