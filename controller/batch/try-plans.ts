@@ -106,7 +106,7 @@ export function endingAtViolation(plan: Plan): Plan {
   return { ...plan, endsAtViolation: true }
 }
 
-/** The same plan, with its whole main phase whatever fails. */
+/** The same plan, with its whole main phase even after a failure. */
 export function runningToEnd({ endsAtViolation: _violation, endsAtBrokenRule: _rule, ...plan }: Plan): Plan {
   return plan
 }

@@ -114,7 +114,7 @@ export function recoveryProblems(result: SessionResult): Problem[] {
   return [stuck('hung node', hungText(hung), `${hung.nodes.join(', ')} stopped responding`)]
 }
 
-/** Names the hung nodes that are not a problem of their own. */
+/** Names the hung nodes that are not reported as a separate problem. */
 export function hungNotes(result: SessionResult): string[] {
   const { hung } = result.recovery ?? {}
   if (hung === undefined) return []

@@ -40,7 +40,7 @@ function isOfSystem({ outcome }: Pick<RunFailure, 'outcome'>): boolean {
   return outcomes[outcome].exitCode === 1
 }
 
-/** A failure may have counted as a symptom when the rate was measured, and become a finding of its own since. */
+/** A failure may have counted as a symptom when the rate was measured, and become a separate finding since. */
 function isInRate(failure: RunFailure, { counted, finding, rate }: Reproducer): boolean {
   if (counted) return counted.some((signature) => causeOf(signature) === causeOf(failure.signature))
   return rate !== undefined && shows(failure, { ...finding, otherCauses: [] })
