@@ -5,26 +5,28 @@
 import { randomInt } from 'node:crypto'
 import { UsageError } from '../../cluster/base/usage.ts'
 
-const version = 2
+const newestVersion = 3
 
-/** A seed of the current planner. */
+/** A seed of version 2 or later. */
 export interface Seed {
+  readonly version: number
   readonly number: number
   readonly isVaried: boolean
 }
 
-export function seedText({ number, isVaried }: Seed): string {
+export function seedText({ version = 2, number, isVaried }: Omit<Seed, 'version'> & Partial<Seed>): string {
   return `v${version}-${isVaried ? '' : 'plain-'}${number}`
 }
 
 /** Returns `undefined` for a seed of version 1. Throws a `UsageError` for one of a later version. */
 export function parseSeed(text: string): Seed | undefined {
   const [, itsVersion = '1', plain, digits] = /^v([1-9]\d*)-(plain-)?(0|[1-9]\d{0,14})$/.exec(text) ?? []
-  if (Number(itsVersion) < version) return undefined
-  if (Number(itsVersion) === version) return { number: Number(digits), isVaried: plain === undefined }
+  const version = Number(itsVersion)
+  if (version === 1) return undefined
+  if (version <= newestVersion) return { version, number: Number(digits), isVaried: plain === undefined }
   throw new UsageError({
     given: `the seed ${text}, which is for a later version of faultline`,
-    expected: `a seed such as v${version}-1, or a newer faultline`,
+    expected: `a seed such as ${firstSeed}, or a newer faultline`,
   })
 }
 

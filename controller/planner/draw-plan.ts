@@ -111,7 +111,7 @@ function drawFaults(
   const nemesis = drawNemesis({
     ...chosen,
     added,
-    needed: wanted.needed,
+    needed: [...wanted.needed, ...(wanted.kept ?? [])],
     subset: wanted.subset,
     requestFaults: requestFaultsOf(ranges, menu),
     without: unsupportedTargets(subject, [...chosen.faults, ...added], whyNot),

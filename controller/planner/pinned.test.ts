@@ -2,7 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../cluster/system/runtime.ts'
-import { hashOfPlans, type OptionNames } from './v1/fixtures/pinned.ts'
+import { emptyTally } from '../../results/situations/tally.ts'
+import { Steering } from '../batch/steering.ts'
+import { hashOf, hashOfPlans, type OptionNames } from './v1/fixtures/pinned.ts'
 
 interface Pinned {
   readonly optionNames: OptionNames
@@ -19,7 +21,7 @@ const { hashes, optionNames, seeds }: Pinned = JSON.parse(
 beforeAll(() => assumeMachine({}))
 
 for (const [system, expected] of Object.entries(hashes)) {
-  test(`the plans of ${system} are those of cef6248`, { tags: system.endsWith('/raft.yaml') ? [] : ['slow'] }, () => {
+  test(`the plans of ${system} are those of cef6248`, { tags: system.endsWith('raft.yaml') ? [] : ['slow'] }, () => {
     const now = Object.keys(expected).map((command) => {
       const words = command.split(' ')
       const lines = seeds[words.at(-1)!]!.map((seed) => [...words, seed, '--system', system])
@@ -28,3 +30,12 @@ for (const [system, expected] of Object.entries(hashes)) {
     expect(Object.fromEntries(now)).toEqual(expected)
   })
 }
+
+test('a campaign steers its runs as cef6248 did, so never to a later fault or scenario', () => {
+  const steering = new Steering()
+  const system = 'controller/fixtures/stores/open-raft.yaml'
+  const steered = Array.from({ length: 12 }, (_none, runs) =>
+    steering.steered({ system, seed: `v2-${runs}` }, { ...emptyTally, runs }),
+  )
+  expect(hashOf(steered)).toBe('e17f90c92d57')
+})

@@ -10,6 +10,7 @@ import { repeatCommand } from '../plan/repeat.ts'
 import { parseSeed, withVariation } from '../plan/seed.ts'
 import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../plan/subject.ts'
 import { drawPlan } from './draw-plan.ts'
+import { drawEmphasizedPlan, hasEmphasis } from './emphasize.ts'
 import { refuseNamedScenarios } from './needs.ts'
 import { rangesOf } from './ranges.ts'
 import { planOfV1 } from './v1/planner.ts'
@@ -32,8 +33,9 @@ function drawnPlan(given: PlanOptions, lacking: Set<string>): Plan {
   const subject = restricted(subjectOf(options), options.without ?? [], lacking)
   const seed = parseSeed(options.seed)
   if (seed === undefined) refuseNamedScenarios(options)
+  const draw = hasEmphasis(seed) ? drawEmphasizedPlan : drawPlan
   const drawn = namingVary(subject, (each) =>
-    seed === undefined ? planOfV1(each, options) : drawPlan(rangesOf(each, options, seed.isVaried), seed),
+    seed === undefined ? planOfV1(each, options) : draw(rangesOf(each, options, seed.isVaried), seed),
   )
   const plan = withAudit(drawn, subject, options.isAudited)
   return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }

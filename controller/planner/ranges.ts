@@ -67,6 +67,8 @@ export interface WantedFaults {
   readonly names: readonly string[]
   /** A few runs have one of these in addition. Default: none. */
   readonly rare?: readonly string[]
+  /** Every subset has these, if the cluster supports them. Default: none. */
+  readonly kept?: readonly string[]
   /** Which of them a run uses: all, as many as fit into its main phase, or a random subset. */
   readonly subset: 'all' | 'fitting' | 'random'
 }

@@ -1,18 +1,20 @@
 /** Lists what the seeds of a campaign can draw. For every other workload, fault and scenario, it gives the reason. */
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
+import { changeScenarios } from '../../nemesis/change-scenarios.ts'
 import { nodeNames, type Plan } from '../../nemesis/plan.ts'
 import { changes, isExtra, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
-import { allScenarios, minNodesOf } from '../../nemesis/scenarios.ts'
+import { allScenarios, scenarios as generalScenarios, minNodesOf, scenarioNamed } from '../../nemesis/scenarios.ts'
 import { allows, type Scenario } from '../../nemesis/script.ts'
 import type { Offer } from '../../results/situations/coverage.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { workloadFor } from '../plan/parts.ts'
-import { parseSeed, withVariation } from '../plan/seed.ts'
+import { parseSeed, type Seed, withVariation } from '../plan/seed.ts'
 import { type Subject, subjectOf, supportOf, type WhyNot } from '../plan/subject.ts'
 import { checkedSystem } from '../plan/validate.ts'
 import { hasOptions, keepsToDefaults, servedWorkloads } from './candidates.ts'
 import { addedChanges, changesMembers } from './draw-plan.ts'
-import { fewestNodes, wantedFaults } from './needs.ts'
+import { emphasesFor, hasEmphasis } from './emphasize.ts'
+import { fewestNodes, wantedFaults, withFaults } from './needs.ts'
 import { type Ranges, rangesOf } from './ranges.ts'
 
 /** The ranges of a campaign, with what follows from them. */
@@ -25,6 +27,8 @@ interface Drawn {
   /** As `NAME` or `NAME:TARGET`. The system supports them. */
   readonly faults: readonly string[]
   readonly whyNot: WhyNot
+  /** The scenarios of the emphases that apply. Absent if the seeds draw no emphasis. */
+  readonly emphasized: readonly string[] | undefined
 }
 
 /** These need an operator's help in many correct systems, so no campaign of a third-party system draws them by itself. */
@@ -33,14 +37,15 @@ const diskDamage = ['full', 'error', 'flip']
 /** The number in the seed of `given` does not matter. The faults and scenarios that it names are required. */
 export function repertoireOf(given: PlanOptions): Offer[] {
   const seed = parseSeed(withVariation(given.seed, given.isVaried))
-  const drawn = drawnOf(given, seed?.isVaried ?? given.isVaried === true)
+  const drawn = drawnOf(given, seed)
   const offers = [...workloadOffers(drawn), ...faultOffers(drawn), ...scenarioOffers(drawn)]
   if (seed !== undefined) return offers
   const leftOut = 'A seed without a version draws only what version 0.2.0 drew. Omit `--first-seed`.'
   return offers.map(({ isBeyondDefaults: _is, ...offer }) => (offer.isRequired ? offer : { leftOut, ...offer }))
 }
 
-function drawnOf(given: PlanOptions, isVaried: boolean): Drawn {
+function drawnOf(given: PlanOptions, seed: Seed | undefined): Drawn {
+  const isVaried = seed?.isVaried ?? given.isVaried === true
   const subject = subjectOf({ ...given, ...(given.bug !== undefined && { bug: given.bug.split(',', 1).join() }) })
   const ranges = rangesOf(subject, given, isVaried)
   const mayChange = ranges.changes.includes(true)
@@ -57,7 +62,10 @@ function drawnOf(given: PlanOptions, isVaried: boolean): Drawn {
     const wanted = wantedFaults(ranges, workloadFor(subject.kind, name, subject.inline))
     return [...wanted.names, ...(wanted.rare ?? []), ...(mayChange ? addedChanges(ranges, wanted, whyNot) : [])]
   })
-  return { ranges, isVaried, system, workloads, whyNot, faults: [...new Set(faults)].filter((each) => !whyNot(each)) }
+  const emphasized = hasEmphasis(seed) ? emphasesFor(ranges).flatMap((row) => row.scenarios ?? []) : undefined
+  const needs = (emphasized ?? []).flatMap((name) => scenarioNamed(name).needs)
+  const supported = withFaults([...new Set(faults)], needs).filter((each) => !whyNot(each))
+  return { ranges, isVaried, system, workloads, whyNot, emphasized, faults: supported }
 }
 
 function workloadOffers(drawn: Drawn): Offer[] {
@@ -150,9 +158,15 @@ function whyLeftOut(name: string, field: 'workloads' | 'faults', { isVaried, ran
 
 function scenarioOffers(drawn: Drawn): Offer[] {
   const { scenarios: named } = drawn.ranges.given
-  return Object.entries(allScenarios).map(([name, scenario]) => {
+  return Object.entries(allScenarios).flatMap(([name, scenario]): Offer | [] => {
     if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
-    const leftOut = named ? 'Not in `--scenario`.' : whyNotPlayed(name, scenario, drawn)
+    if (drawn.emphasized?.includes(name)) return { kind: 'scenario', name }
+    const isGeneral = Object.hasOwn(generalScenarios, name) || Object.hasOwn(changeScenarios, name)
+    if (!isGeneral && drawn.emphasized === undefined) return []
+    const undrawn = isGeneral
+      ? undefined
+      : `Not drawn for this system. Use ${commandWith('scenario', drawn.ranges.subject)}.`
+    const leftOut = named ? 'Not in `--scenario`.' : (whyNotPlayed(name, scenario, drawn) ?? undrawn)
     return { kind: 'scenario', name, ...(leftOut && { leftOut }) }
   })
 }

@@ -1,0 +1,27 @@
+/**
+ * The emphases of varied runs, from version 3 of the seeds on. A run that mixes everything rarely builds up the state that
+ * a deep bug needs, so each run concentrates on one row of this table.
+ */
+import type { Picker, Random } from '../../cluster/base/random.ts'
+import type { Plan } from '../../nemesis/plan.ts'
+import type { Ranges } from './ranges.ts'
+
+export interface Emphasis {
+  /** Its number of runs in each round of consecutive seeds. */
+  readonly weight: number
+  /** The run plays only these, as far as its faults allow. The row is not drawn if they allow none. Default: any schedule. */
+  readonly scenarios?: readonly string[]
+  /** Faults for these scenarios that other runs never have. A list of faults or an exclusion still rules them out. */
+  readonly adds?: readonly string[]
+  /** A further condition for drawing the row. */
+  applies?(ranges: Ranges): boolean
+  /** Returns the ranges to replace. It must keep to what the user and the definition have set. */
+  narrow?(ranges: Ranges): Partial<Ranges>
+  /** Changes the drawn plan. */
+  amend?(plan: Plan, draw: { readonly random: Random; readonly pick: Picker }): Plan
+}
+
+export const emphases: Readonly<Record<string, Emphasis>> = {
+  /** The general scenarios, changes of the cluster, and faults at fixed times. */
+  mixed: { weight: 3 },
+}
