@@ -12,6 +12,7 @@ import { execa } from 'execa'
 import { planOf } from '../../controller/planner/planner.ts'
 import { closeIdleProcesses, runSimulated } from '../../controller/simulate/simulate.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
+import { children, cpuSeconds } from './cpu-time.ts'
 
 interface Measured {
   readonly seed: string
@@ -99,17 +100,11 @@ async function real(system: string, seeds: readonly string[]): Promise<Measured[
 
 /** The processor time of this process and all its descendants so far, and the sum of the peaks of those that live. */
 function usage(): { cpuS: number; megabytes: number } {
-  let [cpuS, megabytes] = [0, 0]
+  let megabytes = 0
   for (const pid of ['self', ...children()]) {
-    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
-    for (const ticks of fields.slice(11, 15)) cpuS += Number(ticks) / 100
     megabytes += Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1000
   }
-  return { cpuS, megabytes }
-}
-
-function children(): string[] {
-  return readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').match(/\d+/g) ?? []
+  return { cpuS: cpuSeconds(), megabytes }
 }
 
 function print(runtime: string, runs: readonly Measured[]): void {

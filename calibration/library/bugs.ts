@@ -1,0 +1,112 @@
+/** The bugs of the store. Each imitates the mechanism in a public report, and contains no code of that project. */
+
+interface Bug {
+  readonly mistake: string
+  /** Issues and pull requests on GitHub, or an article. Not all of them are confirmed by the maintainers. */
+  readonly source: string
+}
+
+export type BugName = keyof typeof bugs
+
+export const bugs = {
+  'old-snapshot-installed': {
+    mistake: 'an old snapshot replaces newer state',
+    source: 'databendlabs/openraft#543',
+  },
+  'snapshot-keeps-conflict': {
+    mistake: 'a conflicting log survives a snapshot',
+    source: 'hashicorp/raft#697, #704',
+  },
+  'own-snapshot-replaces-newer': {
+    mistake: 'a slow own snapshot replaces a received one',
+    source: 'hashicorp/raft#248',
+  },
+  'snapshot-sets-term': {
+    mistake: 'a snapshot lowers the current term',
+    source: 'jgroups-extras/jgroups-raft#23',
+  },
+  'failed-snapshot-pauses-follower': {
+    mistake: 'after a failed snapshot, a follower gets no entries',
+    source: 'dgraph-io/dgraph#2707, etcd-io/etcd#10225',
+  },
+  'sessions-not-in-snapshot': {
+    mistake: 'snapshots lack the sessions',
+    source: 'atomix/atomix#417, #1101',
+  },
+  'torn-tail-fatal': {
+    mistake: 'a node cannot start with half a record',
+    source: 'uwplse/verdi-raft#50, cubefs/cubefs#1039',
+  },
+  'snapshot-in-place': {
+    mistake: 'the snapshot file is overwritten in place',
+    source: 'uwplse/verdi-raft#51',
+  },
+  'restart-refuses-short-log': {
+    mistake: 'a node cannot start after a crash between snapshot and log',
+    source: 'canonical/raft#199, etcd-io/etcd#10219',
+  },
+  'replay-keeps-old-suffix': {
+    mistake: 'truncated entries return after a restart',
+    source: 'etcd-io/etcd#22442, qdrant/qdrant#1108',
+  },
+  'no-folder-sync': {
+    mistake: 'no fsync of the directory',
+    source: 'ClickHouse/ClickHouse#111339, RedisLabs/redisraft#548',
+  },
+  'vote-and-term-apart': {
+    mistake: 'the vote is cleared before the new term is stored',
+    source: 'willemt/raft#47, hashicorp/raft#661',
+  },
+  'disk-error-reuses-index': {
+    mistake: 'a leader takes back a sent entry after a disk error',
+    source: 'canonical/raft#320',
+  },
+  'read-counts-old-heartbeat': {
+    mistake: 'an old reply confirms a later read',
+    source: 'antflydb/antfly#599',
+  },
+  'read-before-apply': {
+    mistake: 'a follower reads before it has applied the read index',
+    source: 'sofastack/sofa-jraft#738 (describes the wait; no bug report)',
+  },
+  'lease-in-ticks': {
+    mistake: 'the lease is counted in timer ticks',
+    source: 'tikv/tikv#964, etcd-io/etcd#6005',
+  },
+  'lease-on-wall-clock': {
+    mistake: 'the lease uses the wall clock',
+    source: 'sofastack/sofa-jraft#26, vesoft-inc/nebula#2723',
+  },
+  'reply-by-index': {
+    mistake: 'a client gets the result of another entry at its index',
+    source: "Students' Guide to Raft (thesquareplanet.com), re-appearing indices",
+  },
+  'match-from-own-log-end': {
+    mistake: "a reply sets the match index to the leader's own last index",
+    source: "Students' Guide to Raft (thesquareplanet.com), term confusion",
+  },
+  'reply-of-old-term-counts': {
+    mistake: 'a re-elected leader counts a reply of its old term',
+    source: "Students' Guide to Raft (thesquareplanet.com), term confusion",
+  },
+  'stepdown-says-refused': {
+    mistake: 'a deposed leader tells waiting writers that they failed',
+    source: 'RedisLabs/redisraft#23',
+  },
+  'commit-stops-at-old-term': {
+    mistake: 'the commit index stops at an entry of an old term',
+    source: 'zhebrak/raftos#30',
+  },
+  'same-term-clears-vote': {
+    mistake: 'stepping down within a term clears the vote',
+    source: 'microsoft/CCF#8094',
+  },
+  'no-check-quorum': {
+    mistake: 'a leader without a majority keeps a follower from voting',
+    source: 'databendlabs/openraft#2080, RedisLabs/raft#24',
+  },
+  'no-pre-vote': {
+    mistake: 'a returning node deposes the leader',
+    source: 'etcd-io/etcd#8499',
+  },
+} as const satisfies Record<string, Bug>

@@ -1,0 +1,110 @@
+/** The role of a node, and elections with pre-vote (Ongaro's thesis, 9.6). */
+import { call } from './http.ts'
+import type { VoteReply, VoteRequest } from './messages.ts'
+import { electionMs, hasBug, majority, me, now, peers } from './settings.ts'
+import { lastIndex, lastTerm, saveVote, term, vote } from './storage.ts'
+
+export interface Leadership {
+  begin(): void
+  end(): void
+}
+
+export let role: 'follower' | 'candidate' | 'leader' = 'follower'
+export let leader: string | null = null
+
+let leadership: Leadership
+let heardAtMs = now()
+let timer: NodeJS.Timeout | undefined
+/** Increases whenever the pending requests for votes become obsolete. */
+let ballot = 0
+
+export function startElections(listener: Leadership): void {
+  leadership = listener
+  resetTimer()
+}
+
+export function follow(newTerm: number, newLeader: string | null = null): void {
+  if (newTerm > term) saveVote(newTerm, null)
+  else if (hasBug('same-term-clears-vote') && role !== 'follower') saveVote(term, null)
+  if (role === 'leader') {
+    console.log(`stepped down in term ${term}`)
+    resetTimer()
+    leadership.end()
+  }
+  ballot++
+  role = 'follower'
+  leader = newLeader
+}
+
+/** Follows the sender of a request. Returns false if its term is over. */
+export function acceptLeader(request: { readonly term: number; readonly leaderId: string }): boolean {
+  if (request.term < term) return false
+  follow(request.term, request.leaderId)
+  heardAtMs = now()
+  resetTimer()
+  return true
+}
+
+export function onPreVote(request: VoteRequest): VoteReply {
+  return { term, voteGranted: !hasLiveLeader() && request.term > term && isUpToDate(request) }
+}
+
+export function onVote(request: VoteRequest): VoteReply {
+  if (hasLiveLeader() || request.term < term) return { term, voteGranted: false }
+  if (request.term > term) follow(request.term)
+  const voteGranted = isUpToDate(request) && (vote === null || vote === request.candidateId)
+  if (voteGranted) {
+    saveVote(term, request.candidateId)
+    ballot++
+    resetTimer()
+  }
+  return { term, voteGranted }
+}
+
+/** Leases rely on this: a node does not vote soon after it has heard from a leader, or after its start. */
+function hasLiveLeader(): boolean {
+  return (role === 'leader' || now() - heardAtMs < electionMs) && !hasBug('no-pre-vote')
+}
+
+function isUpToDate({ lastLogTerm, lastLogIndex }: VoteRequest): boolean {
+  return lastLogTerm > lastTerm() || (lastLogTerm === lastTerm() && lastLogIndex >= lastIndex())
+}
+
+function resetTimer(): void {
+  clearTimeout(timer)
+  timer = setTimeout(() => campaign(hasBug('no-pre-vote') ? '/vote' : '/pre-vote'), electionMs * (1 + Math.random()))
+}
+
+function campaign(route: '/pre-vote' | '/vote'): void {
+  resetTimer()
+  leader = null
+  const request = { term: term + 1, candidateId: me, lastLogIndex: lastIndex(), lastLogTerm: lastTerm() }
+  if (route === '/vote') {
+    saveVote(request.term, me)
+    role = 'candidate'
+  }
+  const ownBallot = ++ballot
+  let votes = 0
+  const countVote = (): void => {
+    if (++votes !== majority) return
+    if (route === '/vote') lead()
+    else campaign('/vote')
+  }
+  countVote()
+  for (const peer of peers.keys()) {
+    void call(peer, route, request).then((reply) => {
+      if (reply === undefined) return
+      if (!reply.voteGranted && reply.term > term) follow(reply.term)
+      if (reply.voteGranted && ballot === ownBallot) countVote()
+    })
+  }
+}
+
+function lead(): void {
+  ballot++
+  role = 'leader'
+  leader = me
+  clearTimeout(timer)
+  console.log(`leader of term ${term}`)
+  leadership.begin()
+}

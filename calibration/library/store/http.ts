@@ -1,0 +1,83 @@
+/** HTTP/1.1 with Content-Length and ASCII bodies. It takes much less processor time than `node:http`. */
+import net from 'node:net'
+import type { Respond, Routes } from './messages.ts'
+import { ownAddress, peers, rpcMs } from './settings.ts'
+
+type Route = keyof Routes
+type Handlers = { readonly [R in Route]: (request: Routes[R]['request'], respond: Respond) => unknown }
+type Reply<R extends Route> = Routes[R]['reply'] & { readonly status: number }
+
+/** Carries one request at a time. */
+interface Connection {
+  readonly socket: net.Socket
+  onReply?(reply: Reply<Route> | undefined): void
+}
+
+const idle = new Map([...peers.keys()].map((peer) => [peer, new Set<Connection>()]))
+
+export function serve(handlers: Handlers): void {
+  const [host, port] = ownAddress.split(':')
+  const server = net.createServer({ noDelay: true }, (socket) => {
+    const respond: Respond = (status, body) => write(socket, `HTTP/1.1 ${status} -`, body)
+    read(socket, (route, body) => handlers[route as Route](JSON.parse(body), respond))
+  })
+  server.listen(Number(port), host)
+}
+
+/** Resolves to `undefined` if the connection breaks or the request times out. */
+export function call<R extends Route>(
+  peer: string,
+  route: R,
+  request: Routes[R]['request'],
+  timeoutMs = rpcMs,
+): Promise<Reply<R> | undefined> {
+  const [host, port] = peers.get(peer)?.split(':') ?? []
+  const pool = idle.get(peer)
+  if (pool === undefined) throw new Error(`${peer} is not a peer`)
+  const [connection = pooled(net.connect(Number(port), host).setNoDelay(), pool)] = pool
+  pool.delete(connection)
+  write(connection.socket, `POST ${route} HTTP/1.1\r\nHost: ${host}`, request)
+  const timer = setTimeout(() => connection.socket.destroy(), timeoutMs)
+  return new Promise((resolve) => {
+    connection.onReply = (reply: Reply<R> | undefined) => {
+      clearTimeout(timer)
+      resolve(reply)
+    }
+  })
+}
+
+/** Makes a connection that returns to the pool after each reply. */
+function pooled(socket: net.Socket, pool: Set<Connection>): Connection {
+  const connection: Connection = { socket }
+  socket.on('close', () => {
+    pool.delete(connection)
+    connection.onReply?.(undefined)
+  })
+  read(socket, (status, body) => {
+    pool.add(connection)
+    connection.onReply?.({ ...JSON.parse(body), status: Number(status) })
+  })
+  return connection
+}
+
+function read(socket: net.Socket, onMessage: (routeOrStatus: string, body: string) => void): void {
+  let text = ''
+  socket.on('error', () => undefined) // The event `close` follows.
+  socket.on('data', (part) => {
+    text += part.toString('latin1')
+    for (let blank = text.indexOf('\r\n\r\n'); blank >= 0; blank = text.indexOf('\r\n\r\n')) {
+      const head = text.slice(0, blank + 4)
+      const end = head.length + Number(/content-length: (\d+)/i.exec(head)?.[1] ?? 0)
+      if (text.length < end) return
+      const body = text.slice(head.length, end) || '{}'
+      text = text.slice(end)
+      onMessage(head.split(' ', 2)[1] ?? '', body)
+    }
+  })
+}
+
+function write(socket: net.Socket, head: string, body: object): void {
+  if (socket.destroyed) return
+  const text = JSON.stringify(body)
+  socket.write(`${head}\r\nContent-Type: application/json\r\nContent-Length: ${text.length}\r\n\r\n${text}`)
+}

@@ -1,0 +1,97 @@
+/** The data that nodes store and send. */
+
+export type Value = string | number | null
+
+export interface Read {
+  readonly f: 'read'
+  readonly key: string
+}
+
+export interface Write {
+  readonly f: 'write' | 'cas' | 'delete' | 'append'
+  readonly key: string
+  readonly value?: Value
+  readonly from?: Value
+  readonly client: string
+  readonly serial: number
+}
+
+/** A leader begins its term with an empty command. */
+export type Command = Write | { readonly f?: undefined }
+
+export interface Result {
+  readonly swapped?: boolean
+}
+
+/** The latest write of a client. */
+export type Session = readonly [serial: number, result: Result]
+
+export interface Position {
+  readonly index: number
+  readonly term: number
+}
+
+export interface Entry extends Position {
+  readonly command: Command
+}
+
+export type Item = readonly ['data', string, Value] | readonly ['session', string, Session]
+
+export interface Snapshot extends Position {
+  readonly items: readonly Item[]
+}
+
+export interface VoteRequest {
+  readonly term: number
+  readonly candidateId: string
+  readonly lastLogIndex: number
+  readonly lastLogTerm: number
+}
+
+export interface VoteReply {
+  readonly term: number
+  readonly voteGranted: boolean
+}
+
+export interface AppendRequest {
+  readonly term: number
+  readonly leaderId: string
+  readonly prevLogIndex: number
+  readonly prevLogTerm: number | undefined
+  readonly entries: readonly Entry[]
+  readonly leaderCommit: number
+}
+
+export type AppendReply =
+  | { readonly term: number; readonly success: true }
+  | { readonly term: number; readonly success: false; readonly conflictIndex: number }
+
+export interface SnapshotRequest {
+  readonly term: number
+  readonly leaderId: string
+  readonly lastIncludedIndex: number
+  readonly lastIncludedTerm: number
+  /** The number of the chunk. */
+  readonly offset: number
+  readonly data: readonly Item[]
+  readonly done: boolean
+}
+
+export interface SnapshotReply {
+  readonly term: number
+  readonly success: boolean
+}
+
+export interface Routes {
+  '/pre-vote': { request: VoteRequest; reply: VoteReply }
+  '/vote': { request: VoteRequest; reply: VoteReply }
+  '/append': { request: AppendRequest; reply: AppendReply }
+  '/snapshot': { request: SnapshotRequest; reply: SnapshotReply }
+  '/read-index': { request: object; reply: { readonly readIndex?: number } }
+  '/relayed': { request: Write; reply: Result }
+  '/kv': { request: Read | Write; reply: object }
+  '/status': { request: object; reply: object }
+}
+
+/** Status 409 means that the request had no effect, and 503 that it may have had one. */
+export type Respond = (status: 200 | 409 | 503, body: object) => void

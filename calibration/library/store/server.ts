@@ -1,0 +1,64 @@
+/**
+ * A node of a Raft key-value store with pre-vote, check-quorum, ReadIndex or leases, chunked snapshots and sessions.
+ * The store is correct wherever `hasBug` is false. This file serves the clients, and starts the node.
+ */
+import { leader, onPreVote, onVote, role, startElections } from './election.ts'
+import { onAppend, onSnapshot } from './follower.ts'
+import { call, serve } from './http.ts'
+import { leadership, propose, readIndex, tick } from './leader.ts'
+import type { Read, Respond, Write } from './messages.ts'
+import { hasBug, me, relaysWrites, tickMs } from './settings.ts'
+import { applied, data, restore, unknownOutcome, whenApplied } from './state-machine.ts'
+import { recover, snapshot, term } from './storage.ts'
+
+const readIndexTimeoutMs = 1000
+const relayAttempts = 12
+const relayEveryMs = 250
+
+setInterval(tick, tickMs)
+recover()
+restore(snapshot)
+startElections(leadership)
+serve({
+  '/pre-vote': (request, respond) => respond(200, onPreVote(request)),
+  '/vote': (request, respond) => respond(200, onVote(request)),
+  '/append': (request, respond) => respond(200, onAppend(request)),
+  '/snapshot': (request, respond) => respond(200, onSnapshot(request)),
+  '/read-index': async (_request, respond) => respond(200, { readIndex: await readIndex() }),
+  '/relayed': write,
+  '/kv': (request, respond) =>
+    request.f === 'read' ? read(request, respond) : (relaysWrites ? relay : write)(request, respond),
+  '/status': (_request, respond) => respond(200, { leads: role === 'leader', term, applied }),
+})
+
+/** Followers serve reads too, with an index from the leader. */
+async function read({ key }: Read, respond: Respond): Promise<void> {
+  const index =
+    role === 'leader' || leader === null
+      ? await readIndex()
+      : (await call(leader, '/read-index', {}, readIndexTimeoutMs))?.readIndex
+  if (index === undefined) return respond(409, { leader: leader === me ? null : leader })
+  if (applied < index && !hasBug('read-before-apply')) await whenApplied(index)
+  respond(200, { value: data.get(key) ?? null })
+}
+
+function write(command: Write, respond: Respond): void {
+  if (role === 'leader') propose(command, respond)
+  else respond(409, { leader })
+}
+
+/** Repeats a write for its client until some leader responds. Sessions make that safe. */
+async function relay(command: Write, respond: Respond): Promise<void> {
+  for (let attempt = 0; attempt < relayAttempts; attempt++) {
+    const pause = new Promise<undefined>((resolve) => setTimeout(resolve, relayEveryMs, undefined))
+    const reply = await Promise.race([writeAtLeader(command), pause])
+    if (reply?.status === 200) return respond(200, reply)
+    await pause
+  }
+  respond(503, unknownOutcome)
+}
+
+function writeAtLeader(command: Write): Promise<{ readonly status: number } | undefined> {
+  if (leader !== null && leader !== me) return call(leader, '/relayed', command)
+  return new Promise((resolve) => write(command, (status, body) => resolve({ ...body, status })))
+}

@@ -1,0 +1,139 @@
+/** Measures how soon blind campaigns find the bugs of `calibration/library`: `npm run bench:library -- --help`. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, relative } from 'node:path'
+import { Command, Option } from 'commander'
+import { execaNode } from 'execa'
+import { bugs } from '../../calibration/library/bugs.ts'
+import { compileCache } from '../../cluster/processes/children.ts'
+import { firstSeed, seedAfter } from '../../controller/plan/seed.ts'
+import { wholeNumber } from './contenders.ts'
+import type { Job, Result } from './library-campaign.ts'
+
+interface Options {
+  readonly system: string
+  readonly firstSeeds: string
+  readonly limit?: number
+  readonly real: boolean
+  readonly jobs: number
+  readonly correct?: number
+  readonly flags?: string
+  readonly root?: string
+}
+
+const ownSystem = relative('.', join(import.meta.dirname, '../../calibration/library/kv.yaml'))
+/** The options of the correct store that its definition does not vary. */
+const correctModes = [[], ['reads=lease'], ['relay=true'], ['reads=lease', 'relay=true']]
+
+const program = new Command('npm run bench:library --')
+  .description('Runs a blind campaign for each bug and first seed, until the store fails or the time is up.')
+  .argument('[bugs...]', 'values of the option `bug` (default: all in calibration/library/bugs.ts)')
+  .option('--system <file>', 'a definition with the option `bug`', ownSystem)
+  .option('--first-seeds <seeds>', 'comma-separated first seeds', firstSeed)
+  .option('--limit <s>', 'CPU seconds of each campaign (default: 60; with --real, 300 s of wall time)', wholeNumber)
+  .option('--real', 'run real processes', false)
+  .option('--jobs <n>', 'runs at once', wholeNumber, 1)
+  .addOption(
+    new Option('--correct <runs>', 'do so many runs without a bug, divided among the modes of the store')
+      .argParser(wholeNumber)
+      .conflicts('limit'),
+  )
+  .option('--flags <words>', 'further options of `simulate` or `campaign`, separated by spaces')
+  .option('--root <dir>', 'keep the real runs in this directory')
+  .parse()
+const options = program.opts<Options>()
+const seeds = options.firstSeeds.split(',')
+const isOwnSystem = relative(ownSystem, options.system) === ''
+const unit = options.real ? 's' : 'CPU s'
+
+const unknown = program.args.find((name) => isOwnSystem && !Object.hasOwn(bugs, name))
+if (unknown !== undefined) program.error(`${unknown} is not a bug in calibration/library/bugs.ts`)
+if (options.correct !== undefined && program.args.length > 0) program.error('--correct cannot be combined with bugs')
+
+if (options.correct !== undefined) for (const seed of seeds) await runCorrect(seed, options.correct)
+else await findBugs(program.args.length > 0 ? program.args : Object.keys(bugs))
+
+async function findBugs(names: readonly string[]): Promise<void> {
+  const limitS = options.limit ?? (options.real ? 300 : 60)
+  const counts: number[] = []
+  const times: number[] = []
+  printRow(['bug', 'seed', 'run', unit, 'failure'])
+  for (const seed of seeds) {
+    let found = 0
+    for (const bug of names) {
+      const results = await campaign(seed, [`bug=${bug}`], { limitS })
+      const hit = results.find(({ failure }) => failure !== undefined)
+      const text = hit?.failure ?? `MISSED: ${outcomeCounts(results)}`
+      printRow([bug, seed, String(results.length), hit?.seconds.toFixed(1) ?? '-', text])
+      times.push(hit?.seconds ?? Infinity)
+      if (hit) found++
+    }
+    console.log(`from ${seed}: found ${found} of ${names.length} within ${limitS} ${unit} each`)
+    counts.push(found)
+  }
+  const time = Number.isFinite(median(times)) ? median(times).toFixed(1) : `over ${limitS}`
+  console.log(`median: ${median(counts)} of ${names.length} found, ${time} ${unit} until a failure`)
+}
+
+/** Gives each mode its own range of seeds. Exits with 1 unless all runs are valid. */
+async function runCorrect(first: string, total: number): Promise<void> {
+  const modes = isOwnSystem ? correctModes.slice(0, total) : [[]]
+  const all: Result[] = []
+  printRow(['mode', 'seed', 'runs', unit, 'outcomes'])
+  for (const [at, mode] of modes.entries()) {
+    const seed = seedAfter(first, all.length)
+    const runs = Math.ceil((total - all.length) / (modes.length - at))
+    const results = await campaign(seed, mode, { runs }, ({ outcome, failure, repeat }) => {
+      if (outcome !== 'valid') console.log(`  ${failure ?? outcome}: ${repeat}`)
+    })
+    const seconds = results.at(-1)?.seconds.toFixed(1) ?? '-'
+    printRow([mode.join(' ') || 'default', seed, String(results.length), seconds, outcomeCounts(results)])
+    all.push(...results)
+  }
+  console.log(`${all.length} runs without a bug: ${outcomeCounts(all)}`)
+  if (all.filter(({ outcome }) => outcome === 'valid').length < total) process.exitCode = 1
+}
+
+/** A campaign that crashes prints its error and sets the exit code. The other campaigns still run. */
+async function campaign(
+  seed: string,
+  settings: readonly string[],
+  end: Job['end'],
+  onResult?: (result: Result) => void,
+): Promise<Result[]> {
+  const root = options.root ?? mkdtempSync(join(tmpdir(), 'faultline-bench-'))
+  const words = [
+    `--system=${options.system}`,
+    `--first-seed=${seed}`,
+    ...settings.map((each) => `--set=${each}`),
+    ...(options.flags?.match(/\S+/g) ?? []),
+  ]
+  const job: Job = { isReal: options.real, words, root, jobs: options.jobs, end }
+  const child = execaNode(join(import.meta.dirname, 'library-campaign.ts'), [JSON.stringify(job)], {
+    env: compileCache(),
+    stdio: 'inherit',
+    reject: false,
+  })
+  const results: Result[] = []
+  child.on('message', (result: Result) => {
+    results.push(result)
+    onResult?.(result)
+  })
+  if ((await child).failed) process.exitCode = 1
+  if (options.root === undefined) rmSync(root, { recursive: true })
+  return results
+}
+
+function printRow([name, seed, runs, seconds, text]: readonly [string, string, string, string, string]): void {
+  console.log(`${name.padEnd(32)} ${seed.padEnd(9)} ${runs.padStart(4)} ${seconds.padStart(6)}  ${text}`)
+}
+
+function outcomeCounts(results: readonly Result[]): string {
+  const groups = [...Map.groupBy(results, ({ outcome }) => outcome)]
+  return groups.map(([outcome, same]) => `${same.length} ${outcome}`).join(', ') || 'no run finished'
+}
+
+/** The lower median. */
+function median(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? Number.NaN
+}
