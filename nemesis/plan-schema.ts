@@ -69,6 +69,7 @@ const step = v.lazy((given) => {
 })
 
 const share = 'a share from 0 to 1'
+const optionalShare = v.optional(v.pipe(v.number(share), v.minValue(0, share), v.maxValue(1, share)))
 const probability = 'a probability from 0 to 1'
 
 const plan = object({
@@ -87,7 +88,10 @@ const plan = object({
   durationMs: v.pipe(above0, withinWeek),
   opTimeoutMs: v.pipe(above0, withinWeek),
   sessionTtl: v.optional(v.pipe(wholeAbove0, within32Bits)),
-  availability: v.optional(v.pipe(v.number(share), v.minValue(0, share), v.maxValue(1, share))),
+  patienceMs: v.optional(v.pipe(above0, withinWeek)),
+  readBackShare: optionalShare,
+  repeatShare: optionalShare,
+  availability: optionalShare,
   prefersLeader: v.optional(v.boolean()),
   recoveryMs: v.pipe(above0, withinWeek),
   faults: v.array(fault),

@@ -68,6 +68,12 @@ export interface Plan {
   readonly durationMs: number
   /** An op without an answer after this time is indeterminate. */
   readonly opTimeoutMs: number
+  /** Every third client waits this long for its writes in the main phase, so that it sees late responses. Default: none does. */
+  readonly patienceMs?: number
+  /** The share of acknowledged writes that an extra client reads at once, at another node. Default: none. */
+  readonly readBackShare?: number
+  /** The share of acknowledged writes that are sent again with the same ids, as all indeterminate ones then are. Default: none. */
+  readonly repeatShare?: number
   /** The clients retry in sessions, which expire after this many log entries. Default: they send each op once. */
   readonly sessionTtl?: number
   /** The share of requests that must succeed, from 0 to 1. Default: failed requests are no finding. */

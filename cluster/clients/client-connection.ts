@@ -4,7 +4,7 @@ import type { Clock } from '../base/clock.ts'
 import { DefinitionError, MalformedResult } from '../base/definition-error.ts'
 import type { DefinedNode, SystemDefinition } from '../definitions/definition.ts'
 import { readable } from '../processes/program-output.ts'
-import type { Json, Output, Reply, Request, Response } from '../system/operation.ts'
+import type { Delivery, Json, Output, Reply, Request, Response } from '../system/operation.ts'
 import type { Connection } from '../system/system.ts'
 import { describeThrown, describeValue } from '../system/user-code.ts'
 import { asStored, conform, isJson, type StreamSpec, type WorkloadSpec } from '../system/workload-spec.ts'
@@ -51,12 +51,17 @@ export class ClientConnection implements Connection {
     this.#options = options
   }
 
-  call(request: Request, timeoutMs: number, done: (reply: Reply, response?: Response) => void): void {
+  call(
+    request: Request,
+    timeoutMs: number,
+    done: (reply: Reply, response?: Response) => void,
+    delivery?: Delivery,
+  ): void {
     const name = this.#options.workload.operations[request.f]?.stream && request.f
     const channel = this.#channels.get(name) ?? new Channel(this.#options)
     this.#channels.set(name, channel)
     if (this.#isClosed) channel.close()
-    channel.call(request, timeoutMs, done)
+    channel.call(request, timeoutMs, done, delivery)
   }
 
   closeStream(f: string): void {
@@ -83,16 +88,26 @@ class Channel {
     workingOperations.set(options.node.all, this.#working)
   }
 
-  call(request: Request, timeoutMs: number, done: (reply: Reply, response?: Response) => void): void {
+  call(
+    request: Request,
+    timeoutMs: number,
+    done: (reply: Reply, response?: Response) => void,
+    delivery?: Delivery,
+  ): void {
     let isMalformed = false
-    const responses = new RawResponses(this.#options.node)
+    const responses = new RawResponses(this.#options.node, delivery)
     const progress: Progress = { responses, isSent: false, isOver: false }
     const end = (reply: Reply): void => {
       if (progress.isOver) return
       progress.isOver = true
       cancelTimeout()
-      const { last, responder: node, texts } = responses
-      done(reply, { texts, ...(last && { last }), ...(isMalformed && { isMalformed, ...(node && { node }) }) })
+      const { ids, last, responder: node, texts } = responses
+      done(reply, {
+        texts,
+        ...(ids && { ids }),
+        ...(last && { last }),
+        ...(isMalformed && { isMalformed, ...(node && { node }) }),
+      })
     }
     const unclear = (error: string): void => {
       if (progress.isOver) return // The client may belong to the next call by now.

@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { masked } from '../base/secrets.ts'
 import type { DefinedNode } from '../system/defined-node.ts'
-import type { NodeId, Received } from '../system/operation.ts'
+import type { Delivery, NodeId, Received, RequestIds } from '../system/operation.ts'
 import { describeValue } from '../system/user-code.ts'
 
 const current = new AsyncLocalStorage<RawResponses>()
@@ -18,13 +18,22 @@ export function noteResponse(text: string, address?: string, received?: Received
   current.getStore()?.add(text, address, received)
 }
 
+/** How the present operation is to be sent, and where its client notes the ids. Absent outside of an operation. */
+export function presentOperation(): Pick<RawResponses, 'delivery' | 'ids'> | undefined {
+  return current.getStore()
+}
+
 export class RawResponses {
+  readonly delivery: Delivery
+  /** Set by a client that has sent a client id and a serial. */
+  ids: RequestIds | undefined
   readonly #asked: DefinedNode
   readonly #texts: string[] = []
   #responder: NodeId | undefined
   #last: Received | undefined
 
-  constructor(asked: DefinedNode) {
+  constructor(asked: DefinedNode, delivery: Delivery = {}) {
+    this.delivery = delivery
     this.#asked = asked
   }
 

@@ -3,7 +3,7 @@
  * attempts together are one op. It fails only if no attempt can have taken effect. Uses callbacks, never promises.
  */
 import type { Clock } from '../base/clock.ts'
-import type { NodeId, Reply, Request } from '../system/operation.ts'
+import type { Delivery, NodeId, Reply, Request } from '../system/operation.ts'
 import type { SessionSettings } from '../system/runtime.ts'
 import type { Unreachable } from '../system/system.ts'
 import { type Connection, replyToUnreachable } from '../system/system.ts'
@@ -34,6 +34,8 @@ interface Op {
   readonly request: Request
   readonly serial: number
   readonly deadlineUs: number
+  /** The op has only one attempt. */
+  readonly isDirect: boolean
   readonly done: (reply: Reply) => void
   node: NodeId
   /** Doubles after each timeout, so that a slow system still responds in time. */
@@ -55,12 +57,21 @@ export class SessionClient implements Connection {
     this.#options = options
   }
 
-  call(request: Request, timeoutMs: number, done: (reply: Reply) => void): void {
+  call(request: Request, timeoutMs: number, done: (reply: Reply) => void, { isDirect = false }: Delivery = {}): void {
     const { clock, node, opTimeoutMs } = this.#options
     if (this.#isClosed) return void clock.after(0, () => done(replyToUnreachable('refused')))
     const deadlineUs = clock.monotonicUs() + timeoutMs * 1000
-    const attemptMs = opTimeoutMs / attemptsPerTimeout
-    const op = { request, serial: ++this.#serial, deadlineUs, done, node, attemptMs, backOffUs: firstBackOffUs }
+    const attemptMs = isDirect ? timeoutMs : opTimeoutMs / attemptsPerTimeout
+    const op = {
+      request,
+      serial: ++this.#serial,
+      deadlineUs,
+      isDirect,
+      done,
+      node,
+      attemptMs,
+      backOffUs: firstBackOffUs,
+    }
     this.#attempt(op, this.#session)
   }
 
@@ -82,7 +93,7 @@ export class SessionClient implements Connection {
         return op.unclear || this.#isOver(op) ? giveUp(op, reply) : this.#open(op)
       }
       // The caller learns from a definite failure which node to ask next.
-      if (!op.unclear) return op.done(reply)
+      if (!op.unclear || op.isDirect) return op.done(reply)
       this.#retry(op, session, reply)
     })
   }

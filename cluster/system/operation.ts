@@ -63,6 +63,17 @@ export type Reply =
   | { readonly type: 'fail'; readonly error: string; readonly leader?: NodeId }
   | { readonly type: 'info'; readonly error: string }
 
+/** The placeholders by which a store can recognize a repeated request. */
+export type RequestIds = Readonly<Record<'requestId' | 'clientId' | 'serial', number>>
+
+/** How a request is sent, if not in the usual way. */
+export interface Delivery {
+  /** The request goes to no other node, even if the response names the leader. A client in a user's code may ignore this. */
+  readonly isDirect?: boolean
+  /** The ids from the `Response` of the request that this one repeats. */
+  readonly ids?: RequestIds | undefined
+}
+
 /** What a client has seen besides the reply. It is for reports, and never enters the history. */
 export interface Response {
   /** The node that responded to a retry, if the reply must not name it. */
@@ -73,6 +84,8 @@ export interface Response {
   readonly last?: Received
   /** Its result had the wrong type, although the operation had worked before. The reply has the error. */
   readonly isMalformed?: boolean
+  /** Present if the request had a client id and a serial. */
+  readonly ids?: RequestIds
 }
 
 /** A response of a node, before a definition interprets it. */

@@ -8,7 +8,7 @@ import type { LastError } from '../processes/last-error.ts'
 import type { DefinedNode } from './defined-node.ts'
 import type { FaultCode } from './fault-code.ts'
 import { type ChangeReply, isMember, type MemberState, type MembersControl, type OddList, type Via } from './members.ts'
-import type { NodeId, Reply, Request, Response } from './operation.ts'
+import type { Delivery, NodeId, Reply, Request, Response } from './operation.ts'
 
 export type { NodeId }
 
@@ -212,7 +212,12 @@ export interface NodeMessage {
 /** A client's connection to one node. */
 export interface Connection {
   /** Calls `done` exactly once, also if the connection is closed. Operating errors are replies, never exceptions. */
-  call(request: Request, timeoutMs: number, done: (reply: Reply, response?: Response) => void): void
+  call(
+    request: Request,
+    timeoutMs: number,
+    done: (reply: Reply, response?: Response) => void,
+    delivery?: Delivery,
+  ): void
   /** Closes the stream of this operation, if one is open. */
   closeStream?(f: string): void
   close(): void

@@ -12,6 +12,7 @@ import {
 import type { Baseline } from '../../nemesis/baseline.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
 import type { Traffic } from '../../results/store/outcome.ts'
+import type { Repetitions } from '../../workloads/clients/repeated-writes.ts'
 import type { Responses } from '../../workloads/clients/responses.ts'
 import type { Alarm } from './watcher.ts'
 
@@ -37,6 +38,8 @@ export interface SessionResult {
   /** Why the system did not start. Absent if it did. */
   readonly startError?: Error
   readonly traffic?: Traffic
+  /** Absent if the plan repeats no writes. */
+  readonly repetitions?: Repetitions
   /** Whether the tester carries all messages, and no node sent one to a node in any phase. Default: false. */
   readonly hasSilentNodes?: boolean
   readonly isInterrupted: boolean

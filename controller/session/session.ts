@@ -208,7 +208,16 @@ export class Session {
           this.#schedule?.acknowledged(event.node)
       },
     })
-    const clients = new Clients({ plan, system, clock, leaders: this.leaders, history, random })
+    const clients = new Clients({
+      plan,
+      system,
+      clock,
+      leaders: this.leaders,
+      history,
+      random,
+      workload: this.#workload,
+      isSimulated: this.#options.isSimulated,
+    })
     const reads = new FinalReads(this.#options, clients, () => this.#isInterrupted)
     this.#clients = clients
     this.#finalReads = reads
@@ -240,6 +249,7 @@ export class Session {
 
   #endMain(): void {
     this.#schedule?.heal()
+    this.#clients?.endMain()
     // Without probes, only the ops of the workload can show that the system serves requests again.
     if (this.#probes().probes(1).length > 0) this.#clients?.stop()
     else this.#recover()
@@ -408,6 +418,7 @@ export class Session {
       harness: this.#harness,
       ...(this.#workloadErrors.length > 0 && { workloadErrors: this.#workloadErrors }),
       ...(this.#startError && { startError: this.#startError }),
+      ...(this.#clients?.repeats && { repetitions: this.#clients.repeats.repetitions }),
       ...(this.#traffic && { traffic: this.#traffic }),
       ...(this.#options.system.messageCounts?.()?.betweenNodes === 0 && { hasSilentNodes: true }),
       isInterrupted: this.#isInterrupted,

@@ -47,11 +47,14 @@ export class History {
   readonly #counts = { invoke: 0, ok: 0, fail: 0, info: 0 }
   readonly #opsByKey = new Map<string, number>()
   #lastUs = 0
+  /** The highest process number so far. */
+  #lastProcess: number
 
   constructor(options: HistoryOptions) {
     this.#options = options
     this.#processes = Array.from({ length: options.clients }, (_, client) => client)
     this.#open = this.#processes.map(() => undefined)
+    this.#lastProcess = options.clients - 1
   }
 
   /** All events so far. Later events are added to the same list. */
@@ -71,6 +74,11 @@ export class History {
 
   counts(): Counts {
     return { ...this.#counts }
+  }
+
+  /** Returns the number of a further client. From now on, each new process gets the next unused number. */
+  addClient(): number {
+    return this.#processes.push(++this.#lastProcess) - 1
   }
 
   /** The current process number of a client. */
@@ -103,8 +111,15 @@ export class History {
     const event = this.#record(client, node === undefined ? invocation : { ...invocation, node }, reply)
     const invoked = this.#invoked[client]
     if (response && invoked) this.responses.add(invoked, event, response)
-    if (reply.type === 'info') this.#processes[client] = this.process(client) + this.#options.clients
+    if (reply.type === 'info') this.#replaceProcess(client)
     return event
+  }
+
+  #replaceProcess(client: number): void {
+    const { clients } = this.#options
+    const process = this.#processes.length > clients ? this.#lastProcess + 1 : this.process(client) + clients
+    this.#processes[client] = process
+    this.#lastProcess = Math.max(this.#lastProcess, process)
   }
 
   #record(client: number, { f, key, value, node }: Invocation, reply?: Reply): HistoryEvent {

@@ -7,11 +7,12 @@ import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import type { Random } from '../../cluster/base/random.ts'
 import type { LeaderTracker } from '../../cluster/system/events.ts'
 import { isEmpty } from '../../cluster/system/members.ts'
-import type { Reply, Response } from '../../cluster/system/operation.ts'
+import type { Reply, Request, Response } from '../../cluster/system/operation.ts'
 import { type Connection, type NodeId, type System, servingNodesOf } from '../../cluster/system/system.ts'
 import type { DrawnOp, Generator } from '../generators/generator.ts'
 import { ClientView } from './client-view.ts'
 import type { History } from './history.ts'
+import type { RepeatedWrites } from './repeated-writes.ts'
 
 export interface InterpretOptions {
   readonly system: System
@@ -23,6 +24,9 @@ export interface InterpretOptions {
   readonly generator: Generator
   /** An op that has no answer after this time ends as `info`. */
   readonly opTimeoutMs: number
+  /** Returns the timeout of an op, if it is another one. */
+  readonly timeoutFor?: ((client: number, request: Request) => number | undefined) | undefined
+  readonly repeats?: Pick<RepeatedWrites, 'offer'> | undefined
   /** See `ClientView.preferred`. Default: false. */
   readonly prefersLeader?: boolean | undefined
   readonly history: History
@@ -34,6 +38,8 @@ export interface InterpretOptions {
 export interface Interpretation {
   /** Begins no further ops; open ops end or time out. May be called twice. */
   stop(): void
+  /** Begins no op until the returned function is called. Silences may overlap. */
+  silence(): Cancel
 }
 
 /** Begins a phase of a run. This moment is time 0 of the generator. */
@@ -48,7 +54,7 @@ interface Client {
   /** Ops begun in this phase. */
   count: number
   /**
-   * - `pending`: the generator had no op yet. It is called again at a set time, or as soon as an event changes it.
+   * - `pending`: the client is silenced, or the generator had no op yet. It is called again at a set time, or after a change.
    * - `scheduled`: the client takes its next op at a set time.
    * - `open`: the client waits for an answer.
    */
@@ -62,6 +68,7 @@ class Interpreter implements Interpretation {
   readonly #startUs: number
   readonly #clients: readonly Client[]
   #generator: Generator
+  readonly #silences = new Set<Cancel>()
   #isStopped = false
   #isOver = false
 
@@ -95,12 +102,24 @@ class Interpreter implements Interpretation {
     this.#finishIfOver()
   }
 
+  silence(): Cancel {
+    const end = (): void => {
+      if (this.#silences.delete(end)) this.#wakePending()
+    }
+    this.#silences.add(end)
+    return end
+  }
+
   #takeOpAfter(client: Client, us: number): void {
     client.state = 'scheduled'
     client.cancel = this.#options.clock.after(us, () => this.#takeOp(client))
   }
 
   #takeOp(client: Client): void {
+    if (this.#silences.size > 0) {
+      client.state = 'pending'
+      return
+    }
     const timeUs = this.#options.clock.monotonicUs() - this.#startUs
     const next = this.#generator.next({ timeUs, client: client.number, count: client.count })
     switch (next.type) {
@@ -126,7 +145,7 @@ class Interpreter implements Interpretation {
   }
 
   #begin(client: Client, op: DrawnOp): void {
-    const { history, leaders, opTimeoutMs, prefersLeader, system } = this.#options
+    const { history, leaders, opTimeoutMs, prefersLeader, repeats, system, timeoutFor } = this.#options
     const wanted = client.view.nodeFor(op.destination, leaders)
     const node = prefersLeader ? client.view.preferred(wanted) : wanted
     const { request } = op
@@ -136,20 +155,18 @@ class Interpreter implements Interpretation {
     client.state = 'open'
     this.#update(history.invoke(client.number, { ...request, node }))
     let isOpen = true
-    connection.call(request, opTimeoutMs, (reply, response) => {
+    connection.call(request, timeoutFor?.(client.number, request) ?? opTimeoutMs, (reply, response) => {
       assert(isOpen, `${node} ended a call of client ${client.number} twice`)
       isOpen = false
+      if (repeats?.offer(request, node, reply, response)) disconnect(client, node)
       this.#ended(client, node, reply, response)
     })
   }
 
   #ended(client: Client, node: NodeId, reply: Reply, response?: Response): void {
     const event = this.#options.history.complete(client.number, reply, response)
-    if (reply.type === 'info') {
-      // A late answer on this connection must not be taken for the answer to a later op.
-      client.connections.get(node)?.close()
-      client.connections.delete(node)
-    }
+    // A late answer on this connection must not be taken for the answer to a later op.
+    if (reply.type === 'info') disconnect(client, node)
     const waitUs = client.view.learn(node, reply)
     if (this.#isStopped) client.state = 'done'
     else this.#takeOpAfter(client, waitUs)
@@ -162,6 +179,10 @@ class Interpreter implements Interpretation {
     const updated = this.#generator.update(event)
     if (updated === this.#generator) return
     this.#generator = updated
+    this.#wakePending()
+  }
+
+  #wakePending(): void {
     for (const client of this.#clients) {
       if (client.state !== 'pending') continue
       client.cancel()
@@ -177,4 +198,9 @@ class Interpreter implements Interpretation {
       this.#options.done()
     })
   }
+}
+
+function disconnect({ connections }: Client, node: NodeId): void {
+  connections.get(node)?.close()
+  connections.delete(node)
 }

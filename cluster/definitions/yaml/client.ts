@@ -1,6 +1,7 @@
 /** The client of a definition in YAML: its connections, and the ids that its requests can carry. */
 import type { ClientProgram } from '../../clients/client-program.ts'
 import { type HttpClient, http } from '../../clients/http.ts'
+import type { RequestIds } from '../../system/operation.ts'
 import type { DefinedNode } from '../definition.ts'
 import type { HttpAccess } from './http-access.ts'
 
@@ -57,7 +58,7 @@ export class Client {
   }
 
   /** The placeholders of the next request. Only a request that sends its serial number uses one up. */
-  nextIds(hasSerial: boolean): Readonly<Record<'requestId' | 'clientId' | 'serial', number>> {
+  nextIds(hasSerial: boolean): RequestIds {
     const { clientId, serial } = this.#session ?? { clientId: this.#newId(), serial: 0 }
     this.#session = { clientId, serial: hasSerial ? serial + 1 : serial }
     return { requestId: this.#newId(), ...this.#session }

@@ -2,6 +2,7 @@
 import { DefinitionError } from '../../base/definition-error.ts'
 import { extract } from '../../base/placeholders.ts'
 import { conditionsOf } from '../../clients/conditions.ts'
+import { presentOperation } from '../../clients/raw-responses.ts'
 import { operationsFor } from '../../clients/signatures.ts'
 import type { Request } from '../../system/operation.ts'
 import { type AnyOperations, type DefinedNode, type Leadership, SurelyFailed } from '../definition.ts'
@@ -45,7 +46,8 @@ export function senderOf(field: string, fields: OperationFields, { follow, surel
     if (meaning.type === 'result') return meaning.value
     const isNamed = (other: DefinedNode): boolean =>
       isRedirect ? isAt(other, exchange) : hints.some((hint) => hint.holds(exchange, callAt(other).context))
-    const [leader, ...others] = meaning.type === 'failed' ? node.all.filter(isNamed) : []
+    const mayFollow = meaning.type === 'failed' && !presentOperation()?.delivery.isDirect
+    const [leader, ...others] = mayFollow ? node.all.filter(isNamed) : []
     if (leader !== undefined && others.length === 0 && ![...asked, node.id].includes(leader.id))
       return sendTo(leader, callAt, [...asked, node.id])
     const remark = isRedirect ? `the redirect to ${exchange.location} leads to no further node` : meaning.remark
@@ -138,8 +140,12 @@ type CallAt = (node: DefinedNode) => Call
 /** A request draws its ids once, and keeps them at each node that it goes to. */
 function callerOf(fields: Sender): (client: Client, args: Arguments, nodes?: object) => CallAt {
   const hasSerial = /(?<!\$)\{serial[|}]/.test(JSON.stringify(fields))
+  const hasClientId = /(?<!\$)\{clientId[|}]/.test(JSON.stringify(fields))
   return (client, args, nodes) => {
-    const ids = client.nextIds(hasSerial)
+    // The context of an operation outlasts it in the timers that it has started, so questions to a node must ignore it.
+    const operation = hasSerial && hasClientId && 'key' in args ? presentOperation() : undefined
+    const ids = operation?.delivery.ids ?? client.nextIds(hasSerial)
+    if (operation) operation.ids = ids
     return (node) => ({ client, node, args, context: { ...node, ...nodes, ...ids, ...args } })
   }
 }

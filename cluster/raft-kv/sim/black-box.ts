@@ -26,10 +26,14 @@ export function blackBox(system: SimSystem, clock: Clock, random: Random): Syste
     connect(node) {
       const inner = system.connect(node)
       return {
-        call: (request, timeoutMs, done) =>
-          inner.call(request, timeoutMs, (reply) =>
-            // In the reply, the node would change the history that a seed stands for.
-            done(plain(request, reply), reply.type === 'ok' && reply.node ? { node: reply.node } : undefined),
+        call: (request, timeoutMs, done, delivery) =>
+          inner.call(
+            request,
+            timeoutMs,
+            (reply) =>
+              // In the reply, the node would change the history that a seed stands for.
+              done(plain(request, reply), reply.type === 'ok' && reply.node ? { node: reply.node } : undefined),
+            delivery,
           ),
         close: () => inner.close(),
       }

@@ -83,12 +83,17 @@ export class Probes {
   /** Returns a connection whose replies also count as responses of the node. */
   watched(node: NodeId, connection: Connection): Connection {
     return {
-      call: (request, timeoutMs, done) => {
+      call: (request, timeoutMs, done, delivery) => {
         const sentUs = this.#options.clock.monotonicUs()
-        connection.call(request, timeoutMs, (reply) => {
-          this.#see(node, sentUs, reply)
-          done(reply)
-        })
+        connection.call(
+          request,
+          timeoutMs,
+          (reply) => {
+            this.#see(node, sentUs, reply)
+            done(reply)
+          },
+          delivery,
+        )
       },
       closeStream: (f) => connection.closeStream?.(f),
       close: () => connection.close(),

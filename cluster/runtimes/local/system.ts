@@ -272,8 +272,8 @@ class ProcessSystem implements System {
     if (this.#runner === undefined) throw new Error(`${node} has no address yet: the system was not started`)
     const connection = this.#runner.connect(node)
     return {
-      call: (request, timeoutMs, done) => {
-        if (child.takesRequests) connection.call(request, timeoutMs, done)
+      call: (request, timeoutMs, done, delivery) => {
+        if (child.takesRequests) connection.call(request, timeoutMs, done, delivery)
         else setImmediate(() => done(replyToUnreachable('refused')))
       },
       closeStream: (f) => connection.closeStream?.(f),

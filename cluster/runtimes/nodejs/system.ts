@@ -238,8 +238,8 @@ class NodeSystem implements System {
     })
     this.#connections.add(connection)
     return {
-      call: (request, timeoutMs, done) => {
-        if (this.#node(id).isReady) this.#asTester(() => connection.call(request, timeoutMs, done))
+      call: (request, timeoutMs, done, delivery) => {
+        if (this.#node(id).isReady) this.#asTester(() => connection.call(request, timeoutMs, done, delivery))
         else this.clock.after(100, () => done(replyToUnreachable('refused')))
       },
       closeStream: (f) => this.#asTester(() => connection.closeStream(f)),

@@ -1,0 +1,154 @@
+/**
+ * Sends operations on cue, at a chosen node. Extra clients send them, because the ordinary ones may all be waiting for an
+ * isolated leader at that moment. Uses callbacks, never promises.
+ */
+import type { HistoryEvent } from 'porcupine-ts/formats'
+import { isEmpty } from '../../cluster/system/members.ts'
+import type { Request } from '../../cluster/system/operation.ts'
+import { type Connection, type NodeId, type System, servingNodesOf } from '../../cluster/system/system.ts'
+import { probeValue, scratchRequests, type WorkloadOptions } from '../../cluster/system/workload-spec.ts'
+import type { Workload } from '../definition/workload.ts'
+import type { History } from './history.ts'
+
+export interface Cues {
+  /** The ordinary clients begin no op until the returned function is called, or the main phase ends. */
+  silence(): () => void
+  /** Sends concurrent writes, by default one. They follow no hint to the leader. */
+  write(node: NodeId, options?: { readonly count?: number; readonly timeoutMs?: number }): Cued
+  /** Reads the key of the newest acknowledged write, and follows no hint to the leader. */
+  read(node: NodeId, options?: { readonly timeoutMs?: number }): Cued
+  /** Why `write` and `read` send nothing with this workload. */
+  readonly whyNot: string | undefined
+}
+
+/** Counts the ops of one cue. The numbers change as the ops end. */
+export interface Cued {
+  readonly sent: number
+  readonly open: number
+  readonly ok: number
+}
+
+export interface CuedClientsOptions {
+  readonly system: System
+  readonly history: History
+  readonly workload: Workload
+  readonly options: WorkloadOptions
+  /** Ops beyond this number of open ones are not sent. */
+  readonly mostOpen: number
+  silence(): () => void
+}
+
+/** Requests that can be added to a workload, on any key. Each number gives another value. */
+export interface KeyRequests {
+  write(key: string, number: number): Request
+  read(key: string): Request
+}
+
+const defaultTimeoutMs = 5000
+/** Many indeterminate writes on one key would be slow to check. */
+const writesPerKey = 8
+/** The probes of the recovery use the values below this one. */
+const firstValue = 100_000
+
+/**
+ * A model judges any ops on independent keys, but a `check` may rely on what the workload's own clients send. A workload
+ * with a `probe` may have a single object, which a write to another key would change.
+ */
+export function keyRequestsOf(workload: Workload, options: WorkloadOptions): KeyRequests | undefined {
+  const { check, finalRead, model, operations, probe } = workload
+  const enabled = Object.entries(operations).flatMap(([f, { weight = '' }]) => (options[weight] === 0 ? [] : f))
+  const change = (key: string, number: number): Request | undefined =>
+    scratchRequests(workload, enabled, { key, number: probeValue(firstValue + number) }).change
+  if (check || probe || !model || finalRead === undefined || !change('cue0', 0)) return undefined
+  const read = (key: string): Request => ({ f: finalRead, key })
+  return { write: (key, number) => change(key, number) ?? read(key), read }
+}
+
+export class CuedClients implements Cues {
+  readonly whyNot: string | undefined
+  readonly #options: CuedClientsOptions
+  readonly #requests: KeyRequests | undefined
+  readonly #idleClients: number[] = []
+  readonly #idleConnections = new Map<NodeId, Connection>()
+  #writes = 0
+  #open = 0
+  #newestKey: string | undefined
+  #isStopped = false
+  #onIdle: (() => void) | undefined
+
+  constructor(options: CuedClientsOptions) {
+    this.#options = options
+    this.#requests = keyRequestsOf(options.workload, options.options)
+    this.whyNot = this.#requests ? undefined : `the workload ${options.workload.name} cannot write and read on cue`
+  }
+
+  silence(): () => void {
+    return this.#options.silence()
+  }
+
+  write(node: NodeId, { count = 1, timeoutMs = defaultTimeoutMs } = {}): Cued {
+    const writes = Array.from({ length: Math.min(count, this.#options.mostOpen) }, () => this.#writes++).flatMap(
+      (number) => this.#requests?.write(`cue${Math.floor(number / writesPerKey)}`, number) ?? [],
+    )
+    return this.#sendAll(node, writes, timeoutMs)
+  }
+
+  read(node: NodeId, { timeoutMs = defaultTimeoutMs } = {}): Cued {
+    const { anyReads, previousReads } = this.#options.options
+    // With these options, the user has asked for reads at the leader only.
+    const key = anyReads === 0 && previousReads === 0 ? undefined : this.#newestKey
+    return this.#sendAll(node, key !== undefined && this.#requests ? [this.#requests.read(key)] : [], timeoutMs)
+  }
+
+  /** Must be called for every acknowledged write. */
+  acknowledged({ key }: HistoryEvent): void {
+    this.#newestKey = key
+  }
+
+  /** Ignores all further cues. */
+  stop(): void {
+    this.#isStopped = true
+    for (const connection of this.#idleConnections.values()) connection.close()
+    this.#idleConnections.clear()
+  }
+
+  /** Stops, and calls `done` as soon as no op is open. */
+  finish(done: () => void): void {
+    this.stop()
+    if (this.#open === 0) done()
+    else this.#onIdle = done
+  }
+
+  #sendAll(node: NodeId, requests: readonly Request[], timeoutMs: number): Cued {
+    const { mostOpen, system } = this.#options
+    const maySend = !this.#isStopped && servingNodesOf(system).includes(node) && !isEmpty(system.memberState?.(node))
+    const sent = maySend ? requests.slice(0, mostOpen - this.#open) : []
+    const cued = { sent: sent.length, open: sent.length, ok: 0 }
+    for (const request of sent) {
+      this.#send(node, request, timeoutMs, (isOk) => {
+        cued.open--
+        if (isOk) cued.ok++
+      })
+    }
+    return cued
+  }
+
+  #send(node: NodeId, request: Request, timeoutMs: number, done: (isOk: boolean) => void): void {
+    const { history, system } = this.#options
+    const client = this.#idleClients.pop() ?? history.addClient()
+    const connection = this.#idleConnections.get(node) ?? system.connect(node)
+    this.#idleConnections.delete(node)
+    this.#open++
+    history.invoke(client, { ...request, node })
+    const ended: Parameters<Connection['call']>[2] = (reply, response) => {
+      // After `info`, a late response must not be taken for that to a later op.
+      if (reply.type === 'info' || this.#isStopped || this.#idleConnections.has(node)) connection.close()
+      else this.#idleConnections.set(node, connection)
+      done(reply.type === 'ok')
+      history.complete(client, reply, response)
+      this.#idleClients.push(client)
+      if (--this.#open === 0) this.#onIdle?.()
+    }
+    connection.call(request, timeoutMs, ended, { isDirect: true })
+  }
+}
