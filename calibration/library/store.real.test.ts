@@ -1,0 +1,29 @@
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { execaNode } from 'execa'
+import { expect, test } from 'vitest'
+import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
+import { runSimulated } from '../../controller/simulate/simulate.ts'
+import { bugs } from './bugs.ts'
+
+const flags = '--nodes 3 --time 5 --clients 3 --faults kill:leader --fault-length 1 --set snapshotEvery=10'
+
+test('the store implements every bug of the table', () => {
+  const sources = globSync(join(import.meta.dirname, 'store/*.ts')).map((file) => readFileSync(file, 'utf8'))
+  expect(Object.keys(bugs).filter((bug) => !sources.some((text) => text.includes(`hasBug('${bug}')`)))).toEqual([])
+})
+
+test('the correct store survives the loss of its leader', { tags: ['slow'] }, async () => {
+  const system = join(import.meta.dirname, 'kv.yaml')
+  const [plan] = plansOfCommand(['simulate', '--system', system, '--seed', 'v2-plain-1', ...flags.split(' ')])
+  const { outcome } = await runSimulated(plan!, { repeats: 'never' })
+  expect(outcome.outcome, outcome.cause).toBe('valid')
+})
+
+test('the benchmark finds a bug with the same faults', { tags: ['slow'] }, async () => {
+  const bench = join(import.meta.dirname, '../../scripts/bench/library.ts')
+  const words = ['commit-stops-at-old-term', '--first-seeds=v2-plain-1', `--flags=${flags} --recovery 3000`]
+  const { stdout } = await execaNode(bench, words)
+  expect(stdout).toMatch(/^commit-stops-at-old-term +v2-plain-1 +\d+ +[\d.]+ +kv\//m)
+  expect(stdout).toContain('median: 1 of 1 found')
+})
