@@ -2,7 +2,7 @@
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { execa } from 'execa'
+import { execa } from '../../base/lazy-packages.ts'
 import { fillEnvironment } from '../../base/placeholders.ts'
 import { masked } from '../../base/secrets.ts'
 import { UsageError } from '../../base/usage.ts'
