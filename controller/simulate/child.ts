@@ -2,6 +2,7 @@
 import { readSync, writeSync } from 'node:fs'
 import module from 'node:module'
 import { format } from 'node:util'
+import { setFlagsFromString } from 'node:v8'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { startWatchdog } from '../../cluster/runtimes/nodejs/guest/watchdog.ts'
 import { SimulationRefused } from '../../cluster/system/runtime.ts'
@@ -21,13 +22,20 @@ startWatchdog(Number(process.env.FAULTLINE_LOOP_LIMIT ?? defaultLoopLimitS), (re
   send({ refusal })
   process.kill(process.pid, 'SIGKILL')
 })
-for (let job = receive(); job !== undefined; job = receive()) {
+for (let job = receive(), isFirst = true; job !== undefined; job = receive(), isFirst = false) {
   const response = await perform(job).catch(failure)
-  module.flushCompileCache()
+  if (isFirst) afterFirstJob()
   send(response)
   if (isLast(response)) break
 }
 process.exit(0)
+
+/** V8 rejects cached code once a flag has changed, so the flag waits until the modules are loaded and cached. */
+function afterFirstJob(): void {
+  module.flushCompileCache()
+  // By default, the garbage grows to three times the live objects, which would reach `maxBytes`.
+  setFlagsFromString('--heap-growing-percent=150')
+}
 
 async function perform(request: Request): Promise<Response> {
   return 'responsesOf' in request ? { findings: await testInSimulation(request.responsesOf) } : simulate(request)

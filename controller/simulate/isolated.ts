@@ -29,8 +29,8 @@ type Simulated = Extract<Response, { run: unknown }>
 /** The signal of a simulation was aborted before its end. */
 export class Interrupted extends Error {}
 
-/** By default, V8 lets the garbage grow to three times the live objects, which would reach the limit in `child.ts`. */
-const heapFlags = ['--max-semi-space-size=16', '--heap-growing-percent=150']
+/** Only flags that leave `v8.cachedDataVersionTag` unchanged, so that the compiled code of Node.js and of the tester is reused. */
+const heapFlags = ['--max-semi-space-size=16']
 
 /** The hashes of the runs that a new process has repeated. */
 const repeated = new Set<string>()
