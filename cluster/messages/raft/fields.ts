@@ -121,7 +121,7 @@ export class FieldFinder {
   #visit(object: object, parent: Path, fields: Fields): boolean {
     let hasContent = false
     let term: { path: Path; value: unknown } | undefined
-    for (const key in object) {
+    for (const key of Object.keys(object)) {
       const value = (object as Readonly<Record<string, unknown>>)[key]
       const path = parent.children.get(key) ?? this.#newPath(parent, key)
       if (this.#take(path, value, fields)) {
