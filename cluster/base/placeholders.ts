@@ -5,6 +5,7 @@
  */
 
 import { DefinitionError } from './definition-error.ts'
+import { isObject } from './schema.ts'
 import { addSecret, environmentVariable } from './secrets.ts'
 import { nearest } from './usage.ts'
 
@@ -13,6 +14,7 @@ import { nearest } from './usage.ts'
  * `${HOME}` and `%{http_code}`.
  */
 export function fill(text: string, context: object): string {
+  if (!text.includes('{')) return text
   const isKnown = (root: string): boolean => root in context && !commonVariables.includes(root)
   return text.replace(/\{([a-zA-Z_][\w.|-]*)\}/g, (whole, placeholder: string, at: number) => {
     const [root = ''] = placeholder.split(/[.|]/)
@@ -21,6 +23,11 @@ export function fill(text: string, context: object): string {
     const found = lookUp(placeholder, context)
     return typeof found === 'object' ? JSON.stringify(found) : String(found)
   })
+}
+
+/** Adds values to the placeholders of a node. The context inherits from the node, which is slow to copy. */
+export function contextOf(node: object, ...values: (object | undefined)[]): object {
+  return Object.assign(Object.create(node), ...values)
 }
 
 /** Scripts in definitions use these names for their own variables, so `${members}` is never a placeholder. */
@@ -49,6 +56,7 @@ export function fillJson(value: unknown, context: object): unknown {
 
 /** Fills in the name of a field. Braces around an unknown word are part of the name. */
 function fillName(name: string, context: object): string {
+  if (!name.includes('{')) return name
   return name.replace(/\{([a-zA-Z_]\w*)[\w.|-]*\}/g, (whole, root: string) =>
     root === 'env' || root in context ? fill(whole, context) : whole,
   )
@@ -63,10 +71,11 @@ function lookUp(placeholder: string, context: object): unknown {
     return value
   }
   const found = extract(context, path)
+  if (isScalar(found)) return applyFilters(found, names)
   // The value of an operation may be any JSON. Other lists are those of nodes, which are joined by commas.
   if (/^value\b/.test(path) && typeof found === 'object' && found !== null) return applyFilters(found, names)
   if (![found].flat(Infinity).every(isScalar)) {
-    const names = [...namesIn(context), 'env.NAME']
+    const names = [...namesIn({ ...Object.getPrototypeOf(context), ...context }), 'env.NAME']
     const inside = names.filter((name) => name.startsWith(`${path}.`))
     const similar = nearest(path, inside.length > 0 ? inside : names)
     throw new DefinitionError(`{${placeholder}} is unknown; did you mean {${similar}}?`)
@@ -93,6 +102,9 @@ function namesIn(value: unknown, depth = 3): string[] {
  * members of `a`, or of each of its elements. With a `context`, names may contain placeholders: `data.{key}`.
  */
 export function extract(value: unknown, given: string, context?: object): unknown {
+  // Most paths are empty or one name, and each request follows several.
+  if (given === '') return value
+  if (isObject(value) && /^\w+$/.test(given)) return value[given]
   const [, owner = '', members] = /^(?:([^[]*)\.)?\[(.+)\]$/.exec(given) ?? []
   if (members !== undefined) return membersOf(extract(value, owner, context), members.split(','), context)
   const [path = '', ...names] = given.split(filterSign)
@@ -150,6 +162,7 @@ function applyFilters(value: unknown, names: readonly string[]): unknown {
 /** The value of a JSON text; any other text as it is. So is `1.2 `, as the workload `append` writes such texts. */
 export function parsed(text: string): unknown {
   if (/^\d+\.\d+ $/.test(text)) return text
+  if (!/^\s*[-\d"[{tfn]/.test(text)) return text // Avoids the cost of an exception for a response such as `OK`.
   try {
     return JSON.parse(text)
   } catch {

@@ -63,6 +63,9 @@ const healthCheckMs = 1000
 /** The host of the node behind each proxy of the tester, by the proxy's address. A certificate names the node. */
 export const proxiedHosts = new Map<string, string>()
 
+/** The error of all closed clients. Node.js would otherwise format a stack trace for each connection. */
+let destroyed: Error | undefined
+
 export class HttpError extends Error {
   readonly status: number
   readonly body: string
@@ -93,7 +96,7 @@ export function http(address: string, options: HttpOptions = {}): HttpClient {
     const text = await answer.body.text()
     const received = { status: answer.statusCode, body: parsed(text) }
     noteResponse(`status ${received.status} ${text}`, address, received)
-    return { ...received, text, location: answer.headers.location?.toString() }
+    return { status: received.status, body: received.body, text, location: answer.headers.location?.toString() }
   }
   const stream = async (request: HttpRequest): Promise<AsyncIterable<Uint8Array>> => {
     const answer = await send(request)
@@ -108,7 +111,10 @@ export function http(address: string, options: HttpOptions = {}): HttpClient {
       if (!isSuccess(status)) throw errorOf(status, text)
       return result
     },
-    close: () => void client.destroy(),
+    close() {
+      destroyed ??= new (undici().errors.ClientDestroyedError)()
+      void client.destroy(destroyed)
+    },
   }
   internals.set(self, { exchange, stream })
   return self

@@ -69,11 +69,12 @@ export class RawResponses {
 }
 
 function otherNodeAt(address: string, asked: DefinedNode): NodeId | undefined {
+  if (address === asked.address) return undefined
   const hostOf = (each: string): string => each.replace(/^\w+:\/\/|\/.*/g, '')
   const host = hostOf(address)
   const isAt = (node: DefinedNode): boolean =>
     [node.address, ...Object.values(node.listen), ...Object.values(node.shown)].some((each) => hostOf(each) === host)
-  if (address === asked.address || isAt(asked)) return undefined
+  if (isAt(asked)) return undefined
   const [node, ...others] = asked.all.filter(isAt)
   return others.length === 0 ? node?.id : undefined
 }

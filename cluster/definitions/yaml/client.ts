@@ -19,6 +19,9 @@ export interface ClientOptions {
 /** The last id that was given out, by the nodes of a cluster. The trial and the run share it. */
 const lastIds = new WeakMap<readonly DefinedNode[], number>()
 
+/** The default reason of an abort. Clients share it, because a new exception is slow to create. */
+const closed: unknown = AbortSignal.abort().reason
+
 export class Client {
   readonly node: DefinedNode
   /** Has no process unless the definition names a `client`. */
@@ -52,7 +55,7 @@ export class Client {
     const { access, surelyFailed } = this.#options
     const connection =
       this.#connections.get(address) ??
-      http(access.origin({ ...node, address }), { ...access.options(node), surelyFailed })
+      http(access.origin({ id: node.id, address }), { ...access.options(node), surelyFailed })
     this.#connections.set(address, connection)
     return connection
   }
@@ -73,7 +76,7 @@ export class Client {
   }
 
   close(): void {
-    this.#closing.abort()
+    this.#closing.abort(closed)
     for (const connection of this.#connections.values()) connection.close()
     this.program.close()
   }

@@ -12,7 +12,7 @@ import type { ClientFields } from './schema.ts'
 
 export interface HttpAccess {
   /** The scheme and address of a node: `https://127.0.0.1:21001`. */
-  origin(node: DefinedNode): string
+  origin(node: Pick<DefinedNode, 'id' | 'address'>): string
   options(node: DefinedNode): HttpOptions
 }
 

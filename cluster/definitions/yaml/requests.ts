@@ -1,6 +1,6 @@
 /** Turns the requests of a definition in YAML into functions. They send the request, and return its result or throw. */
 import { DefinitionError } from '../../base/definition-error.ts'
-import { extract } from '../../base/placeholders.ts'
+import { contextOf, extract } from '../../base/placeholders.ts'
 import { conditionsOf } from '../../clients/conditions.ts'
 import { presentOperation } from '../../clients/raw-responses.ts'
 import { operationsFor } from '../../clients/signatures.ts'
@@ -146,7 +146,7 @@ function callerOf(fields: Sender): (client: Client, args: Arguments, nodes?: obj
     const operation = hasSerial && hasClientId && 'key' in args ? presentOperation() : undefined
     const ids = operation?.delivery.ids ?? client.nextIds(hasSerial)
     if (operation) operation.ids = ids
-    return (node) => ({ client, node, args, context: { ...node, ...nodes, ...ids, ...args } })
+    return (node) => ({ client, node, args, context: contextOf(node, nodes, ids, args) })
   }
 }
 

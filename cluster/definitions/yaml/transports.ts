@@ -3,7 +3,7 @@ import { existsSync, statSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { execa } from '../../base/lazy-packages.ts'
-import { fill, fillJson, parsed } from '../../base/placeholders.ts'
+import { contextOf, fill, fillJson, parsed } from '../../base/placeholders.ts'
 import { masked } from '../../base/secrets.ts'
 import { exchangeHttp, httpLines, isSuccess, parsedLines, quotedBody } from '../../clients/http.ts'
 import { exchangeLine } from '../../clients/line.ts'
@@ -60,19 +60,25 @@ function httpTransport(field: string, fields: Sender): Transport {
     )
   }
   const headers = headersOf(fields.headers ?? {})
-  const pathOf = ({ args, context }: Call): string => fill(url, { ...context, ...(urlEncoded(args) as Arguments) })
+  const pathOf = ({ args, context, node }: Call): string =>
+    url.includes('{') ? fill(url, contextOf(node, context, urlEncoded(args) as Arguments)) : url
   const bodyOf = ({ context }: Call): unknown => (body === undefined ? undefined : fillJson(body, context))
   const connectionOf = ({ client, node }: Call) => client.httpAt(node, addressOf(field, fields, node))
   const stream: Transport['stream'] = (call) => httpLines(connectionOf(call), method, pathOf(call), bodyOf(call))
   return {
     async send(call) {
       const response = await exchangeHttp(connectionOf(call), {
-        ...{ method, path: pathOf(call), body: bodyOf(call), headers: headers(call.context) },
+        method,
+        path: pathOf(call),
+        body: bodyOf(call),
+        headers: headers(call.context),
         text: text === undefined ? undefined : fill(text, call.context),
       })
       const { location, status } = response
       return {
-        ...{ status, location, body: status === 204 ? undefined : response.body },
+        status,
+        location,
+        body: status === 204 ? undefined : response.body,
         isSuccess: isSuccess(status),
         isNotFound: status === 404 && method === 'GET' && !changes.includes(field),
         describe: () => `status ${status}: ${quotedBody(response.text)}`,
