@@ -11,7 +11,7 @@ import type { FinishedRun } from './finished-run.ts'
 
 /** Where and how plans are tried. */
 export interface Trials extends Pick<RunsOptions, 'mode' | 'root' | 'signal' | 'jobs'> {
-  /** Whether the files of a real run stay. Default: they are removed. */
+  /** Asked after each try, also a simulated one. Says whether its files stay. Default: they are removed. */
   readonly isKept?: (finished: FinishedRun) => boolean
   /** Default: `doRunsHere`. */
   readonly doRuns?: (options: RunsOptions) => Promise<void>
@@ -66,7 +66,11 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
     : undefined
   const signal = AbortSignal.any([trials.signal, timeUp.signal])
   await (trials.doRuns ?? doRunsHere)({
-    ...{ mode, root, signal, jobs, removesInterrupted: true },
+    mode,
+    root,
+    signal,
+    jobs,
+    removesInterrupted: true,
     next() {
       if (signal.aborted || nowOf(trials) >= endMs || isOver({ hits, tries }, given - tries)) return undefined
       const { value: plan } = left.next()
@@ -79,8 +83,8 @@ export async function tryPlans(plans: Iterable<Plan>, trials: Trials, options: T
       overheadMs = overheadOf(finished) ?? overheadMs
       onTry?.(finished, hasHit)
       const { dir } = finished.run
-      const isKeptHit = hits.find(keepsHit) === finished
-      if (dir !== undefined && !isKeptHit && !isKept(finished)) rmSync(dir, { recursive: true, force: true })
+      const stays = hits.find(keepsHit) === finished || isKept(finished)
+      if (dir !== undefined && !stays) rmSync(dir, { recursive: true, force: true })
     },
   }).finally(() => clearTimeout(timer))
   return { hits: hits.sort((a, b) => Number(a.run.id) - Number(b.run.id)), tries }
@@ -119,6 +123,11 @@ export function showing(wanted: Wanted): TryOptions['isHit'] {
 /** A try is a hit if it can be the reproducer of this failure. */
 export function reproducing(sought: Sought): TryOptions['isHit'] {
   return ({ run }) => failuresIn(run).some((failure, _at, all) => reproduces(failure, sought, all))
+}
+
+/** A hit may have another name than its finding, and must not be kept as a second one. */
+export function keepingOnlyMisses(trials: Trials, isHit: TryOptions['isHit']): Trials {
+  return { ...trials, isKept: (finished) => !isHit(finished) && trials.isKept?.(finished) === true }
 }
 
 const whileShrinking = 'while shrinking'

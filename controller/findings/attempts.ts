@@ -1,6 +1,7 @@
 /** Runs the tries of one search, each with a new seed. Owns its time and the files of its best runs. */
 import { rmSync } from 'node:fs'
 import type { Plan } from '../../nemesis/plan.ts'
+import { causeOf } from '../../results/findings/causes.ts'
 import { failuresIn, isOwn } from '../../results/findings/grouping.ts'
 import { reproduces, type Sought, shows } from '../../results/findings/wanted.ts'
 import { isFailure } from '../../results/store/outcome.ts'
@@ -63,7 +64,6 @@ export interface AttemptOptions {
 }
 
 export class Attempts {
-  readonly sought: Sought
   readonly mode: Trials['mode']
   readonly endMs: number
   count = 0
@@ -75,6 +75,7 @@ export class Attempts {
   readonly #onTry: () => void
   /** The directories that are kept only for this search. */
   readonly #dirs = new Set<string>()
+  readonly #sought: Sought
   #begun = 0
   #overheadMs = usualOverheadMs
   /** The time that the last simulated try took for each millisecond of its plan, or of its run if that failed. */
@@ -84,11 +85,18 @@ export class Attempts {
   #isSettled = false
 
   constructor(sought: Sought, trials: Trials, { forMs, onTry }: { forMs: number; onTry: () => void }) {
-    this.sought = sought
+    this.#sought = sought
     this.mode = trials.mode
     this.endMs = nowOf(trials) + forMs
     this.#trials = trials
     this.#onTry = onTry
+  }
+
+  /** A cause that one try has shown to be another bug stays one, even if a later try makes it look like a symptom. */
+  get sought(): Sought {
+    const { finding } = this.#sought
+    const otherCauses = [...(finding.otherCauses ?? []), ...[...this.others].map(causeOf)]
+    return { ...this.#sought, finding: { ...finding, otherCauses } }
   }
 
   get nowMs(): number {

@@ -3,14 +3,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { failuresOf } from '../../results/findings/failures.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
+import { illegalRun } from '../../results/store/examples.fixture.ts'
 import type { OutcomeName } from '../../results/store/outcome.ts'
+import { problemsOf } from '../../results/store/problems.ts'
 import { type FinishedRun, simulate } from '../batch/finished-run.ts'
 import { simulatedRuns } from '../batch/planned-runs.ts'
 import { asIfReal, trialsWith } from '../batch/trials.fixture.ts'
-import type { Trials } from '../batch/try-plans.ts'
+import { keepingOthers, type Trials } from '../batch/try-plans.ts'
 import { planOf } from '../planner/planner.ts'
+import { Attempts } from './attempts.ts'
+import { branchOf } from './branch.ts'
 import { isBeyondChance } from './experiments.ts'
 import { type Progress, shrink } from './shrink.ts'
 
@@ -204,4 +209,49 @@ test('tries end at a broken rule only if its symptom came much later', { tags: [
     return [...ends]
   }
   expect([await endsAtRule(16e6), await endsAtRule(1e5)]).toEqual([[true], [undefined]])
+})
+
+test('a simulated try reports another failure, whose cause then never counts as a symptom', async () => {
+  const read = {
+    signature: 'raft-kv/illegal/stale-read',
+    outcome: 'illegal',
+    layer: 'read',
+    symptoms: [],
+    explains: [],
+  } as const
+  const write = { ...read, signature: 'raft-kv/illegal/missing-write', layer: 'write' } as const
+  let count = 0
+  const trials = changing(
+    stuckIf(() => true),
+    (finished) => {
+      const failures = [++count % 4 === 1 ? { ...read, isBeforeFaults: count === 1 } : write]
+      return { ...finished, run: { ...finished.run, failures } }
+    },
+  )
+  const reported: string[] = []
+  const isKept = keepingOthers([], ({ plan }) => reported.push(plan.seed))
+  const { rate, signatures } = await shrink({ plan }, soughtOf(write), { forMs, trials: { ...trials, isKept } })
+  expect(reported).toEqual(['try-1'])
+  expect([rate, signatures]).toEqual([
+    { hits: 15, tries: 20 },
+    { counted: [write.signature], others: [read.signature] },
+  ])
+})
+
+test('a failure that shows after the main phase is branched at the earliest moment from which it recurs', async () => {
+  const outcome = illegalRun().outcome!
+  const problems = problemsOf(outcome).map((problem) => ({ ...problem, timesUs: [65e6] }))
+  const failures = failuresOf('raft-kv', outcome)
+  const trials = changing(
+    stuckIf(() => false),
+    (finished) => {
+      const keepsDamage = finished.plan.world?.branches?.some(({ atMs }) => atMs >= 63_000)
+      return keepsDamage ? { ...finished, run: { ...finished.run, failures }, branchFingerprint: 'kept' } : finished
+    },
+  )
+  const attempts = new Attempts(soughtOf(failures[0]!), trials, { forMs, onTry() {} })
+  expect(await branchOf({ plan, outcome: { ...outcome, problems } }, attempts)).toMatchObject({
+    hit: { plan: { world: { branches: [{ atMs: 63_500 }] } } },
+    facts: { rate: { hits: 6, tries: 6 }, fingerprint: 'kept' },
+  })
 })

@@ -11,6 +11,7 @@ import { planOf } from '../planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { seedsOf } from './edited-store.fixture.ts'
+import { fakeSystem } from './fake-system.fixture.ts'
 import { withChanges } from './options.ts'
 import { reproducerGiven, reproducerOfFinding } from './reproducer.ts'
 import { verify } from './verify.ts'
@@ -67,6 +68,26 @@ test.each([
     expect([examples.length, verification.needed < 100]).toEqual([found, found > 0])
   },
 )
+
+test('a run without a rate is verified with a newer reproducer of its finding, but not with an older one', async () => {
+  const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })
+  const given = reproducerGiven(root, basename(dir))
+  const answerWith = async (run: string): Promise<unknown[]> => {
+    const example: Example = {
+      mode: 'sim',
+      cause: '',
+      run,
+      plan: { ...plan, clients: 2 },
+      rate: { hits: 20, tries: 20 },
+    }
+    storeFindings(root, [{ ...given.finding, outcome: 'illegal', example }])
+    const trials = { ...fakeSystem(() => ({})), root, signal: new AbortController().signal }
+    const { answer, used } = await verify(given, { trials, forMs: 300_000, search: { onExample() {} } })
+    return [answer, used.plan.clients]
+  }
+  expect(await answerWith('20000101-000000')).toEqual(['undecided', 4])
+  expect(await answerWith('29990101-000000')).toEqual(['fixed', 2])
+})
 
 test('a finding is older than the fix only if it was open while the bug still showed', () => {
   const findingOf = (name: string, nights: Record<string, Sighting['status']>): Finding => ({

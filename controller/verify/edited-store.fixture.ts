@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict'
 import { cpSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Finding } from '../../results/findings/finding.ts'
-import { storeFindings } from '../../results/findings/findings.fixture.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
 import { soughtOf } from '../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../results/store/store.ts'
@@ -28,15 +26,6 @@ interface SearchOptions {
 }
 
 const settings = { faults: ['kill'], durationMs: 3_000, calmMs: 1_500 }
-
-/** The finding of `wrongKeyShare`, as an earlier campaign would have stored it. */
-const wrongKey: Finding = {
-  signature: 'journal/illegal/phantom',
-  outcome: 'illegal',
-  isByCause: true,
-  sightings: [{ campaign: 'earlier', status: 'new', hits: 1, runs: 1, groups: {}, bugs: {} }],
-  example: { mode: 'sim', cause: '', run: '20000101-000000' },
-}
 
 export class EditedStore {
   readonly #dir: string
@@ -71,8 +60,7 @@ export class EditedStore {
       const { signal } = interrupt
       const onProgress = ({ phase }: Progress): unknown => phase === interruptsAt && interrupt.abort()
       const trials = { ...this.#trials(), signal }
-      storeFindings(trials.root, [wrongKey])
-      const sought = soughtOf(failure, [wrongKey])
+      const sought = soughtOf(failure)
       const example = await simulatedExample({ plan, repeat: undefined }, sought, {
         trials,
         signal,

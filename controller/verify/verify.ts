@@ -9,7 +9,7 @@
 import type { Options } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
-import { nowOf, type Trials, tryPlans } from '../batch/try-plans.ts'
+import { keepingOnlyMisses, nowOf, type Trials, tryPlans } from '../batch/try-plans.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
 import { type Better, type BetterSearch, betterThan } from './better.ts'
@@ -208,9 +208,8 @@ class Proof {
   }
 
   #trials(): Trials {
-    const { trials } = this.#options
-    const isKept = (finished: FinishedRun): boolean => !this.#isHit(finished) && trials.isKept?.(finished) === true
-    return { ...trials, mode: this.series.reproducer.mode, isKept }
+    const trials = { ...this.#options.trials, mode: this.series.reproducer.mode }
+    return keepingOnlyMisses(trials, (finished) => this.#isHit(finished))
   }
 
   #isHit(finished: FinishedRun): boolean {

@@ -287,3 +287,11 @@ test.each<[string, Problem[], Problem[], boolean, boolean]>([
   const [sought, failure] = [soughtOf(failureOf(...run)), failureOf(...tried)]
   expect([shows(failure, sought.finding), reproduces(failure, sought)]).toEqual([isHit, isReproducer])
 })
+
+test('a failure that only a search has shown does not absorb the finding of that search', () => {
+  const countWith = (isFromShrinking: boolean): number => {
+    const runs = [runOf([stale]), { ...runOf([twice]), isFromShrinking }]
+    return findingsOf({ name: 'a', modes: ['sim'], system: 'x', runs, finished: 2 }, []).length
+  }
+  expect([false, true].map(countWith)).toEqual([1, 2])
+})

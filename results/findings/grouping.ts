@@ -119,6 +119,8 @@ function explanationOf(own: Occurred, findings: readonly Occurred[]): Occurred |
 
 /** The rules for joining a cause to a finding. */
 function explains(finding: Occurred, own: Occurred): boolean {
+  // A search reports only the failures that it has told apart from the one that it looks for.
+  if ([...finding.runs].every(({ isFromShrinking }) => isFromShrinking)) return false
   const share = shareWith(finding, own)
   const isOutnumbered = (ratio: number): boolean => finding.runs.size >= own.runs.size * ratio
   switch (relate(finding.failure, own.failure)) {

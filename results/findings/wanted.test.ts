@@ -20,16 +20,18 @@ test.each<[string, RunFailure, RunFailure, boolean, boolean]>([
   ['a stale read that needs no fault', missing, { ...stale, isBeforeFaults: true }, false, false],
   ['a missing write for a stale read that needs no fault', { ...stale, isBeforeFaults: true }, missing, false, false],
   ['another kind of anomaly', missing, failure('double-apply', 'anomaly'), false, false],
+  ['another kind of anomaly for a stale read', stale, failure('phantom', 'anomaly'), false, false],
+  ['a node that is only behind for a missing write', missing, { ...stale, isTransient: true }, false, false],
   ['a crash', missing, failure('sigsegv', 'crash', 'node-crash'), false, false],
 ])('whether %s is a hit, and can be the reproducer', (_title, first, tried, isHit, isReproducer) => {
   const sought = soughtOf(first)
   expect([shows(tried, sought.finding), reproduces(tried, sought)]).toEqual([isHit, isReproducer])
 })
 
-test('a read that is only behind before any fault is no symptom of a missing write', () => {
+test('a read that is only behind is no symptom of a missing write', () => {
   const { finding } = soughtOf({ ...missing, explains: [stale.signature] })
   const early = { ...stale, isBeforeFaults: true }
-  const behind = { ...early, isTransient: true }
+  const behind = { ...stale, isTransient: true }
   expect([shows(early, finding), shows(behind, finding)]).toEqual([true, false])
   expect(shows(behind, soughtOf(stale).finding)).toBe(true)
 })
@@ -37,6 +39,12 @@ test('a read that is only behind before any fault is no symptom of a missing wri
 test('the failure of another stored finding is no hit', () => {
   const other: Finding = { ...stale, isByCause: true, sightings: [], example: { mode: 'sim', cause: '' } }
   expect(shows(stale, soughtOf(missing, [other]).finding)).toBe(false)
+})
+
+test('another stored finding is no symptom of a failure that needs no fault', () => {
+  const other: Finding = { ...stale, isByCause: true, sightings: [], example: { mode: 'sim', cause: '' } }
+  const early = { ...missing, isBeforeFaults: true, explains: [stale.signature] }
+  expect([[], [other]].map((stored) => shows(stale, soughtOf(early, stored).finding))).toEqual([true, false])
 })
 
 test('a broken rule reproduces an illegal run only beside an anomaly of the same bug', () => {

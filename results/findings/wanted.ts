@@ -33,16 +33,15 @@ export function soughtOf(failure: RunFailure, findings: readonly Finding[] = [])
   const otherCauses = findings
     .filter((other) => other !== finding)
     .flatMap((other) => [causeOf(other.signature), ...joinedCauses(other)])
-  const kin = layer !== undefined && !isBeforeFaults && { layer, otherCauses }
-  return { failure, finding: { ...finding, symptomSignatures, ...kin } }
+  const kin = layer !== undefined && !isBeforeFaults && { layer }
+  return { failure, finding: { ...finding, symptomSignatures, otherCauses, ...kin } }
 }
 
 /** Whether a failure shows this finding, under any symptom. */
 export function shows(failure: RunFailure, wanted: Wanted): boolean {
   const symptoms = (wanted.symptomSignatures ?? []).map(causeOf).filter((cause) => !wanted.otherCauses?.includes(cause))
-  // A node that is only behind, in a healthy cluster, has its own bug. The name of such a read may also be a symptom's.
-  const isIndependent = failure.isTransient && failure.isBeforeFaults
-  const others = [...joinedCauses(wanted), ...(isIndependent ? [] : symptoms)]
+  // As within a run, a read from a node that was only behind is no symptom, although it may have the name of one.
+  const others = [...joinedCauses(wanted), ...(failure.isTransient ? [] : symptoms)]
   return relationTo(wanted, failure) !== 'unrelated' || others.includes(causeOf(failure.signature))
 }
 
@@ -72,5 +71,8 @@ function relationTo(wanted: Wanted, tried: RunFailure): Relation {
   // The definition may have been renamed since the finding was stored.
   const failure = { ...failureNamed(tried), system: finding.system }
   const relation = relate(failure, finding)
+  if (relation === 'shallower' && tried.isTransient) return 'unrelated'
+  // A broken rule or a missing write is evidence for the cause of a wrong read. Another anomaly is only another symptom.
+  if (failure.layer === 'anomaly') return 'unrelated'
   return isVague(relation === 'deeper' ? finding : failure) ? relation : 'unrelated'
 }

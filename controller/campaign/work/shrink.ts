@@ -1,14 +1,15 @@
 /** Gives a finding a small reproducer and a rate while the code still has the bug. After the fix, it is too late for both. */
 import { existsSync } from 'node:fs'
 import { faultsOf } from '../../../nemesis/plan.ts'
+import { findingNamed } from '../../../results/findings/causes.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
-import { isSeen } from '../../../results/findings/findings.ts'
+import { isSeen, statusOf } from '../../../results/findings/findings.ts'
 import { failuresIn, isNamedAfter } from '../../../results/findings/grouping.ts'
 import { hasRecurred, isPoor } from '../../../results/findings/reproducers.ts'
 import { type Sought, soughtOf } from '../../../results/findings/wanted.ts'
 import { readWithoutHistory } from '../../../results/store/load.ts'
-import { longestTimerMs, showing, tryPlans, withSeed } from '../../batch/try-plans.ts'
+import { keepingOnlyMisses, longestTimerMs, showing, tryPlans, withSeed } from '../../batch/try-plans.ts'
 import { realExample, simulatedExample } from '../../findings/example.ts'
 import { progressText, type Search } from '../../findings/shrink.ts'
 import type { FailedRun } from './failed-runs.ts'
@@ -47,7 +48,7 @@ export const measure: Task = {
     if (plan === undefined || failed?.plan.system.name !== plan.system.name) return []
     const plans = Array.from({ length: measuringTries }, (_none, at) => withSeed(plan, `rate-${at + 1}`))
     const isHit = showing(soughtFor(failed.failure, finding, turn).finding)
-    const { hits, tries } = await tryPlans(plans, trials, { forMs, isHit })
+    const { hits, tries } = await tryPlans(plans, keepingOnlyMisses(trials, isHit), { forMs, isHit })
     const rate = { hits: hits.length, tries }
     return tries === 0 ? [] : [{ type: 'reproduced', signature, example: { ...example, rate } }]
   },
@@ -97,5 +98,8 @@ function searchIn({ trials, forMs, showProgress }: Turn): Search {
 
 /** The failures of the other findings stay out of the rate, because `verify` counts them as passes. */
 function soughtFor(failure: RunFailure, finding: Finding, { results }: Turn): Sought {
-  return soughtOf(failure, [finding, ...results.findings().filter(({ signature }) => signature !== finding.signature)])
+  // A campaign that ends with its first failure lists only the findings that it has seen.
+  const open = results.earlier.filter((each) => statusOf(each) !== 'gone')
+  const others = [...results.findings(), ...open].filter(({ signature }) => !findingNamed([finding], signature))
+  return soughtOf(failure, [finding, ...others])
 }
