@@ -6,9 +6,9 @@ const least = { hits: 2, share: 0.2 }
 /** A reproducer may be this much slower if it has fewer faults, and again if its experiments explain the cause. */
 const slack = 1.5
 
-/** Whether a campaign that sees the finding should search for another reproducer. */
+/** Whether a campaign that sees the finding should search for another reproducer. A branch is only a stopgap. */
 export function isPoor(example: Example): boolean {
-  return example.isShrunk === false || !failsOften(example)
+  return example.isShrunk === false || !failsOftenWithNewSeeds(example)
 }
 
 /** Whether the reproducer has failed in the tries that measured it. */
@@ -26,6 +26,11 @@ export function isRare({ hits, tries }: Rate): boolean {
 
 type Measured = Pick<Example, 'branch' | 'rate'>
 
+/** A branch keeps all faults before it, and its rate is lost with each edit that changes the start of the run. */
+function failsOftenWithNewSeeds({ rate }: Measured): boolean {
+  return rate !== undefined && !isRare(rate)
+}
+
 function ratesOf({ branch, rate }: Measured): Rate[] {
   return [rate ?? [], branch?.rate ?? []].flat()
 }
@@ -36,8 +41,7 @@ const merits: readonly ((example: Example) => boolean)[] = [
   // Simulated tries are cheap, and the stored run repeats exactly.
   (example) => example.mode === 'sim' && hasRecurred(example),
   failsOften,
-  // The rate of a branch is lost with each edit that changes the start of the run.
-  ({ rate }) => rate !== undefined && !isRare(rate),
+  failsOftenWithNewSeeds,
   hasRecurred,
   // Older releases did not say so, but measured a rate only after a search.
   ({ rate, isShrunk = rate !== undefined }) => isShrunk,
