@@ -60,7 +60,8 @@ export function reproducerGiven(root: string, given: string): Reproducer {
 }
 
 /** Returns `undefined` if the finding has no plan, as when its run could not be stored. */
-export function reproducerOfFinding(root: string, finding: Finding): Reproducer | undefined {
+export function reproducerOfFinding(root: string, stored: Finding): Reproducer | undefined {
+  const finding = { ...stored, signature: stored.originalSignature ?? stored.signature }
   const { branch, mode, plan, rate, run: name, title = finding.signature } = finding.example
   if (plan === undefined) return undefined
   const run = name && existsSync(join(root, name, files.plan)) ? readWithoutHistory(join(root, name)) : undefined

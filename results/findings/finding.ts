@@ -19,6 +19,8 @@ export interface Finding {
   readonly outcome: OutcomeName
   /** Absent if a release up to 0.2.0 has stored the finding. It then keeps the failures with the anomaly in its name. */
   readonly isByCause?: boolean
+  /** Present if its bug is fixed, and a later bug has taken its name: that name, which its failures still have. */
+  readonly originalSignature?: string
   /** The campaigns that looked for it, oldest first. */
   readonly sightings: readonly Sighting[]
   readonly example: Example

@@ -122,7 +122,7 @@ export function exampleIn(run: CampaignRun, { headline }: RunFailure): Example {
   return { mode, ...(title && { title }), cause, ...(repeat !== undefined && { repeat }) }
 }
 
-/** The finding that a user means: by its name, a joined cause, or an anomaly that is a symptom of no other finding. */
+/** The finding that a user means: by its name, a joined cause, or an anomaly that is a symptom of no other open finding. */
 export function findingCalled(findings: readonly Finding[], name: string): Finding | undefined {
   const cause = causeOf(name)
   const withSymptom = findings.filter(({ signature, sightings }) =>
@@ -133,10 +133,12 @@ export function findingCalled(findings: readonly Finding[], name: string): Findi
           signatureOf({ ...failureNamed({ signature }), outcome: 'illegal', cause: anomalyWord(symptom) }) === cause,
       ),
   )
+  const open = withSymptom.filter((finding) => statusOf(finding) !== 'gone')
+  const latest = withSymptom.filter(({ originalSignature }) => originalSignature === undefined)
   return (
     findingNamed(findings, name) ??
     findings.find((finding) => joinedCauses(finding).includes(cause)) ??
-    (withSymptom.length === 1 ? withSymptom[0] : undefined)
+    [open, latest].find(({ length }) => length === 1)?.[0]
   )
 }
 

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import { validRun } from '../store/examples.fixture.ts'
+import { findingNamed } from './causes.ts'
 import type { CampaignRun } from './finding.ts'
+import { statusOf } from './findings.ts'
 import { apply, type FindingEvent } from './life-cycle.ts'
 
 const signature = 'x/stuck'
@@ -47,4 +49,18 @@ test.each<[string, FindingEvent[], string]>([
     .reduce(apply, [])
     .flatMap(({ sightings, issue, example }) => [...sightings.map(({ status }) => status), issue?.name, example.run])
   expect(words.filter(Boolean).join(', ')).toBe(expected)
+})
+
+test('each fixed bug of one name keeps its own finding, even if two campaigns tell it apart', () => {
+  let findings = apply([], failed('a'))
+  for (const night of ['b', 'c']) {
+    findings = [filed(`before ${night}`), fixed].reduce(apply, findings)
+    const superseded: FindingEvent = { type: 'superseded', fixed: findingNamed(findings, signature)! }
+    findings = [failed(night), superseded, superseded].reduce(apply, findings)
+  }
+  expect(findings.map((each) => [each.signature, statusOf(each), each.issue?.name])).toEqual([
+    ['x/stuck/fixed-1', 'gone', 'before b'],
+    ['x/stuck/fixed-2', 'gone', 'before c'],
+    ['x/stuck', 'new', undefined],
+  ])
 })

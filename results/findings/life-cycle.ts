@@ -11,7 +11,8 @@
  * 4. Otherwise a reproducer gives way only to a better one. See `reproducers.ts`.
  * 5. Only enough passes of its reproducer make a finding gone, from any status. Its joined causes are then free again.
  * 6. A finding that is back may be another bug. It starts without reproducer, issue and confirmation.
- * 7. An event for a finding that was deleted or joined meanwhile changes nothing.
+ * 7. If its old reproducer still passes, it is another bug, and new. The fixed finding moves to `NAME/fixed-1`.
+ * 8. An event for a finding that was deleted or joined meanwhile changes nothing.
  */
 import { causeOf, findingNamed } from './causes.ts'
 import type { Confirmation, Example, Finding, Sighting } from './finding.ts'
@@ -19,11 +20,14 @@ import { type CampaignRuns, isProvisional, seenFindings, withoutHits, withSighti
 import { joinedCauses } from './grouping.ts'
 import { knownIssue } from './known-issues.ts'
 import { isBetter } from './reproducers.ts'
+import { fixedSignature } from './signatures.ts'
 
 export type FindingEvent =
   /** All failures of a campaign so far. */
   | { readonly type: 'failed'; readonly campaign: CampaignRuns }
   | { readonly type: 'deleted'; readonly signature: string }
+  /** The failures under the name of this fixed finding come from another bug. */
+  | { readonly type: 'superseded'; readonly fixed: Finding }
   | (Change & { readonly signature: string })
 
 type Change =
@@ -43,6 +47,7 @@ export type Observer = Pick<Sighting, 'campaign' | 'isFromCommand' | 'runs' | 'r
 
 export function apply(findings: readonly Finding[], event: FindingEvent): readonly Finding[] {
   if (event.type === 'failed') return withFailures(findings, event.campaign)
+  if (event.type === 'superseded') return withSuperseded(findings, event.fixed)
   const named = findingNamed(findings, event.signature)
   if (event.type === 'deleted') return findings.filter((finding) => finding !== named)
   return findings.map((finding) => (finding === named ? changed(finding, event) : finding))
@@ -54,6 +59,19 @@ function withFailures(findings: readonly Finding[], campaign: CampaignRuns): Fin
   const isJoined = (finding: Finding): boolean =>
     isProvisional(finding, campaign.name) && joined.includes(causeOf(finding.signature))
   return [...seen, ...findings.filter((finding) => !findingNamed(seen, finding.signature) && !isJoined(finding))]
+}
+
+function withSuperseded(findings: readonly Finding[], fixed: Finding): readonly Finding[] {
+  const named = findingNamed(findings, fixed.signature)
+  const isOfFixed = ({ campaign }: Sighting): boolean => fixed.sightings.some((each) => each.campaign === campaign)
+  // Another campaign may have told the two apart already.
+  if (!named?.sightings.some(isOfFixed)) return findings
+  let number = 1
+  while (findingNamed(findings, fixedSignature(fixed.signature, number))) number++
+  const moved = { ...fixed, signature: fixedSignature(fixed.signature, number), originalSignature: fixed.signature }
+  const [first, ...later] = named.sightings.slice(named.sightings.findLastIndex(isOfFixed) + 1)
+  const next: Finding[] = first?.hits ? [{ ...named, sightings: [{ ...first, status: 'new' }, ...later] }] : []
+  return [...findings.filter((finding) => finding !== named), moved, ...next]
 }
 
 function changed(finding: Finding, event: Change & { readonly signature: string }): Finding {

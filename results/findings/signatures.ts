@@ -8,6 +8,11 @@ export function signatureOf({ system, outcome, cause }: Failure): string {
   return cause === '' ? `${system}/${outcome}` : `${system}/${outcome}/${cause}`
 }
 
+/** The name of a fixed finding whose own name a later bug has taken. No failure has it, as a cause is one word. */
+export function fixedSignature(signature: string, number: number): string {
+  return `${signature}/fixed-${number}`
+}
+
 /** The failure that a stored record names. A name without an outcome, as a user may type it, matches no other name. */
 export function failureNamed({
   signature,

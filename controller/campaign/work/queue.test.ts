@@ -91,7 +91,10 @@ test('an issue excuses its finding only while the reproducer still fails', { tag
   expect(await simulate()).toMatchObject({ exitCode: 0, tries: 1 })
   const { run } = stored().example
   expect(await simulate(undefined, fakeSystem(() => ({})).doRuns)).toMatchObject({ exitCode: 1 })
-  expect(stored().sightings.map(({ status }) => status)).toEqual(['new', 'known', 'gone', 'back'])
+  expect(readFindings(root)).toMatchObject([
+    { sightings: [{ status: 'new' }] },
+    { sightings: [{ status: 'new' }, { status: 'known' }, { status: 'gone' }], example: { run }, issue: { name: '1' } },
+  ])
   expect(stored().example.run).not.toBe(run)
 })
 

@@ -21,7 +21,7 @@ import { recheck, retest } from './retest.ts'
 import { measure, shrink } from './shrink.ts'
 import type { Part, Results, Task, TaskName } from './task.ts'
 
-/** The most urgent task comes first. A recheck needs the old reproducer, which shrinking may replace. */
+/** The most urgent task comes first. A recheck may show that a finding is new, and needs to be shrunk. */
 const tasks: readonly Task[] = [confirmByRun, confirm, recheck, shrink, measure, retest]
 
 /** The longest time between two lines of progress, if the output is no terminal. */

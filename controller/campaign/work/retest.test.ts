@@ -2,15 +2,17 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Plan } from '../../../nemesis/plan.ts'
+import { findingNamed } from '../../../results/findings/causes.ts'
 import type { Example } from '../../../results/findings/finding.ts'
 import { storeFindings } from '../../../results/findings/findings.fixture.ts'
 import { knownIssue } from '../../../results/findings/known-issues.ts'
-import { readFindings } from '../../../results/findings/store.ts'
+import { readFindings, record } from '../../../results/findings/store.ts'
 import { illegalRun } from '../../../results/store/examples.fixture.ts'
 import { freshRoot } from '../../../results/store/list/runs.fixture.ts'
 import { realRuns } from '../../batch/planned-runs.ts'
 import { planOf } from '../../planner/planner.ts'
 import { type FakeOutcome, fakeSystem } from '../../verify/fake-system.fixture.ts'
+import { reproducerGiven } from '../../verify/reproducer.ts'
 import { Campaign } from '../campaign.ts'
 import { Budget } from './budget.ts'
 
@@ -94,6 +96,35 @@ test('a cause that was joined to a fixed finding is new, and its issue does not 
   const { exitCode } = await night(160, ({ seed }) => (seed === 'v2-1' ? illegalRun().outcome! : {}))
   const statuses = readFindings(root).map(({ signature, sightings }) => [signature, sightings.at(-1)?.status])
   expect([exitCode, Object.fromEntries(statuses)]).toEqual([1, { [hidden]: 'new', [`${system}/stuck`]: 'gone' }])
+})
+
+test.each([
+  ['open', 'passes', { stuck: 'new', 'stuck/fixed-1': 'new gone' }],
+  ['gone', 'passes', { stuck: 'new', 'stuck/fixed-1': 'new gone' }],
+  ['open', 'fails', { stuck: 'new known' }],
+  ['gone', 'fails', { stuck: 'new gone back' }],
+])('a failure has the name of a finding that is %s, and whose reproducer %s', async (status, result, expected) => {
+  const signature = `${system}/stuck`
+  storeFinding()
+  if (status === 'gone') record(root, { type: 'fixed', signature, by: { campaign: 'second', runs: 1 } })
+  await night(320, (each) => (each.seed === 'v2-1' || (isTry(each) && result === 'fails') ? { outcome: 'stuck' } : {}))
+  const findings = readFindings(root)
+  const histories = findings.map((each) => [
+    each.signature.replace(`${system}/`, ''),
+    each.sightings.map((sighting) => sighting.status).join(' '),
+  ])
+  expect(Object.fromEntries(histories)).toEqual(expected)
+  expect(reproducerGiven(root, findings.at(-1)!.signature).finding.signature).toBe(signature)
+})
+
+test.each<[string, FakeOutcome, string]>([
+  ['another anomaly', illegalRun().outcome!, 'new'],
+  ['a crash', { outcome: 'node-crash' }, 'known'],
+])('the status of a failure if the old reproducer now shows only %s', async (_what, other, status) => {
+  storeFinding()
+  const whole = { ...other, counts: { ok: 1_000, fail: 0, info: 0, keys: 1 } }
+  await night(200, (each) => (each.seed === 'v2-1' ? { outcome: 'stuck' } : isTry(each) ? whole : {}))
+  expect(findingNamed(readFindings(root), `${system}/stuck`)?.sightings.at(-1)?.status).toBe(status)
 })
 
 test('a new finding reserves time for shrinking, but at most half of it', () => {

@@ -1,21 +1,26 @@
 /** Repeats the reproducers of earlier campaigns with the options of this one, to learn which bugs are fixed. */
 import { basename } from 'node:path'
 import { UsageError } from '../../../cluster/base/usage.ts'
-import type { Finding } from '../../../results/findings/finding.ts'
-import { statusOf } from '../../../results/findings/findings.ts'
+import type { Plan } from '../../../nemesis/plan.ts'
+import { findingNamed } from '../../../results/findings/causes.ts'
+import { type CampaignRun, type Finding, isPlanned } from '../../../results/findings/finding.ts'
+import { isSeen, statusOf } from '../../../results/findings/findings.ts'
 import { failuresIn, isOwn } from '../../../results/findings/grouping.ts'
-import type { FindingEvent } from '../../../results/findings/life-cycle.ts'
-import { hasRecurred } from '../../../results/findings/reproducers.ts'
+import { apply, type FindingEvent } from '../../../results/findings/life-cycle.ts'
+import { failsOften, hasRecurred } from '../../../results/findings/reproducers.ts'
 import { visible } from '../../../results/report/html.ts'
 import { DamagedRunError } from '../../../results/store/load.ts'
 import { outcomes } from '../../../results/store/outcome.ts'
 import { asWord } from '../../batch/planned-runs.ts'
-import { nowOf, showing, tryPlans } from '../../batch/try-plans.ts'
+import { keepingOnlyMisses, nowOf, showing, type Tried, tryPlans } from '../../batch/try-plans.ts'
 import { type Assignments, campaignOptions, runnablePlan } from '../../verify/options.ts'
 import { type Reproducer, reproducerOfFinding } from '../../verify/reproducer.ts'
 import { passesText } from '../../verify/text.ts'
 import { type Verification, verify } from '../../verify/verify.ts'
-import type { Task, Turn } from './task.ts'
+import type { Results, Task, Turn } from './task.ts'
+
+/** The tries that show an unfixed bug in most campaigns. A simulated run repeats exactly. */
+const firstTries = { sim: 1, real: 2 }
 
 /** Retests a finding that the campaign has not seen. */
 export const retest: Task = {
@@ -36,42 +41,66 @@ export const retest: Task = {
     }),
 }
 
-/**
- * Retests a finding that the campaign has seen. If its reproducer is fixed, the failures come from a second bug, which the
- * first one has hidden. Real tries are expensive, so they are made only if no run has the finding's own cause.
- */
+/** Retests a finding that the campaign has seen. If its earlier reproducer passes, the failures come from a second bug. */
 export const recheck: Task = {
   name: 'recheck',
   doing: 'retesting',
   isDue(finding, { mode, results }) {
-    const { example, sightings } = finding
-    if (statusOf(finding) !== 'known' || example.mode !== mode || !hasRecurred(example)) return false
-    const isFromEarlier = results.earlier.some((each) => each.example.run === example.run)
-    const hasOwnCause = (): boolean =>
-      results.runs().some((run) => failuresIn(run).some((each) => isOwn(each, finding)))
-    return isFromEarlier && (mode === 'sim' || (sightings.at(-1)?.joined !== undefined && !hasOwnCause()))
+    const earlier = earlierOf(finding, results)
+    if (earlier?.example.mode !== mode || !isSeen(finding) || !hasRecurred(earlier.example)) return false
+    // A failed retest has answered the question already.
+    if (results.runs().some((run) => !isPlanned(run) && !run.isFromShrinking && hasOwnCause(run, finding))) return false
+    // Real tries are expensive, so a reproducer that rarely fails needs a reason for doubt.
+    return mode === 'sim' || failsOften(earlier.example) || !results.runs().some((run) => hasOwnCause(run, finding))
   },
-  run: (finding, turn) =>
-    withReproducer(finding, turn, async (current) => {
-      const { signature, sightings } = finding
-      const endMs = nowOf(turn.trials) + turn.forMs
-      if (turn.mode === 'sim' && (await repeatsExactly(current, turn))) return []
-      // The sighting of this campaign is in question, so it must not start the count of passes again.
-      const wanted = { ...current.reproducer.finding, sightings: sightings.slice(0, -1) }
-      const before = { ...current, reproducer: { ...current.reproducer, finding: wanted } }
-      const { answer } = await verified(before, { ...turn, forMs: endMs - nowOf(turn.trials) })
-      if (answer !== 'fixed') return []
+  async run(finding, turn) {
+    const { results } = turn
+    const earlier = earlierOf(finding, results)
+    if (earlier === undefined) return []
+    const { signature } = earlier
+    const wasGone = statusOf(earlier) === 'gone'
+    return withReproducer(earlier, turn, async (current) => {
+      // A finding that is back has no reproducer yet, so the search for one keeps half of the time.
+      if (!(await isFixed(current, { ...turn, forMs: turn.forMs / (wasGone ? 2 : 1) }))) return []
       turn.print(visible(`the reproducer of ${signature} no longer fails, so this campaign has found another bug`))
-      const { name } = turn.results
-      return [
-        {
-          type: 'fixed',
-          signature,
-          by: { campaign: `retest in ${name}`, isFromCommand: true, runs: 0 },
-          disowns: name,
-        },
-      ]
-    }),
+      if (wasGone) return [{ type: 'superseded', fixed: earlier }]
+      const by = { campaign: `retest in ${results.name}`, isFromCommand: true, runs: 0 }
+      const event: FindingEvent = { type: 'fixed', signature, by, disowns: results.name }
+      const [fixed] = apply([earlier], event)
+      const needsName = results.runs().some((run) => hasOwnCause(run, finding))
+      return fixed && needsName ? [event, { type: 'superseded', fixed }] : [event]
+    })
+  },
+}
+
+/** A finding as it was before this campaign, which may have replaced its reproducer since. */
+function earlierOf(finding: Finding, results: Results): Finding | undefined {
+  const earlier = statusOf(finding) === 'new' ? undefined : findingNamed(results.earlier, finding.signature)
+  // A resumed campaign finds its own results among the earlier ones.
+  return earlier?.sightings.some(({ campaign }) => campaign === results.name) ? undefined : earlier
+}
+
+function hasOwnCause(run: CampaignRun, finding: Finding): boolean {
+  return failuresIn(run).some((failure) => isOwn(failure, finding))
+}
+
+/**
+ * The other findings of this campaign do not block the proof, and that includes one that the first tries discover. A new
+ * crash does, because it may be an assertion that catches this bug.
+ */
+async function isFixed(current: Current, turn: Turn): Promise<boolean> {
+  const { reproducer } = current
+  const endMs = nowOf(turn.trials) + turn.forMs
+  if (await failsAtOnce(current, turn)) return false
+  const proof = (): Promise<Verification> => {
+    const beside = turn.results.findings().filter((other) => isSeen(other) && other.outcome !== 'node-crash')
+    const older = [...(reproducer.older ?? []), ...beside]
+    const forMs = endMs - nowOf(turn.trials)
+    return verified({ ...current, reproducer: { ...reproducer, older } }, { ...turn, forMs })
+  }
+  const first = await proof()
+  const hasFoundOther = first.newFailure !== undefined && first.newFailure.run.outcome !== 'node-crash'
+  return (hasFoundOther ? await proof() : first).answer === 'fixed'
 }
 
 /** A reproducer with the definition and the options of this campaign. */
@@ -123,7 +152,10 @@ async function verified(
 }
 
 /** Unlike `verify`, this stores no try. A failure each night would raise the number of passes that a fix needs. */
-async function repeatsExactly({ reproducer, set }: Current, { trials, forMs }: Turn): Promise<boolean> {
-  const plan = runnablePlan(reproducer.plan, 'sim', set)
-  return (await tryPlans([plan], trials, { forMs, isHit: showing(reproducer.finding) })).hits.length > 0
+async function failsAtOnce({ reproducer, set }: Current, { trials, forMs }: Turn): Promise<boolean> {
+  const { finding, mode } = reproducer
+  const plans = Array<Plan>(firstTries[mode]).fill(runnablePlan(reproducer.plan, mode, set))
+  const isHit = showing(finding)
+  const hasFailed = ({ hits }: Tried): boolean => hits.length > 0
+  return hasFailed(await tryPlans(plans, keepingOnlyMisses(trials, isHit), { forMs, isHit, isOver: hasFailed }))
 }
