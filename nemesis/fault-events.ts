@@ -24,6 +24,7 @@ export function eventsOfFault(
   action: Action,
   all: { readonly faults: readonly FaultSpan[]; readonly events: readonly SystemEvent[] },
 ): SystemEvent[] {
+  if (action.control === 'holds') return all.events.filter((event) => 'id' in event && event.id === begun?.id)
   let { beganUs: fromUs = 0, endedUs: untilUs = Number.POSITIVE_INFINITY } = times
   const same = all.faults
     .filter((other) => other.begun.flatMap(({ broken }) => [...broken]).some((thing) => begun?.broken.has(thing)))

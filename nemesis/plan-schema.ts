@@ -1,7 +1,9 @@
 /** Checks plans that were stored or written by hand. The names of systems, workloads and faults are looked up later. */
+
 import * as v from 'valibot'
 import { isObject, object, oneOf, problemOf, record, wholeAbove0 } from '../cluster/base/schema.ts'
 import { places } from '../cluster/system/fault-target.ts'
+import { holdExtents } from '../cluster/system/hold.ts'
 import { type Plan, planVersion, type TriggerEvent } from './plan.ts'
 import type { PlannedScenario, Step } from './scenario.ts'
 
@@ -32,6 +34,7 @@ const target = object({
   at: v.optional(oneOf(places)),
   nodes: v.optional(names),
   from: v.optional(names),
+  extent: v.optional(oneOf(holdExtents)),
 })
 
 const triggers = ['leader-elected', 'write-acknowledged', 'snapshot-taken'] satisfies TriggerEvent[]

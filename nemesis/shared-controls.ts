@@ -18,6 +18,7 @@ import type { ResolvedTarget } from './plan.ts'
 
 /** A fault that has begun. */
 export interface BegunFault {
+  readonly id: number
   readonly action: Action
   readonly nodes: readonly NodeId[]
   readonly links: readonly Link[]
@@ -36,6 +37,7 @@ const states = {
   clock: 'clock',
   links: 'cut',
   weather: 'weather',
+  holds: 'held',
   leadership: 'asked',
   members: 'asked',
 } as const satisfies Record<Action['control'], string>
@@ -52,6 +54,7 @@ export class SharedControls {
   readonly #down = new Set<NodeId>()
   /** The nodes that have not become ready since their last death. */
   readonly #unready = new Set<NodeId>()
+  #begun = 0
 
   constructor(controls: Partial<Controls>) {
     this.#controls = controls
@@ -78,7 +81,13 @@ export class SharedControls {
     const things = state === 'cut' || state === 'weather' ? links.map(nameOf) : nodes
     const intactNodes = nodes.filter((node) => !this.#is(state, node))
     const intactLinks = links.filter((link) => !this.#is(state, nameOf(link)))
-    const fault = { action, nodes, links, broken: new Set(things.map((thing) => `${state} ${thing}`)) }
+    const fault = {
+      id: ++this.#begun,
+      action,
+      nodes,
+      links,
+      broken: new Set(things.map((thing) => `${state} ${thing}`)),
+    }
     this.#active = [...this.#active, fault]
     const { crash, power, pause, links: cuts, clock } = this.#controls
     switch (action.control) {
@@ -111,6 +120,9 @@ export class SharedControls {
         break
       case 'weather':
         for (const link of links) this.#applyWeather(link)
+        break
+      case 'holds':
+        this.#controls.holds?.begin(fault.id, links, action.hold)
         break
       case 'leadership':
       case 'members': // These only send requests: see `membership/`.
@@ -168,6 +180,9 @@ export class SharedControls {
       case 'weather':
         for (const link of links) if (!freeLinks.includes(link)) this.#applyWeather(link)
         if (freeLinks.length > 0) weather?.clear(freeLinks)
+        break
+      case 'holds':
+        this.#controls.holds?.end(fault.id)
         break
       case 'leadership':
       case 'members':

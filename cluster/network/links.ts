@@ -1,10 +1,13 @@
 /** Controls the link proxies, which run in a separate child process. */
+
 import { fileURLToPath } from 'node:url'
+import type { MessageFormats } from '../messages/formats.ts'
 import type { Wire } from '../messages/wire.ts'
 import { type Child, startChild, tailOf } from '../processes/children.ts'
 import type { RaftMapping } from '../system/audit-settings.ts'
 import type { EventWithoutTime } from '../system/events.ts'
-import type { Endpoint, Link, LinkWeather, NodeId } from '../system/system.ts'
+import type { Hold } from '../system/hold.ts'
+import type { Endpoint, HoldControl, Link, LinkWeather, NodeId } from '../system/system.ts'
 import type { NodeProcesses } from './connection-owner.ts'
 import type { Place } from './stand-ins.ts'
 import { type TrafficBatch, TrafficReader } from './traffic.ts'
@@ -31,6 +34,8 @@ export type ProxyCommand =
   /** Asks for all recorded traffic, and for the line `synced` after it. `starts`: a dead node that starts next. */
   | { readonly do: 'sync'; readonly starts?: NodeId }
   | { readonly do: 'cut' | 'heal'; readonly links: readonly Link[] }
+  | { readonly do: 'hold'; readonly id: number; readonly links: readonly Link[]; readonly hold: Hold }
+  | { readonly do: 'release'; readonly id: number }
   /** Sets the weather on links, or ends it if `weather` is absent. */
   | { readonly do: 'weather'; readonly links: readonly Link[]; readonly weather?: LinkWeather | undefined }
 
@@ -48,6 +53,8 @@ export interface ProxiedNodes {
   readonly places?: readonly Place[]
   /** Present if the weather acts on whole requests. It tells which of them may be duplicated. */
   readonly requests?: RaftMapping | undefined
+  /** Present if messages may be held. The proxies then decode them too, as the controller sees them too late. */
+  readonly holds?: { readonly mapping: RaftMapping; readonly proto?: MessageFormats['proto'] } | undefined
   /** The connections between nodes that are recorded: all, or those that begin in a known format. Default: none. */
   readonly records?: 'all' | 'known' | undefined
   /** Whether the nodes send each other the messages of this project, which the weather treats one by one. */
@@ -64,9 +71,13 @@ export interface LinkProxiesOptions extends ProxiedNodes {
   emit(event: EventWithoutTime): void
 }
 
-export type TrafficOptions = Pick<LinkProxiesOptions, 'records' | 'requests' | 'wire'>
+export type TrafficOptions = Pick<LinkProxiesOptions, 'holds' | 'records' | 'requests' | 'wire'>
 
 export class LinkProxies {
+  readonly holds: HoldControl = {
+    begin: (id, links, hold) => this.#send({ do: 'hold', id, links, hold }),
+    end: (id) => this.#send({ do: 'release', id }),
+  }
   readonly #child: Child
   readonly #traffic: TrafficReader | undefined
   /** The callbacks of the `sync` commands that have no answer yet. */

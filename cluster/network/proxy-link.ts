@@ -1,7 +1,9 @@
 /** A directed link that can be cut and have weather, and how it carries the bytes of its connections. */
+
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { seededRandom } from '../base/random.ts'
+import { type Held, lingerMs } from '../faults/message-holds.ts'
 import { drawAction } from '../faults/weather.ts'
 import { lineSplitter } from '../processes/program-output.ts'
 import type { Link, LinkWeather } from '../system/system.ts'
@@ -81,6 +83,8 @@ export interface Carried {
   recordAside(): RecordedConnection | undefined
   /** Gets each chunk of bytes, and returns for how long the weather holds back a request in it. */
   take(link: ProxyLink, chunk: Buffer): number
+  /** Gets each chunk that keeps its order, and says whether a hold has caught it. */
+  hold(link: ProxyLink, chunk: Buffer): Held | undefined
 }
 
 /**
@@ -101,19 +105,31 @@ export function carry(link: ProxyLink, source: Socket, sink: Socket | undefined,
     else source.pause()
   }
 
-  /** The chunk follows the earlier ones after the delay, or once the link is healed. */
+  /** The chunk follows the earlier ones after its delay and its hold, once the link is healed. */
   const add = (chunk: Buffer, delayMs = 0): void => {
-    if (waitingBytes === 0 && delayMs === 0 && !link.isCut) return write(chunk)
+    const held = carried.hold(link, chunk)
+    if (waitingBytes === 0 && delayMs === 0 && !held && !link.isCut) return write(chunk)
     waitingBytes += chunk.length
     if (waitingBytes >= maxWaitingBytes) source.pause()
     const delay = delayMs > 0 ? sleep(delayMs) : undefined
+    const released = held && new Promise<void>((resolve) => held.onRelease(resolve))
     last = last
       .then(() => delay)
+      .then(() => released)
       .then(() => link.healed)
       .then(() => {
         waitingBytes -= chunk.length
         write(chunk)
       })
+    if (held?.resets && !source.destroyed) strand()
+  }
+
+  /** Resets the sender's end at once. The other end gets the held bytes first. */
+  const strand = (): void => {
+    // A socket that is shutting down cannot be reset.
+    if (source.writableEnded) source.destroy()
+    else source.resetAndDestroy()
+    finish(() => void sleep(lingerMs).then(() => sink?.end()))
   }
 
   const takeBytes = (chunk: Buffer): void => {

@@ -1,9 +1,12 @@
 /** One connection through the proxies: the socket of its opener, and that to the node. */
+
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Held, MessageHolds } from '../faults/message-holds.ts'
 import { copyTimeoutMs, RequestWeather } from '../faults/request-weather.ts'
 import { Framing } from '../messages/decode/framing.ts'
 import type { RaftReader } from '../messages/raft/reader.ts'
+import type { Tap, TappedConnection } from '../messages/wire.ts'
 import type { NodeId } from '../system/system.ts'
 import { type Carried, carry, type ProxyLink, random } from './proxy-link.ts'
 import type { RecordedConnection, TrafficWriter } from './traffic.ts'
@@ -19,6 +22,8 @@ export interface PairOptions {
   readonly traffic?: TrafficWriter | undefined
   /** Exists if the weather acts on its requests. */
   readonly reader?: RaftReader | undefined
+  /** Exists if its messages may be held. The holds listen to the tap. */
+  readonly holding?: { readonly holds: MessageHolds; readonly tap: Tap } | undefined
   /** Whether the recording ends if the first bytes have no known format. */
   readonly skipsUnknownFormats: boolean
   /** Called when the connection and the copies of its requests are closed. */
@@ -32,6 +37,7 @@ export class Pair implements Carried {
   isStale = false
   readonly #options: PairOptions
   readonly #requests: RequestWeather | undefined
+  readonly #tapped: TappedConnection | undefined
   #upstream: Socket | undefined
   /** The address at which the node has accepted the connection. */
   #target: TcpNetConnectOpts | undefined
@@ -45,6 +51,7 @@ export class Pair implements Carried {
     this.#checksFormat = options.skipsUnknownFormats
     this.#requests = reader && new RequestWeather(forward, reader, random)
     this.#options = options
+    this.#tapped = options.holding?.tap.open(forward.link.from, forward.link.to, 0)
     this.cutAtStart = [forward, backward].filter((link) => link.isCut)
     // A connection made during the cut is kept until the heal counts it, even if the client has closed it.
     if (forward.isCut) this.#begin(undefined)
@@ -73,6 +80,15 @@ export class Pair implements Carried {
     const { copies, holdMs } = this.#requests.take(chunk)
     for (const { bytes, afterMs } of copies) void this.#sendCopy(bytes, afterMs)
     return holdMs
+  }
+
+  hold(link: ProxyLink, chunk: Buffer): Held | undefined {
+    const { forward, holding } = this.#options
+    if (this.#upstream === undefined) return undefined
+    this.#tapped?.sent(link.link.from, chunk, 0)
+    this.#tapped?.delivered(link.link.from, chunk.length, 0)
+    const held = holding?.holds.take(link.link)
+    return held && { resets: held.resets && link === forward, onRelease: (run) => held.onRelease(run) }
   }
 
   destroy(): void {

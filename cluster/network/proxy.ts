@@ -2,8 +2,12 @@
  * The link proxies. Other nodes, and sometimes clients, connect to a node through the port of a proxy, which stays the
  * same when the node restarts. A connection belongs to two links, one for each direction.
  */
+
 import { createServer, type Server, type Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { MessageHolds } from '../faults/message-holds.ts'
+import { decodingTap } from '../messages/decode/tap.ts'
+import { Batches } from '../messages/raft/batches.ts'
 import { RaftReader } from '../messages/raft/reader.ts'
 import { signalTo } from '../processes/process-tree.ts'
 import type { Link, LinkWeather, NodeId } from '../system/system.ts'
@@ -11,7 +15,7 @@ import { ConnectionOwners } from './connection-owner.ts'
 import type { ProxiedNodes, ProxyCommand, ProxyLine, SharedPort } from './links.ts'
 import { listenOn } from './messages.ts'
 import { ProxyLink } from './proxy-link.ts'
-import { Pair } from './proxy-pair.ts'
+import { Pair, type PairOptions } from './proxy-pair.ts'
 import { type Route, routeOf } from './stand-ins.ts'
 import { type TrafficOutput, TrafficWriter } from './traffic.ts'
 
@@ -33,6 +37,7 @@ export class Proxies {
   #records: ProxiedNodes['records']
   #traffic: TrafficWriter | undefined
   #reader: RaftReader | undefined
+  #holding: PairOptions['holding']
   /** Resolved when each connection that was accepted so far has its pair. */
   #accepted = Promise.resolve()
 
@@ -54,6 +59,10 @@ export class Proxies {
       case 'heal':
         for (const link of this.#known(command.links)) if (link.isCut) this.#heal(link)
         return
+      case 'hold':
+        return this.#holding?.holds.begin(command.id, command.links, command.hold)
+      case 'release':
+        return this.#holding?.holds.end(command.id)
       case 'weather':
         for (const link of this.#known(command.links)) this.#setWeather(link, command.weather)
         return
@@ -76,8 +85,9 @@ export class Proxies {
     for (const pair of this.#pairs) pair.destroy()
   }
 
-  async #open({ hasFrames, nodes, places = [], ports, records, requests }: ProxiedNodes): Promise<void> {
+  async #open({ hasFrames, holds, nodes, places = [], ports, records, requests }: ProxiedNodes): Promise<void> {
     this.#reader = requests && new RaftReader(requests)
+    this.#holding = holds && this.#newHolding(holds)
     this.#nodes = nodes
     this.#records = records
     this.#traffic = records && new TrafficWriter(this.#output)
@@ -94,6 +104,11 @@ export class Proxies {
     for (const port of new Set(places.flatMap((place) => Object.values(place.port))))
       await this.#listen({ port }, (socket) => Promise.resolve(routeOf(places, socket)))
     this.#answer({ type: 'open', ports: opened })
+  }
+
+  #newHolding({ mapping, proto }: NonNullable<ProxiedNodes['holds']>): PairOptions['holding'] {
+    const holds = new MessageHolds(mapping, (event) => this.#answer(event))
+    return { holds, tap: decodingTap(holds.listener(), proto === undefined ? {} : { proto }, new Batches(mapping)) }
   }
 
   /** Without a host, it listens at all addresses. */
@@ -132,7 +147,7 @@ export class Proxies {
     const isBetweenNodes = route.from !== route.to && route.from !== 'clients'
     const pair: Pair = new Pair({
       ...{ downstream, forward, backward, targets: route.targets },
-      ...(isBetweenNodes && { traffic: this.#traffic, reader: this.#reader }),
+      ...(isBetweenNodes && { traffic: this.#traffic, reader: this.#reader, holding: this.#holding }),
       skipsUnknownFormats: this.#records === 'known',
       onClose: () => this.#pairs.delete(pair),
     })

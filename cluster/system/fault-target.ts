@@ -1,4 +1,5 @@
 /** The symbolic target of a fault, as plans and scenarios store it. */
+import type { HoldExtent } from './hold.ts'
 import type { Link, NodeId } from './system.ts'
 
 /** The nodes that a fault can hit if its pick says only what happens to them. */
@@ -19,8 +20,10 @@ export interface Target {
   readonly draw: number
   /** Nodes by name, in place of those that `pick` or `at` would choose. The pick `these` needs them. */
   readonly nodes?: readonly NodeId[]
-  /** The nodes from which a partition separates `nodes`. Default: all others. */
+  /** The nodes from which a partition separates `nodes`, or from which a hold keeps their messages. Default: all others. */
   readonly from?: readonly NodeId[]
+  /** Only for `hold`. Default: `first`. */
+  readonly extent?: HoldExtent
 }
 
 /** The nodes and links that a target stood for in a run. */

@@ -6,6 +6,7 @@
 import { type Random, seededRandom, weighted } from '../base/random.ts'
 import type { FaultCode } from './fault-code.ts'
 import type { Place, ResolvedTarget, Target } from './fault-target.ts'
+import type { Hold } from './hold.ts'
 import type { ClockError, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from './system.ts'
 
 /** The state of the system when a fault begins. A symbolic target is resolved against it. */
@@ -31,6 +32,7 @@ export type Action =
   /** `crash`, `stop` and `power` keep nodes dead. */
   | { readonly control: 'crash' | 'stop' | 'power' | 'pause' | 'links' }
   | { readonly control: 'weather'; readonly weather: LinkWeather }
+  | { readonly control: 'holds'; readonly hold: Hold }
   | { readonly control: 'clock'; readonly error: ClockError }
   | { readonly control: 'disk'; readonly damage: DiskDamage }
   /** Kills a node the next time it passes this point, and keeps it dead. */

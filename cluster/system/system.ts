@@ -7,6 +7,7 @@ import type { Versions } from '../base/upgrade.ts'
 import type { LastError } from '../processes/last-error.ts'
 import type { DefinedNode } from './defined-node.ts'
 import type { FaultCode } from './fault-code.ts'
+import type { HeldMessage, Hold } from './hold.ts'
 import { type ChangeReply, isMember, type MemberState, type MembersControl, type OddList, type Via } from './members.ts'
 import type { Delivery, NodeId, Reply, Request, Response } from './operation.ts'
 
@@ -143,6 +144,10 @@ export type SystemEvent = { readonly timeUs: number } & (
       /** Present if the weather acts on whole requests. */
       readonly requests?: RequestCounts
     }
+  /** The hold with this id has caught its first message. */
+  | { readonly type: 'message-held'; readonly id: number; readonly link: Link; readonly message: HeldMessage }
+  /** That hold has ended. `link` is that of its first message, and `count` covers all its links. */
+  | { readonly type: 'messages-released'; readonly id: number; readonly link: Link; readonly count: number }
   /** A disk was made slow or failing, or one of its bits was flipped; `where` names the file and byte of that bit. */
   | { readonly type: 'disk-broken'; readonly node: NodeId; readonly how: DiskFault; readonly where?: string }
   /** A disk was repaired. Counts the operations that were slow or failed since it was broken. */
@@ -302,6 +307,12 @@ export interface LinksControl {
   heal(links: readonly Link[]): void
 }
 
+/** Holds messages of Raft on directed links, and delivers them at the end. The caller numbers the holds. */
+export interface HoldControl {
+  begin(id: number, links: readonly Link[], hold: Hold): void
+  end(id: number): void
+}
+
 export interface LeadershipControl {
   /** Asks a node to transfer its leadership to another one. `ok` means that the other one leads. */
   transfer(via: Via, to: NodeId, done: (reply: ChangeReply) => void): void
@@ -313,6 +324,7 @@ export interface Controls {
   readonly pause: PauseControl
   readonly links: LinksControl
   readonly weather: WeatherControl
+  readonly holds: HoldControl
   readonly power: PowerControl
   readonly disk: DiskControl
   readonly clock: ClockControl

@@ -47,15 +47,24 @@ export function subjectOf(options: Pick<PlanOptions, 'system' | 'bug' | 'isSimul
 /** Returns why a fault, given as `NAME`, `NAME:TARGET` or `NAME:TARGET:PLACE`, does not work; `undefined` if it does. */
 export type WhyNot = (fault: string) => string | undefined
 
-export function supportOf({ known, mode, runtime }: Subject, cluster: ClusterSettings): WhyNot {
+export function supportOf({ kind, known, mode, runtime }: Subject, cluster: ClusterSettings): WhyNot {
   return (choice) => {
     const name = nameIn(choice)
     // An own fault may have replaced the built-in one of its name.
     if (known[name] !== builtInFaults[name]) return mode === 'sim' ? 'its code needs real processes' : undefined
+    if (name === 'hold')
+      return whyNoHold(kind, mode) ?? runtime.whyNot('weather', cluster) ?? runtime.whyNot(name, cluster)
     const { minNodes = 1 } = known[name] ?? {}
     const tooFew = cluster.nodes < minNodes ? `it needs at least ${minNodes} nodes` : undefined
     return runtime.whyNot(choice.split(':', 2).join(':'), cluster) ?? tooFew
   }
+}
+
+/** A hold needs links that can delay messages, and must be able to read them there. */
+function whyNoHold({ isUnrecorded, messageFormats, protocol }: SystemPart, mode: Mode): string | undefined {
+  if (protocol !== 'raft') return 'faultline understands only the messages of a system with `protocol: raft`'
+  if (isUnrecorded) return 'the definition has `recordMessages: false`'
+  return mode === 'real' && messageFormats?.decode ? "the proxies cannot call the definition's `decode`" : undefined
 }
 
 /** Whether a fault is unsupported only because a trial has failed on this machine. */

@@ -79,7 +79,13 @@ function eventMarks(events: readonly SystemEvent[]): Mark[] {
     events.filter((event) => 'link' in event),
     ({ type, timeUs }) => `${type} ${Math.floor(timeUs / 5_000)}`,
   )
-  const changes = { 'link-cut': 'cut', 'link-healed': 'healed', 'link-weather': 'back to normal' }
+  const changes = {
+    'link-cut': 'cut',
+    'link-healed': 'healed',
+    'link-weather': 'back to normal',
+    'message-held': 'holds a message',
+    'messages-released': 'releases its messages',
+  }
   const ofLinks = [...links.values()].flatMap((group) => {
     const names = group.map(({ link }) => `${link.from}→${link.to}`).join(', ')
     return group.slice(0, 1).map(({ type, timeUs }) => ({ timeUs, text: `links ${changes[type]}: ${names}` }))

@@ -1,4 +1,5 @@
 /** Events of the system under test in a few words, for the report's drawings and for tables in a terminal. */
+import { heldMessages } from '../../cluster/system/hold.ts'
 import type { ReportedEvent, SystemEvent } from '../../cluster/system/system.ts'
 
 /** `leader of term 4`, `down (SIGKILL)`, `link to n3 cut`. The text does not name the node; `nodeOf` returns it. */
@@ -20,6 +21,10 @@ export function describeEvent(event: SystemEvent): string {
       return `link to ${event.link.to} cut`
     case 'link-healed':
       return `link to ${event.link.to} healed`
+    case 'message-held':
+      return `one ${heldMessages[event.message]} from ${event.link.from} to ${event.link.to} was held`
+    case 'messages-released':
+      return `the held message from ${event.link.from} to ${event.link.to} was released${event.count > 1 ? `, with ${event.count - 1} more` : ''}`
     case 'link-weather':
       return `link to ${event.link.to} back to normal${counted(
         [event.dropped, 'message', 'dropped'],

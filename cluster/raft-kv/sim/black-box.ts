@@ -14,6 +14,8 @@ const pollUs = 200_000
 /** Measured on real processes: the time until a signal or a firewall rule takes effect, and until a node has started. */
 const faultDelayMs = [10, 100] as const
 const startMs = [100, 300] as const
+/** A hold is only a line to the proxies. */
+const proxyDelayMs = [1, 10] as const
 
 export function blackBox(system: SimSystem, clock: Clock, random: Random): System {
   const events = polledEvents(system, clock)
@@ -79,8 +81,9 @@ function polledEvents(system: System, clock: Clock): SystemEvents {
 }
 
 function lateControls(controls: Controls, clock: Clock, random: Random): Partial<Controls> {
-  const { crash, disk, links, members, pause, power, weather } = controls
+  const { crash, disk, holds, links, members, pause, power, weather } = controls
   const [toLinks, toNodes] = [queue(clock, random), queue(clock, random)]
+  const toProxies = queue(clock, random, proxyDelayMs)
   const starts = new Map<NodeId, Cancel>()
   const instead = (run: (node: NodeId) => void) =>
     toNodes((node: NodeId) => {
@@ -103,17 +106,18 @@ function lateControls(controls: Controls, clock: Clock, random: Random): Partial
     pause: { pause: toNodes(pause.pause), resume: toNodes(pause.resume) },
     disk: { slow: toNodes(disk.slow), fail: toNodes(disk.fail), heal: toNodes(disk.heal) },
     links: { cut: toLinks(links.cut), heal: toLinks(links.heal) },
+    holds: { begin: toProxies(holds.begin.bind(holds)), end: toProxies(holds.end.bind(holds)) },
     weather: { set: toLinks(weather.set), clear: toLinks(weather.clear) },
   }
 }
 
 /** Returns a function that delays calls. They keep their order, and those of one moment share their delay. */
-function queue(clock: Clock, random: Random) {
+function queue(clock: Clock, random: Random, delayMs: readonly [number, number] = faultDelayMs) {
   let [calledUs, dueUs] = [-1, 0]
   return <Given extends unknown[]>(run: (...given: Given) => void) =>
     (...given: Given): void => {
       const nowUs = clock.monotonicUs()
-      if (nowUs !== calledUs) dueUs = Math.max(dueUs, nowUs + random.between(...faultDelayMs) * 1000)
+      if (nowUs !== calledUs) dueUs = Math.max(dueUs, nowUs + random.between(...delayMs) * 1000)
       calledUs = nowUs
       clock.after(dueUs - nowUs, () => run(...given))
     }

@@ -20,7 +20,7 @@ export interface ControlledSystem {
   nodeDied(node: NodeId, death: Death): void
 }
 
-export function simControls(system: ControlledSystem): Controls {
+export function simControls(system: ControlledSystem): Omit<Controls, 'holds'> {
   const processes = processControls(system)
   return {
     ...processes,

@@ -4,6 +4,7 @@
  */
 
 import type { Random } from '../../base/random.ts'
+import { type Held, HeldQueue } from '../../faults/message-holds.ts'
 import { drawAction, type WeatherCounts } from '../../faults/weather.ts'
 import { Latency, type Scheduler } from '../../runtimes/sim/scheduler.ts'
 import type { Link, LinkWeather, Unreachable } from '../../system/system.ts'
@@ -14,7 +15,7 @@ export interface Frame {
   deliver(): boolean
   /** The frame is lost, and its sender learns of it. */
   lose(cause: Unreachable): void
-  /** The weather has dropped the frame. Neither node learns of it. */
+  /** The weather has dropped the frame, or a node died while it was held. Neither node learns of it. */
   drop?(): void
 }
 
@@ -35,6 +36,8 @@ export class SimLink {
   #lastArrivalUs = 0
   /** Frames on their way over the current connection, in order. */
   #inFlight: Frame[] = []
+  /** Exists once a frame of the current connection was held. */
+  #queue: HeldQueue | undefined
   #weather: LinkWeather | undefined
   #counts = { dropped: 0, duplicated: 0, delayed: 0 }
 
@@ -49,7 +52,16 @@ export class SimLink {
     return this.#isCut
   }
 
-  send(frame: Frame): void {
+  send(frame: Frame, held?: Held): void {
+    if (held) this.#queue ??= new HeldQueue()
+    if (this.#queue === undefined) return this.#transmit(frame)
+    const inFlight = this.#inFlight
+    this.#queue.add(() => (inFlight === this.#inFlight ? this.#transmit(frame) : frame.drop?.()), held)
+    // Later frames take a new connection.
+    if (held?.resets) this.#queue = undefined
+  }
+
+  #transmit(frame: Frame): void {
     if (!this.#isConnected) {
       this.#isConnected = true
       this.#wasMadeDuringCut = this.#isCut
@@ -100,6 +112,7 @@ export class SimLink {
     this.#disconnect()
     const lost = [...this.#inFlight, ...this.#held]
     this.#inFlight = []
+    this.#queue = undefined
     this.#lastArrivalUs = 0
     this.#cutCounts.destroyed += this.#held.length
     this.#held = []

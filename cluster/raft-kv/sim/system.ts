@@ -2,6 +2,7 @@
 
 import type { Cancel } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
+import { MessageHolds } from '../../faults/message-holds.ts'
 import type { WireListener, WireMessage } from '../../messages/wire.ts'
 import { MemberApi } from '../../program/member-api.ts'
 import type { NodeProgram } from '../../program/program.ts'
@@ -29,7 +30,7 @@ import type { Message } from '../raft/message.ts'
 import { SimConnection } from './connection.ts'
 import { simControls } from './controls.ts'
 import type { Delivery } from './messages.ts'
-import { SimLink } from './network.ts'
+import { type Frame, SimLink } from './network.ts'
 import { type CrashPointOptions, type Death, type NodeContext, SimNode } from './node.ts'
 
 export interface SimSystemOptions {
@@ -77,6 +78,7 @@ export class SimSystem implements System {
   #onMessage: ((delivery: Delivery) => void) | undefined
   #listener: WireListener | undefined
   #messageCount = 0
+  #holds = new MessageHolds({}, (event) => this.#emit(event))
   /** When the current process of each node began to run. */
   #runningSinceUs = new Map<NodeId, number>()
 
@@ -126,7 +128,7 @@ export class SimSystem implements System {
       },
       (event) => this.#emit(event),
     )
-    this.controls = simControls({
+    const controls = simControls({
       api,
       after: (us, run) => scheduler.after(us, run),
       node: (id) => this.#nodes.get(id),
@@ -136,6 +138,7 @@ export class SimSystem implements System {
       cancelStart: (id) => this.#cancelStart(id),
       nodeDied: (id, death) => this.#afterDeath(id, death),
     })
+    this.controls = { ...controls, holds: this.#holds }
   }
 
   start(done: (error?: Error) => void): void {
@@ -214,12 +217,12 @@ export class SimSystem implements System {
     // Nodes must not change messages, as they may share them.
     const received: Message = this.#encodesMessages ? JSON.parse(JSON.stringify(message)) : message
     const sent = { sentUs: this.#scheduler.monotonicUs(), from: from.id, to, message }
-    const seen = this.#listener && this.#reportSent(sent)
+    const seen = (this.#listener ?? this.#holds.isActive) && this.#reportSent(sent)
     const reportLoss = (lost: NonNullable<Delivery['lost']>): void => {
       this.#onMessage?.({ ...sent, lost })
       if (seen) this.#listener?.lost?.(seen, lost)
     }
-    link.send({
+    const frame: Frame = {
       deliver: () => {
         // A dead node refuses the message. A moment later `lose` is called.
         if (receiver.isAlive) this.#onMessage?.({ ...sent, receivedUs: this.#scheduler.monotonicUs() })
@@ -231,13 +234,17 @@ export class SimSystem implements System {
         from.unreachable(to, cause)
       },
       drop: () => reportLoss('dropped'),
-    })
+    }
+    const held = this.#holds.take(link.link)
+    link.send(frame, held)
+    if (held?.resets) this.#scheduler.after(0, () => from.unreachable(to, 'reset'))
   }
 
   #reportSent({ from, to, sentUs, message: body }: Delivery): WireMessage {
     const openedUs = this.#runningSinceUs.get(from) ?? sentUs
     const message = { id: this.#messageCount++, from, to, sentUs, openedUs, body }
     this.#listener?.sent(message)
+    this.#holds.sent(message)
     return message
   }
 

@@ -83,6 +83,7 @@ export interface NodeRunner {
   /** Exists if the runner itself carries the messages between nodes. It then breaks links in place of the proxies. */
   readonly network?: Pick<LinkProxies, 'cut' | 'heal' | 'setWeather'> &
     Partial<Pick<LinkProxies, 'beforeStart' | 'stop'>> & {
+      readonly holds?: LinkProxies['holds'] | undefined
       readonly messageCounts?: MessageCounts
     }
   /** Called once, before the first node is started. */

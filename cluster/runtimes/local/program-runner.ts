@@ -49,7 +49,7 @@ const keepAliveMs = 600_000
 
 export type RealSystemOptions = Omit<ProcessSystemOptions, 'createRunner' | 'machineRandom'> &
   Omit<ProgramRunnerOptions, 'ports'> &
-  Pick<RealSetup, 'wire'>
+  Pick<RealSetup, 'faults' | 'wire'>
 
 /** Creates a system of this project's nodes, which is not started yet. */
 export function realSystem(options: RealSystemOptions): System {
@@ -67,7 +67,11 @@ export function realSystem(options: RealSystemOptions): System {
     ...options,
     sharedPorts,
     hasFrames: links === 'peers',
-    traffic: { records: 'all', wire: options.wire },
+    traffic: {
+      records: 'all',
+      wire: options.wire,
+      holds: options.faults?.includes('hold') ? { mapping: {} } : undefined,
+    },
     machineRandom: seededRandom(seed).fork('machines'),
     createRunner: (site) => new ProgramRunner({ ...options, ports }, site),
   })

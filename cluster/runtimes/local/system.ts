@@ -136,6 +136,10 @@ class ProcessSystem implements System {
         cut: (links) => this.#whileRunning(() => this.#network?.cut(links)),
         heal: (links) => this.#whileRunning(() => this.#network?.heal(links)),
       },
+      holds: {
+        begin: (id, links, hold) => this.#whileRunning(() => this.#network?.holds?.begin(id, links, hold)),
+        end: (id) => this.#whileRunning(() => this.#network?.holds?.end(id)),
+      },
       weather: {
         set: (links, weather) => this.#whileRunning(() => this.#network?.setWeather(links, weather)),
         clear: (links) => this.#whileRunning(() => this.#network?.setWeather(links)),

@@ -48,6 +48,7 @@ const noFiles = 'most of these programs keep nothing on disk'
 const unsupported: Reasons = {
   ...tracedProgram,
   ...fixedCluster,
+  hold: 'the router of Maelstrom messages cannot hold them',
   'disk:flip': noFiles,
   'disk:truncate': noFiles,
   'weather:duplicating': 'a correct node executes a forwarded request twice if its message is duplicated',

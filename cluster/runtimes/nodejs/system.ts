@@ -2,6 +2,7 @@
  * A system whose nodes are Node.js programs in virtual time. The tester is a simulated process too, so the client of the
  * definition uses the simulated network and timers. This thread must have loaded `guest/install.ts`.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../base/clock.ts'
 import { seededRandom } from '../../base/random.ts'
@@ -10,6 +11,9 @@ import { NodeMonitor } from '../../clients/node-monitor.ts'
 import { prepareSystem } from '../../clients/trial.ts'
 import type { DefinedNode } from '../../definitions/definition.ts'
 import { servingNodes } from '../../definitions/nodes.ts'
+import { MessageHolds } from '../../faults/message-holds.ts'
+import { decodingTap } from '../../messages/decode/tap.ts'
+import { Batches } from '../../messages/raft/batches.ts'
 import { RaftReader } from '../../messages/raft/reader.ts'
 import { readable } from '../../processes/program-output.ts'
 import { CrashAtStart, type Death, isCrashAtStart } from '../../system/crashes.ts'
@@ -109,13 +113,18 @@ class NodeSystem implements System {
     const { files } = this
     const onSegment = setup.onTrace && ((link: Link, segment: Segment) => this.#trace(link, segment))
     const requests = setup.faults?.includes('weather') ? requestMapping(definition) : undefined
+    const mapping = setup.faults?.includes('hold') ? requestMapping(definition) : undefined
+    const holds = mapping && new MessageHolds(mapping, emit)
     const network = new Network({
       clock: loop.clock,
       random: random.fork('network'),
       world: setup.world,
       emit,
       onSegment,
-      tap: setup.wire?.tap,
+      holds,
+      tap: holds
+        ? decodingTap(holds.listener(setup.wire?.listener), definition.messages, new Batches(mapping))
+        : setup.wire?.tap,
       reader: requests && new RaftReader(requests),
     })
     const disk = new Disk(loop.clock, random.fork('clients disk'))
@@ -141,13 +150,13 @@ class NodeSystem implements System {
     }
     this.servingNodes = servingNodes(definition, this.#views).map(({ id }) => id)
     this.#monitor = new NodeMonitor(definition, this.#views, this.clock)
-    this.controls = deferred(loop.clock, this.#controls(router ?? network))
+    this.controls = deferred(loop.clock, this.#controls(router ?? network, holds))
     if (definition.applied) {
       this.status = (id, timeoutMs, done) => this.#asTester(() => this.#monitor.status(this.#view(id), timeoutMs, done))
     }
   }
 
-  #controls(network: Pick<Network, 'cut' | 'heal' | 'setWeather'>): Partial<Controls> {
+  #controls(network: Pick<Network, 'cut' | 'heal' | 'setWeather'>, holds?: MessageHolds): Partial<Controls> {
     const node = (id: NodeId): SimulatedNode => this.#node(id)
     return {
       crash: {
@@ -158,6 +167,7 @@ class NodeSystem implements System {
       pause: { pause: (id) => node(id).setPaused(true), resume: (id) => node(id).setPaused(false) },
       power: { cut: (id) => node(id).cutPower() },
       links: { cut: (links) => network.cut(links), heal: (links) => network.heal(links) },
+      ...(holds && { holds: { begin: holds.begin.bind(holds), end: holds.end.bind(holds) } }),
       weather: {
         set: (links, weather) => network.setWeather(links, weather),
         clear: (links) => network.setWeather(links),

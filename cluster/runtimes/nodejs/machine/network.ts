@@ -2,8 +2,10 @@
  * TCP between simulated machines: ordered bytes with latency. A cut link holds its segments until it is healed. Between
  * nodes, segments may be split and merged, and each connection may have its own delay.
  */
+
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
+import { type Held, HeldQueue, lingerMs, type MessageHolds } from '../../../faults/message-holds.ts'
 import { copyTimeoutMs, RequestWeather } from '../../../faults/request-weather.ts'
 import type { RaftReader } from '../../../messages/raft/reader.ts'
 import type { Tap, TappedConnection } from '../../../messages/wire.ts'
@@ -24,6 +26,8 @@ export interface NetworkOptions {
   readonly tap?: Tap | undefined
   /** Exists if the weather acts on whole requests. */
   readonly reader?: RaftReader | undefined
+  /** Exists if messages may be held. It must listen to `tap`. */
+  readonly holds?: MessageHolds | undefined
 }
 
 /** Node.js reads at most this much at once. */
@@ -144,7 +148,7 @@ export class Network {
     const path = this.#path(link)
     const { random, world } = this.options
     const delayUs = path.isBetweenNodes && random.chance(0.5) ? random.between(0, world.connectionDelayUs ?? 0) : 0
-    const near = new Socket(path, { local, remote, delayUs })
+    const near = new Socket(path, { local, remote, delayUs, isOpener: true })
     const far = new Socket(this.#path({ from: link.to, to: link.from }), { local: remote, remote: local, delayUs })
     near.peer = far
     far.peer = near
@@ -263,6 +267,7 @@ interface SocketOptions {
   readonly remote: Address
   /** The extra delay of this connection. */
   readonly delayUs: number
+  readonly isOpener?: boolean
 }
 
 /** One end of a connection, as the kernel holds it. */
@@ -279,13 +284,19 @@ export class Socket {
   writeError: 'EPIPE' | 'ECONNRESET' | undefined
   readonly #path: Path
   readonly #delayUs: number
+  readonly #isOpener: boolean
+  /** Exists once a message was held. */
+  #queue: HeldQueue | undefined
+  /** A hold has reset this end, so it sends and receives nothing more. */
+  #isStranded = false
   readonly #received: Segment[] = []
   /** When the last segment that was sent arrives. */
   #arrivalUs = 0
   #hasEnded = false
   #isClosed = false
 
-  constructor(path: Path, { local, remote, delayUs }: SocketOptions) {
+  constructor(path: Path, { local, remote, delayUs, isOpener = false }: SocketOptions) {
+    this.#isOpener = isOpener
     this.#path = path
     this.local = local
     this.remote = remote
@@ -320,16 +331,20 @@ export class Socket {
 
   /** The caller must not change `bytes` afterwards. */
   send(bytes: Buffer): void {
-    const { random, world } = this.#path.options
+    if (this.#isStranded) return
+    const { holds, random, world } = this.#path.options
     this.tapped?.sent(this.#path.link.from, bytes, this.#nowUs)
+    const held = holds?.take(this.#path.link)
+    if (held) this.#queue ??= new HeldQueue()
     if (this.holdUs) this.#arrivalUs = Math.max(this.#arrivalUs, this.#nowUs + this.holdUs(bytes))
     const splits = this.isBetweenNodes && world.splitsSegments === true
     for (let at = 0; at < bytes.length; ) {
       const left = Math.min(bytes.length - at, maxReadBytes)
       const length = splits && random.chance(splitChance) ? random.between(1, left) : left
-      this.#sendSegment(length === bytes.length ? bytes : bytes.subarray(at, at + length))
+      this.#sendSegment(length === bytes.length ? bytes : bytes.subarray(at, at + length), held)
       at += length
     }
+    if (held?.resets && this.#isOpener) this.#strand(held)
   }
 
   end(): void {
@@ -367,10 +382,30 @@ export class Socket {
     return this.isBetweenNodes && this.#path.options.world.mergesSegments === true
   }
 
-  #sendSegment(segment: Segment): void {
+  /** Resets this end at once. The other end gets the held bytes first. */
+  #strand(held: Held): void {
+    const { clock } = this.#path.options
+    this.#isStranded = true
+    held.onRelease(() => clock.after(lingerMs * 1000, () => this.#queue?.add(() => this.#transmitSegment('reset'))))
+    clock.after(this.#path.latencyUs(), () => {
+      if (this.#isClosed) return
+      this.writeError ??= 'ECONNRESET'
+      this.#received.push('reset')
+      this.onReadable?.()
+    })
+  }
+
+  #sendSegment(segment: Segment, held?: Held): void {
+    if (this.#isStranded) return
+    if (this.#queue) this.#queue.add(() => this.#transmitSegment(segment), held)
+    else this.#transmitSegment(segment)
+  }
+
+  #transmitSegment(segment: Segment): void {
     this.transmit(() => {
       const { clock, onSegment, random } = this.#path.options
       const { peer } = this
+      if (peer.#isStranded) return
       if (peer.#isClosed) return typeof segment === 'string' ? undefined : peer.#sendSegment('reset')
       onSegment?.(this.#path.link, segment)
       if (typeof segment !== 'string') this.tapped?.delivered(this.#path.link.from, segment.length, this.#nowUs)
