@@ -1,8 +1,9 @@
 /**
- * Plays the scenarios of a plan. It uses only what a black box shows: which nodes acknowledge writes, and which node says
- * that it leads. Uses callbacks, never promises.
+ * Plays the scenarios of a plan. It uses only what a black box shows: which nodes acknowledge writes, which node says
+ * that it leads, and which messages were held. Uses callbacks, never promises.
  */
 
+import type { Cues } from '../workloads/clients/cues.ts'
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 import { seededRandom } from '../cluster/base/random.ts'
 import { membersOf, type NodeId, type System, votersOf } from '../cluster/system/system.ts'
@@ -11,6 +12,10 @@ import type { PlannedFault } from './plan.ts'
 import type {
   BeginStep,
   ChooseStep,
+  ClientsStep,
+  CueStep,
+  HeldStep,
+  Step,
   ElectionStep,
   FailoverStep,
   FinishStep,
@@ -23,6 +28,7 @@ import type {
 export interface DirectorOptions {
   readonly scenarios: Scenarios
   readonly system: System
+  readonly cues?: Cues | undefined
   /** The time of the plan. */
   readonly clock: Pick<Clock, 'after' | 'monotonicUs'>
   /** Length of the main phase. */
@@ -34,7 +40,7 @@ export interface DirectorOptions {
 
 export interface DirectedFault {
   end(): void
-  /** Whether a fault that works towards a goal, such as a change of members, has reached it. True for other faults. */
+  /** Whether a fault that works towards a goal, such as a change of members or a hold, has reached it. True for other faults. */
   isDone(): boolean
 }
 
@@ -53,6 +59,8 @@ interface Play {
   readonly name: string
   readonly nodes: Map<Label, readonly NodeId[]>
   readonly faults: Map<string, DirectedFault>
+  /** Exists while the clients are silent. */
+  endSilence?: (() => void) | undefined
 }
 
 /** Until a fault has taken effect, acknowledgements say nothing about it. */
@@ -130,27 +138,54 @@ export class Director {
   *#play({ name, steps }: PlannedScenario, id: string): Script {
     const play: Play = { id, name, nodes: new Map(), faults: new Map() }
     for (const step of steps) {
-      if (step.step === 'choose') play.nodes.set(step.as, this.#choose(step, play))
-      else if (step.step === 'begin') play.faults.set(step.as, this.#begin(step, play))
-      else if (step.step === 'end') play.faults.get(step.fault)?.end()
-      else if (step.step === 'finish') yield* this.#finish(step, play)
-      else if (step.step === 'election')
-        yield* this.#poll(() => this.#leads(this.#outside(step.outside, play)), this.#failoversFor(step, play))
-      else if (step.step === 'wait') yield { ms: step.failovers * this.#failoverMs }
-      else if (step.step === 'writes')
-        yield* this.#writes(
-          this.#outside(step.outside, play),
-          step.count,
-          this.#failoversFor(step, play) * this.#failoverMs,
-        )
+      if (step.step !== 'failover') yield* this.#take(step, play)
       else if (!(yield* this.#failover(step, play))) break
     }
     for (const fault of play.faults.values()) fault.end()
+    play.endSilence?.()
   }
 
-  *#finish({ failovers, fault }: FinishStep, { faults }: Play): Script {
+  *#take(step: Exclude<Step, FailoverStep>, play: Play): Script {
+    switch (step.step) {
+      case 'choose':
+        return void play.nodes.set(step.as, this.#choose(step, play))
+      case 'begin':
+        return void play.faults.set(step.as, this.#begin(step, play))
+      case 'end':
+        return play.faults.get(step.fault)?.end()
+      case 'finish':
+        yield* this.#untilDone(step, play)
+        return play.faults.get(step.fault)?.end()
+      case 'held':
+        return yield* this.#untilDone(step, play)
+      case 'election':
+        return yield* this.#poll(() => this.#leads(this.#outside(step.outside, play)), this.#failoversFor(step, play))
+      case 'wait':
+        return void (yield { ms: Math.max(step.failovers * this.#failoverMs, step.atLeastMs ?? 0) })
+      case 'writes': {
+        const ms = this.#failoversFor(step, play) * this.#failoverMs
+        return void (yield* this.#writes(this.#outside(step.outside, play), step.count, ms))
+      }
+      default:
+        return this.#cue(step, play)
+    }
+  }
+
+  /** Without cued operations or a known leader, only the ordinary clients can make and show progress. */
+  #cue(step: ClientsStep | CueStep, play: Play): void {
+    const { cues, system } = this.#options
+    if (cues === undefined || cues.whyNot !== undefined) return
+    if (step.step === 'silence' && system.leader?.() !== undefined) play.endSilence ??= cues.silence()
+    if (step.step === 'resume') {
+      play.endSilence?.()
+      play.endSilence = undefined
+    }
+    if (step.step === 'write') for (const node of play.nodes.get(step.on) ?? []) cues.write(node, { count: step.count })
+    if (step.step === 'read') for (const node of play.nodes.get(step.on) ?? []) cues.read(node)
+  }
+
+  *#untilDone({ failovers, fault }: FinishStep | HeldStep, { faults }: Play): Script {
     yield* this.#poll(() => faults.get(fault)?.isDone() ?? true, failovers)
-    faults.get(fault)?.end()
   }
 
   *#poll(isOver: () => boolean, failovers: number): Script {

@@ -45,6 +45,11 @@ export const hold = defineFault({
   },
 })
 
+/** An own fault may have the same name, but has other targets. */
+export function isHold({ fault, target }: { readonly fault: string; readonly target: Target }): boolean {
+  return fault === hold.name && Object.hasOwn(picks, target.pick)
+}
+
 export function holdOf({ extent = 'first', pick }: Target): Hold {
   return { message: knownPick(picks, pick), extent }
 }

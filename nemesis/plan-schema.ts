@@ -5,7 +5,7 @@ import { isObject, object, oneOf, problemOf, record, wholeAbove0 } from '../clus
 import { places } from '../cluster/system/fault-target.ts'
 import { holdExtents } from '../cluster/system/hold.ts'
 import { type Plan, planVersion, type TriggerEvent } from './plan.ts'
-import type { PlannedScenario, Step } from './scenario.ts'
+import { labelsOf, type PlannedScenario, type Step } from './scenario.ts'
 
 /** Upper bound on all times in a plan. Without it, a simulated run could take forever. */
 export const longestMs = 7 * 24 * 3600 * 1000
@@ -60,10 +60,15 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
   begin: { as: v.string(), fault: v.string(), target, on: v.optional(v.string()), from: v.optional(v.string()) },
   end: { fault: v.string() },
   finish: { fault: v.string(), failovers: amount },
-  wait: { failovers: amount },
+  wait: { failovers: amount, atLeastMs: v.optional(amount) },
   writes: { count: amount, outside: names, failovers: amount },
   election: { outside: names, failovers: amount },
   failover: { outside: names },
+  held: { fault: v.string(), failovers: amount },
+  silence: {},
+  resume: {},
+  write: { on: v.string(), count: v.pipe(wholeAbove0, within32Bits) },
+  read: { on: v.string() },
 }
 
 const step = v.lazy((given) => {
@@ -154,7 +159,7 @@ function* wrongNames({ id, steps }: PlannedScenario): Generator<string> {
   for (const [at, step] of steps.entries()) {
     const place = `scenario ${id}, step ${at + 1}`
     for (const label of labelsOf(step)) {
-      if (label === undefined || chosen.has(label)) continue
+      if (chosen.has(label)) continue
       yield `${place} names '${label}'; expected nodes that an earlier step has chosen`
     }
     if (step.step === 'choose') chosen.add(step.as)
@@ -165,9 +170,4 @@ function* wrongNames({ id, steps }: PlannedScenario): Generator<string> {
     if (begun.has(step.as)) yield `${place}: an earlier step has already begun a fault as '${step.as}'`
     begun.add(step.as)
   }
-}
-
-function labelsOf(step: Step): readonly (string | undefined)[] {
-  if (step.step === 'begin') return [step.on, step.from]
-  return 'outside' in step ? step.outside : []
 }

@@ -16,7 +16,18 @@ export interface PlannedScenario {
 /** The name that a step `choose` has given to some nodes, such as `old`. */
 export type Label = string
 
-export type Step = ChooseStep | BeginStep | EndStep | FinishStep | WaitStep | WritesStep | ElectionStep | FailoverStep
+export type Step =
+  | ChooseStep
+  | BeginStep
+  | EndStep
+  | FinishStep
+  | WaitStep
+  | WritesStep
+  | ElectionStep
+  | FailoverStep
+  | HeldStep
+  | ClientsStep
+  | CueStep
 
 export interface ChooseStep {
   readonly step: 'choose'
@@ -37,7 +48,7 @@ export interface BeginStep {
   readonly target: Target
   /** The nodes to hit, in place of those that the target would choose. For `membership`: the node that gets the requests. */
   readonly on?: Label
-  /** For a partition: the nodes from which those of `on` are cut off. Default: all others. For `membership`: the nodes to remove. */
+  /** For a partition: the nodes from which those of `on` are cut off. Default: all others. For `hold`: the receivers. For `membership`: the nodes to remove. */
   readonly from?: Label
 }
 
@@ -56,6 +67,7 @@ export interface FinishStep {
 export interface WaitStep {
   readonly step: 'wait'
   readonly failovers: number
+  readonly atLeastMs?: number
 }
 
 /** Waits until the nodes have acknowledged `count` writes, but at most `failovers`. */
@@ -82,6 +94,26 @@ export interface FailoverStep {
   readonly outside: readonly Label[]
 }
 
+/** Waits until a hold has caught a message, but at most `failovers`. */
+export interface HeldStep {
+  readonly step: 'held'
+  readonly fault: string
+  readonly failovers: number
+}
+
+/** After `silence`, the ordinary clients begin no operation until `resume`, or until the scenario ends. */
+export interface ClientsStep {
+  readonly step: 'silence' | 'resume'
+}
+
+/**
+ * Sends `count` writes at once to each node, or a read of the key that was written last. It waits for no response. If the
+ * workload has no such operations, the ordinary clients are never silenced.
+ */
+export type CueStep =
+  | { readonly step: 'write'; readonly on: Label; readonly count: number }
+  | { readonly step: 'read'; readonly on: Label }
+
 export interface Scenarios {
   /** The failover time until one has been measured. */
   readonly failoverMs: number
@@ -89,4 +121,11 @@ export interface Scenarios {
   readonly calmMs?: number
   /** They run one after the other, and start over until the main phase ends. */
   readonly list: readonly PlannedScenario[]
+}
+
+/** The chosen nodes that a step refers to. */
+export function labelsOf(step: Step): readonly Label[] {
+  if (step.step === 'begin') return [step.on, step.from].filter((label) => label !== undefined)
+  if ('on' in step) return [step.on]
+  return 'outside' in step ? step.outside : []
 }

@@ -3,10 +3,14 @@
  * reach. They know nothing about a particular system or bug.
  */
 
+import { lateScenarios } from './late-scenarios.ts'
+import { leaderScenarios } from './leader-scenarios.ts'
+import { strikeScenarios } from './strike-scenarios.ts'
+import { hold } from './hold-fault.ts'
 import type { Random } from '../cluster/base/random.ts'
 import { lookUp, setting } from '../cluster/base/usage.ts'
 import { changeScenarios } from './change-scenarios.ts'
-import { isExtra, isMembership } from './registry.ts'
+import { isExtra, isMembership, parseFault } from './registry.ts'
 import type { Label, Scenarios } from './scenario.ts'
 import { allows, type DrawScenariosOptions, type Scenario, Script } from './script.ts'
 
@@ -217,7 +221,13 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   },
 }
 
-export const allScenarios: Readonly<Record<string, Scenario>> = { ...scenarios, ...changeScenarios }
+export const allScenarios: Readonly<Record<string, Scenario>> = {
+  ...scenarios,
+  ...changeScenarios,
+  ...strikeScenarios,
+  ...lateScenarios,
+  ...leaderScenarios,
+}
 
 /** Throws a `UsageError` for an unknown name. With `faults`, the error says that one of those would also do. */
 export function scenarioNamed(name: string, faults?: Readonly<Record<string, unknown>>): Scenario {
@@ -273,7 +283,10 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   // A run without a confirmed change is vacuous, so a scenario with a plain one comes first.
   const openers = random.fork('opener').shuffle(deck.filter(([, { mayOpen }]) => mayOpen))
   const changing = [...openers.slice(0, 1), ...deal(deck, count, random.fork('changes'))]
-  const own = faults.filter((choice) => isExtra(choice) || options.overlapping?.includes(choice))
+  const own = faults.filter(
+    (choice) =>
+      (isExtra(choice) && parseFault(choice, options).fault !== hold) || options.overlapping?.includes(choice),
+  )
   // With the fault `membership`, three of four scenarios are about it.
   const mixed = usual.map((card, at) => (at % 4 < 3 && changing.shift()) || card)
   const named = Object.entries(allScenarios).filter((card) => only?.includes(card[0]) && isPossible(card))

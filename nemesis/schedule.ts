@@ -2,6 +2,7 @@
  * Runs the planned faults: begins each at its time or event, ends it, and records evidence that it took effect. Uses
  * callbacks, never promises.
  */
+import type { Cues } from '../workloads/clients/cues.ts'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 import { UsageError } from '../cluster/base/usage.ts'
@@ -27,6 +28,8 @@ export interface ScheduleOptions {
   /** With the length of the main phase. */
   readonly scenarios?: (Scenarios & { readonly durationMs: number }) | undefined
   readonly system: System
+  /** The clients, for the steps of scenarios. */
+  readonly cues?: Cues
   readonly clock: Clock
   /** Time 0 of the main phase and of the history, on `clock`. */
   readonly startUs: number
@@ -89,6 +92,7 @@ export class Schedule {
       new Director({
         ...{ scenarios, system, durationMs: scenarios.durationMs },
         clock: { after: (delayUs, run) => this.after(delayUs, run), monotonicUs: () => this.#planClock.nowUs() },
+        cues: options.cues,
         begin: (fault) => this.#beginNow(fault),
         hasOddList: () => this.#membership?.hasContradiction === true,
       })
@@ -270,7 +274,10 @@ export class Schedule {
       entry.planned = { ...entry.planned, forMs: nowMs() - atMs }
       this.#end(entry)
     }
-    return { end, isDone: () => entry.change?.isDone ?? true }
+    return {
+      end,
+      isDone: () => entry.change?.isDone ?? !entry.begun.some((begun) => this.#shared.awaitsMessage(begun)),
+    }
   }
 
   #begin(entry: Entry): void {

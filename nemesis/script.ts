@@ -1,5 +1,6 @@
 /** The language in which scenarios write their steps. */
 
+import type { HeldMessage, HoldExtent } from '../cluster/system/hold.ts'
 import type { Random } from '../cluster/base/random.ts'
 import { drawTarget, type MemberChange } from '../cluster/system/fault.ts'
 import type { Place, Target } from '../cluster/system/fault-target.ts'
@@ -125,8 +126,8 @@ export class Script {
   }
 
   /** Waits until a node outside says that it leads. It may not have committed anything yet. */
-  election(outside: readonly Label[]): void {
-    this.steps.push({ step: 'election', outside, failovers: 4 })
+  election(outside: readonly Label[], failovers = 4): void {
+    this.steps.push({ step: 'election', outside, failovers })
   }
 
   /** Begins one more fault at a random point of the steps so far at which they wait. It lasts until the scenario ends. */
@@ -158,10 +159,11 @@ export class Script {
   }
 
   /** Waits for a random time between these multiples of the failover time. */
-  wait(min: number, max: number): void {
+  wait(min: number, max: number, atLeastMs?: number): void {
     this.steps.push({
       step: 'wait',
       failovers: this.random.between(Math.round(min * 100), Math.round(max * 100)) / 100,
+      ...(atLeastMs !== undefined && { atLeastMs }),
     })
   }
 
@@ -171,6 +173,67 @@ export class Script {
 
   failover(outside: readonly Label[]): void {
     this.steps.push({ step: 'failover', outside })
+  }
+
+  /** Begins to hold messages of the senders. Default: those to all other nodes. */
+  hold(extent: HoldExtent, message: HeldMessage, senders: Label, receivers?: Label): string {
+    return this.#begin(
+      'hold',
+      { pick: message, draw: 0, extent },
+      { on: senders, ...(receivers && { from: receivers }) },
+    )
+  }
+
+  /** Waits until a hold has caught a message. */
+  held(fault: string, failovers = 2): void {
+    this.steps.push({ step: 'held', fault, failovers })
+  }
+
+  /** Cuts only the links from these nodes to the others. */
+  mute(nodes: Label): string {
+    return this.#begin('partition', { pick: 'one-way', draw: 0 }, { on: nodes })
+  }
+
+  silence(): void {
+    this.steps.push({ step: 'silence' })
+  }
+
+  resume(): void {
+    this.steps.push({ step: 'resume' })
+  }
+
+  write(on: Label, count: number): void {
+    this.steps.push({ step: 'write', on, count })
+  }
+
+  /** Gives the read just enough time to arrive. */
+  read(on: Label): void {
+    this.steps.push({ step: 'read', on })
+    this.wait(0.03, 0.1)
+  }
+
+  /** Writes enough for many stores to compact their logs, in bursts that are `gap` failovers apart. Returns the leader. */
+  manyWrites(outside: readonly Label[], gap = 0): Label {
+    const leader = this.choose('leader', 1, outside)
+    for (let bursts = this.random.pick([3, 10]); bursts > 0; bursts--) {
+      this.write(leader, 12)
+      this.writes(12, outside, 0.5)
+      if (gap > 0) this.wait(gap, gap)
+    }
+    return leader
+  }
+
+  /** Makes the node the next leader if its log allows that, and lets the clients see its state. */
+  crown(node: Label): void {
+    const others = this.choose('follower', this.nodes, [node])
+    const old = this.choose('leader', 1, [node])
+    const rivals = this.hold('each', 'candidacy', others)
+    this.hit('partition', old)
+    this.election([others], 2)
+    this.end(rivals)
+    this.read(node)
+    this.resume()
+    this.writes(5, [old], 2)
   }
 
   #begin(fault: string, target: Target, nodes: { on?: Label; from?: Label } = {}): string {

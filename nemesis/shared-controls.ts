@@ -54,6 +54,8 @@ export class SharedControls {
   readonly #down = new Set<NodeId>()
   /** The nodes that have not become ready since their last death. */
   readonly #unready = new Set<NodeId>()
+  /** The ids of the holds that have caught a message. */
+  readonly #holding = new Set<number>()
   #begun = 0
 
   constructor(controls: Partial<Controls>) {
@@ -194,6 +196,7 @@ export class SharedControls {
 
   /** Must be called with every event of the system. */
   observe(event: SystemEvent): void {
+    if (event.type === 'message-held') this.#holding.add(event.id)
     if (event.type === 'node-started' || event.type === 'node-ready') this.#down.delete(event.node)
     if (event.type === 'node-ready') this.#unready.delete(event.node)
     if (event.type === 'node-ready' && this.#is('frozen', event.node) && !this.#is('dead', event.node))
@@ -218,6 +221,11 @@ export class SharedControls {
   /** Starts a node that joins. If a fault keeps it dead, it starts when that fault ends. */
   startUnlessKilled(node: NodeId): void {
     if (!this.#is('dead', node)) this.#restart(node)
+  }
+
+  /** Whether the fault is a hold that has caught no message yet. */
+  awaitsMessage({ action, id }: BegunFault): boolean {
+    return action.control === 'holds' && !this.#holding.has(id)
   }
 
   /** Whether the processes of this node have exited. */

@@ -80,12 +80,16 @@ function fewerWaits(scenario: PlannedScenario): PlannedScenario[] {
   const { steps } = scenario
   if (steps.filter(isWait).length < 2) return []
   return steps.flatMap((step, at) =>
-    isWait(step) ? withoutSteps({ ...scenario, steps: steps.toSpliced(at, 1) }, []) : [],
+    isWait(step) || isCue(step) ? withoutSteps({ ...scenario, steps: steps.toSpliced(at, 1) }, []) : [],
   )
 }
 
 function isWait({ step }: Step): boolean {
-  return step === 'wait' || step === 'writes' || step === 'election' || step === 'failover'
+  return step === 'wait' || step === 'writes' || step === 'election' || step === 'failover' || step === 'held'
+}
+
+function isCue({ step }: Step): boolean {
+  return step === 'write' || step === 'read' || step === 'silence' || step === 'resume'
 }
 
 /** Scenarios count their nodes, so a minority of five becomes a minority of three. */

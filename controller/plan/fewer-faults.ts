@@ -1,6 +1,6 @@
 /** Removes faults from a plan. */
 import type { Plan } from '../../nemesis/plan.ts'
-import type { PlannedScenario } from '../../nemesis/scenario.ts'
+import { labelsOf, type PlannedScenario } from '../../nemesis/scenario.ts'
 
 /** Removes all faults of one kind, also from the scenarios. */
 export function withoutKind(plan: Plan, kind: string): Plan {
@@ -24,11 +24,10 @@ export function withoutSteps(scenario: PlannedScenario, names: readonly string[]
   const left = scenario.steps.filter((step) =>
     step.step === 'begin' ? !names.includes(step.as) : !('fault' in step && names.includes(step.fault)),
   )
-  const used = new Set<string | undefined>()
+  const used = new Set<string>()
   const needed = left.toReversed().filter((step) => {
     if (step.step === 'choose' && !used.has(step.as)) return false
-    for (const label of step.step === 'begin' ? [step.on, step.from] : 'outside' in step ? step.outside : [])
-      used.add(label)
+    for (const label of labelsOf(step)) used.add(label)
     return true
   })
   return { ...scenario, steps: needed.reverse() }

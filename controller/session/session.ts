@@ -225,6 +225,7 @@ export class Session {
     this.#schedule = new Schedule({
       faults: plan.faults,
       known: this.#options.parts.faults,
+      cues: clients.cues,
       scenarios,
       system,
       clock,

@@ -1,4 +1,6 @@
 /** Words the faults of a plan as a few steps that a person can follow. */
+import { heldMessages, holdText } from '../../cluster/system/hold.ts'
+import { holdOf, isHold } from '../../nemesis/hold-fault.ts'
 import { scenarioOf } from '../../nemesis/fault-id.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { ChooseStep, PlannedScenario, Scenarios, Step } from '../../nemesis/scenario.ts'
@@ -67,11 +69,17 @@ function scenarioSteps({ steps }: PlannedScenario, { failoverMs }: Scenarios, no
     if (step.step === 'begin') return `${action(step, false)}.`
     if (step.step === 'end') return `${action(begunAs(step.fault), true)}.`
     if (step.step === 'finish') return 'Wait until that change is complete.'
-    if (step.step === 'wait') return `Wait about ${seconds(step.failovers * failoverMs)}.`
+    if (step.step === 'wait')
+      return `Wait about ${seconds(Math.max(step.failovers * failoverMs, step.atLeastMs ?? 0))}.`
+    if (step.step === 'held') return `Wait for the ${heldText(begunAs(step.fault))}.`
+    if (step.step === 'write') return `Send ${plural(step.count, 'write')} to ${nameOf(step.on)}.`
+    if (step.step === 'read') return `Read at ${nameOf(step.on)}.`
+    if (!('outside' in step)) return step.step === 'silence' ? 'Stop the clients.' : 'Let the clients continue.'
     if (step.step === 'election') return `Wait for a leader${outside(step.outside)}.`
     return `Wait for ${plural(step.step === 'writes' ? step.count : 1, 'acknowledged write')}${outside(step.outside)}.`
   }
-  const isAction = (step: Step | undefined): boolean => ['choose', 'begin', 'end'].includes(step?.step ?? '')
+  const isAction = (step: Step | undefined): boolean =>
+    ['choose', 'begin', 'end', 'silence', 'resume', 'write', 'read'].includes(step?.step ?? '')
   const groups: string[][] = []
   for (const [at, step] of steps.entries()) {
     if (at === 0 || (isAction(step) && !isAction(steps[at - 1]))) groups.push([])
@@ -80,6 +88,10 @@ function scenarioSteps({ steps }: PlannedScenario, { failoverMs }: Scenarios, no
   }
   groups.at(-1)?.push('End all faults.')
   return groups.map((sentences) => sentences.join(' '))
+}
+
+function heldText(step: Step | undefined): string {
+  return step?.step === 'begin' && isHold(step) ? heldMessages[holdOf(step.target).message] : 'message'
 }
 
 function chosenText({ role, count }: ChooseStep, nodes: number): string {
@@ -98,10 +110,18 @@ const verbs: Readonly<Record<string, readonly [string, string]>> = {
 
 /** `Isolate A from B`, `Restart A`, `Begin the fault weather:slow (leader)`. */
 function actionText(
-  { fault, target: { pick, at } }: Pick<PlannedFault, 'fault' | 'target'>,
+  { fault, target }: Pick<PlannedFault, 'fault' | 'target'>,
   { on, from }: { readonly on: string | undefined; readonly from: string | undefined },
   isEnd: boolean,
 ): string {
+  const { pick, at } = target
+  if (isHold({ fault, target }) && on !== undefined) {
+    const hold = holdOf(target)
+    if (!isEnd) return `Hold ${holdText(hold, on, from)}`
+    return hold.extent === 'onward'
+      ? `Release the messages of ${on}`
+      : `Release each held ${heldMessages[hold.message]} from ${on}`
+  }
   const verb = pick === 'these' && on !== undefined ? verbs[fault]?.[Number(isEnd)] : undefined
   if (verb !== undefined) return `${verb} ${on}${from === undefined ? '' : ` ${isEnd ? 'to' : 'from'} ${from}`}`
   const places = [on ?? at, from].filter((place) => place !== undefined).join(', ')

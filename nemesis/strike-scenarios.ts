@@ -1,0 +1,147 @@
+/**
+ * Scenarios that strike a node right after something rare has happened to it. Its next entries or its next snapshot would
+ * repair most mistakes, so the clients are silent, and a hold cuts the node off at the message that shows the event.
+ */
+import type { Label } from './scenario.ts'
+import type { Scenario, Script } from './script.ts'
+
+const needs = ['hold', 'partition', 'kill']
+
+export const strikeScenarios: Readonly<Record<string, Scenario>> = {
+  /** A node misses many writes, and installs a snapshot. That may be of an older term, or replace a conflicting log. */
+  'after-snapshot': {
+    needs,
+    keepsLinks: true,
+    write(s) {
+      const hasTail = s.random.chance(0.3)
+      const { node, cut } = hasTail ? deposedWithTail(s, 100) : isolatedFollower(s)
+      const leader = s.manyWrites([node])
+      if (!hasTail && s.random.chance(0.6)) {
+        s.blink(s.hit('kill', leader))
+        s.election([node])
+      }
+      const hold = s.hold('onward', 'installed', node)
+      s.end(cut)
+      strike(s, node, hold)
+    },
+  },
+
+  /** A follower with a slow disk falls behind, and gets a snapshot while it is still busy with its own files. */
+  'after-overload': {
+    needs: [...needs, 'disk:slow'],
+    keepsLinks: true,
+    write(s) {
+      const node = s.choose('follower', 1)
+      const disk = s.hit('disk:slow', node)
+      const backlog = s.hold('onward', 'ack', node)
+      s.manyWrites([node], 0.1)
+      const hold = s.hold('onward', 'installed', node)
+      s.end(backlog)
+      s.held(hold)
+      s.wait(0.5, 1)
+      s.end(disk)
+      strike(s, node, hold)
+    },
+  },
+
+  /** A deposed leader replaces many uncommitted entries with a few. */
+  'after-truncation': {
+    needs,
+    keepsLinks: true,
+    write(s) {
+      const { node, cut } = deposedWithTail(s, 10)
+      s.write(s.choose('leader', 1, [node]), 1)
+      const hold = s.hold('onward', 'stored', node)
+      s.end(cut)
+      strike(s, node, hold)
+    },
+  },
+
+  /** A follower loses its power in the middle of a write, recovers, and appends to the log that it has repaired. */
+  'after-recovery': {
+    needs: [...needs, 'power', 'crash-point:before-sync'],
+    keepsLinks: true,
+    write(s) {
+      s.silence()
+      const leader = s.choose('leader', 1)
+      const node = s.choose('follower', 1, [leader])
+      const crash = s.hit('crash-point:before-sync', node)
+      s.wait(0.2, 0.2)
+      s.write(leader, 3)
+      s.wait(0.2, 0.2)
+      s.blink(s.hit('power', node))
+      const hold = s.hold('onward', 'stored', node)
+      s.end(crash)
+      strike(s, node, hold)
+    },
+  },
+
+  /** Only one node hears a candidate, and votes for it. It restarts, and the others then campaign for the same term. */
+  'after-vote': {
+    needs,
+    keepsLinks: true,
+    write(s) {
+      s.silence()
+      s.wait(0.2, 0.2)
+      const voter = s.choose('leader', 1)
+      const first = s.choose('follower', 1, [voter])
+      const rivals = s.choose('follower', s.nodes, [voter, first])
+      s.hold('each', 'candidacy', voter)
+      const waiting = s.hold('each', 'candidacy', rivals)
+      s.hold('each', 'vote', first, rivals)
+      // The voter's refusal would tell the rivals of the term.
+      s.hold('each', 'pre-vote', rivals, voter)
+      const vote = s.hold('each', 'voted', voter, first)
+      s.blink(s.hit('kill', voter))
+      s.held(vote, 3)
+      // The next term of the candidate makes the voter replace its vote.
+      const inSteps = s.has('disk-step:kill') && s.random.chance(0.7)
+      const death = s.hit(inSteps ? 'disk-step:kill' : anyDeath(s), voter)
+      if (inSteps) s.held(s.hold('onward', 'vote', first, rivals))
+      s.wait(0.1, 0.1)
+      s.hit('partition', first)
+      s.end(death)
+      s.wait(0.8, 1)
+      s.end(waiting)
+      s.resume()
+      s.failover([first])
+    },
+  },
+}
+
+/** Restarts the node, keeps it alone until its requests for votes reveal its state, makes it lead, or several of these. */
+function strike(s: Script, node: Label, hold: string): void {
+  s.held(hold)
+  if (s.random.chance(0.75)) s.blink(s.hit(anyDeath(s), node))
+  if (s.random.chance(0.75)) s.wait(1.3, 1.5)
+  s.end(hold)
+  s.wait(0.3, 1.5)
+  s.read(node)
+  if (s.random.chance(0.5)) s.crown(node)
+}
+
+function anyDeath(s: Script): string {
+  return s.has('power') && s.random.chance(0.3) ? 'power' : 'kill'
+}
+
+interface Isolated {
+  readonly node: Label
+  readonly cut: string
+}
+
+function isolatedFollower(s: Script): Isolated {
+  s.silence()
+  const node = s.choose('follower', 1)
+  return { node, cut: s.hit('partition', node) }
+}
+
+/** Isolates the leader, gives it writes that it cannot commit, and waits for its successor. */
+function deposedWithTail(s: Script, writes: number): Isolated {
+  s.silence()
+  const node = s.choose('leader', 1)
+  const cut = s.hit('partition', node)
+  s.wait(0.1, 0.15)
+  s.write(node, writes)
+  s.election([node])
+  return { node, cut }
+}
