@@ -145,3 +145,16 @@ test('a request that is held back still arrives after its sender has given up', 
   await until(() => received[0])
   expect(received).toEqual([append(1)])
 })
+
+test('a held request arrives after its repetition on a new connection', async () => {
+  const { dial, lines, proxies, received } = await proxied({ holds: { mapping: {} } })
+  proxies.run({ do: 'hold', id: 1, links: [link], hold: { message: 'entries', extent: 'first' } })
+  const socket = dial()
+  socket.write(append(1))
+  expect(await once(socket, 'error')).toMatchObject([{ code: 'ECONNRESET' }])
+  await ask(dial(), append(2))
+  expect(received).toEqual(['', append(2)])
+  proxies.run({ do: 'release', id: 1 })
+  await until(() => received[0] === append(1))
+  expect(lines.map(({ type }) => type)).toEqual(['message-held', 'messages-released'])
+})

@@ -83,8 +83,8 @@ function eventMarks(events: readonly SystemEvent[]): Mark[] {
     'link-cut': 'cut',
     'link-healed': 'healed',
     'link-weather': 'back to normal',
-    'message-held': 'holds a message',
-    'messages-released': 'releases its messages',
+    'message-held': 'with a held message',
+    'messages-released': 'released',
   }
   const ofLinks = [...links.values()].flatMap((group) => {
     const names = group.map(({ link }) => `${link.from}→${link.to}`).join(', ')

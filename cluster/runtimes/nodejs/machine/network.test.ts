@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { append } from '../../../faults/fixtures/requests.ts'
+import { MessageHolds } from '../../../faults/message-holds.ts'
+import { decodingTap } from '../../../messages/decode/tap.ts'
 import { RaftReader } from '../../../messages/raft/reader.ts'
 import { WireLog } from '../../../network/fixtures/wire-log.ts'
 import { Scheduler } from '../../sim/scheduler.ts'
@@ -8,10 +10,10 @@ import { Network, type NetworkOptions, type Socket } from './network.ts'
 
 const link = { from: 'n1', to: 'n2' }
 
-function twoMachines(world: NetworkOptions['world'] = {}) {
+function twoMachines(world: NetworkOptions['world'] = {}, more: Partial<NetworkOptions> = {}) {
   const clock = new Scheduler()
   const wire = new WireLog()
-  const traffic = { tap: wire.tap, reader: new RaftReader() }
+  const traffic = { tap: wire.tap, reader: new RaftReader(), ...more }
   const network = new Network({ clock, random: seededRandom(1), world, emit: () => undefined, ...traffic })
   network.addMachine('n1', '127.1.0.1', [80, 8001])
   network.addMachine('n2', '127.1.0.2', [80, 8002])
@@ -116,4 +118,22 @@ test.each([
   ['192.0.2.1', 80, undefined],
 ])('from n1, %s:%s leads to %s', (address, port, machine) => {
   expect(twoMachines().network.route('n1', { address, port })).toBe(machine)
+})
+
+test.each([
+  ['first', 'reset', [append(3)], [append(1), 'reset']],
+  ['onward', undefined, [], [append(1), append(2), append(3)]],
+] as const)('a hold of the extent %s keeps the order of each connection', (extent, atSender, during, after) => {
+  const holds = new MessageHolds({}, () => undefined)
+  const { connect, reads, wait } = twoMachines({}, { holds, tap: decodingTap(holds.listener()) })
+  const [first, second] = [connect(), connect()]
+  holds.begin(1, [link], { message: 'entries', extent })
+  wait()
+  for (const [at, socket] of [first, first, second].entries()) socket.send(Buffer.from(append(at + 1)))
+  wait()
+  expect([first.read(), reads.splice(0)]).toEqual([atSender, during])
+  holds.end(1)
+  wait()
+  expect(reads.filter((text) => text !== append(3))).toEqual(after.slice(0, 2))
+  expect(reads).toHaveLength(after.length)
 })
