@@ -70,7 +70,7 @@ const shortestFailoverMs = 300
 /** A failover that takes this many times longer than the usual one has failed. */
 const patience = 4
 /** A system counts as healthy after it has acknowledged this many writes. */
-const healthyWrites = 15
+const usualHealthyWrites = 15
 /** No scenario begins this shortly before the end, as its faults would have no time to take effect. */
 const quietEndMs = 1500
 /** A wrong list of members may only be stale. It is a violation if it lasts for some seconds without faults. */
@@ -123,6 +123,7 @@ export class Director {
 
   *#playAll(): Script {
     const { durationMs, hasOddList, scenarios, system } = this.#options
+    const { healthyWrites = usualHealthyWrites } = scenarios
     for (let round = 1; scenarios.list.length > 0; round++) {
       for (const scenario of scenarios.list) {
         yield { ms: settleMs }

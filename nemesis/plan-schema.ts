@@ -107,6 +107,7 @@ const plan = object({
     object({
       failoverMs: v.pipe(above0, within32Bits),
       calmMs: v.optional(amount),
+      healthyWrites: v.optional(wholeAbove0),
       list: v.array(object({ id: v.string(), name: v.string(), steps: v.array(step) })),
     }),
   ),

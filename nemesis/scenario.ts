@@ -119,6 +119,8 @@ export interface Scenarios {
   readonly failoverMs: number
   /** Time without faults after each scenario. Default: until the system has acknowledged some writes. */
   readonly calmMs?: number
+  /** The next scenario begins when the system has acknowledged this many writes. Default: 15. */
+  readonly healthyWrites?: number
   /** They run one after the other, and start over until the main phase ends. */
   readonly list: readonly PlannedScenario[]
 }

@@ -189,6 +189,13 @@ export class Script {
     this.steps.push({ step: 'held', fault, failovers })
   }
 
+  /** Waits for a message, and lets it arrive. */
+  pass(message: HeldMessage, senders: Label, receivers?: Label): void {
+    const hold = this.hold('onward', message, senders, receivers)
+    this.held(hold)
+    this.end(hold)
+  }
+
   /** Cuts only the links from these nodes to the others. */
   mute(nodes: Label): string {
     return this.#begin('partition', { pick: 'one-way', draw: 0 }, { on: nodes })
@@ -212,13 +219,12 @@ export class Script {
     this.wait(0.03, 0.1)
   }
 
-  /** Writes enough for many stores to compact their logs, in bursts that are `gap` failovers apart. Returns the leader. */
-  manyWrites(outside: readonly Label[], gap = 0): Label {
+  /** Writes enough for many stores to compact their logs. Returns the leader. */
+  manyWrites(outside: readonly Label[]): Label {
     const leader = this.choose('leader', 1, outside)
-    for (let bursts = this.random.pick([3, 10]); bursts > 0; bursts--) {
+    for (let bursts = this.random.pick([10, 10, 10, 10, 50]); bursts > 0; bursts--) {
       this.write(leader, 12)
       this.writes(12, outside, 0.5)
-      if (gap > 0) this.wait(gap, gap)
     }
     return leader
   }

@@ -31,10 +31,16 @@ export const strikeScenarios: Readonly<Record<string, Scenario>> = {
     needs: [...needs, 'disk:slow'],
     keepsLinks: true,
     write(s) {
-      const node = s.choose('follower', 1)
+      s.silence()
+      const leader = s.choose('leader', 1)
+      const node = s.choose('follower', 1, [leader])
+      // The node applies these entries only when it returns, which may start a snapshot of its own.
+      const count = s.random.pick([30, 30, 100])
+      s.write(leader, count)
+      s.writes(count, [node], 0.5)
+      const backlog = s.hold('onward', 'commit', leader, node)
       const disk = s.hit('disk:slow', node)
-      const backlog = s.hold('onward', 'ack', node)
-      s.manyWrites([node], 0.1)
+      s.manyWrites([node])
       const hold = s.hold('onward', 'installed', node)
       s.end(backlog)
       s.held(hold)
@@ -79,6 +85,7 @@ export const strikeScenarios: Readonly<Record<string, Scenario>> = {
   /** Only one node hears a candidate, and votes for it. It restarts, and the others then campaign for the same term. */
   'after-vote': {
     needs,
+    minNodes: 5,
     keepsLinks: true,
     write(s) {
       s.silence()
@@ -92,12 +99,16 @@ export const strikeScenarios: Readonly<Record<string, Scenario>> = {
       // The voter's refusal would tell the rivals of the term.
       s.hold('each', 'pre-vote', rivals, voter)
       const vote = s.hold('each', 'voted', voter, first)
+      // A node that has just started may refuse to vote.
+      const early = s.hold('each', 'candidacy', first)
       s.blink(s.hit('kill', voter))
-      s.held(vote, 3)
+      s.wait(0.7, 0.7)
+      s.end(early)
+      s.held(vote)
       // The next term of the candidate makes the voter replace its vote.
       const inSteps = s.has('disk-step:kill') && s.random.chance(0.7)
       const death = s.hit(inSteps ? 'disk-step:kill' : anyDeath(s), voter)
-      if (inSteps) s.held(s.hold('onward', 'vote', first, rivals))
+      if (inSteps) s.pass('vote', first, voter)
       s.wait(0.1, 0.1)
       s.hit('partition', first)
       s.end(death)

@@ -2,6 +2,7 @@
  * The emphases of varied runs, from version 3 of the seeds on. A run that mixes everything rarely builds up the state that
  * a deep bug needs, so each run concentrates on one row of this table.
  */
+import { elections, lateMessages, progress, staleLeaders, strikes } from './message-emphases.ts'
 import type { Picker, Random } from '../../cluster/base/random.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Ranges } from './ranges.ts'
@@ -24,4 +25,9 @@ export interface Emphasis {
 export const emphases: Readonly<Record<string, Emphasis>> = {
   /** The general scenarios, changes of the cluster, and faults at fixed times. */
   mixed: { weight: 3 },
+  strikes: { weight: 2, ...strikes },
+  lateMessages: { weight: 2, ...lateMessages },
+  staleLeaders: { weight: 1, ...staleLeaders },
+  elections: { weight: 1, ...elections },
+  progress: { weight: 1, ...progress },
 }
