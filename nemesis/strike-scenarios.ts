@@ -18,6 +18,7 @@ export const strikeScenarios: Readonly<Record<string, Scenario>> = {
       const leader = s.manyWrites([node])
       if (!hasTail && s.random.chance(0.6)) {
         s.blink(s.hit('kill', leader))
+        s.wait(0.2, 0.2)
         s.election([node])
       }
       const hold = s.hold('onward', 'installed', node)
@@ -143,7 +144,9 @@ interface Isolated {
 function isolatedFollower(s: Script): Isolated {
   s.silence()
   const node = s.choose('follower', 1)
-  return { node, cut: s.hit('partition', node) }
+  const cut = s.hit('partition', node)
+  s.wait(0.1, 0.15)
+  return { node, cut }
 }
 
 /** Isolates the leader, gives it writes that it cannot commit, and waits for its successor. */
