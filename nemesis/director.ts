@@ -3,10 +3,10 @@
  * that it leads, and which messages were held. Uses callbacks, never promises.
  */
 
-import type { Cues } from '../workloads/clients/cues.ts'
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 import { seededRandom } from '../cluster/base/random.ts'
 import { membersOf, type NodeId, type System, votersOf } from '../cluster/system/system.ts'
+import type { Cues } from '../workloads/clients/cues.ts'
 import { idInRound } from './fault-id.ts'
 import type { PlannedFault } from './plan.ts'
 import type {
@@ -14,14 +14,14 @@ import type {
   ChooseStep,
   ClientsStep,
   CueStep,
-  HeldStep,
-  Step,
   ElectionStep,
   FailoverStep,
   FinishStep,
+  HeldStep,
   Label,
   PlannedScenario,
   Scenarios,
+  Step,
   WritesStep,
 } from './scenario.ts'
 

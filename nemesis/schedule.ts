@@ -2,12 +2,13 @@
  * Runs the planned faults: begins each at its time or event, ends it, and records evidence that it took effect. Uses
  * callbacks, never promises.
  */
-import type { Cues } from '../workloads/clients/cues.ts'
+
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 import { UsageError } from '../cluster/base/usage.ts'
 import type { Action, ClusterView, Fault, OwnFault } from '../cluster/system/fault.ts'
 import { membersOf, type NodeId, type System, type SystemEvent } from '../cluster/system/system.ts'
+import type { Cues } from '../workloads/clients/cues.ts'
 import { type DirectedFault, Director } from './director.ts'
 import { eventsOfFault } from './fault-events.ts'
 import type { Change } from './membership/change.ts'

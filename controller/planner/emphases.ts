@@ -2,9 +2,10 @@
  * The emphases of varied runs, from version 3 of the seeds on. A run that mixes everything rarely builds up the state that
  * a deep bug needs, so each run concentrates on one row of this table.
  */
-import { elections, lateMessages, progress, staleLeaders, strikes } from './message-emphases.ts'
+
 import type { Picker, Random } from '../../cluster/base/random.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import { elections, lateMessages, progress, staleLeaders, strikes } from './message-emphases.ts'
 import type { Ranges } from './ranges.ts'
 
 export interface Emphasis {

@@ -1,7 +1,7 @@
 /** Words the faults of a plan as a few steps that a person can follow. */
 import { heldMessages, holdText } from '../../cluster/system/hold.ts'
-import { holdOf, isHold } from '../../nemesis/hold-fault.ts'
 import { scenarioOf } from '../../nemesis/fault-id.ts'
+import { holdOf, isHold } from '../../nemesis/hold-fault.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { ChooseStep, PlannedScenario, Scenarios, Step } from '../../nemesis/scenario.ts'
 import { plural } from './figures.ts'
