@@ -33,7 +33,15 @@ export function exactVersion(): string {
 /** The npm package contains the state of the clone in which it was made. */
 export const packedGitState = new URL('../../dist/git.json', import.meta.url)
 
+let loadedState: { readonly git: Environment['git'] | undefined } | undefined
+
+/** The state is read once, because later edits and commits do not change the code that this process has loaded. */
 export function gitState(): Environment['git'] | undefined {
+  loadedState ??= { git: readGitState() }
+  return loadedState.git
+}
+
+function readGitState(): Environment['git'] | undefined {
   const root = new URL('../..', import.meta.url)
   // An installed package may be inside its user's repository.
   if (!existsSync(new URL('.git', root)))
