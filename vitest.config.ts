@@ -12,7 +12,9 @@ import { summaryReporter } from './scripts/summary-reporter.ts'
 const withoutNodes = [
   '{checker,results,scripts}/**/*.real.test.ts',
   'controller/{batch,simulate}/*.real.test.ts',
-  'controller/commands/{cli,released,runs}.real.test.ts',
+  'controller/commands/{cli,released,runs,verify}.real.test.ts',
+  'controller/verify/edits.real.test.ts',
+  'calibration/simulated.real.test.ts',
 ]
 
 /** The tests that simulate Node.js programs in their own process. */
@@ -34,11 +36,9 @@ class LongestFirst extends BaseSequencer {
 }
 
 const common = {
-  // As in `tsconfig.json`. The package's own exports are compiled files, which may be old.
-  alias: [
-    { find: /^faultline$/, replacement: join(import.meta.dirname, 'index.ts') },
-    { find: /^faultline\/(\w+)$/, replacement: join(import.meta.dirname, 'controller/library/$1.ts') },
-  ],
+  // Node.js loads the modules itself, as it does for users. Calls between modules are then faster than through Vite, and
+  // the guests' tests get the instances that Node.js has preloaded.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
   tags: [{ name: 'slow', description: 'Its parts have quicker tests, so `npm test` skips it.' }],
   testTimeout: 120_000,
   // Some hooks start a browser.
@@ -53,6 +53,9 @@ const common = {
   env: { NODE_COMPILE_CACHE: join(tmpdir(), 'faultline-test-compile-cache') },
 }
 
+/** CI runs these tests at a low priority beside the clusters, where they can take several times as long. */
+const computing = { ...common, sequence: { groupOrder: 0 }, testTimeout: 600_000, hookTimeout: 600_000 }
+
 export default defineConfig({
   test: {
     reporters: [summaryReporter, 'default'],
@@ -61,23 +64,19 @@ export default defineConfig({
     projects: [
       {
         test: {
-          ...common,
+          ...computing,
           name: 'others',
-          sequence: { groupOrder: 0 },
           include: ['**/!(*.real).test.ts', ...withoutNodes],
           exclude: [...ignored, guests],
         },
       },
       {
         test: {
-          ...common,
+          ...computing,
           name: 'guests',
-          sequence: { groupOrder: 0 },
           include: [guests],
           exclude: ignored,
           execArgv: [...guestFlags, '--no-warnings'],
-          // The tests must get the instances of the modules that Node.js has preloaded.
-          experimental: { viteModuleRunner: false, nodeLoader: false },
         },
       },
       {

@@ -48,7 +48,7 @@ beforeAll(async () => {
   writeFileSync(join(project, 'package.json'), '{ "name": "user", "private": true, "type": "module" }\n')
   const install = ['install', '--offline', '--no-audit', '--no-fund', '--ignore-scripts', tarball]
   await execa('npm', install, { cwd: project })
-}, 120_000)
+})
 afterAll(() => rmSync(project, { recursive: true, force: true }))
 
 const installed = () => join(project, 'node_modules/porcupine-ts')
@@ -104,7 +104,6 @@ const nodes: [string, string | undefined][] = [
 
 test.for<[string, string | undefined]>(nodes)(
   'each example of the README runs as plain JavaScript, on %s Node.js',
-  { timeout: 60_000 },
   async ([, node], { skip }) => {
     if (node === undefined) return skip('the PATH has no Node.js older than 24')
     for (const [i, example] of examples.entries()) {
@@ -118,7 +117,6 @@ test.for<[string, string | undefined]>(nodes)(
 
 test.for<[string, string | undefined]>(nodes)(
   'its command finds each illegal fixture illegal, on %s Node.js',
-  { timeout: 60_000 },
   async ([, node], { skip }) => {
     if (node === undefined) return skip('the PATH has no Node.js older than 24')
     const fixtures = join(import.meta.dirname, 'fixtures')
@@ -144,7 +142,7 @@ test('each example of the README passes the type check, as do the declarations o
   const { stdout, exitCode } = await execa('tsc', ['-p', project], { preferLocal: true, localDir: root, reject: false })
   expect(stdout).toBe('')
   expect(exitCode).toBe(0)
-}, 60_000)
+})
 
 test('its command decides a file', async () => {
   writeFileSync(join(project, 'history.edn'), '[0 :invoke :read nil]\n[0 :ok :read 3]\n')
@@ -161,7 +159,7 @@ test('its command decides a file', async () => {
   expect(page.replace(/<[^>]+>/g, '')).toContain('✕ illegal history.edn')
   const printed = await execa(command, ['--version'], options)
   expect(printed.stdout).toBe(JSON.parse(readFileSync(join(import.meta.dirname, 'package.json'), 'utf8')).version)
-}, 60_000)
+})
 
 test('a slow reader gets the whole output of the command, and a closed pipe does not change the exit code', async () => {
   const lines = Array.from({ length: 5000 }, (_, i) => `[0 :invoke :write ${i}]\n[0 :ok :write ${i}]\n`)
@@ -183,7 +181,7 @@ test('a slow reader gets the whole output of the command, and a closed pipe does
   expect(deaf).toBe('0')
   const { stdout: last } = await shell(`${own} | { sleep 0.5; tail -n 1; }`)
   expect(last).toMatch(/^\.+long\.edn: valid under your own model/)
-}, 60_000)
+})
 
 const talkative = `export const model = {
   init: () => 0,
@@ -242,7 +240,7 @@ describe.skipIf(browser === undefined)('in a browser (skipped where there is no 
       await chrome.close()
       await new Promise((resolve) => server.close(resolve))
     }
-  }, 60_000)
+  })
 })
 
 function needsNoThread(example: string): boolean {

@@ -26,24 +26,59 @@ const packages = {
 /** The simulation uses internals of Node.js, so its tests also run on the other versions that it supports. */
 const otherNodes = ['22.24.0', '24.24.0']
 
+const reports = '.cache/reports'
+
+interface Step {
+  readonly ok: boolean
+}
+
 const sh = $({ nothrow: true, stdio: 'inherit' })
 
 await installPackages()
 await installMongodb()
 rmSync('.cache', { recursive: true, force: true })
-const checked = await sh`npm run check`
-// The example mostly waits, which leaves the processors to the simulations.
-const [example, ...guests] = await Promise.all([sh`npm run example`, ...otherNodes.map(testSimulationOn)])
-// The correct nodes under all faults, and three known bugs, three runs of each. A run needs about a third of a core.
-const zoo = await Promise.all(
-  ['none', 'vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote'].map(
-    (bug) => sh`node controller/launch.js zoo --simulated 0 --runs 3 --at-least 2 ${bug}`,
-  ),
-)
-const asUser = await sh`node scripts/ci-user.ts`
+const lanes = await Promise.all([waitingSteps(), computingSteps()])
+const merged = await sh`vitest run --merge-reports=${reports}`
 const summary = await sh`npm run --silent summary`
-const steps = [checked, ...guests, example, ...zoo, asUser, summary]
-process.exitCode = steps.every(({ ok }) => ok) ? 0 : 1
+process.exitCode = [...lanes.flat(), merged, summary].every(({ ok }) => ok) ? 0 : 1
+
+/** The steps that start real nodes. Their nodes must respond promptly, but leave the processors idle much of the time. */
+async function waitingSteps(): Promise<Step[]> {
+  const asUser = await step('node scripts/ci-user.ts')
+  const clusters = await step(allTestsOf('clusters'))
+  // The correct nodes under all faults, and three known bugs, three runs of each. A run needs about a third of a core.
+  const zoo = await Promise.all(
+    ['none', 'vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote'].map((bug) =>
+      step(`node controller/launch.js zoo --simulated 0 --runs 3 --at-least 2 ${bug}`),
+    ),
+  )
+  return [asUser, clusters, ...zoo]
+}
+
+/** The steps that use the idle time, at a lower priority. */
+async function computingSteps(): Promise<Step[]> {
+  return [
+    await step('nice npm run lint'),
+    await step('nice npm run types'),
+    await step(`nice -n 7 ${allTestsOf('others', 'guests')}`),
+    // The example builds the package, as one of the tests above does.
+    ...(await Promise.all([step('npm run example'), ...otherNodes.map(testSimulationOn)])),
+  ]
+}
+
+/** The command for these projects of `vitest.config.ts`. It stores its results for the report at the end. */
+function allTestsOf(...projects: readonly string[]): string {
+  const report = `--reporter=dot --reporter=blob --outputFile.blob=${reports}/${projects.join('-')}.json`
+  return `env FAULTLINE_CASES=all vitest run ${projects.map((name) => `--project=${name}`).join(' ')} ${report}`
+}
+
+/** Steps run side by side, so each prints its output when it has ended. */
+async function step(command: string | readonly string[]): Promise<Step> {
+  const words = typeof command === 'string' ? command.split(' ') : command
+  const { duration, ok, stdall } = await $({ nothrow: true, quiet: true })`${words} </dev/null`
+  console.log(`\n$ ${words.join(' ')}    # ${ok ? 'passed' : 'FAILED'} in ${Math.round(duration / 1000)} s\n${stdall}`)
+  return { ok }
+}
 
 async function installPackages(): Promise<void> {
   const missing = Object.entries(packages).flatMap(([program, name]) => (isInstalled(program) ? [] : name))
@@ -63,12 +98,12 @@ async function installMongodb(): Promise<void> {
   process.env.PATH += delimiter + folder
 }
 
-async function testSimulationOn(version: string): Promise<{ readonly ok: boolean }> {
+async function testSimulationOn(version: string): Promise<Step> {
   const [folder, name] = [join(tmpdir(), `faultline-node-${version}`), `node-${process.platform}-${process.arch}`]
   const installed = await sh`npm install --silent --prefix ${folder} ${name}@${version}`
   const node = join(folder, 'node_modules', name, 'bin/node')
-  // Another reporter keeps the summary of the whole suite.
-  return installed.ok ? sh`${node} node_modules/vitest/vitest.mjs run --project guests --reporter dot` : installed
+  if (!installed.ok) return installed
+  return step(['nice', node, 'node_modules/vitest/vitest.mjs', 'run', '--project=guests', '--reporter=dot'])
 }
 
 function isInstalled(program: string): boolean {

@@ -1,13 +1,13 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { defineCluster, defineFault, type RunOptions, run, UsageError } from 'faultline'
-import { etcd } from 'faultline/systems'
 import { afterAll, expect, test } from 'vitest'
+import { defineCluster, defineFault, type RunOptions, run, UsageError } from '../../index.ts'
 import { named } from '../plan/inline.ts'
 import { partsOf } from '../plan/parts.ts'
 import { planOf } from '../planner/planner.ts'
 import notes from './fixtures/notes.ts'
+import { etcd } from './systems.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-options-'))
 const root = join(folder, 'runs')
