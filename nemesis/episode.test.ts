@@ -152,7 +152,7 @@ describe.each(names)('%s', (workload) => {
     expect(play({ program: programs['stale-replica'], nodes: 3, workload, seed: '1' }).verdict).toBe('illegal')
   })
 
-  test('the same seed gives the same history and evidence, byte by byte', () => {
+  test('the same seed gives the same history and evidence, byte by byte', { tags: ['slow'] }, () => {
     const bytes = (seed: string) =>
       JSON.stringify(play({ program: programs['raft-kv'], nodes: 3, workload, seed, durationMs: 6000 }))
     expect(bytes('a')).toBe(bytes('a'))

@@ -7,7 +7,7 @@ export function caseCount(all: number): number {
   return process.env.FAULTLINE_CASES === 'all' ? all : Math.ceil(all / 8)
 }
 
-/** The options for a row of a long table of costly tests. `npm test` runs every fifth row, and `npm run check` all rows. */
+/** The options for a row of a long table of costly tests. `npm test` runs every eighth row, and `npm run check` all rows. */
 export function sampled(row: number): { tags: string[] } {
-  return { tags: row % 5 === 0 ? [] : ['slow'] }
+  return { tags: row % 8 === 0 ? [] : ['slow'] }
 }

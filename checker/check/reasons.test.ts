@@ -35,7 +35,7 @@ function optionsOf({ maxConfigurations, ticksLeft, maxMemoryBytes }: Limits): Ch
 
 type Limits = typeof limits extends fc.Arbitrary<infer T> ? T : never
 
-test('every unknown partition has a reason, and no other partition has one', () => {
+test('every unknown partition has a reason, and no other partition has one', { tags: ['slow'] }, () => {
   const seen = new Set<string | undefined>()
   const look = ({ partitions, verdict }: CheckResult<RecordedOperation>) => {
     for (const { verdict, reason } of partitions) {

@@ -265,7 +265,9 @@ test.each([
   expect([code, err]).toEqual([254, expect.stringContaining('npx faultline check')])
 })
 
-test('a converted history keeps its verdict, with the options of the note, or is refused', async () => {
+test('a converted history keeps its verdict, with the options of the note, or is refused', {
+  tags: ['slow'],
+}, async () => {
   const names = readdirSync(fixtures).filter((name) => /^(?:valid|illegal)-.*\.jsonl$/.test(name))
   const sources = [
     ...names.map((name) => [name, readFileSync(join(fixtures, name), 'utf8')] as const),

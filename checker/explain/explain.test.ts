@@ -490,7 +490,7 @@ test('clients are named by their client number, which does not change with their
   )
 })
 
-test('a split-brain CAS is named after thousands of compare-and-sets whose values repeat', () => {
+test('a split-brain CAS is named after thousands of compare-and-sets whose values repeat', { tags: ['slow'] }, () => {
   const operations = Array.from({ length: 3000 }, (_, id) => {
     const from = Math.min(id, 2998) % 3
     const input = { f: 'cas', value: [from, id === 2999 ? 7 : (from + 1) % 3] } as const

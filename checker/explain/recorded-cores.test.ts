@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { isAbsent, needsData, recordedFiles } from '../../scripts/recorded-data.ts'
 import { kvCheckInput } from '../api/check-input.ts'
 import { diagnose } from '../api/diagnose.ts'
@@ -24,8 +24,11 @@ function explained(file: string) {
   return { name: basename(file), size: core.length, confirmed, line: `${basename(file)}: ${kind}\n  ${text}\n` }
 }
 
-describe.skipIf(isAbsent)(`illegal histories from other projects ${needsData}`, () => {
-  const found = isAbsent ? [] : folders.flatMap(recordedFiles).flatMap((file) => explained(file) ?? [])
+describe.skipIf(isAbsent)(`illegal histories from other projects ${needsData}`, { tags: ['slow'] }, () => {
+  let found: NonNullable<ReturnType<typeof explained>>[] = []
+  beforeAll(() => {
+    found = folders.flatMap(recordedFiles).flatMap((file) => explained(file) ?? [])
+  })
 
   test('are explained as in the golden file', () => {
     const sentences = found.map(({ line }) => line).join('')

@@ -76,7 +76,7 @@ test('5,000 operations with timeouts are decided without the general search', ()
   expect(check(bank, damaged).partitions).toMatchObject([{ verdict: 'illegal', engine: 'totals' }])
 })
 
-test.each([2, 3])('50 clients are decided within 50,000 turns of the guess (seed %i)', (seed) => {
+test.each([2, 3])('50 clients are decided within 50,000 turns of the guess (seed %i)', { tags: ['slow'] }, (seed) => {
   const operations = history(chances(seed), { size: 300, accounts: 8, timeouts: 0, wrongReads: 0, overlap: 50 })
   let turns = 0
   const guess = bank.procedures?.find(({ name }) => name === 'bank order')

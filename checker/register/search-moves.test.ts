@@ -53,7 +53,9 @@ function reachable(history: SearchHistory, most: number): readonly Configuration
 const histories = (count: number, most: number) =>
   Array.from({ length: count }, (_, seed) => historyOf(seed % 2 === 0 ? played(seed, most) : scattered(seed, most)))
 
-test('a configuration can be completed if and only if it can be completed after one of its moves', () => {
+test('a configuration can be completed if and only if it can be completed after one of its moves', {
+  tags: ['slow'],
+}, () => {
   const seen = { completable: 0, dead: 0, choices: 0 }
   for (const [seed, history] of histories(3000, 12).entries()) {
     for (const configuration of reachable(history, 40)) {

@@ -40,7 +40,7 @@ test('a step that never returns is terminated when the time is up', async () => 
   expect([verdict, partitions[0]?.reason]).toEqual(['unknown', 'the thread was terminated after 50 ms'])
 })
 
-test('a time limit longer than the longest possible timer does not end the check', async () => {
+test('a time limit longer than the longest possible timer does not end the check', { tags: ['slow'] }, async () => {
   for (const timeLimitMs of [2 ** 31, Number.POSITIVE_INFINITY]) {
     expect((await checkInWorker({ name: 'register' }, stale, { timeLimitMs })).verdict).toBe('illegal')
   }
@@ -60,7 +60,7 @@ test('a check that runs out of memory ends only its thread', { tags: ['slow'] },
   expect([verdict, partitions[0]?.reason]).toEqual(['unknown', 'the thread ran out of memory'])
 })
 
-test('errors of the model, and a missing model, reject the promise', async () => {
+test('errors of the model, and a missing model, reject the promise', { tags: ['slow'] }, async () => {
   const failing: unknown = await checkInWorker({ module, export: 'failing' }, one).catch((error: unknown) => error)
   expect(failing).toBeInstanceOf(ModelError)
   expect(failing).toMatchObject({ function: 'step', operation: 0, cause: new RangeError('a step that throws') })

@@ -192,7 +192,7 @@ test('the shortest cycle of the whole history is shown', () => {
   expect(found).toMatchObject({ kind: 'lost update', operations: [{ id: 4 }, { id: 5 }] })
 })
 
-test('one old read in a long history of registers is explained truthfully', () => {
+test('one old read in a long history of registers is explained truthfully', { tags: ['slow'] }, () => {
   const below = chances(5)
   const history = storeHistory(below, { count: 300, hasSnapshots: false })
   let broken = 0

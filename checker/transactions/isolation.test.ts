@@ -113,12 +113,16 @@ test.each<[IsolationLevel, boolean]>([
   ['serializable', false],
   ['strong-session-snapshot-isolation', true],
   ['snapshot-isolation', true],
-])('%s: a long history of registers needs hardly any budget, with or without a long fork', (level, hasSnapshots) => {
-  const history = storeHistory(chances(1), { count: 2000, hasSnapshots })
-  expect(verdictOf(level, history, 10_000)).toBe('valid')
-  const fork = historyOf('x=1; y=2; x:1 y:; x: y:2').map((each) => ({ ...each, id: -1 - each.id }))
-  expect(verdictOf(level, [...history, ...fork], 10_000)).toBe('illegal')
-})
+])(
+  '%s: a long history of registers needs hardly any budget, with or without a long fork',
+  { tags: ['slow'] },
+  (level, hasSnapshots) => {
+    const history = storeHistory(chances(1), { count: 2000, hasSnapshots })
+    expect(verdictOf(level, history, 10_000)).toBe('valid')
+    const fork = historyOf('x=1; y=2; x:1 y:; x: y:2').map((each) => ({ ...each, id: -1 - each.id }))
+    expect(verdictOf(level, [...history, ...fork], 10_000)).toBe('illegal')
+  },
+)
 
 test('with any budget, a history that is valid at one level is valid at all weaker ones', { tags: ['slow'] }, () => {
   const below = chances(3)

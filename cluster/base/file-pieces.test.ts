@@ -17,7 +17,7 @@ test.each([
   expect([...fileLines(path)]).toEqual(text.split('\n'))
 })
 
-test('a line of gigabytes is refused', () => {
+test('a line of gigabytes is refused', { tags: ['slow'] }, () => {
   const path = fileWith('a\n')
   truncateSync(path, 3 * 2 ** 30)
   expect(() => [...fileLines(path)]).toThrow('has a line of more than 512 MB')

@@ -62,7 +62,7 @@ test('messages that arrive before the node listens are delivered later', async (
   peer.destroy()
 })
 
-test('a message of 20 MiB is sent and received', async () => {
+test('a message of 20 MiB is sent and received', { tags: ['slow'] }, async () => {
   const data = 'x'.repeat(20 * 1024 * 1024)
   let bytes = 0
   const peer = createServer((socket) => socket.on('data', (chunk) => (bytes += chunk.length)))

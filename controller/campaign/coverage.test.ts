@@ -51,7 +51,7 @@ function imagined(options: Partial<CampaignCommandOptions>, count: number, { dir
   return { runs, summary, table, read: (file: string) => readFileSync(join(dir, file), 'utf8') }
 }
 
-test('later runs get what earlier ones have missed, and their commands repeat them', () => {
+test('later runs get what earlier ones have missed, and their commands repeat them', { tags: ['slow'] }, () => {
   const { runs, table } = imagined({}, 14)
   expect(table.filter((row) => row.startsWith('never'))).toEqual([
     expect.stringMatching(/^never: upgrade \| Not supported/),
@@ -81,7 +81,7 @@ test('with --scenario, later runs get no other scenario or fault', () => {
   expect(table).toContainEqual(expect.stringMatching(/^never: kill, power.*did not use it/))
 })
 
-test('a named fault is in the first run', () => {
+test('a named fault is in the first run', { tags: ['slow'] }, () => {
   for (const firstSeed of ['v2-1', 'v2-2', 'v2-3', 'v2-4'])
     expect(imagined({ firstSeed, faults: [['disk', 'kill:leader', 'partition']] }, 1).summary.exitCode).toBe(0)
 })

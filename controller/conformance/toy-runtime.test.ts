@@ -100,6 +100,7 @@ simulationSuite('a simulated toy', () => ({ system: 'toy' }))
 
 test.each(['v2-1', '1'])(
   'a campaign from seed %s draws only the faults that the runtime supports, and passes',
+  { tags: ['slow'] },
   async (seed) => {
     const runs = simulatedRuns({ system: 'toy', seed, isVaried: true, durationMs: 10_000 }, 3)
     for (let at = 0; at < runs.count; at++) {

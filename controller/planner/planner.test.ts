@@ -21,7 +21,7 @@ test.each([
   ['simulate', 'simulate'],
   ['simulate --plain', 'simulate'],
   ['simulate --system raft-kv-blind', 'simulate --system raft-kv-blind'],
-])('the system and the seed repeat each run of `%s`', (command, short) => {
+])('the system and the seed repeat each run of `%s`', { tags: ['slow'] }, (command, short) => {
   for (const { plan, repeat } of runsOf(command, 24)) {
     expect(repeat).toBe(`npx faultline ${short} --seed ${plan.seed}`)
     expect(runsOf(`${short} --seed ${plan.seed}`)[0]?.plan).toEqual(plan)

@@ -84,7 +84,7 @@ test('a run without snapshots has no crash points of snapshots', () => {
   }
 })
 
-test('a single node gets only faults that need no other nodes', () => {
+test('a single node gets only faults that need no other nodes', { tags: ['slow'] }, () => {
   for (const seed of seeds) {
     const run = draw(seed, { nodes: 1 })
     for (const { fault, target } of faultsOf(run))

@@ -80,7 +80,9 @@ test('the final reads find what was lost after the main phase', () => {
   expect(run({}, forgets).anomaly?.class).toBe('wrong result of peek')
 })
 
-test('the clients continue until the system has recovered, and a system that does not is stuck', () => {
+test('the clients continue until the system has recovered, and a system that does not is stuck', {
+  tags: ['slow'],
+}, () => {
   const down = (untilUs: number) =>
     server(({ timeUs }) => (timeUs > 2_900_000 && timeUs < untilUs ? 'silent' : undefined))
   const { outcome, recovery } = run({}, down(6_000_000))

@@ -86,24 +86,28 @@ test('move-leader hands over to the named node', async () => {
   expect(run.events.findLast(isElection)).toMatchObject({ node: 'n3' })
 })
 
-test.each(['1', '2', '3'])('correct nodes survive the scenarios of seed %s, which repeat exactly', async (seed) => {
-  const faults = ['membership', 'move-leader', 'partition', 'kill', 'pause', 'power', 'weather', 'disk']
-  const plan = planOf({
-    isVaried: false,
-    hasScenarios: true,
-    faults,
-    clients: 3,
-    durationMs: 15_000,
-    systemOptions: { snapshotEvery: 20 },
-    seed,
-    isSimulated: true,
-  })
-  const run = await runSimulated(plan, { hashes: true })
-  expect(run.outcome.outcome).toBe('valid')
-  expect(
-    (await runSimulated(checkedPlan(JSON.parse(JSON.stringify(plan)), { mode: 'sim' }), { hashes: true })).digest,
-  ).toBe(run.digest)
-})
+test.each(['1', '2', '3'])(
+  'correct nodes survive the scenarios of seed %s, which repeat exactly',
+  { tags: ['slow'] },
+  async (seed) => {
+    const faults = ['membership', 'move-leader', 'partition', 'kill', 'pause', 'power', 'weather', 'disk']
+    const plan = planOf({
+      isVaried: false,
+      hasScenarios: true,
+      faults,
+      clients: 3,
+      durationMs: 15_000,
+      systemOptions: { snapshotEvery: 20 },
+      seed,
+      isSimulated: true,
+    })
+    const run = await runSimulated(plan, { hashes: true })
+    expect(run.outcome.outcome).toBe('valid')
+    expect(
+      (await runSimulated(checkedPlan(JSON.parse(JSON.stringify(plan)), { mode: 'sim' }), { hashes: true })).digest,
+    ).toBe(run.digest)
+  },
+)
 
 test.each([[['move-leader']], [[]]])('the absentee misses a change, restarts, and leads, with %j', async (transfer) => {
   const random = seededRandom(1)

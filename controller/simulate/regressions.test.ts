@@ -56,7 +56,9 @@ describe.each(files)('%s', (file) => {
   })
 })
 
-test('the status of the nodes counts elections, appends, snapshots and truncated entries', async () => {
+test('the status of the nodes counts elections, appends, snapshots and truncated entries', {
+  tags: ['slow'],
+}, async () => {
   const { nodes } = await runSimulated(read('bug-heartbeat-stale-prev-term.json').plan)
   const counters = nodes.flatMap((node) => Object.entries(node.counters))
   expect([...new Set(counters.filter(([, count]) => count > 0).map(([name]) => name))].sort()).toEqual([

@@ -172,7 +172,9 @@ test('a seed gives the same events in every process', { tags: ['slow'] }, async 
   expect(digests.size).toBe(caseCount(16))
 })
 
-test('for a single seed the whole report is printed, with the fingerprint of its events', async () => {
+test('for a single seed the whole report is printed, with the fingerprint of its events', {
+  tags: ['slow'],
+}, async () => {
   const { code, out } = await typed('simulate', '--seed', '1', ...calm, '--root', 'one')
   const plan = planOf({ isVaried: true, faults: ['kill'], durationMs: 5_000, seed: '1', isSimulated: true })
   const { digest, steps } = await runSimulated(plan, { hashes: true })

@@ -22,7 +22,7 @@ test('the page contains the built program once, and its policy allows no other s
   expect(page).toContain(`script-src ${policyFor(pageProgram()).replaceAll("'", '&#39;')}`)
 })
 
-test('a program that is built under a test runner contains no path of this clone', () => {
+test('a program that is built under a test runner contains no path of this clone', { tags: ['slow'] }, () => {
   const root = join(import.meta.dirname, '..', '..')
   execFileSync(process.execPath, [join(root, 'scripts', 'build-page.ts')], {
     env: { ...process.env, NODE_ENV: 'test' },

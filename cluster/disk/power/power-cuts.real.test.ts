@@ -199,7 +199,7 @@ describe.each(['flip', 'truncate'] as const)('%s', (how) => {
   })
 })
 
-test.skipIf(!hasPython)('folders may vanish during a scan (needs python3)', async () => {
+test.skipIf(!hasPython)('folders may vanish during a scan (needs python3)', { tags: ['slow'] }, async () => {
   const { directory, disk } = newDisk()
   const script = 'import os\nprint(flush=True)\nwhile True: os.makedirs("d/e"); os.rmdir("d/e"); os.rmdir("d")'
   const churn = execa('python3', ['-c', script], { cwd: directory, reject: false })

@@ -50,7 +50,7 @@ test('the same seed gives the same run, event by event, and different seeds give
   expect(new Set(traces.map((trace) => trace.join())).size).toBe(traces.length)
 })
 
-test('a run is the same whether messages are encoded or shared', () => {
+test('a run is the same whether messages are encoded or shared', { tags: ['slow'] }, () => {
   const traceOf = (encodesMessages: boolean): string[] => {
     const trace: string[] = []
     const onTrace = (...event: (string | number)[]) => trace.push(event.join(' '))

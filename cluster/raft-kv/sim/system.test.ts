@@ -86,34 +86,38 @@ describe('a broken disk', () => {
     },
   )
 
-  test.each(seeds)('with a flipped bit keeps its node from starting until it is healed (seed %i)', (seed) => {
-    for (const program of [undefined, singleCopy]) {
-      const cluster = new TestCluster(seed, program ? { program } : {}).run(1500)
-      const { crash, disk } = cluster.system.controls
-      disk.flip?.('n1')
-      crash.kill('n1')
-      crash.restart('n1')
-      cluster.run(500)
-      expect(cluster.seen('disk-broken')).toMatchObject([
-        { node: 'n1', how: 'flip', where: expect.stringContaining('byte') },
-      ])
-      const [, refusal, ...more] = cluster.seen('node-dead')
-      expect(refusal).toMatchObject({
-        node: 'n1',
-        wanted: true,
-        how: expect.stringMatching(/^disk: .*record at byte/),
-      })
-      expect(more).toEqual([])
-      disk.heal('n1')
-      crash.restart('n1')
-      cluster.run(1500)
-      expect(cluster.verify()).toBe(3)
-      expect(cluster.lost).toEqual([])
-      expect(cluster.seen('node-dead')).toHaveLength(2)
-    }
-  })
+  test.each(seeds)(
+    'with a flipped bit keeps its node from starting until it is healed (seed %i)',
+    { tags: ['slow'] },
+    (seed) => {
+      for (const program of [undefined, singleCopy]) {
+        const cluster = new TestCluster(seed, program ? { program } : {}).run(1500)
+        const { crash, disk } = cluster.system.controls
+        disk.flip?.('n1')
+        crash.kill('n1')
+        crash.restart('n1')
+        cluster.run(500)
+        expect(cluster.seen('disk-broken')).toMatchObject([
+          { node: 'n1', how: 'flip', where: expect.stringContaining('byte') },
+        ])
+        const [, refusal, ...more] = cluster.seen('node-dead')
+        expect(refusal).toMatchObject({
+          node: 'n1',
+          wanted: true,
+          how: expect.stringMatching(/^disk: .*record at byte/),
+        })
+        expect(more).toEqual([])
+        disk.heal('n1')
+        crash.restart('n1')
+        cluster.run(1500)
+        expect(cluster.verify()).toBe(3)
+        expect(cluster.lost).toEqual([])
+        expect(cluster.seen('node-dead')).toHaveLength(2)
+      }
+    },
+  )
 
-  test('that is slow makes the cluster slow, but ends no node', () => {
+  test('that is slow makes the cluster slow, but ends no node', { tags: ['slow'] }, () => {
     const acknowledged = (latencyUs: number): number => {
       const cluster = new TestCluster(1).run(1000)
       for (const node of cluster.system.nodes) cluster.system.controls.disk.slow(node, latencyUs)

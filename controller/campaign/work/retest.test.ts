@@ -49,7 +49,7 @@ async function night(seconds: number, outcomeOf: (plan: Plan) => FakeOutcome, sy
   return { exitCode: campaign.end(), order, last: readFindings(root)[0]?.sightings.at(-1) }
 }
 
-test('without findings, the runs get all the time and end within it', async () => {
+test('without findings, the runs get all the time and end within it', { tags: ['slow'] }, async () => {
   expect((await night(65, () => ({}))).order).toBe('rrrrrr')
 })
 

@@ -4,7 +4,6 @@ import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { assumeMachine } from '../../../cluster/system/runtime.ts'
-import { sampled } from '../../../scripts/case-count.ts'
 import { runSimulated } from '../../simulate/simulate.ts'
 import { plansOfCommand } from '../commands.fixture.ts'
 import { planOf } from '../planner.ts'
@@ -18,7 +17,7 @@ const { hashes, optionNames } = stored('plans.json')
 const bySystem = Map.groupBy(Object.keys(hashes), (command) => /--system (\S+)/.exec(command)?.[1] ?? 'known bugs')
 
 for (const [row, [system, commands]] of [...bySystem].entries())
-  test(`the plans of ${system} are those of 0.2.0`, system.endsWith('.yaml') ? {} : sampled(row), () => {
+  test(`the plans of ${system} are those of 0.2.0`, { tags: row === 0 ? [] : ['slow'] }, () => {
     expect(commands.filter((command) => hashOfPlans(withSeeds(command), optionNames) !== hashes[command])).toEqual([])
   })
 

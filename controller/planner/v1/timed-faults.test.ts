@@ -28,7 +28,7 @@ describe('composites', () => {
     }
   })
 
-  test('they use only chosen faults, and no fault that was chosen with a target', () => {
+  test('they use only chosen faults, and no fault that was chosen with a target', { tags: ['slow'] }, () => {
     for (const seed of seeds) {
       for (const { fault } of mixed(seed, ['kill', 'power'])) expect(['kill', 'power']).toContain(fault)
       for (const { target } of mixed(seed, ['kill:leader', 'partition'])) expect(target.pick).not.toBe('one')
