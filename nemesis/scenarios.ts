@@ -6,6 +6,7 @@
 import type { Random } from '../cluster/base/random.ts'
 import { lookUp, setting } from '../cluster/base/usage.ts'
 import { changeScenarios } from './change-scenarios.ts'
+import { followerScenarios } from './follower-scenarios.ts'
 import { hold } from './hold-fault.ts'
 import { lateScenarios } from './late-scenarios.ts'
 import { leaderScenarios } from './leader-scenarios.ts'
@@ -224,6 +225,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
 export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...scenarios,
   ...changeScenarios,
+  ...followerScenarios,
   ...strikeScenarios,
   ...lateScenarios,
   ...leaderScenarios,

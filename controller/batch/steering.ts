@@ -10,7 +10,7 @@ import { countOf, type Offer } from '../../results/situations/coverage.ts'
 import { sumOf, type Tally } from '../../results/situations/tally.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed } from '../plan/seed.ts'
-import { planOf } from '../planner/planner.ts'
+import { hasOwnScenarios, planOf } from '../planner/planner.ts'
 import { repertoireOf } from '../planner/repertoire.ts'
 
 /** A run has time for about this many scenarios. */
@@ -27,7 +27,7 @@ export class Steering {
   /** `seen` counts the finished runs. Seeds of version 1 keep their plans. */
   steered(asked: PlanOptions, seen: Tally): PlanOptions {
     if (parseSeed(asked.seed) === undefined) return asked
-    const chosen = this.#withWorkload(asked, seen)
+    const chosen = hasOwnScenarios(asked) ? asked : this.#withWorkload(asked, seen)
     const startsWith = this.#firstOf(chosen, seen)
     return startsWith.length > 0 && isPossible({ ...chosen, startsWith }) ? { ...chosen, startsWith } : chosen
   }
@@ -48,7 +48,7 @@ export class Steering {
     const offers = repertoireOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
     const missing = this.#missing(offers, seen).filter(({ kind }) => kind !== 'workload')
     const named = missing.filter((offer) => offer.isRequired && mayBeMissed(offer, asked, plan))
-    const others = plan.scenarios ? missing.filter(({ isRequired }) => !isRequired) : []
+    const others = plan.scenarios && !hasOwnScenarios(asked) ? missing.filter(({ isRequired }) => !isRequired) : []
     const first = [...named, ...others].slice(0, Math.max(mostAtStart, named.length))
     // A slow system may not get to the later ones.
     for (const [at, offer] of first.entries()) this.#give(offer, 1 / (at + 1))

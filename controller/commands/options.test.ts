@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { countedSeed } from './options.ts'
 
-test.each(['v2-7', 'v2-plain-7', '7'])('seeds can be counted from %s', (seed) => {
+test.each(['v3-7', 'v3-plain-7', '7'])('seeds can be counted from %s', (seed) => {
   expect(countedSeed(seed)).toBe(seed)
 })
 
-test.each(['v2-plain', 'V2-7', '-1', '9007199254740993'])(
+test.each(['v3-plain', 'V2-7', '-1', '9007199254740993'])(
   'the first seed %s is refused with the valid forms',
   (seed) => {
-    expect(() => countedSeed(seed)).toThrow('a seed such as v2-1 or v2-plain-1, or a whole number')
+    expect(() => countedSeed(seed)).toThrow('a seed such as v3-1 or v3-plain-1, or a whole number')
   },
 )

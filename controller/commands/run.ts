@@ -49,7 +49,7 @@ export function runCommand(): Command {
       someNames,
     )
     .option('--bug <name>', 'enable a known bug, with the settings that expose it (default: none)')
-    .option('--seed <text>', 'seed for the plan and the operations, such as v2-7 (default: random)')
+    .option('--seed <text>', 'seed for the plan and the operations, such as v3-7 (default: random)')
     .option(
       '--scenarios',
       'trigger faults on events, such as an election (default: on, unless the system sets its faults or --bug, --faults, --fault-length or --calm is given)',

@@ -20,7 +20,7 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
   const said = (exitCode: number, text: RegExp): unknown[] => [exitCode, expect.stringMatching(text)]
   const bug = '--bug follower-local-read --faults none --time 2 --with rate=100 --with keys=1 --with anyReads=0.6'
   const finding = 'raft-kv/illegal/stale-read'
-  expect(await typed(`simulate --plain ${bug} --runs 1 --jobs 1`)).toEqual(
+  expect(await typed(`simulate --plain ${bug} --first-seed v2-1 --runs 1 --jobs 1`)).toEqual(
     said(1, /^new +raft-kv\/illegal\/stale-read/m),
   )
 

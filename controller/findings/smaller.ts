@@ -118,13 +118,17 @@ function fewerOps(loop: Loop, name: string, values: readonly number[]): Loop[] {
   )
 }
 
-/** Without the sweep, and without the settings that only a varied simulation draws. */
+/** Without the sweep, and without the settings that only varied runs draw. */
 function withoutExtras(loop: Loop): Loop[] {
   const { sweep, world: { seed, ...extras } = {}, ...plan } = loop.plan
   const plain = { ...plan, ...(seed !== undefined && { world: { seed } }) }
   const { opTimeoutMs } = defaults
   return [
     ...(sweep === undefined && Object.keys(extras).length === 0 ? [] : [{ ...loop, plan: plain }]),
+    ...(['repeatShare', 'readBackShare', 'patienceMs'] as const).flatMap((field) => {
+      const { [field]: value, ...without } = loop.plan
+      return value === undefined ? [] : { ...loop, plan: without }
+    }),
     // A shorter timeout than the system needs would make the passes of a reproducer vacuous.
     ...(plan.opTimeoutMs < opTimeoutMs ? [changed(loop, { opTimeoutMs })] : []),
   ]

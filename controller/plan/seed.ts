@@ -1,6 +1,6 @@
 /**
- * A seed names its planner, so the same options give the same plan in later versions. `v2-7` draws every setting that is
- * left open, as a campaign does. `v2-plain-7` keeps the default settings. Any other string is a seed of version 1.
+ * A seed names its planner, so the same options give the same plan in later versions. `v3-7` draws every setting that is
+ * left open, as a campaign does. `v3-plain-7` keeps the default settings. A string without a version is a seed of version 1.
  */
 import { randomInt } from 'node:crypto'
 import { UsageError } from '../../cluster/base/usage.ts'
@@ -14,7 +14,7 @@ export interface Seed {
   readonly isVaried: boolean
 }
 
-export function seedText({ version = 2, number, isVaried }: Omit<Seed, 'version'> & Partial<Seed>): string {
+export function seedText({ version = newestVersion, number, isVaried }: Omit<Seed, 'version'> & Partial<Seed>): string {
   return `v${version}-${isVaried ? '' : 'plain-'}${number}`
 }
 

@@ -22,9 +22,9 @@ interface Draw {
 const requestFaults = ['weather:reordering', 'weather:duplicating']
 
 /** Throws a `UsageError` if the drawn values are invalid. */
-export function drawPlan(ranges: Ranges, seed: Seed): Plan {
+export function drawPlan(ranges: Ranges, seed: Seed, pick = stratifiedPicker(seed.number)): Plan {
   const text = seedText(seed)
-  const draw = { seed: text, random: seededRandom(text), pick: stratifiedPicker(seed.number) }
+  const draw = { seed: text, random: seededRandom(text), pick }
   const hasChanges = draw.pick('changes', ranges.changes)
   const plan = drawSettings(ranges, draw, hasChanges)
   const world = ranges.drawWorld?.(draw.random, plan.system.nodes)

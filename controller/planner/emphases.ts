@@ -4,7 +4,9 @@
  */
 
 import type { Picker, Random } from '../../cluster/base/random.ts'
+import { followerScenarios } from '../../nemesis/follower-scenarios.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import { changesMembers } from './draw-plan.ts'
 import { elections, lateMessages, progress, staleLeaders, strikes } from './message-emphases.ts'
 import type { Ranges } from './ranges.ts'
 
@@ -25,10 +27,16 @@ export interface Emphasis {
 
 export const emphases: Readonly<Record<string, Emphasis>> = {
   /** The general scenarios, changes of the cluster, and faults at fixed times. */
-  mixed: { weight: 3 },
+  mixed: { weight: 4 },
+  members: {
+    weight: 3,
+    applies: (ranges) => ranges.changes.includes(true) && changesMembers(ranges, { faults: [], hasChanges: true }),
+    narrow: () => ({ changes: [true] }),
+  },
   strikes: { weight: 2, ...strikes },
   lateMessages: { weight: 2, ...lateMessages },
   staleLeaders: { weight: 1, ...staleLeaders },
   elections: { weight: 1, ...elections },
   progress: { weight: 1, ...progress },
+  followers: { weight: 1, scenarios: Object.keys(followerScenarios) },
 }

@@ -1,8 +1,11 @@
 /** The draws that version 3 of the seeds adds to `drawPlan`. */
-import { seededRandom, stratifiedPicker } from '../../cluster/base/random.ts'
+
+import { type Picker, seededRandom, stratifiedPicker } from '../../cluster/base/random.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import { isMembership } from '../../nemesis/registry.ts'
 import { minNodesOf, scenarioNamed } from '../../nemesis/scenarios.ts'
 import { allows } from '../../nemesis/script.ts'
+import { keyRequestsOf } from '../../workloads/clients/cues.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { workloadFor } from '../plan/parts.ts'
 import { type Seed, seedText } from '../plan/seed.ts'
@@ -14,17 +17,31 @@ import { type Emphasis, emphases } from './emphases.ts'
 import { withFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
 
+/** Long enough for a write at an isolated leader to see the partition heal. */
+const patienceMs = 6000
+/** A run with a few scenarios has played them all by then, so a new run finds more. */
+const shortRunMs = 20_000
+
 export function hasEmphasis(seed: Seed | undefined): boolean {
   return seed !== undefined && seed.version >= 3 && seed.isVaried
 }
 
 export function drawEmphasizedPlan(ranges: Ranges, seed: Seed): Plan {
-  const pick = stratifiedPicker(seed.number)
-  const rows = emphasesFor(ranges).flatMap((row) => Array<Emphasis>(row.weight).fill(row))
-  const row = pick('emphasis', rows)
-  const open = { ...ranges, ...scenarioRanges(ranges, row) }
-  const plan = drawPlan({ ...open, ...row.narrow?.(open) }, seed)
+  const { pick, row } = emphasisOf(ranges, seed)
+  const open = row.scenarios ? cheaper(withScenarios(ranges, row)) : ranges
+  const drawn = drawPlan({ ...open, ...row.narrow?.(open) }, seed, pick)
+  const plan = { ...drawn, ...drawClients(ranges, drawn, pick) }
   return row.amend?.(plan, { random: seededRandom(seedText(seed)).fork('emphasis'), pick }) ?? plan
+}
+
+/** The picker counts only the runs of the row, so each row soon meets each value of a setting. */
+export function emphasisOf(ranges: Ranges, { number }: Seed): { readonly row: Emphasis; readonly pick: Picker } {
+  const round = emphasesFor(ranges).flatMap((row, index) =>
+    Array.from({ length: row.weight }, (_none, turn) => ({ row, index, turn })),
+  )
+  const { index, row, turn } = stratifiedPicker(number)('emphasis', round)
+  const pick = stratifiedPicker(Math.floor(number / round.length) * row.weight + turn)
+  return { row, pick: (label, values) => pick(`${index} ${label}`, values) }
 }
 
 /** The rows that these ranges allow, each with only its playable scenarios. */
@@ -40,6 +57,8 @@ export function emphasesFor(ranges: Ranges): Emphasis[] {
 function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
   const { given, subject } = ranges
   if (ranges.onlyScenarios || !ranges.scenarios.includes(true) || !ranges.changes.includes(false)) return []
+  // Ops on cue would distort the share of successes, and only `mixed` plays a change of members.
+  if (given.availability !== undefined || given.faults?.some((fault) => isMembership(fault, subject))) return []
   const nodes = Math.max(...ranges.nodes)
   const whyNot = supportOf(subject, checkedSystem(subject, { ...given, nodes }).stored)
   const allowed = [...new Set(ranges.workloads)].flatMap((name) =>
@@ -60,12 +79,14 @@ function allowedFaults(ranges: Ranges, { adds = [] }: Emphasis, workload: Worklo
 }
 
 /** Gives the run the scenarios of the row, with the faults and nodes that they need. */
-function scenarioRanges(ranges: Ranges, row: Emphasis): Partial<Ranges> {
-  if (row.scenarios === undefined) return {}
-  const scenarios = row.scenarios.map((name) => scenarioNamed(name))
+function withScenarios(ranges: Ranges, row: Emphasis): Ranges {
+  const scenarios = (row.scenarios ?? []).map((name) => scenarioNamed(name))
   const needs = [...new Set(scenarios.flatMap((scenario) => scenario.needs))]
   const fewest = Math.min(...scenarios.map(minNodesOf))
+  const cued = ranges.workloads.filter((name) => takesCues(ranges, name))
   return {
+    ...ranges,
+    ...(cued.length > 0 && { workloads: cued, rareWorkloads: [] }),
     nodes: ranges.nodes.filter((size) => size >= fewest),
     rareNodes: [],
     changes: [false],
@@ -76,5 +97,39 @@ function scenarioRanges(ranges: Ranges, row: Emphasis): Partial<Ranges> {
       const kept = needs.filter((fault) => allows(allowedFaults(ranges, row, workload), fault))
       return { ...wanted, names: withFaults(wanted.names, kept), rare: [], kept }
     },
+  }
+}
+
+/** Prefers the smallest cluster, and shortens the run unless a setting suggests that the system is slow. */
+function cheaper(ranges: Ranges): Ranges {
+  const { calmMs, durationsMs, faultLengthMs, given, nodes, subject } = ranges
+  const times = [given.durationMs, subject.preset.timeLimitS, subject.kind.vary?.timeLimitS, faultLengthMs, calmMs]
+  const smallest = Math.min(...nodes)
+  return {
+    ...ranges,
+    nodes: [smallest, smallest, ...nodes],
+    ...(times.every((each) => each === undefined) && {
+      durationsMs: durationsMs.map((ms) => Math.min(ms, shortRunMs)),
+    }),
+  }
+}
+
+function takesCues({ subject }: Ranges, name: string): boolean {
+  return keyRequestsOf(workloadFor(subject.kind, name, subject.inline), {}) !== undefined
+}
+
+/** A given timeout holds for all clients, and a given number of clients leaves no room for extra readers. */
+function drawClients(
+  { given, subject: { kind } }: Ranges,
+  { availability, opTimeoutMs }: Plan,
+  pick: Picker,
+): Pick<Plan, 'patienceMs' | 'readBackShare' | 'repeatShare'> {
+  if (availability !== undefined) return {}
+  // Raft prescribes replicated sessions. Other stores may drop duplicates only as long as nothing fails.
+  const mayRepeat = kind.protocol === 'raft' && kind.sessions === undefined
+  return {
+    ...(given.opTimeoutMs === undefined && opTimeoutMs < patienceMs && { patienceMs }),
+    ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
+    ...(mayRepeat && pick('repeats', [true, false]) && { repeatShare: 0.15 }),
   }
 }

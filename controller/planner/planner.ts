@@ -10,7 +10,7 @@ import { repeatCommand } from '../plan/repeat.ts'
 import { parseSeed, withVariation } from '../plan/seed.ts'
 import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../plan/subject.ts'
 import { drawPlan } from './draw-plan.ts'
-import { drawEmphasizedPlan, hasEmphasis } from './emphasize.ts'
+import { drawEmphasizedPlan, emphasisOf, hasEmphasis } from './emphasize.ts'
 import { refuseNamedScenarios } from './needs.ts'
 import { rangesOf } from './ranges.ts'
 import { planOfV1 } from './v1/planner.ts'
@@ -26,6 +26,14 @@ export function repeatablePlan(given: PlanOptions): { readonly plan: Plan; reado
   const lacking = new Set(given.without)
   const plan = drawnPlan(given, lacking)
   return { plan, repeat: repeatCommand({ ...given, without: [...lacking].sort() }) }
+}
+
+/** Whether the emphasis of the seed gives the whole run to a few scenarios. */
+export function hasOwnScenarios(given: PlanOptions): boolean {
+  const seed = parseSeed(withVariation(given.seed, given.isVaried))
+  if (seed === undefined || !hasEmphasis(seed)) return false
+  const subject = restricted(subjectOf(withOneBug(given)), given.without ?? [], new Set())
+  return emphasisOf(rangesOf(subject, given, true), seed).row.scenarios !== undefined
 }
 
 function drawnPlan(given: PlanOptions, lacking: Set<string>): Plan {

@@ -9,7 +9,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { ClientConnection } from '../../clients/client-connection.ts'
 import { workload } from '../../fixtures/workload.ts'
 import { realClock } from '../../processes/clock.ts'
-import type { Reply, Request } from '../../system/operation.ts'
+import type { Delivery, Reply, Request, RequestIds } from '../../system/operation.ts'
 import { definedNodes } from '../nodes.ts'
 import { templateDefinition } from './template.ts'
 
@@ -33,13 +33,24 @@ function clientOf(fields: string, ports: readonly number[], directory?: string) 
   const definition = templateDefinition(`ports: { api: both }\nstart: store\n${fields}`, directory)
   const byNode = Object.fromEntries(ports.map((api, at) => [`n${at + 1}`, { api }]))
   const node = definedNodes({ definition, directory: '/', ports: byNode, shared: {}, options: {} })[0]!
+  const ids: (RequestIds | undefined)[] = []
   const connect = () => {
     const connection = new ClientConnection({ definition, workload, node, clock: realClock(), onMistake: () => {} })
     onTestFinished(() => connection.close())
-    return (request: Request, timeoutMs = 30_000) =>
-      new Promise<Reply>((done) => connection.call(request, timeoutMs, done))
+    return (request: Request, timeoutMs = 30_000, delivery?: Delivery) =>
+      new Promise<Reply>((done) =>
+        connection.call(
+          request,
+          timeoutMs,
+          (reply, response) => {
+            ids.push(response?.ids)
+            done(reply)
+          },
+          delivery,
+        ),
+      )
   }
-  return { call: connect(), connect, definition, node }
+  return { call: connect(), connect, definition, ids, node }
 }
 
 type Response = readonly [status: number, body: unknown, location?: string]
@@ -186,6 +197,22 @@ test('ids never repeat, serial numbers have no gaps, and a client gets a new id 
   const clients = [...new Set(sent.map(([, clientId]) => clientId))]
   expect(new Set(sent.map(([requestId]) => requestId)).size).toBe(7)
   expect(sent.map(([, id, serial]) => `${clients.indexOf(id)}:${serial}`).join(' ')).toBe('0:1 0:2 0:3 1:1 1:2 2:1 3:1')
+})
+
+test('another client can repeat a write with its ids', async () => {
+  const { call, connect, ids, seen } = await httpNodes(withIds, () => [200, '1'])
+  await call(read)
+  await call(write)
+  await connect()(write, undefined, { ids: ids[1] })
+  expect(ids[0]).toBeUndefined()
+  expect(seen[2]!.body).toBe(seen[1]!.body)
+})
+
+test('a direct request follows no hint', async () => {
+  const { call, seen } = await httpNodes(`${withIds}follow: { leader: '{id}' }`, () => [409, { leader: 'n2' }])
+  await call(write, undefined, { isDirect: true })
+  await call(write)
+  expect(seen.map(({ node }) => node)).toEqual([1, 1, 2])
 })
 
 describe('follow', () => {

@@ -1,0 +1,59 @@
+import { beforeAll, expect, test } from 'vitest'
+import { assumeMachine } from '../../cluster/system/runtime.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan.ts'
+import { emptyTally } from '../../results/situations/tally.ts'
+import { Steering } from '../batch/steering.ts'
+import type { PlanOptions } from '../plan/options.ts'
+import { emphases } from './emphases.ts'
+import { hasOwnScenarios, planOf } from './planner.ts'
+import { repertoireOf } from './repertoire.ts'
+
+const system = 'controller/fixtures/stores/open-raft.yaml'
+const round = Object.values(emphases).reduce((sum, { weight }) => sum + weight, 0)
+const seeds = Array.from({ length: round }, (_none, at) => `v3-${at}`)
+
+const plansOf = (options: Partial<PlanOptions>): Plan[] => seeds.map((seed) => planOf({ system, ...options, seed }))
+const scenariosIn = (plans: readonly Plan[]) =>
+  plans.flatMap((plan) => plan.scenarios?.list ?? []).map(({ name }) => name)
+const faultsIn = (plans: readonly Plan[]) => new Set(plans.flatMap(faultsOf).map(({ fault }) => fault))
+
+beforeAll(() => assumeMachine({}))
+
+test.each([true, false])('one round of seeds plans each scenario of the repertoire (simulated: %s)', (isSimulated) => {
+  const emphasized = Object.values(emphases).flatMap((row) => row.scenarios ?? [])
+  const offered = repertoireOf({ system, isSimulated, nodes: 5, seed: 'v3-1' })
+    .filter(({ leftOut, name }) => !leftOut && emphasized.includes(name))
+    .map(({ name }) => name)
+  expect(offered).toContain('dropout')
+  expect(scenariosIn(plansOf({ isSimulated, nodes: 5 }))).toEqual(expect.arrayContaining(offered))
+})
+
+test('no emphasis overrides a flag', () => {
+  const given = { clients: 4, durationMs: 25_000, opTimeoutMs: 700 }
+  for (const plan of plansOf({ ...given, isSimulated: true, nodes: 5, workload: 'append' })) {
+    expect(plan).toMatchObject({ ...given, system: { nodes: 5 }, workload: { name: 'append' } })
+    expect(plan.patienceMs ?? plan.readBackShare).toBeUndefined()
+  }
+  expect(faultsIn(plansOf({ isSimulated: true, faults: ['partition'] }))).toEqual(new Set(['partition']))
+  expect(new Set(scenariosIn(plansOf({ scenarios: ['tie'] })))).toEqual(new Set(['tie']))
+  expect(scenariosIn(plansOf({ hasScenarios: false }))).toEqual([])
+})
+
+test('no emphasis overrides the limits of a definition', () => {
+  const listed = plansOf({ system: 'controller/fixtures/stores/raft.yaml', isSimulated: true })
+  expect(faultsIn(listed)).toEqual(new Set(['partition', 'pause']))
+  const excluding = faultsIn(plansOf({ system: 'redis-sentinel' }))
+  expect(['power', 'clock'].filter((fault) => excluding.has(fault))).toEqual([])
+})
+
+test('clients differ in each run, and only a Raft store gets repeated writes unasked', () => {
+  const plans = plansOf({})
+  expect(plans.filter(({ patienceMs, readBackShare }) => !patienceMs || !readBackShare)).toEqual([])
+  expect(plans.some(({ repeatShare }) => repeatShare)).toBe(true)
+  expect(plansOf({ system: 'controller/fixtures/stores/raft.yaml' }).some(({ repeatShare }) => repeatShare)).toBe(false)
+})
+
+test('a campaign leaves a run with its own scenarios as it is', () => {
+  const asked = seeds.map((seed) => ({ system, seed })).find(hasOwnScenarios)!
+  expect(new Steering().steered(asked, { ...emptyTally, runs: 5 })).toBe(asked)
+})
