@@ -132,6 +132,14 @@ export const rules: Readonly<Record<MessageRule, Rule>> = {
       'how the later leader won: the comparison of logs in RequestVote, and whether its voters kept their entries ' +
       'through restarts. Then check how the earlier leader committed.',
   },
+  'acknowledged-snapshot-refused': {
+    invariant: 'acknowledged-entry-forgotten',
+    demand: "After a snapshot, a follower's log continues at the snapshot's last entry",
+    section: '7',
+    lookAt:
+      'where a follower installs a snapshot. It must discard its whole log, unless that has the last entry of the snapshot ' +
+      'with the same term. The check of AppendEntries must then use the index and term of the snapshot.',
+  },
 }
 
 export function ruleNamed(name: string | undefined): Rule | undefined {

@@ -67,7 +67,7 @@ export function definitionWarnings(value: unknown): string[] {
 }
 
 /**
- * Earlier versions ignored `audit`, `faults`, `members`, `upgrade` and `workloads`, and most fields that are `null`. Removes such a field with a warning,
+ * Earlier versions ignored `audit`, `faults`, `members`, `promises`, `upgrade` and `workloads`, and most fields that are `null`. Removes such a field with a warning,
  * unless it has something that only later versions know.
  */
 export function withoutStrayFields(value: unknown): unknown {
@@ -82,7 +82,7 @@ export function withoutStrayFields(value: unknown): unknown {
 function isStray(name: string, given: unknown): boolean {
   if (name === 'faults') return ![given].flat().some((each) => isObject(each) && 'resolve' in each)
   if (name === 'members') return !isObject(given) || !['list', 'add', 'remove'].some((field) => field in given)
-  if (name === 'workloads' || name === 'upgrade' || name === 'audit') return !isObject(given)
+  if (['audit', 'promises', 'upgrade', 'workloads'].includes(name)) return !isObject(given)
   const isOff = given === null || (given === false && Object.hasOwn(commandFields, name))
   return isOff && !plainFields.includes(name)
 }

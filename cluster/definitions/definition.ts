@@ -10,7 +10,7 @@ import type { AuditSettings } from '../system/audit-settings.ts'
 import type { DefinedNode } from '../system/defined-node.ts'
 import type { Fault } from '../system/fault.ts'
 import type { TxnPart } from '../system/operation.ts'
-import type { PromisedIsolation, Protocol } from '../system/system-kind.ts'
+import type { PromisedIsolation, Promises, Protocol } from '../system/system-kind.ts'
 import type { ReturnedBy, ValueOf, WorkloadSpec } from '../system/workload-spec.ts'
 
 export type { DefinedNode }
@@ -188,6 +188,8 @@ export interface SystemDefinition<Client = unknown> {
    * `leads` or `logEvents`. `leads` must read the role and the term at the same moment.
    */
   readonly protocol?: Protocol
+  /** What the system promises while faults last. */
+  readonly promises?: Promises
   /** Corrects how `protocol: raft` reads the messages. `false` leaves them out. Default: their fields are guessed. */
   readonly audit?: AuditSettings | false
   /**

@@ -130,6 +130,19 @@ const aProtocol = "'raft', 'maelstrom', or no protocol"
 export const raftProtocol = v.literal('raft', aProtocol)
 export const maelstromProtocol = v.literal('maelstrom', aProtocol)
 
+export const promises = object({
+  progress: described(
+    'The partitions under which a connected majority acknowledges writes. Default: clean-partitions with protocol: raft.',
+    v.optional(
+      v.union(
+        [v.literal('clean-partitions'), v.literal('partial-partitions'), v.literal(false)],
+        "'clean-partitions', 'partial-partitions' or false",
+      ),
+    ),
+  ),
+  stableLeader: described('A leader stays while it reaches a majority, as with pre-votes.', v.optional(v.boolean())),
+})
+
 const keyAmong = (known: readonly string[]) =>
   v.pipe(
     v.string(),
@@ -176,6 +189,7 @@ const clientFields = {
   prepare: v.nullish(v.function()),
   servesClients: v.optional(v.function()),
   protocol: v.optional(raftProtocol),
+  promises: v.optional(promises),
   audit: v.optional(audit),
   leads: v.optional(v.function()),
   group: v.optional(v.function()),

@@ -25,6 +25,7 @@ export const messageRules = [
   ...['vote-for-stale-log', 'acknowledged-entry-forgotten', 'leader-contradicts-itself'],
   ...['accepted-without-previous-entry', 'invented-entry', 'acknowledged-too-much'],
   ...['commit-without-majority', 'commit-of-old-term', 'committed-entry-replaced'],
+  'acknowledged-snapshot-refused',
 ] as const
 
 export type MessageRule = (typeof messageRules)[number]

@@ -31,6 +31,7 @@ export interface SystemKind {
   readonly isBlackBox: boolean
   /** The protocol whose rules its nodes promise to keep. Default: none, so only their responses are checked. */
   readonly protocol?: Protocol
+  readonly promises?: Promises
   /** How its messages are audited with `protocol: raft`. `false`: only if the plan asks for that. */
   readonly audit?: AuditSettings | false
   /** How to decode the messages between its nodes. Default: as JSON. */
@@ -73,6 +74,14 @@ export interface SystemKind {
 
 /** `raft`: the reported leaders and the messages between the nodes keep the rules of Raft. */
 export type Protocol = 'raft'
+
+/** What a system promises while faults last. A broken promise fails the run. `false` also turns the warning off. */
+export interface Promises {
+  /** The partitions under which a connected majority acknowledges writes. Default: clean ones with `protocol: raft`. */
+  readonly progress?: 'clean-partitions' | 'partial-partitions' | false | undefined
+  /** A leader stays while it reaches a majority, as with pre-votes. */
+  readonly stableLeader?: boolean | undefined
+}
 
 export const leaderReports = ['leader-elected', 'leader-deposed'] as const
 export const allReports = [...leaderReports, 'snapshot-taken', 'snapshot-installed'] as const

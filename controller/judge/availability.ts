@@ -8,6 +8,7 @@ import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { count, moment, plural, share, shortened } from '../../results/report/figures.ts'
 import { outcomeOf, shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly } from '../../results/store/outcome.ts'
+import { overlap, type Period } from '../../results/store/timeline.ts'
 import { damageOf } from '../../workloads/checking/op.ts'
 import type { SessionResult } from '../session/result.ts'
 
@@ -22,11 +23,6 @@ export interface Availability {
 }
 
 type Recorded = Pick<SessionResult, 'events' | 'evidence' | 'isInterrupted' | 'shortened'>
-
-interface Period {
-  readonly fromUs: number
-  readonly toUs: number
-}
 
 interface Outage extends Period {
   readonly node: NodeId
@@ -195,8 +191,4 @@ function activeIn({ beganUs, endedUs = Infinity }: FaultEvidence): Period | unde
 /** From the request until the response, or until the client gave up. */
 function periodOf({ invocation, completion }: Matched): Period {
   return { fromUs: invocation.timeUs, toUs: completion?.timeUs ?? Infinity }
-}
-
-function overlap(a: Period, b: Period): boolean {
-  return a.fromUs <= b.toUs && b.fromUs <= a.toUs
 }

@@ -19,6 +19,7 @@ import { crashProblems } from './crashes.ts'
 import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import type { Verdict } from './key-value.ts'
+import { livenessOf, type Promising } from './liveness/liveness.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
 import { malformedProblem } from './malformed.ts'
 import { lagNotes, misreadNotes, notesOf, segmentNotes, shortenedNotes } from './notes.ts'
@@ -42,6 +43,8 @@ const unprovenLossNote =
   'the run ended before the final reads, so the write may still exist and the reads may only have been stale'
 
 export interface Conditions {
+  /** What the system promises. Without it, the time while faults lasted is not judged. */
+  readonly kind?: Promising
   /** The longest delay of the tester's event loop. Absent in a simulation. */
   readonly lagMs?: number
   /** The audit of the nodes' traces. Absent if the system has none. */
@@ -70,6 +73,11 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const mistakes = evidence.flatMap(({ mistake }) => mistake ?? [])
   const available = availabilityOf(plan, result, recorded)
   const unavailable = available.anomaly && anomalyProblem(available.anomaly, available.timesUs)
+  const changes = recorded.filter(({ invocation }) => !workload.operations[invocation.f]?.readOnly)
+  const liveness =
+    conditions.kind && !isInterrupted
+      ? livenessOf({ ...result, plan, changes, lagMs, messages: rules.messages }, conditions.kind)
+      : { problems: [], warnings: [] }
   const malformed = malformedProblem(result, recorded)
   const hasBegun = history.length > 0 || result.harness.length + result.crashes.length === 0
   const reasons: Reason[] = [
@@ -82,6 +90,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...absenceReasons(result),
     ...(isBeforeStuck ? [...broken, ...recoveryProblems(result)] : [...recoveryProblems(result), ...broken]),
     ...(unavailable ? [unavailable] : []),
+    ...liveness.problems,
     ...(problem === undefined && !isVacuous && hasBegun ? unknownReasons(verdict, guarantee, reason) : []),
     ...(problem === undefined ? vacuousReasons(verdict, plan, result) : []),
     ...(available.untested ? [reasonFor('vacuous', available.untested, 'availability was not tested')] : []),
@@ -106,13 +115,13 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
           evidence,
           events: result.events,
           nodes: plan.system.nodes,
-          changes: recorded.filter(({ invocation }) => !workload.operations[invocation.f]?.readOnly),
+          changes,
+          liveness: liveness.warnings,
         })
       : []
   const judged: Outcome = {
     ...verdict,
-    ...(available.anomaly && worst === unavailable && { anomaly: available.anomaly }),
-    ...(malformed?.anomaly && worst === malformed && { anomaly: malformed.anomaly }),
+    ...(headline?.anomaly && anomalies.length === 0 && { anomaly: headline.anomaly }),
     ...withoutFlapping(audited),
     outcome,
     ...(worst?.title && { title: worst.title }),

@@ -15,6 +15,8 @@ export interface ValidRun {
   readonly evidence: readonly FaultEvidence[]
   readonly events: readonly SystemEvent[]
   readonly nodes: number
+  /** The warnings of `livenessOf`. */
+  readonly liveness?: readonly Warning[]
 }
 
 /** A run gets a warning if it is below both this number of successful operations and this share of all. */
@@ -34,7 +36,10 @@ export function warningsOf(run: ValidRun): Warning[] {
   const { ok, fail, info } = run.counts
   const total = ok + fail + info
   const few: Warning[] = ok < fewOks && ok < total * fewOksShare ? [{ kind: 'few-successes', ok, total }] : []
-  return [...few, ...failoverWarnings(run)]
+  const { liveness = [] } = run
+  // A partial partition can prevent a failover forever, so the advice to use longer faults would mislead.
+  const hasStalled = liveness.some((each) => each.kind === 'no-progress' && each.isPartial)
+  return [...few, ...(hasStalled ? [] : failoverWarnings(run)), ...liveness]
 }
 
 interface Period {

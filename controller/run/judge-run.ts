@@ -31,6 +31,7 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     workload,
     { ...result, harness },
     {
+      kind,
       lagMs,
       audited: run.nodes.system.audited?.(originUs) ?? {},
       rules: checkRules(result.events, kind.protocol, run.audit?.result(originUs), startUs !== undefined),

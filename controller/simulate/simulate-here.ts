@@ -120,6 +120,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     assert(result !== undefined, 'the simulation returned before the run had ended')
     const { startUs } = session
     const conditions = {
+      kind,
       audited: system.audited?.(startUs) ?? {},
       rules: checkRules(result.events, kind.protocol, audit?.result(startUs), startUs !== undefined),
     }

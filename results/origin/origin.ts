@@ -1,4 +1,5 @@
 /** Finds the cause of a failure. It joins recorded facts about the nodes that gave the responses, and never guesses. */
+
 import type { Matched } from 'porcupine-ts/formats'
 import type { BrokenInvariant, NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
@@ -8,6 +9,7 @@ import { type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Fact, Loss, Origin, OriginKind, Response } from '../store/origin.ts'
 import type { Anomaly } from '../store/outcome.ts'
 import type { Problem } from '../store/problems.ts'
+import { isAboutLiveness } from '../store/problems.ts'
 import { leadersAt, type Reign, reignsOf, twoLeaders } from '../store/reigns.ts'
 import { endOf } from '../store/statistics.ts'
 import { lastReports, withoutIdleCuts } from './nodes.ts'
@@ -92,7 +94,7 @@ function anomalyFacts(
   const example = core.filter((_, place) => mentioned?.includes(place) ?? true)
   // A refusal is no response that a node could be blamed for.
   const all = responsesOf(withoutFailed(example, operations), reads)
-  if (all.length === 0 || kind === 'unavailable') return []
+  if (all.length === 0 || isAboutLiveness(kind)) return []
   // The isolation level decides whether transactions miss changes of others that run at the same time.
   if (isolation !== undefined && missedChanges.includes(kind))
     return [{ type: 'isolation-level', level: isolation }, ...backgroundFacts(sceneUntil(all, observed), invariant)]

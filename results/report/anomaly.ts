@@ -3,6 +3,7 @@ import { corePicture } from 'porcupine-ts/visualize'
 import { failureOf } from '../store/messages.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'
 import type { Anomaly, Outcome } from '../store/outcome.ts'
+import { isAboutLiveness } from '../store/problems.ts'
 import type { LoadedRun } from '../store/run.ts'
 import { type Step, withContext } from './context.ts'
 import { bandsOf } from './data.ts'
@@ -49,7 +50,7 @@ function anomalyPicture(run: LoadedRun, anomaly: Anomaly, endUs: number): Html {
   const [heading, ...responses] = responseLines(core)
   const searched = confirmed ? ' An exhaustive search confirms it.' : ''
   return html`${corePicture(whole, arrows, proof)}
-<p class="note">${guarantee === undefined ? '' : `This workload checks that ${guarantee}.`}</p>
+<p class="note">${guarantee === undefined ? '' : `This ${isAboutLiveness(anomaly.class) ? 'run' : 'workload'} checks that ${guarantee}.`}</p>
 ${proof && html`<p class="note">No order fits the times and responses of these operations.${searched}</p>`}
 ${heading && html`<details><summary>Raw responses</summary><pre class="output">${responses.map((line) => html`${line.trim()}\n`)}</pre></details>`}`
 }

@@ -38,9 +38,12 @@ export function headlineOf(judged: Judged | undefined): Headline {
 const warningTitles: Readonly<Record<Warning['kind'], string>> = {
   'few-successes': 'few operations succeeded',
   'no-failover': 'no failover was tested',
+  'no-progress': 'a majority made no progress',
+  'needless-election': 'no fault explains an election',
 }
 
-function warningText(warning: Warning): string {
+export function warningText(warning: Warning): string {
+  if ('excuse' in warning) return `${warning.sentence} This is no failure, because ${warning.excuse}.`
   if (warning.kind === 'few-successes')
     return `Only ${count(warning.ok)} of ${plural(warning.total, 'operation')} succeeded, so bugs are easily missed.`
   const successor =

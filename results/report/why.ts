@@ -1,8 +1,9 @@
 /** Writes the cause in the headline of a run from the facts of its origin. */
+
 import type { Recovery } from '../../nemesis/plan.ts'
 import type { Cut, Deaths, Election, Fact, LastReport, Loss, NearEvent, Response } from '../store/origin.ts'
 import type { Outcome } from '../store/outcome.ts'
-import { isMembershipRule, type Problem } from '../store/problems.ts'
+import { isAboutLiveness, isMembershipRule, type Problem } from '../store/problems.ts'
 import { traitsOf } from '../store/traits.ts'
 import { count, duration, moment, plural } from './figures.ts'
 import { asSentence } from './headline.ts'
@@ -15,7 +16,7 @@ export type Explanation = Pick<Outcome, 'why' | 'traits' | 'explained'>
 export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origin' | 'anomaly'>): Explanation {
   if (origin === undefined) return {}
   const { kind, facts } = origin
-  const needsCause = type === 'anomaly' && anomaly?.class !== 'unavailable'
+  const needsCause = type === 'anomaly' && !isAboutLiveness(anomaly?.class)
   const isUnknown = needsCause && kind === 'unknown' && !facts.some((fact) => fact.type === 'invariant')
   const sentences = [...(isUnknown ? ['The cause is unknown'] : []), ...facts.flatMap(sentencesOf)]
   const explained = explainedIn(facts)

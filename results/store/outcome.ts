@@ -2,6 +2,7 @@
 
 import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
+import type { ReachedCounts } from '../../cluster/audit/messages/reached.ts'
 import type { AuditResult, MessageCounts, NodeStatus } from '../../cluster/system/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import type { ReproducerFacts } from './experiments.ts'
@@ -89,6 +90,8 @@ export interface AuditCoverage {
   readonly blindSpots?: readonly string[]
   /** The rules that stayed on, but may have missed violations. Absent in runs of older versions. */
   readonly weakenedRules?: readonly string[]
+  /** The hard cases that the messages showed. Absent if they were not understood, and in runs of older versions. */
+  readonly reached?: ReachedCounts
 }
 
 /** Durations that the workload has measured, such as the time until every node shows an element. */
@@ -136,8 +139,11 @@ export interface Problem extends Reason {
   readonly origin?: Origin
 }
 
-/** What a valid run has hardly tested. */
+/** What a valid run has hardly tested, or has shown without proving a failure. */
 export type Warning =
+  /** `excuse` says why this is no failure, as a clause. */
+  | { readonly kind: 'no-progress'; readonly sentence: string; readonly excuse: string; readonly isPartial: boolean }
+  | { readonly kind: 'needless-election'; readonly sentence: string; readonly excuse: string }
   | { readonly kind: 'few-successes'; readonly ok: number; readonly total: number }
   /** Faults of a minority stopped all writes until they ended, and no fault led to a failover. */
   | {

@@ -41,6 +41,11 @@ export function isMembershipRule(name: string): boolean {
   return name === 'member-vanished' || name === 'removed-member-returned'
 }
 
+/** Whether an anomaly is about service that was missing, and not about a wrong response. */
+export function isAboutLiveness(kind: string | undefined): boolean {
+  return kind === 'unavailable' || kind === 'no progress' || kind === 'needless election'
+}
+
 /** The count and the sampled times of a problem, from the times of all its occurrences. */
 export function occurrences(all: readonly number[]): Pick<Problem, 'count' | 'timesUs'> {
   const sorted = all.toSorted((a, b) => a - b)

@@ -232,7 +232,8 @@ test('vote requests that the definition calls appends prove no leadership', () =
 })
 
 test('every rule has a story', () => {
-  expect(new Set([...stories.map(([rule]) => rule), 'acknowledged-too-much'])).toEqual(new Set(messageRules))
+  const withOwnTests = ['acknowledged-too-much', 'acknowledged-snapshot-refused']
+  expect(new Set([...stories.map(([rule]) => rule), ...withOwnTests])).toEqual(new Set(messageRules))
 })
 
 test('a violation quotes each reply after its request, with times from the start', () => {

@@ -6,7 +6,7 @@ import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/r
 import { rolesOfKind } from '../../messages/raft/roles.ts'
 import type { Gap, WireListener, WireMessage } from '../../messages/wire.ts'
 import { type AuditSettings, type MessageKind, type MessageRule, messageRules } from '../../system/audit-settings.ts'
-import type { BrokenInvariant, QuotedLine, Reading, SystemEvent } from '../../system/system.ts'
+import type { BrokenInvariant, NodeId, QuotedLine, Reading, SystemEvent } from '../../system/system.ts'
 import { factsOf, rules } from '../rules.ts'
 import { Cluster, none, pushRecent, type Suspicion, termOf } from './cluster.ts'
 import { assumptionsOf, type Doubt, rolesOf } from './doubts/assumptions.ts'
@@ -14,6 +14,8 @@ import { type BlindSpot, blindness, blindSpots } from './doubts/blind-spots.ts'
 import { Followers } from './followers.ts'
 import { acknowledgementDelivered, leaderSent, typeOfEntry } from './leaders.ts'
 import { quoteEntries } from './quote.ts'
+import { Reached, type ReachedCounts } from './reached.ts'
+import { Snapshots } from './snapshots.ts'
 import { Understanding } from './understanding.ts'
 import { grantDelivered, voteReplied, voteRequestDelivered, voteRequested } from './votes.ts'
 
@@ -30,6 +32,18 @@ export interface MessageAuditResult {
   readonly mapping: Readonly<Record<string, KindSummary['fields']>>
   /** The roles for which the definition names a field that no message had. */
   readonly unseenRoles: readonly string[]
+  /** Absent if the appends and their replies were not understood. */
+  readonly reached?: ReachedCounts
+  /** The nodes that have asked for a vote or granted one. */
+  readonly voters: readonly NodeId[]
+  readonly candidacies: readonly Candidacy[]
+}
+
+/** The first request of a node for votes in a term. */
+export interface Candidacy {
+  readonly node: NodeId
+  readonly term: number
+  readonly timeUs: number
 }
 
 /** Is called at once. A later message may still show that an assumption was wrong. */
@@ -44,7 +58,9 @@ export class MessageAudit implements WireListener {
   readonly reader: RaftReader
   readonly #settings: AuditSettings
   readonly #cluster = new Cluster((suspicion) => this.#suspect(suspicion))
-  readonly #followers = new Followers(this.#cluster)
+  readonly #snapshots = new Snapshots(this.#cluster)
+  readonly #reached = new Reached(this.#cluster)
+  readonly #followers = new Followers(this.#cluster, this.#snapshots, this.#reached)
   /** The first one of each rule and its assumptions. An excuse for it holds for all later ones. */
   readonly #suspicions = new Map<string, Suspicion>()
   readonly #listeners: OnSuspicion[] = []
@@ -73,6 +89,11 @@ export class MessageAudit implements WireListener {
       this.#cluster.firstFaultUs = Math.min(this.#cluster.firstFaultUs, event.timeUs)
     if (event.type === 'node-dead' && this.#settings.durable === false)
       assumptions.end('storage', from(`${event.node} lost its state, which it keeps only in memory`))
+    if (event.type === 'node-paused') this.#cluster.node(event.node).pausedUntilUs = Number.POSITIVE_INFINITY
+    if (event.type === 'node-resumed' || event.type === 'node-dead')
+      this.#cluster.node(event.node).pausedUntilUs = event.timeUs
+    if (event.type === 'disk-broken') this.#cluster.node(event.node).slowDiskUntilUs = Number.POSITIVE_INFINITY
+    if (event.type === 'disk-healed') this.#cluster.node(event.node).slowDiskUntilUs = event.timeUs
     if (event.type === 'member') {
       assumptions.end('members', from('the members changed'))
       if (event.state === 'wiped') assumptions.end('storage', from(`${event.node} was wiped`))
@@ -100,10 +121,14 @@ export class MessageAudit implements WireListener {
     if (kind === 'vote') this.#mayEnter(wire.from, message)
     if (kind === 'vote-reply' || kind === 'pre-vote-reply') return voteReplied(cluster, message)
     if (kind === 'append-reply') return this.#followers.replied(message)
+    if (kind === 'snapshot-reply') this.#snapshots.replied(message)
     const term = cluster.term(fields.term)
     if (term === undefined) return
     if (kind === 'vote' || kind === 'pre-vote') voteRequested(cluster, message, term)
-    if (kind === 'append') this.#appended(message)
+    if (kind === 'append') {
+      this.#appended(message)
+      this.#reached.holds(wire.from, message)
+    }
     if (kind === 'append' || kind === 'snapshot') leaderSent(cluster, message, term)
   }
 
@@ -112,6 +137,7 @@ export class MessageAudit implements WireListener {
     const message = this.reader.read(wire)
     if (message.deliveredUs !== undefined) return
     message.deliveredUs = timeUs
+    this.#reached.delivered(message)
     const { fields, kind, isYes } = message
     const node = cluster.node(wire.to)
     const mayHideCommit = kind === 'other' || (kind === 'heartbeat' && fields.otherNumber !== undefined)
@@ -161,13 +187,33 @@ export class MessageAudit implements WireListener {
       assumptions.doubtAt(
         Number.POSITIVE_INFINITY,
         hint === 'commit-lags' ? ['one-group', 'terms', 'commits'] : ['one-group', 'terms'],
-      ) !== undefined ||
-      (hint === 'refused-old-position' && broken.some(({ rule }) => rule === 'acknowledged-entry-forgotten'))
+      ) !== undefined || broken.some(({ rule }) => rule === provenForms[hint])
     const readings = hints.readings((message) => quote(message)).filter(({ name }) => !isMisleading(name))
     const mapping = Object.fromEntries(kinds.map(({ kind, fields }) => [kind, fields]))
     const given = Object.entries(this.#settings.fields ?? {}).flatMap(([role, names]) => (names === false ? [] : role))
     const unseenRoles = given.filter((role) => !this.reader.givenRolesSeen().includes(role))
-    return { broken, readings, switchedOff, messages, understood, mapping, unseenRoles }
+    const isCounted =
+      assumptions.doubtAt(startUs, ['one-group', 'terms', 'positions', 'acknowledgements']) === undefined
+    return {
+      broken,
+      readings,
+      switchedOff,
+      messages,
+      understood,
+      mapping,
+      unseenRoles,
+      ...(isCounted && { reached: { ...this.#reached.counts } }),
+      voters: [...this.#cluster.voters],
+      candidacies: this.#candidacies(startUs),
+    }
+  }
+
+  #candidacies(startUs: number): Candidacy[] {
+    return [...this.#cluster.terms].flatMap(([term, { parts }]) =>
+      [...parts].flatMap(([node, { candidacy }]) =>
+        candidacy ? { node, term, timeUs: candidacy.wire.sentUs - startUs } : [],
+      ),
+    )
   }
 
   #review(): void {
@@ -241,6 +287,11 @@ export class MessageAudit implements WireListener {
   }
 }
 
+/** The rules whose violation makes a hint redundant. */
+const provenForms: Readonly<Record<string, MessageRule>> = {
+  'refused-old-position': 'acknowledged-entry-forgotten',
+  'refused-after-snapshot': 'acknowledged-snapshot-refused',
+}
 /** A follower may report its position in its own heartbeats. */
 const acknowledging = new Set<MessageKind>(['heartbeat', 'append-reply', 'snapshot-reply', 'heartbeat-reply'])
 const changesMembers = /conf|member|peer|voter|server/i

@@ -117,6 +117,9 @@ export class Node {
   /** It may hold any entry up to this term, as it received a message that was not understood. */
   anyEntriesUpToTerm = none
   lastSnapshotUs = none
+  /** The ends of the latest faults that slowed it. Infinite while they last. */
+  pausedUntilUs = none
+  slowDiskUntilUs = none
 
   /** When the process started that sent this message. */
   startOf({ wire }: RaftMessage): number {

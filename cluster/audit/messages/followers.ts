@@ -7,6 +7,8 @@ import { mayHold } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
 import { endOf, realEntries, revealAppend } from './leaders.ts'
 import { Prefixes } from './prefixes.ts'
+import type { Reached } from './reached.ts'
+import type { Snapshots } from './snapshots.ts'
 import { checkTerm } from './votes.ts'
 
 const maxAppends = 64
@@ -35,12 +37,16 @@ class Inbox {
 
 export class Followers {
   readonly #cluster: Cluster
+  readonly #snapshots: Snapshots
+  readonly #reached: Reached
   readonly #prefixes = new Prefixes()
   /** By receiver and sender. */
   readonly #inboxes = new Map<NodeId, Map<NodeId, Inbox>>()
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, snapshots: Snapshots, reached: Reached) {
     this.#cluster = cluster
+    this.#snapshots = snapshots
+    this.#reached = reached
   }
 
   /** An append or a snapshot has reached its receiver for the first time. */
@@ -53,12 +59,18 @@ export class Followers {
     part.firstRequestUs ??= timeUs
     if (kind === 'snapshot') {
       node.lastSnapshotUs = timeUs
+      this.#snapshots.delivered(request)
       // A snapshot has only committed entries.
       node.knownCommit = Math.max(node.knownCommit, fields.snapshotIndex ?? cluster.node(wire.from).knownCommit)
       if (fields.snapshotIndex !== undefined) return node.anyEntries.add(none, end)
       node.anyEntriesUpToTerm = Math.max(node.anyEntriesUpToTerm, term.election.term)
       const fix = { roles: ['snapshotIndex', 'snapshotTerm'] } as const
-      const rules = [...ofHoldings, 'acknowledged-too-much', ...needing('commits')] as const
+      const rules = [
+        ...ofHoldings,
+        'acknowledged-too-much',
+        ...needing('commits'),
+        'acknowledged-snapshot-refused',
+      ] as const
       return cluster.assumptions.weaken('snapshots', rules, {
         why: 'the last index of a snapshot was not recognized',
         fromUs: timeUs,
@@ -81,6 +93,7 @@ export class Followers {
   }
 
   replied(reply: RaftMessage): void {
+    this.#snapshots.appendReplied(reply)
     const term = this.#cluster.term(termOf(reply))
     this.#cluster.habits.hasAcknowledgements ||= reply.isYes === true
     this.#cluster.habits.refusesWithOwnTerm ||= (reply.fields.term ?? none) > (reply.request?.fields.term ?? Number.NaN)
@@ -119,6 +132,8 @@ export class Followers {
     // Some stores accept a heartbeat without a look at the log. But a leader must believe an index that is all it gets.
     const isVouched = count > 0 || (reply.request === undefined && request.entryTerms.length === 0)
     if (!isVouched) return
+    this.#snapshots.appendAccepted(request)
+    this.#reached.holds(from, request)
     if (!mayHold(cluster, from, previous)) {
       // `accepted-without-previous-entry`. Whichever request it accepted, it vouches for the leader's log up to there.
       const sentence = `${from} accepted entries that follow ${entryText(previous)}, which it never received`
@@ -175,7 +190,11 @@ export class Followers {
         why: 'some refusals did not say which request they mean',
         fix: { roles: [reply.fields.refusedIndex === undefined ? 'refusedIndex' : 'round'] },
       } as const
-      cluster.assumptions.weaken('refusals', ['acknowledged-entry-forgotten', 'leader-contradicts-itself'], doubt)
+      cluster.assumptions.weaken(
+        'refusals',
+        ['acknowledged-entry-forgotten', 'leader-contradicts-itself', 'acknowledged-snapshot-refused'],
+        doubt,
+      )
     }
     const likely = request ?? inbox.appends.at(-1)
     if (likely?.fields.term === leader.term) cluster.hints.appendRefused(likely, reply)
@@ -189,6 +208,7 @@ export class Followers {
     const node = cluster.node(from)
     // A node in a higher term refuses each request, and may repeat the term of that request.
     if (node.highestTerm > leader.term && !cluster.habits.refusesWithOwnTerm) return
+    this.#snapshots.appendRefused(request, reply)
     const madeAfterUs = Math.max(request.deliveredUs ?? none, node.startOf(reply))
     const held = term
       .of(from)

@@ -12,6 +12,8 @@ const advice = {
     "where the election timer is reset. Only a granted vote and a leader's request should reset it. Otherwise a candidate that cannot win keeps this node from campaigning.",
   'refused-old-position':
     'where a follower truncates its log, unless it had compacted this position. A late or repeated AppendEntries must not remove entries that match.',
+  'refused-after-snapshot':
+    'where a follower installs a snapshot, unless it does so in the background. Its log must then continue at the last entry of the snapshot.',
   'reply-fits-no-request':
     'how the leader uses this index. matchIndex may rise only to prevLogIndex plus the number of entries in the request.',
   'reply-term-behind':

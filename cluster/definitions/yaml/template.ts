@@ -128,6 +128,7 @@ export function clientFields(
     ...(fields.faults && { faults: faultsIn(fields.faults, file) }),
     ...(retries && { retries }),
     ...(protocol && { protocol }),
+    ...(fields.promises && { promises: fields.promises }),
     ...(fields.audit !== undefined && { audit: fields.audit as AuditSettings | false }),
     ...(leads && { leads: leadsOf(leads) }),
     ...(group && { group: questionOf<Group>('group', group) }),

@@ -25,6 +25,7 @@ export function runningCluster(definition: ClusterDefinition): SystemKind {
     options,
     definitionWarnings: () => definitionWarnings(definition),
     isBlackBox: true,
+    ...(definition.promises && { promises: definition.promises }),
     ...(definition.protocol && { protocol: definition.protocol }),
     audit: false, // The tester does not see the messages.
     reports: leads === undefined ? [] : leaderReports,

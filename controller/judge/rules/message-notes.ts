@@ -6,11 +6,12 @@ import { messageRules } from '../../../cluster/system/audit-settings.ts'
 import { moment } from '../../../results/report/figures.ts'
 import type { AuditCoverage } from '../../../results/store/outcome.ts'
 
-export function coverageOf({ mapping, messages, understood, switchedOff }: MessageAuditResult): AuditCoverage {
+export function coverageOf({ mapping, messages, reached, understood, switchedOff }: MessageAuditResult): AuditCoverage {
   return {
     messages,
     understood,
     mapping,
+    ...(reached && { reached }),
     uncheckedRules: switchedOff.flatMap(({ fromUs = 0, rules }) => (fromUs > 0 ? [] : rules)),
     weakenedRules: [...new Set(switchedOff.flatMap(({ weakened }) => weakened))],
     blindSpots: switchedOff.map((spot) => textOf(spot, (spot.fromUs ?? 0) > 0 ? 'from some moment on, ' : '')),

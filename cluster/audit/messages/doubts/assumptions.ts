@@ -31,6 +31,8 @@ export type Assumption =
   | 'acknowledgements'
   /** The commit index is understood. */
   | 'commits'
+  /** Followers install a snapshot before they acknowledge it. */
+  | 'installs'
 
 const held = ['capture', 'positions', 'acknowledgements'] as const
 
@@ -49,6 +51,7 @@ const needed: Readonly<Record<MessageRule, readonly Assumption[]>> = {
   'commit-without-majority': [...held, 'members', 'commits'],
   'commit-of-old-term': [...held, 'members', 'commits'],
   'committed-entry-replaced': ['positions', 'commits'],
+  'acknowledged-snapshot-refused': held,
 }
 
 /** Without these, a rule misses some of its violations. */
@@ -141,6 +144,9 @@ export class Habits {
   exactCommits = 0
   /** One of the first commit indexes was higher by one, as if it counted entries whose indexes start at 0. */
   countsCommits = false
+  /** A follower accepted the first append after its acknowledgement of a snapshot, and one accepted only a later append. */
+  installsAtOnce = false
+  installsLater = false
 }
 
 export class Assumptions {
@@ -219,6 +225,8 @@ export class Assumptions {
           'no commit index followed the acknowledgements',
           'commit',
         )
+      case 'installs':
+        return unless(habits.installsAtOnce && !habits.installsLater, 'snapshots may be installed in the background')
       default:
         return undefined
     }

@@ -1,0 +1,123 @@
+import type { Matched } from 'porcupine-ts/formats'
+import { describe, expect, test } from 'vitest'
+import type { SystemEvent } from '../../../cluster/system/system.ts'
+import type { FaultEvidence } from '../../../nemesis/plan.ts'
+import { livenessOf, type Promising } from './liveness.ts'
+import type { LivenessRun } from './scene.ts'
+
+const nodes = ['n1', 'n2', 'n3']
+const plan = { system: { name: 'store', nodes: 3, options: {} }, durationMs: 60_000, recoveryMs: 15_000 }
+
+/** All times of these tests are in seconds. */
+function leads(node: string, term: number, at: number): SystemEvent {
+  return { type: 'trace', node, timeUs: at * 1e6, event: { type: 'role', role: 'leader', term } }
+}
+
+function cut(node: string, from: number, to: number, others = nodes.filter((each) => each !== node)): SystemEvent[] {
+  const links = others.flatMap((other) => [
+    { from: node, to: other },
+    { from: other, to: node },
+  ])
+  return links.flatMap((link): SystemEvent[] => [
+    { type: 'link-cut', link, timeUs: from * 1e6 },
+    { type: 'link-healed', link, timeUs: to * 1e6, held: 0, destroyed: 0 },
+  ])
+}
+
+function fault(name: string, from: number, to: number): FaultEvidence[] {
+  const planned = { id: 'f1', fault: name, target: { pick: 'one', draw: 0 }, begin: { atMs: 0 }, forMs: 0 }
+  return [{ planned, beganUs: from * 1e6, endedUs: to * 1e6 }]
+}
+
+function writes(type: 'ok' | 'fail' | 'info', from: number, to: number, { at = nodes, takes = 0.1 } = {}): Matched[] {
+  return Array.from({ length: (to - from) * 2 }, (_, step) => from + step / 2).flatMap((time) =>
+    at.map((node): Matched => {
+      const op = { index: 0, process: 0, client: 0, f: 'write', key: 'k', value: 1, node } as const
+      return {
+        invocation: { ...op, type: 'invoke', timeUs: time * 1e6 },
+        completion: { ...op, type, timeUs: (time + takes) * 1e6 },
+      }
+    }),
+  )
+}
+
+type Case = Partial<LivenessRun> & { readonly kind?: Promising }
+
+function judged({ kind = { protocol: 'raft' }, events = [], ...run }: Case): string {
+  const sorted = events.toSorted((a, b) => a.timeUs - b.timeUs)
+  const { problems, warnings } = livenessOf({ plan, changes: [], evidence: [], events: sorted, ...run }, kind)
+  const excuses = warnings.flatMap((each) => ('excuse' in each ? each.excuse : []))
+  return [...problems.map(({ name }) => `fails: ${name}`), ...excuses].join() || 'nothing'
+}
+
+describe('a majority acknowledges no write for 12 s', () => {
+  const failover = [leads('n3', 1, -1), ...cut('n3', 2, 8), leads('n1', 2, 3)]
+  const served = [...writes('ok', 0, 2), ...writes('ok', 3, 30)]
+  const events = [...failover, ...cut('n1', 30, 42)]
+  const changes = [...served, ...writes('fail', 30, 42)]
+  const partial = [...failover, ...cut('n1', 30, 42, ['n2'])]
+  const lostFollower = [...failover, ...cut('n2', 30, 42)]
+  const candidacies = ['n2', 'n3'].map((node) => ({ node, term: 5, timeUs: 38e6 }))
+  const fails = 'fails: no progress'
+
+  test.each<[string, Case, string]>([
+    ['in a Raft store', {}, fails],
+    ['in another system', { kind: {} }, 'progress: clean-partitions'],
+    ['in another system that promises progress', { kind: { promises: { progress: 'clean-partitions' } } }, fails],
+    ['with the check turned off', { kind: { protocol: 'raft', promises: { progress: false } } }, 'nothing'],
+    ['with other quorums', { kind: { protocol: 'raft', audit: { skip: ['commit-without-majority'] } } }, 'has no'],
+    ['under a partial partition', { events: partial }, 'progress: partial-partitions'],
+    ['against a promise for those', { events: partial, kind: { promises: { progress: 'partial-partitions' } } }, fails],
+    ['but serves in the end', { changes: [...changes, ...writes('ok', 41, 42)] }, 'nothing'],
+    [
+      'because it is no majority',
+      { events: [...events, { type: 'node-paused', node: 'n2', timeUs: 29e6 }] },
+      'nothing',
+    ],
+    ['with unknown timeouts', { events: [leads('n1', 1, -1), ...cut('n1', 30, 42)] }, 'how long one takes'],
+    ['with slow failovers', { changes: changes.filter(({ invocation }) => invocation.timeUs > 5e6) }, 'nothing'],
+    ['on a busy machine', { lagMs: 400 }, 'nothing'],
+    ['with split votes', { messages: { candidacies, voters: nodes } }, 'split'],
+    ['with a learner', { messages: { candidacies: [], voters: ['n1', 'n3'] } }, 'learners'],
+    ['with slow links', { evidence: fault('weather', 35, 36) }, 'nothing'],
+    ['with a held message', { evidence: fault('hold', 20, 50) }, 'nothing'],
+    ['after a slow disk', { evidence: fault('disk', 20, 29) }, 'recovering'],
+    ['after an outage of its own', { events: [...events, ...cut('n2', 20, 29)] }, 'recovering'],
+    [
+      'after a change of members',
+      { events: [...events, { type: 'member', node: 'n2', state: 'learner', why: '', timeUs: 9e6 }] },
+      'nothing',
+    ],
+    ['while the clients are silent', { changes: [...served, ...writes('fail', 30, 33)] }, 'nothing'],
+    ['while a node gets no request', { changes: [...served, ...writes('fail', 30, 42, { at: ['n2'] })] }, 'nothing'],
+    ['to hasty clients', { events: lostFollower, changes: [...served, ...writes('info', 30, 42)] }, 'slower than'],
+    [
+      'to patient clients',
+      { events: lostFollower, changes: [...served, ...writes('info', 30, 42, { takes: 5 })] },
+      fails,
+    ],
+  ])('%s', (_name, change, expected) => {
+    expect(judged({ events, changes, ...change })).toContain(expected)
+  })
+})
+
+describe('a follower returns, and another leader is elected', () => {
+  const events = [leads('n1', 1, -1), ...cut('n3', 5, 9), leads('n2', 7, 10)]
+  const twice = [...events, ...cut('n3', 15, 19), leads('n1', 14, 20)]
+  const fails = 'fails: needless election'
+
+  test.each<[string, Case, string]>([
+    ['against a promise', {}, fails],
+    ['in plain Raft', { kind: { protocol: 'raft' } }, 'stableLeader: true'],
+    ['in another system', { kind: {} }, 'nothing'],
+    ['after the leader had briefly lost its majority', { events: [...events, ...cut('n2', 6, 7, ['n1'])] }, 'nothing'],
+    ['after a transfer', { evidence: fault('move-leader', 9, 9.5) }, 'nothing'],
+    ['before the follower knew the leader', { events: [leads('n1', 2, 4.9), ...events.slice(1)] }, 'nothing'],
+    ['once on real processes', { lagMs: 5 }, 'busy machine'],
+    ['twice on real processes', { lagMs: 5, events: twice }, fails],
+    ['twice on a busy machine', { lagMs: 300, events: twice }, 'busy machine'],
+  ])('%s', (_name, change, expected) => {
+    const kind = { promises: { stableLeader: true } }
+    expect(judged({ events, changes: writes('ok', 0, 30), kind, ...change })).toContain(expected)
+  })
+})

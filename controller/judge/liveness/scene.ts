@@ -1,0 +1,92 @@
+/** The facts about the main phase of a run that the checks of liveness share. */
+import type { Matched } from 'porcupine-ts/formats'
+import { majorityOf } from '../../../cluster/audit/elections.ts'
+import type { Candidacy, MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
+import type { SystemEvent } from '../../../cluster/system/system.ts'
+import { nodeNames, type Plan } from '../../../nemesis/plan.ts'
+import { type Reign, reignsOf } from '../../../results/store/reigns.ts'
+import { type Period, type Phase, peersOf, timelineOf } from '../../../results/store/timeline.ts'
+import type { SessionResult } from '../../session/result.ts'
+
+export interface LivenessRun extends Pick<SessionResult, 'events' | 'evidence' | 'shortened'> {
+  readonly plan: Pick<Plan, 'system' | 'durationMs' | 'recoveryMs' | 'scenarios'>
+  /** The operations that can change data, in the order of their invocations. */
+  readonly changes: readonly Matched[]
+  readonly messages?: Pick<MessageAuditResult, 'candidacies' | 'voters'> | undefined
+  /** The longest delay of the tester's event loop. Absent in a simulation. */
+  readonly lagMs?: number | undefined
+}
+
+export interface Scene extends LivenessRun {
+  /** The phases end at the first event after which the majority is unknown. */
+  readonly phases: readonly Phase[]
+  /** The faults that the phases do not show, such as slow links and disks, wrong clocks and held messages. */
+  readonly disturbances: readonly Period[]
+  readonly reigns: readonly Reign[]
+  readonly candidacies: readonly Candidacy[]
+  /** The changes that succeeded, from request to response. */
+  readonly writes: readonly Period[]
+  readonly majority: number
+  /** The longest failover of the run, and at least the time that its plan expects. */
+  readonly failoverUs: number
+  /** Whether an election has shown how long the system waits for a leader. */
+  readonly isFailoverMeasured: boolean
+}
+
+/** The timeline shows all that these faults do. Any other fault, also a future one, is an excuse for the system. */
+const plainFaults = ['partition', 'kill', 'pause', 'power', 'crash-point']
+/** A faster failover has not waited for a timeout. */
+const shortestFailoverUs = 100_000
+
+export function sceneOf(run: LivenessRun): Scene {
+  const { changes, events, evidence, messages, plan, shortened } = run
+  const toUs = Math.min(shortened?.timeUs ?? plan.durationMs * 1000, events.find(hasLastingEffect)?.timeUs ?? Infinity)
+  const phases = timelineOf(nodeNames(plan.system), events, { fromUs: 0, toUs })
+  const disturbances = evidence.flatMap(({ beganUs, endedUs = Infinity, isOwn, planned }) =>
+    beganUs === undefined || (plainFaults.includes(planned.fault) && !isOwn) ? [] : { fromUs: beganUs, toUs: endedUs },
+  )
+  const writes = changes.flatMap(({ invocation, completion }) =>
+    completion?.type === 'ok' ? { fromUs: invocation.timeUs, toUs: completion.timeUs } : [],
+  )
+  const facts = { phases, writes, reigns: reignsOf(events), majority: majorityOf(plan.system.nodes) }
+  const measured = failoversUs(facts).filter((us) => us >= shortestFailoverUs)
+  return {
+    ...run,
+    ...facts,
+    disturbances,
+    candidacies: [...(messages?.candidacies ?? []), ...events.flatMap(candidacyIn)],
+    failoverUs: Math.max(
+      (plan.scenarios?.failoverMs ?? 1000) * 1000,
+      firstElectionUs(events, facts.reigns),
+      ...measured,
+    ),
+    isFailoverMeasured: measured.length > 0,
+  }
+}
+
+/** A node may refuse to serve long after its disk has failed, and a change of members moves the majority. */
+function hasLastingEffect(event: SystemEvent): boolean {
+  return event.type === 'member' || (event.type === 'disk-broken' && event.how !== 'slow')
+}
+
+function candidacyIn(each: SystemEvent): Candidacy[] {
+  if (each.type !== 'trace' || each.event.type !== 'role' || each.event.role !== 'candidate') return []
+  return [{ node: each.node, term: each.event.term, timeUs: each.timeUs }]
+}
+
+/** Some stores skip the timeout of their first election, so this time is only a lower bound of a failover. */
+function firstElectionUs(events: readonly SystemEvent[], [first]: readonly Reign[]): number {
+  const start = first && events.findLast(({ timeUs, type }) => type === 'node-started' && timeUs <= first.fromUs)
+  return start ? first.fromUs - start.timeUs : 0
+}
+
+/** The time until the first write, in each phase that began without a leader that reached a majority. */
+function failoversUs(facts: Pick<Scene, 'phases' | 'writes' | 'reigns' | 'majority'>): number[] {
+  const { majority, phases, reigns, writes } = facts
+  return phases.flatMap((phase) => {
+    const leader = reigns.findLast(({ fromUs }) => fromUs <= phase.fromUs)
+    if (leader === undefined || peersOf(phase, leader.node).length >= majority) return []
+    const during = writes.filter(({ fromUs, toUs }) => fromUs > phase.fromUs && toUs <= phase.toUs)
+    return during.length === 0 ? [] : during.reduce((us, { toUs }) => Math.min(us, toUs), Infinity) - phase.fromUs
+  })
+}
