@@ -57,7 +57,7 @@ export function emphasesFor(ranges: Ranges): Emphasis[] {
 function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
   const { given, subject } = ranges
   if (ranges.onlyScenarios || !ranges.scenarios.includes(true) || !ranges.changes.includes(false)) return []
-  // Ops on cue would distort the share of successes, and only `mixed` plays a change of members.
+  // Ops on cue would distort the share of successes, and these scenarios play no change of members.
   if (given.availability !== undefined || given.faults?.some((fault) => isMembership(fault, subject))) return []
   const nodes = Math.max(...ranges.nodes)
   const whyNot = supportOf(subject, checkedSystem(subject, { ...given, nodes }).stored)
@@ -89,6 +89,8 @@ function withScenarios(ranges: Ranges, row: Emphasis): Ranges {
     ...(cued.length > 0 && { workloads: cued, rareWorkloads: [] }),
     nodes: ranges.nodes.filter((size) => size >= fewest),
     rareNodes: [],
+    // The clients of a burst would keep expiring each other's sessions.
+    ...(ranges.sessionTtls.includes(0) && { sessionTtls: [0] }),
     changes: [false],
     scenarios: [true],
     onlyScenarios: row.scenarios,

@@ -7,8 +7,6 @@ const withHolds = {
   adds: ['hold'],
   // An own fault may have taken the name. A reason against slow links also speaks against late messages.
   applies: ({ isExcluded, subject }: Ranges): boolean => subject.known.hold === hold && !isExcluded('weather'),
-  // The clients of a burst would keep expiring each other's sessions.
-  narrow: ({ sessionTtls }: Ranges): Partial<Ranges> => (sessionTtls.includes(0) ? { sessionTtls: [0] } : {}),
   amend: withShortBreaks,
 }
 
