@@ -216,6 +216,7 @@ export class Session {
       history,
       random,
       workload: this.#workload,
+      exactlyOnce: this.#options.kind.promises?.exactlyOnce,
       isSimulated: this.#options.isSimulated,
     })
     const reads = new FinalReads(this.#options, clients, () => this.#isInterrupted)
