@@ -181,7 +181,7 @@ export class Director {
       play.endSilence?.()
       play.endSilence = undefined
     }
-    if (step.step === 'write') for (const node of play.nodes.get(step.on) ?? []) cues.write(node, { count: step.count })
+    if (step.step === 'write') for (const node of play.nodes.get(step.on) ?? []) cues.write(node, step)
     if (step.step === 'read') for (const node of play.nodes.get(step.on) ?? []) cues.read(node)
   }
 

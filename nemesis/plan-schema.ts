@@ -67,7 +67,7 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
   held: { fault: v.string(), failovers: amount },
   silence: {},
   resume: {},
-  write: { on: v.string(), count: v.pipe(wholeAbove0, within32Bits) },
+  write: { on: v.string(), count: v.pipe(wholeAbove0, within32Bits), timeoutMs: v.optional(v.pipe(above0, withinWeek)) },
   read: { on: v.string() },
 }
 

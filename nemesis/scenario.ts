@@ -111,7 +111,7 @@ export interface ClientsStep {
  * workload has no such operations, the ordinary clients are never silenced.
  */
 export type CueStep =
-  | { readonly step: 'write'; readonly on: Label; readonly count: number }
+  | { readonly step: 'write'; readonly on: Label; readonly count: number; readonly timeoutMs?: number }
   | { readonly step: 'read'; readonly on: Label }
 
 export interface Scenarios {

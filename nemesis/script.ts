@@ -213,6 +213,14 @@ export class Script {
     this.steps.push({ step: 'write', on, count })
   }
 
+  /** Gives an isolated leader more entries than most appends carry. The clients give up soon, as few may wait at once. */
+  longTail(on: Label): void {
+    for (let bursts = 4; bursts > 0; bursts--) {
+      this.steps.push({ step: 'write', on, count: 30, timeoutMs: 50 })
+      this.wait(0, 0, 60)
+    }
+  }
+
   /** Gives the read just enough time to arrive. */
   read(on: Label): void {
     this.steps.push({ step: 'read', on })

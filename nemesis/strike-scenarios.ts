@@ -14,7 +14,7 @@ export const strikeScenarios: Readonly<Record<string, Scenario>> = {
     keepsLinks: true,
     write(s) {
       const hasTail = s.random.chance(0.3)
-      const { node, cut } = hasTail ? deposedWithTail(s, 100) : isolatedFollower(s)
+      const { node, cut } = hasTail ? deposedWithTail(s, 'long') : isolatedFollower(s)
       const leader = s.manyWrites([node])
       if (!hasTail && s.random.chance(0.6)) {
         s.blink(s.hit('kill', leader))
@@ -56,7 +56,7 @@ export const strikeScenarios: Readonly<Record<string, Scenario>> = {
     needs,
     keepsLinks: true,
     write(s) {
-      const { node, cut } = deposedWithTail(s, 10)
+      const { node, cut } = deposedWithTail(s, 'short')
       s.write(s.choose('leader', 1, [node]), 1)
       const hold = s.hold('onward', 'stored', node)
       s.end(cut)
@@ -150,12 +150,13 @@ function isolatedFollower(s: Script): Isolated {
 }
 
 /** Isolates the leader, gives it writes that it cannot commit, and waits for its successor. */
-function deposedWithTail(s: Script, writes: number): Isolated {
+function deposedWithTail(s: Script, tail: 'short' | 'long'): Isolated {
   s.silence()
   const node = s.choose('leader', 1)
   const cut = s.hit('partition', node)
   s.wait(0.1, 0.15)
-  s.write(node, writes)
+  if (tail === 'long') s.longTail(node)
+  else s.write(node, 10)
   s.election([node])
   return { node, cut }
 }

@@ -107,6 +107,8 @@ class CalmTime {
     const { type } = event
     if (type === 'link-cut' || type === 'link-healed')
       toggle(this.#cuts, `${event.link.from} ${event.link.to}`, type === 'link-cut')
+    if (type === 'message-held' || type === 'messages-released')
+      toggle(this.#cuts, `hold ${event.id}`, type === 'message-held')
     if (type === 'node-dead' || type === 'node-ready') toggle(this.#down, event.node, type === 'node-dead')
     if (type === 'node-paused' || type === 'node-resumed' || type === 'node-dead')
       toggle(this.#paused, event.node, type === 'node-paused')
