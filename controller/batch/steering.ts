@@ -11,7 +11,7 @@ import { sumOf, type Tally } from '../../results/situations/tally.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { parseSeed } from '../plan/seed.ts'
 import { hasOwnScenarios, planOf } from '../planner/planner.ts'
-import { repertoireOf } from '../planner/repertoire.ts'
+import { generalRepertoireOf } from '../planner/repertoire.ts'
 
 /** A run has time for about this many scenarios. */
 const mostAtStart = 3
@@ -34,7 +34,7 @@ export class Steering {
 
   #withWorkload(asked: PlanOptions, seen: Tally): PlanOptions {
     const drawn = planOf(asked).workload.name
-    const missing = this.#missing(repertoireOf(asked), seen).filter(({ kind }) => kind === 'workload')
+    const missing = this.#missing(generalRepertoireOf(asked), seen).filter(({ kind }) => kind === 'workload')
     const [first] = missing
     const next = missing.find(({ name }) => name === drawn) ?? first
     if (next === undefined) return asked
@@ -45,7 +45,7 @@ export class Steering {
   #firstOf(asked: PlanOptions, seen: Tally): readonly string[] {
     const plan = planOf(asked)
     // The share of the runs that change the cluster stays as it is.
-    const offers = repertoireOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
+    const offers = generalRepertoireOf({ ...asked, workload: plan.workload.name, hasChanges: hasChanges(plan) })
     const missing = this.#missing(offers, seen).filter(({ kind }) => kind !== 'workload')
     const named = missing.filter((offer) => offer.isRequired && mayBeMissed(offer, asked, plan))
     const others = plan.scenarios && !hasOwnScenarios(asked) ? missing.filter(({ isRequired }) => !isRequired) : []

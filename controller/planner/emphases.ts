@@ -26,17 +26,18 @@ export interface Emphasis {
 }
 
 export const emphases: Readonly<Record<string, Emphasis>> = {
-  /** The general scenarios, changes of the cluster, and faults at fixed times. */
-  mixed: { weight: 4 },
-  members: {
-    weight: 3,
-    applies: (ranges) => ranges.changes.includes(true) && changesMembers(ranges, { faults: [], hasChanges: true }),
-    narrow: () => ({ changes: [true] }),
-  },
+  /** The general scenarios, and faults at fixed times. */
+  mixed: { weight: 4, narrow: (ranges) => (drawsMembership(ranges) ? { changes: [false] } : {}) },
+  /** The same with changes of the cluster. */
+  members: { weight: 4, applies: drawsMembership, narrow: () => ({ changes: [true] }) },
   strikes: { weight: 2, ...strikes },
   lateMessages: { weight: 2, ...lateMessages },
   staleLeaders: { weight: 1, ...staleLeaders },
   elections: { weight: 1, ...elections },
   progress: { weight: 1, ...progress },
   followers: { weight: 1, scenarios: Object.keys(followerScenarios) },
+}
+
+function drawsMembership(ranges: Ranges): boolean {
+  return new Set(ranges.changes).size > 1 && changesMembers(ranges, { faults: [], hasChanges: true })
 }

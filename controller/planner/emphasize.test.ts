@@ -57,3 +57,13 @@ test('a campaign leaves a run with its own scenarios as it is', () => {
   const asked = seeds.map((seed) => ({ system, seed })).find(hasOwnScenarios)!
   expect(new Steering().steered(asked, { ...emptyTally, runs: 5 })).toBe(asked)
 })
+
+test('a campaign never moves a scenario or fault out of its emphasis', () => {
+  const asked = seeds
+    .map((seed) => ({ system, seed }))
+    .find((each) => !hasOwnScenarios(each) && planOf(each).scenarios)!
+  const steering = new Steering()
+  const first = seeds.flatMap(() => steering.steered(asked, { ...emptyTally, runs: 5 }).startsWith ?? [])
+  expect(first).toContain('kill')
+  expect(first.filter((name) => ['dropout', 'hold'].includes(name))).toEqual([])
+})

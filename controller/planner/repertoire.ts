@@ -2,7 +2,7 @@
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { changeScenarios } from '../../nemesis/change-scenarios.ts'
 import { nodeNames, type Plan } from '../../nemesis/plan.ts'
-import { changes, isExtra, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
+import { builtInFaults, changes, isExtra, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
 import { allScenarios, scenarios as generalScenarios, minNodesOf, scenarioNamed } from '../../nemesis/scenarios.ts'
 import { allows, type Scenario } from '../../nemesis/script.ts'
 import type { Offer } from '../../results/situations/coverage.ts'
@@ -37,14 +37,23 @@ const diskDamage = ['full', 'error', 'flip']
 /** The number in the seed of `given` does not matter. The faults and scenarios that it names are required. */
 export function repertoireOf(given: PlanOptions): Offer[] {
   const seed = parseSeed(withVariation(given.seed, given.isVaried))
-  const drawn = drawnOf(given, seed)
+  return offersOf(given, seed, hasEmphasis(seed))
+}
+
+/** The part of the repertoire that any run can play. The scenarios and faults of an emphasis may need its settings. */
+export function generalRepertoireOf(given: PlanOptions): Offer[] {
+  return offersOf(given, parseSeed(withVariation(given.seed, given.isVaried)), false)
+}
+
+function offersOf(given: PlanOptions, seed: Seed | undefined, hasEmphases: boolean): Offer[] {
+  const drawn = drawnOf(given, seed, hasEmphases)
   const offers = [...workloadOffers(drawn), ...faultOffers(drawn), ...scenarioOffers(drawn)]
   if (seed !== undefined) return offers
   const leftOut = 'A seed without a version draws only what version 0.2.0 drew. Omit `--first-seed`.'
   return offers.map(({ isBeyondDefaults: _is, ...offer }) => (offer.isRequired ? offer : { leftOut, ...offer }))
 }
 
-function drawnOf(given: PlanOptions, seed: Seed | undefined): Drawn {
+function drawnOf(given: PlanOptions, seed: Seed | undefined, hasEmphases: boolean): Drawn {
   const isVaried = seed?.isVaried ?? given.isVaried === true
   const subject = subjectOf({ ...given, ...(given.bug !== undefined && { bug: given.bug.split(',', 1).join() }) })
   const ranges = rangesOf(subject, given, isVaried)
@@ -62,7 +71,7 @@ function drawnOf(given: PlanOptions, seed: Seed | undefined): Drawn {
     const wanted = wantedFaults(ranges, workloadFor(subject.kind, name, subject.inline))
     return [...wanted.names, ...(wanted.rare ?? []), ...(mayChange ? addedChanges(ranges, wanted, whyNot) : [])]
   })
-  const emphasized = hasEmphasis(seed) ? emphasesFor(ranges).flatMap((row) => row.scenarios ?? []) : undefined
+  const emphasized = hasEmphases ? emphasesFor(ranges).flatMap((row) => row.scenarios ?? []) : undefined
   const needs = (emphasized ?? []).flatMap((name) => scenarioNamed(name).needs)
   const supported = withFaults([...new Set(faults)], needs).filter((each) => !whyNot(each))
   return { ranges, isVaried, system, workloads, whyNot, emphasized, faults: supported }
@@ -97,7 +106,9 @@ function faultOffers(drawn: Drawn): Offer[] {
     const named = (given.faults ?? []).filter((choice) => nameIn(choice) === name)
     if (named.length > 0) return named.map((choice) => requiredFault(choice, drawn))
     if (!drawn.faults.map(nameIn).includes(name))
-      return [{ kind: 'fault', name, leftOut: whyFaultLeftOut(name, drawn) }]
+      return isOnlyEmphasized(name) && !drawn.emphasized
+        ? []
+        : [{ kind: 'fault', name, leftOut: whyFaultLeftOut(name, drawn) }]
     const leftOut = given.scenarios && 'The scenarios of `--scenario` did not use it.'
     return [
       {
@@ -139,8 +150,15 @@ function whyFaultLeftOut(name: string, drawn: Drawn): string {
   const isChange = Object.hasOwn({ ...changes, ...restartFaults }, name)
   if (isChange && given.hasChanges === false) return 'Left out by `--no-changes`.'
   if (keepsToDefaults(subject) || subject.kind.vary?.faults) return whyLeftOut(name, 'faults', drawn)
+  if (isOnlyEmphasized(name)) return `No scenario of these runs needs it. Use ${commandWith('faults', subject)}.`
   const reason = isChange ? 'Drawn only if `kill` is' : 'The workload has its own faults'
   return `${reason}. Use ${commandWith('faults', subject)}.`
+}
+
+function isOnlyEmphasized(fault: string): boolean {
+  return (
+    Object.hasOwn(builtInFaults, fault) && isExtra(fault) && !Object.hasOwn({ ...changes, ...restartFaults }, fault)
+  )
 }
 
 /** The reasons that workloads and faults have in common. */
