@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
-import { launch } from '../fixtures/launch.ts'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { sharedProcess } from '../fixtures/launch.ts'
 
 const dir = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-verify-')))
 afterAll(() => rmSync(dir, { recursive: true }))
@@ -11,11 +11,13 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
   tags: ['slow'],
   timeout: 600_000,
 }, async () => {
-  let cwd = join(dir, 'project')
+  const cwd = join(dir, 'project')
   mkdirSync(cwd)
+  let shell = sharedProcess(cwd)
+  onTestFinished(() => shell.end())
   const typed = async (words: string): Promise<unknown[]> => {
-    const { exitCode, stdout, stderr } = await launch(words.split(' '), { cwd })
-    return [exitCode, stdout + stderr]
+    const { code, out, err } = await shell.typed(...words.split(' '))
+    return [code, `${out}\n${err}`]
   }
   const said = (exitCode: number, text: RegExp): unknown[] => [exitCode, expect.stringMatching(text)]
   const bug = '--bug follower-local-read --faults none --time 2 --with rate=100 --with keys=1 --with anyReads=0.6'
@@ -36,6 +38,7 @@ test('a simulated finding is verified, saved, and accepted by other commands', {
 
   expect(await typed(`save ${finding} test/bug.yaml --set bug=`)).toEqual(said(0, /^wrote test\/bug\.yaml/))
   renameSync(join(cwd, 'test'), join(dir, 'moved'))
-  cwd = join(dir, 'moved')
+  shell.end()
+  shell = sharedProcess(join(dir, 'moved'))
   expect(await typed('verify bug.yaml')).toEqual(said(0, /^fixed: /m))
 })

@@ -41,6 +41,17 @@ test('a shortened run heals its faults, recovers, reads all keys and is valid', 
   expect(notes[0]).toMatch(/^the clients stopped after 4 of 60 s, because the history was full/)
 })
 
+test.each([
+  ['two leaders in one term', 1_000, 0],
+  ['a leader in each of two terms', 1_001, undefined],
+])('a plan that ends at a broken rule, with %s before its main phase', (_what, secondTerm, endUs) => {
+  const run = began({ durationMs: 200, faults: [] }, { endsAtBrokenRule: true })
+  for (const [node, term] of Object.entries({ n1: 1_000, n2: secondTerm }))
+    run.emit({ type: 'trace', timeUs: 0, node, event: { type: 'role', role: 'leader', term } })
+  expect(run.session.phase).toBe('start')
+  expect(run.end().shortened?.timeUs).toBe(endUs)
+})
+
 test('the final reads of a run with thousands of keys take as long as a healthy system needs', () => {
   const workload = {
     name: 'register',

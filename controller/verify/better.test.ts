@@ -7,6 +7,7 @@ import { storeFindings } from '../../results/findings/findings.fixture.ts'
 import { freshRoot } from '../../results/store/list/runs.fixture.ts'
 import { doRunsHere } from '../batch/do-runs.ts'
 import type { Trials } from '../batch/try-plans.ts'
+import { simulatedExample, soughtIn } from '../findings/example.ts'
 import { planOf } from '../planner/planner.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { storeSimulated } from '../simulate/store-simulated.ts'
@@ -68,6 +69,20 @@ test.each([
     expect([examples.length, verification.needed < 100]).toEqual([found, found > 0])
   },
 )
+
+test('an interrupted search stores its best try', { tags: ['slow'] }, async () => {
+  const interrupt = new AbortController()
+  const { signal } = interrupt
+  const sought = soughtIn(plan, (await runSimulated(plan)).outcome, root)!
+  const example = await simulatedExample({ plan, repeat: undefined }, sought, {
+    trials: { ...trialsWithBugIn(() => true), signal },
+    signal,
+    forMs: 100_000,
+    onProgress: ({ phase }) => phase === 'reduce' && interrupt.abort(),
+  })
+  const stored = reproducerGiven(root, example!.run!)
+  expect([stored.plan.seed, stored.rate]).toEqual([expect.stringMatching(/^try-/), undefined])
+})
 
 test('a run without a rate is verified with a newer reproducer of its finding, but not with an older one', async () => {
   const { dir } = await storeSimulated(plan, await runSimulated(plan), { root })

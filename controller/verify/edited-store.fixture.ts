@@ -9,7 +9,6 @@ import { doRunsHere } from '../batch/do-runs.ts'
 import { simulate } from '../batch/finished-run.ts'
 import type { Trials } from '../batch/try-plans.ts'
 import { simulatedExample } from '../findings/example.ts'
-import type { Progress } from '../findings/shrink.ts'
 import { planOf } from '../planner/planner.ts'
 import { type Reproducer, reproducerOfRun } from './reproducer.ts'
 import { type Verification, verify } from './verify.ts'
@@ -22,7 +21,6 @@ interface SearchOptions {
   readonly variant?: number
   /** The limit, in simulated time. */
   readonly seconds: number
-  readonly interruptsAt?: Progress['phase']
 }
 
 const settings = { faults: ['kill'], durationMs: 3_000, calmMs: 1_500 }
@@ -41,7 +39,7 @@ export class EditedStore {
   }
 
   /** Shrinks the first run that loses a value. */
-  async reproducer({ variant = 0, seconds, interruptsAt }: SearchOptions): Promise<Reproducer> {
+  async reproducer({ variant = 0, seconds }: SearchOptions): Promise<Reproducer> {
     const system = join(this.#dir, 'journal.yaml')
     for (let seed = 1 + 1_000 * variant; ; seed++) {
       const plan = planOf({
@@ -56,17 +54,9 @@ export class EditedStore {
       const { run } = await simulate({ id: '1', mode: 'sim', group: '', plan })
       const failure = failuresIn(run).find(({ symptoms }) => !symptoms.includes('phantom'))
       if (failure === undefined) continue
-      const interrupt = new AbortController()
-      const { signal } = interrupt
-      const onProgress = ({ phase }: Progress): unknown => phase === interruptsAt && interrupt.abort()
-      const trials = { ...this.#trials(), signal }
+      const trials = this.#trials()
       const sought = soughtOf(failure)
-      const example = await simulatedExample({ plan, repeat: undefined }, sought, {
-        trials,
-        signal,
-        onProgress,
-        forMs: seconds * 1000,
-      })
+      const example = await simulatedExample({ plan, repeat: undefined }, sought, { trials, forMs: seconds * 1000 })
       assert(example?.run !== undefined)
       return reproducerOfRun(trials.root, readWithoutHistory(join(trials.root, example.run)), sought.finding)
     }

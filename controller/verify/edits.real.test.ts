@@ -30,10 +30,3 @@ test('the rate of a branch proves a fix only if the run is unchanged before it',
   expect([shifted.hasDiverged, shifted.used]).toEqual([true, reproducer])
   expect(shifted.answer).not.toBe('fixed')
 })
-
-test('an interrupted search stores its best try', { tags: ['slow'], timeout: 600_000 }, async () => {
-  const store = new EditedStore(root)
-  store.edit({ lateWriteMs: 500 })
-  const { plan, rate } = await store.reproducer({ seconds: 100, interruptsAt: 'reduce' })
-  expect([plan.seed, rate]).toEqual([expect.stringMatching(/^try-/), undefined])
-})

@@ -103,19 +103,25 @@ test.each([
   ['gone', 'passes', { stuck: 'new', 'stuck/fixed-1': 'new gone' }],
   ['open', 'fails', { stuck: 'new known' }],
   ['gone', 'fails', { stuck: 'new gone back' }],
-])('a failure has the name of a finding that is %s, and whose reproducer %s', async (status, result, expected) => {
-  const signature = `${system}/stuck`
-  storeFinding()
-  if (status === 'gone') record(root, { type: 'fixed', signature, by: { campaign: 'second', runs: 1 } })
-  await night(320, (each) => (each.seed === 'v2-1' || (isTry(each) && result === 'fails') ? { outcome: 'stuck' } : {}))
-  const findings = readFindings(root)
-  const histories = findings.map((each) => [
-    each.signature.replace(`${system}/`, ''),
-    each.sightings.map((sighting) => sighting.status).join(' '),
-  ])
-  expect(Object.fromEntries(histories)).toEqual(expected)
-  expect(reproducerGiven(root, findings.at(-1)!.signature).finding.signature).toBe(signature)
-})
+])(
+  'a failure has the name of a finding that is %s, and whose reproducer %s',
+  { tags: ['slow'] },
+  async (status, result, expected) => {
+    const signature = `${system}/stuck`
+    storeFinding()
+    if (status === 'gone') record(root, { type: 'fixed', signature, by: { campaign: 'second', runs: 1 } })
+    await night(320, (each) =>
+      each.seed === 'v2-1' || (isTry(each) && result === 'fails') ? { outcome: 'stuck' } : {},
+    )
+    const findings = readFindings(root)
+    const histories = findings.map((each) => [
+      each.signature.replace(`${system}/`, ''),
+      each.sightings.map((sighting) => sighting.status).join(' '),
+    ])
+    expect(Object.fromEntries(histories)).toEqual(expected)
+    expect(reproducerGiven(root, findings.at(-1)!.signature).finding.signature).toBe(signature)
+  },
+)
 
 test.each<[string, FakeOutcome, string]>([
   ['another anomaly', illegalRun().outcome!, 'new'],
