@@ -3,7 +3,6 @@ import { Command } from 'commander'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
 import { doPlanned } from '../../controller/batch/do-runs.ts'
 import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
-import { firstSeed } from '../../controller/plan/seed.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
 import { wholeNumber } from './contenders.ts'
 import { findingsTable } from './findings-table.ts'
@@ -14,7 +13,7 @@ const program = new Command('npm run bench:findings --')
   )
   .argument('[bugs...]', 'names of known bugs', Object.keys(bugs))
   .option('--runs <n>', 'runs for each bug', wholeNumber, 50)
-  .option('--first-seed <seed>', 'first of the consecutive seeds', firstSeed)
+  .option('--first-seed <seed>', 'first of the consecutive seeds', 'v2-1')
   .option('--jobs <n>', 'worker threads (default: one per core)', wholeNumber)
   .parse()
 const options = program.opts<{ runs: number; firstSeed: string; jobs?: number }>()

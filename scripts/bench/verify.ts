@@ -7,7 +7,6 @@ import { simulatedRuns } from '../../controller/batch/planned-runs.ts'
 import { asIfReal } from '../../controller/batch/trials.fixture.ts'
 import { endingAtViolation, showing, type Tried, tryPlans, usualOverheadMs } from '../../controller/batch/try-plans.ts'
 import { focusedPlans } from '../../controller/findings/focus.ts'
-import { firstSeed } from '../../controller/plan/seed.ts'
 import { runSimulated, type SimulatedRun } from '../../controller/simulate/simulate.ts'
 import { seedsOf } from '../../controller/verify/edited-store.fixture.ts'
 import { withChanges } from '../../controller/verify/options.ts'
@@ -101,7 +100,7 @@ async function casesOfBugs(): Promise<Case[]> {
 }
 
 async function firstFailure(bug: string): Promise<Found> {
-  const seeds = simulatedRuns({ system, systemOptions: { bug }, durationMs, seed: firstSeed }, Number.POSITIVE_INFINITY)
+  const seeds = simulatedRuns({ system, systemOptions: { bug }, durationMs, seed: 'v2-1' }, Number.POSITIVE_INFINITY)
   for (let at = 0; ; at++) {
     const { plan } = seeds.at(at)
     const run = await runSimulated(plan)
