@@ -9,6 +9,7 @@ import { tallyOf } from '../../results/situations/tally.ts'
 import { DamagedRunError, readRun } from '../../results/store/load.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
 import { systemNamed } from '../plan/parts.ts'
+import { numberOf } from '../plan/seed.ts'
 import type { SessionResult } from '../session/result.ts'
 import { runSimulated } from '../simulate/simulate.ts'
 import { asWord, type PlannedRun } from './planned-runs.ts'
@@ -94,7 +95,7 @@ export function finishedRun(
     ...(bug === undefined ? {} : { bug }),
     ...(outcome.audited?.blindSpots?.length ? { blindSpots: outcome.audited.blindSpots } : {}),
     ...more,
-    ...(repeat === undefined ? {} : { repeat }),
+    ...(repeat === undefined ? {} : { repeat, seedNumber: numberOf(plan.seed) }),
     ...(isSteered && { isSteered }),
   }
   return { run, plan, outcome }

@@ -9,6 +9,7 @@ import { tallyOf } from '../../results/situations/tally.ts'
 import { simulate } from '../batch/finished-run.ts'
 import { type PlannedRun, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
 import { type CampaignCommandOptions, campaignFrom } from '../commands/campaign.ts'
+import { numberOf } from '../plan/seed.ts'
 import { plansOfCommand } from '../planner/commands.fixture.ts'
 import { CampaignCoverage } from './coverage.ts'
 import { CampaignResults } from './results.ts'
@@ -33,7 +34,7 @@ function resultOf({ plan, ...planned }: PlannedRun, idle?: string): CampaignRun 
   const counts = { ok: 100, fail: 5, info: 5, keys: 1 }
   const outcome = { outcome: 'valid', verdict: 'valid', cause: 'fine', counts } as const
   const tally = tallyOf({ plan, outcome, evidence: evidenceOf(plan, idle) })
-  return { ...planned, outcome: 'valid', cause: 'fine', seconds: 30, tally }
+  return { ...planned, seedNumber: numberOf(plan.seed), outcome: 'valid', cause: 'fine', seconds: 30, tally }
 }
 
 /** Does, or resumes, a campaign whose runs are only imagined. */

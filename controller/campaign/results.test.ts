@@ -11,6 +11,7 @@ import type { OutcomeName } from '../../results/store/outcome.ts'
 import { caseCount } from '../../scripts/case-count.ts'
 import { simulate } from '../batch/finished-run.ts'
 import { planCampaign, readDefinition, realRuns, simulatedRuns } from '../batch/planned-runs.ts'
+import { numberOf } from '../plan/seed.ts'
 import { CampaignResults, exitCodeOfRuns, type ResultsOptions } from './results.ts'
 
 let dir = ''
@@ -39,14 +40,16 @@ function finished(id: string, outcome: OutcomeName = 'valid', mode: 'real' | 'si
     ...signature,
     seconds: 3,
     repeat: `repeat ${id}`,
+    seedNumber: numberOf(id),
   }
 }
 
 test('a failed retest is a run of the campaign, but takes the place of no seed', () => {
   const results = resultsOf({ modes: ['sim'] })
-  const { repeat: _repeat, ...retest } = finished('retest 1', 'illegal', 'sim')
-  for (const run of [finished('seed 1', 'illegal', 'sim'), retest]) results.add(run)
+  const { seedNumber: _number, ...retest } = finished('retest 1', 'illegal', 'sim')
+  for (const run of [retest, finished('seed 2', 'illegal', 'sim')]) results.add(run)
   expect([results.finished, results.ended]).toEqual([2, 1])
+  expect(results.runs().map(({ id }) => id)).toEqual(['seed 2', 'retest 1'])
 })
 
 describe('a campaign on real processes', () => {

@@ -138,7 +138,7 @@ export class CampaignResults implements Results {
   }
 
   #list(run: CampaignRun): void {
-    const { id, mode, outcome, seconds } = run
+    const { id, mode, outcome, seconds, seedNumber = 0 } = run
     const tries = (this.#tries.get(id) ?? 0) + 1
     this.#tries.set(id, tries)
     if (isPlanned(run) && tries === 1) this.#ended++
@@ -150,16 +150,17 @@ export class CampaignResults implements Results {
     const { situations: _situations, tally: _tally, blindSpots, ...listed } = run
     if (tries === 1) this.#blindSpots.add(blindSpots)
     const { validListed = 10_000 } = this.#options
-    if (mode === 'sim' && outcome === 'valid' && numberOf(id) - numberOf(this.#planned?.idAt(0) ?? '') >= validListed) {
+    if (mode === 'sim' && outcome === 'valid' && seedNumber - numberOf(this.#planned?.idAt(0) ?? '') >= validListed) {
       this.#onlyCounted++
       this.#onlyCountedUs += Math.round(seconds * 1e6)
     } else this.#runs.set(id, mode === 'sim' ? listed : run)
   }
 
-  /** The results, without the valid runs that are only counted: simulated runs first, then by seed. */
+  /** The results, without the valid runs that are only counted: simulated runs first, then by seed, then the tries. */
   runs(): CampaignRun[] {
     const isReal = ({ mode }: CampaignRun): number => Number(mode === 'real')
-    return [...this.#runs.values()].sort((a, b) => isReal(a) - isReal(b) || numberOf(a.id) - numberOf(b.id))
+    const placeOf = ({ seedNumber = Number.MAX_VALUE }: CampaignRun): number => seedNumber
+    return [...this.#runs.values()].sort((a, b) => isReal(a) - isReal(b) || placeOf(a) - placeOf(b))
   }
 
   get finished(): number {

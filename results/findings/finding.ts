@@ -139,6 +139,8 @@ export interface CampaignRun {
   readonly id: string
   /** Absent in summaries of older versions. */
   readonly mode?: 'real' | 'sim'
+  /** The number at the end of its seed. Only the planned runs have it, and not the tries of searches and retests. */
+  readonly seedNumber?: number
   /** Workload and faults. Runs of one group differ only in their seeds. */
   readonly group: string
   /** The workload, as one word. Absent in summaries of older versions. */
@@ -176,7 +178,7 @@ export interface CampaignRun {
   readonly blindSpots?: readonly string[]
 }
 
-/** Whether a run is one of the campaign's seeds. The tries of searches and retests have no command that draws their plan. */
-export function isPlanned({ repeat }: CampaignRun): boolean {
-  return repeat !== undefined
+/** Whether a run is one of the campaign's seeds. */
+export function isPlanned({ seedNumber }: CampaignRun): boolean {
+  return seedNumber !== undefined
 }

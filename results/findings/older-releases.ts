@@ -1,4 +1,4 @@
-/** Translates the findings and campaign summaries of releases up to 0.2.0 when they are loaded. */
+/** Translates the findings and campaign summaries of older releases when they are loaded. */
 
 import { headlineOf, nameOf } from '../report/headline.ts'
 import { damageIn, rewordedCause, rewordedWhy, setupErrorIn, traitsIn } from '../store/older-releases.ts'
@@ -16,11 +16,17 @@ export function workloadInGroup(group: string): string {
 }
 
 /** A run in the summary of a campaign. */
-export function translatedCampaignRun(run: CampaignRun): CampaignRun {
+export function translatedCampaignRun(stored: CampaignRun): CampaignRun {
+  const run = withSeedNumber(stored)
   if (run.outcome === 'valid') return run
   const found = { ...run, ...(run.id.startsWith(whileShrinking) && { isFromShrinking: true }) }
   if (run.traits !== undefined) return found
   return { ...found, ...headlineIn(run), traits: run.outcome === 'illegal' ? traitsIn(run.cause) : [] }
+}
+
+/** In older summaries, exactly the planned runs have a command, and their ids end with their seeds. */
+function withSeedNumber(run: CampaignRun): CampaignRun {
+  return run.repeat === undefined ? run : { seedNumber: Number(/\d+$/.exec(run.id)?.[0] ?? 0), ...run }
 }
 
 export function translatedFinding(finding: Finding): Finding {

@@ -3,7 +3,7 @@
  * they tell a write that went missing from a read that the wrong node served.
  */
 
-import type { AnomalyKind } from 'porcupine-ts'
+import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
 import type { Origin, OriginKind } from '../store/origin.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Layer } from './relation.ts'
@@ -19,14 +19,14 @@ export interface Cause {
   readonly isTransient?: boolean
 }
 
-const staleReads: readonly string[] = ['stale read', 'non-monotonic read', 'diverging reads'] satisfies AnomalyKind[]
+const staleReads: readonly KnownKind[] = ['stale read', 'non-monotonic read', 'diverging reads']
 /** Chance decides which of these a missing write gives: it depends on the operations that follow. */
-const missingWrites: readonly string[] = [
+const missingWrites: readonly KnownKind[] = [
   'lost acknowledged write',
   'lost update',
   'split-brain CAS',
   'replicas that differ',
-] satisfies (AnomalyKind | 'replicas that differ')[]
+]
 const lossKinds: readonly OriginKind[] = ['two-leaders', 'outdated-node', 'power-cut', 'election', 'restart']
 
 export function causeOfProblem(problem: Problem): Cause {
@@ -40,17 +40,17 @@ export function causeOfProblem(problem: Problem): Cause {
   // The anomalies of transactions stay apart, because isolation levels allow some and forbid others.
   const isOfKeys = origin !== undefined && !anomaly?.core.some(({ transaction }) => transaction)
   if (!isOfKeys) return { name: own, layer: 'anomaly' }
-  if (staleReads.includes(name)) return causeOfStaleRead(problem, origin) ?? { name: own, layer: 'read' }
+  if (isKind(name, ...staleReads)) return causeOfStaleRead(problem, origin) ?? { name: own, layer: 'read' }
   const [first] = origin.facts
   const isOutdatedRead = first?.type === 'outdated' && first.response.isRead
-  if (name === 'no order' && lossKinds.includes(origin.kind) && !isOutdatedRead) return missingWrite(origin)
+  if (isKind(name, 'no order') && lossKinds.includes(origin.kind) && !isOutdatedRead) return missingWrite(origin)
   // A stale read can give these too. Diverged replicas give phantoms, as a write that failed on one succeeds on another.
   const isWrongRead =
-    name === 'no order' ||
-    (name === 'phantom' && origin.kind !== 'other-key') ||
-    (name === 'lost update' && anomaly?.core.some(({ f }) => f === 'read'))
+    isKind(name, 'no order') ||
+    (isKind(name, 'phantom') && origin.kind !== 'other-key') ||
+    (isKind(name, 'lost update') && anomaly?.core.some(({ f }) => f === 'read'))
   if (isWrongRead) return { name: own, layer: 'read' }
-  return missingWrites.includes(name) ? missingWrite(origin) : { name: own, layer: 'anomaly' }
+  return isKind(name, ...missingWrites) ? missingWrite(origin) : { name: own, layer: 'anomaly' }
 }
 
 /** The shallower layer that all these occurrences of a cause fit. */

@@ -1,6 +1,7 @@
 /** Prints and parses the names of failures and findings, such as `raft-kv/illegal/stale-read`. No other file takes one apart. */
 import { parse } from 'node:path'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
+import type { KnownKind } from '../store/anomaly-kinds.ts'
 import { type Outcome, type OutcomeName, outcomes } from '../store/outcome.ts'
 import type { Failure, Layer } from './relation.ts'
 
@@ -46,7 +47,7 @@ const sameCause: Readonly<Record<string, string>> = {
   'non-monotonic read': 'stale read',
   // A missing entry counts as lost if the final polls happen to miss it too.
   'skipped entry': 'lost write',
-}
+} satisfies Partial<Record<KnownKind, KnownKind>>
 
 /**
  * The signature that releases up to 0.2.0 gave to a run: system, outcome, and the first broken invariant, or else the kind

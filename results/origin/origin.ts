@@ -5,6 +5,7 @@ import type { BrokenInvariant, NodeStatus, SystemEvent } from '../../cluster/sys
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
 import { lastChanges } from '../report/members.ts'
 import { upgradeOf } from '../report/versions.ts'
+import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
 import { type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Fact, Loss, Origin, OriginKind, Response } from '../store/origin.ts'
 import type { Anomaly } from '../store/outcome.ts'
@@ -47,9 +48,16 @@ type Facts = (Fact | undefined)[]
 /** A wrong change of members shows only after the next election. */
 const changeNearUs = 5_000_000
 
-const missedChanges = ['lost update', 'non-repeatable read', 'read skew', 'long fork', 'G-nonadjacent', 'write skew']
+const missedChanges: readonly KnownKind[] = [
+  'lost update',
+  'non-repeatable read',
+  'read skew',
+  'long fork',
+  'G-nonadjacent',
+  'write skew',
+]
 /** These anomalies are about a write. The reads that miss it may have come much later. */
-const lostWrites = ['lost acknowledged write', 'lost write', 'lost update', 'split-brain CAS']
+const lostWrites: readonly KnownKind[] = ['lost acknowledged write', 'lost write', 'lost update', 'split-brain CAS']
 
 function factsOf({ type, anomaly, timesUs: [timeUs] }: Symptom, observed: Observed): Facts {
   if (anomaly !== undefined) return anomalyFacts(anomaly, observed)
@@ -96,10 +104,10 @@ function anomalyFacts(
   const all = responsesOf(withoutFailed(example, operations), reads)
   if (all.length === 0 || isAboutLiveness(kind)) return []
   // The isolation level decides whether transactions miss changes of others that run at the same time.
-  if (isolation !== undefined && missedChanges.includes(kind))
+  if (isolation !== undefined && isKind(kind, ...missedChanges))
     return [{ type: 'isolation-level', level: isolation }, ...backgroundFacts(sceneUntil(all, observed), invariant)]
   return [
-    kind === 'phantom' ? otherKeyOf(example, operations) : undefined,
+    isKind(kind, 'phantom') ? otherKeyOf(example, operations) : undefined,
     ...clusterFacts({ kind, example, all }, observed),
   ]
 }
@@ -134,7 +142,7 @@ interface Trace extends Pick<Clues, 'loss' | 'isLost'> {
 function traceValue({ kind, example, all }: Sample, observed: Observed): Trace {
   const responsesTo = (matched: readonly Matched[]): Response[] =>
     responsesOf(matched.map(shownOperation), observed.reads)
-  const isLost = lostWrites.includes(kind) || kind === 'lost element'
+  const isLost = isKind(kind, ...lostWrites, 'lost element')
   const fate = fateOf(example, observed.operations)
   const [shown] = responsesTo(fate?.type === 'returned' && !isLost ? [fate.shown] : [])
   const [had, ...lacking] = responsesTo(fate?.type === 'vanished' ? [fate.had, ...fate.lacked] : [])
@@ -291,10 +299,10 @@ function chosenOf(responses: readonly Response[], kind: string): readonly Respon
   const reads = responses.filter(({ isRead }) => isRead)
   const [write] = writes
   if (write === undefined) return responses
-  if (lostWrites.includes(kind)) return writes
+  if (isKind(kind, ...lostWrites)) return writes
   // These entries exist, or their write was not acknowledged.
-  if (['skipped entry', 'aborted read'].includes(kind)) return reads
-  if (kind !== 'lost element') return responses
+  if (isKind(kind, 'skipped entry', 'aborted read')) return reads
+  if (!isKind(kind, 'lost element')) return responses
   // Other nodes may show the element.
   const lacking = reads.filter(({ node }) => node !== write.node)
   return [write, ...lacking.map(({ node }) => ({ ...write, node, isMissed: true }))]
