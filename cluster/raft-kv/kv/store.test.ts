@@ -60,3 +60,12 @@ test.each([1, 20, 1000])(
     expect(added.version).toBeGreaterThan(0)
   },
 )
+
+test.each([[[]], [[0, 7, 120]], [[3, -4, 5]], [[1, Number.MAX_SAFE_INTEGER, 2]]])(
+  'a transaction reads the list %j',
+  (items) => {
+    const store = new KvStore()
+    store.apply({ f: 'txn', key: 's', value: items.map((item) => ['append', 'k', item]) })
+    expect(store.apply({ f: 'txn', key: 's', value: [['r', 'k', null]] })).toEqual({ value: [['r', 'k', items]] })
+  },
+)

@@ -29,6 +29,8 @@ export interface Versioned {
 }
 
 const absent: Versioned = { value: null, version: 0 }
+const zeroCode = '0'.charCodeAt(0)
+const maxExactDigits = 15
 
 export class KvStore {
   readonly sessions = new Sessions()
@@ -65,7 +67,7 @@ export class KvStore {
   #applyPart(store: string, part: TxnPart): TxnPart {
     const [f, name, item] = part
     const key = `${store}/${name}`
-    if (f === 'r') return [f, name, (`${this.read(key).value ?? ''}`.match(/-?\d+/g) ?? []).map(Number)]
+    if (f === 'r') return [f, name, integersIn(`${this.read(key).value ?? ''}`)]
     this.apply({ f, key, value: `${item} ` })
     return part
   }
@@ -108,4 +110,24 @@ export class KvStore {
     const rows = JSON.parse(chunk) as [string, Value, number][] // Written by `snapshot` and checked by checksum.
     for (const [key, value, version] of rows) this.#values.set(key, { value, version })
   }
+}
+
+/** Every replica reads whole lists. The usual ones, of short positive numbers, are read without a string for each item. */
+function integersIn(text: string): number[] {
+  const items: number[] = []
+  let item = 0
+  let digits = 0
+  for (let at = 0; at < text.length; at++) {
+    const digit = text.charCodeAt(at) - zeroCode
+    if (digit >= 0 && digit <= 9 && digits < maxExactDigits) {
+      item = 10 * item + digit
+      digits++
+    } else if (text[at] === ' ' && digits > 0) {
+      items.push(item)
+      if (at === text.length - 1) return items
+      item = 0
+      digits = 0
+    } else break
+  }
+  return (text.match(/-?\d+/g) ?? []).map(Number)
 }
