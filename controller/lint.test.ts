@@ -88,6 +88,12 @@ test.each(['workloads', 'nemesis'])('code in %s uses time and randomness only th
 
 const tops = ['checker', 'cluster', 'controller', 'nemesis', 'results', 'workloads']
 
+test('no module imports a package that `lazy-packages.ts` loads on demand', () => {
+  const sources = tops.flatMap(filesIn).filter((file) => !file.includes('fixture'))
+  const eager = /^import (?!type ).* from '(execa|undici|yaml)'/m
+  expect(sources.filter((file) => eager.test(readFileSync(join(root, file), 'utf8')))).toEqual([])
+})
+
 test.each(tops)('no two folders of %s import each other', (top) => {
   const pairs = [...importsIn(top)].flatMap(([file, imported]) => imported.map((to) => [dirname(file), dirname(to)]))
   const known = new Set(pairs.map(([from, to]) => `${from} ${to}`))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { extract } from './placeholders.ts'
+import { contextOf, extract, fill } from './placeholders.ts'
 
 const response = { messages: [{ at: 3, body: { text: 'Nw==' } }, { at: 5 }], none: null }
 
@@ -18,4 +18,11 @@ test.each([
   ['absent.[at,body]', undefined],
 ])('the path %s leads to %j', (path, expected) => {
   expect(extract(response, path)).toEqual(expected)
+})
+
+test('a context has the placeholders of its node and of the request, and suggests both', () => {
+  const context = contextOf({ address: 'a:1' }, { key: 'k' })
+  expect(fill('{address}/{key}', context)).toBe('a:1/k')
+  expect(() => fill('{adress}', context)).toThrow('did you mean {address}?')
+  expect(() => fill('{keys}', context)).toThrow('did you mean {key}?')
 })

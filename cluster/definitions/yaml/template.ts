@@ -65,13 +65,13 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     files: (node) =>
       mapValues({ ...fields.files, ...(node.joins && members?.files) }, (text) => fill(text, withLists(node, lists))),
     // Split before filling in, so that a value with spaces stays one argument.
-    start: (node) => (node.joins ? join : start).map((word) => fill(word, withLists(node, lists))),
+    start: (node) => fillWords(node.joins ? join : start, withLists(node, lists)),
     ...(stopSignal && { stopSignal }),
     ...(stopTimeoutMs && { stopTimeoutMs }),
     ...(expectedCrashes && { expectedCrashes }),
     ...(upgrade && {
       upgrade: {
-        ...(second && { start: (node) => second.map((word) => fill(word, withLists(node, lists))) }),
+        ...(second && { start: (node) => fillWords(second, withLists(node, lists)) }),
         ...(upgrade.options && { options: upgrade.options }),
         ...(upgrade.version !== undefined && { version: versionOf(upgrade.version) }),
       },
@@ -250,6 +250,10 @@ function withLists(node: DefinedNode, lists: Readonly<Record<string, string>>): 
   })
   const members = 'members' in lists ? {} : { members: (node.members ?? node.all).map(add) }
   return { ...add(node), ...members, all: node.all.map(add), others: node.others.map(add) }
+}
+
+function fillWords(command: readonly string[], context: object): string[] {
+  return command.map((word) => fill(word, context))
 }
 
 function mapValues<From, To>(
