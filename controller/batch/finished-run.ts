@@ -1,5 +1,6 @@
 /** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
 
+import { hintsOf } from '../../results/summaries/hints.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
@@ -82,6 +83,7 @@ export function finishedRun(
 ): FinishedRun {
   const { name, bug } = plan.system
   const failures = failuresOf(name, outcome)
+  const hints = hintsOf(outcome)
   const run: CampaignRun = {
     id,
     mode,
@@ -94,6 +96,8 @@ export function finishedRun(
     ...(failures[0] && { signature: failures[0].signature, failures }),
     ...(bug === undefined ? {} : { bug }),
     ...(outcome.audited?.blindSpots?.length ? { blindSpots: outcome.audited.blindSpots } : {}),
+    ...(hints.length > 0 && { hints }),
+    ...(outcome.usualLogErrors && { usualLogErrors: outcome.usualLogErrors }),
     ...more,
     ...(repeat === undefined ? {} : { repeat, seedNumber: numberOf(plan.seed) }),
     ...(isSteered && { isSteered }),

@@ -3,6 +3,8 @@
  * between its runs and the work on their findings, which `work/queue.ts` orders.
  */
 
+import { type HintRow, hintsHeading, hintText } from '../../results/summaries/hints.ts'
+import { HintExamples } from './hint-examples.ts'
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
@@ -36,7 +38,7 @@ import { type QueueOptions, WorkQueue } from './work/queue.ts'
 export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, QueueOptions {
   /** Does the runs. Default: this machine. */
   readonly doRuns?: (options: RunsOptions) => Promise<void>
-  /** Otherwise valid runs only leave their line in the list of runs. */
+  /** Otherwise valid runs only leave their line in the list of runs, except one for each hint. */
   readonly keepsValid?: boolean
   readonly canary?: Canary
 }
@@ -59,6 +61,7 @@ export class Campaign {
   /** Results that could not be repeated or stored. */
   readonly #problems = new Set<string>()
   readonly #responses: ResponseTests
+  readonly #hintExamples: HintExamples
   #crash: unknown
   #writtenMs = 0
   #failed = 0
@@ -68,6 +71,7 @@ export class Campaign {
     const findings = new CampaignFindings(options.root, (error) => this.#report(error))
     this.results = new CampaignResults({ ...options, known: () => findings.all })
     this.results.canary = options.canary
+    this.#hintExamples = new HintExamples(this.results.hints, options.root)
     this.#responses = new ResponseTests(options.signal)
     this.#queue = new WorkQueue(
       {
@@ -105,6 +109,7 @@ export class Campaign {
       mayGoOn &&= !this.#options.signal.aborted && budget.hasTimeForRun(this.#queue.pending(budget))
       mayGoOn &&= mode === 'real' || (this.results.notSimulated === undefined && this.#crash === undefined)
     }
+    await this.#hintExamples.store(this.#options.signal).catch((error: unknown) => this.fail(error))
     const unused = this.results.left > 0 && !this.#options.signal.aborted ? budget.unusedText() : undefined
     if (unused !== undefined) console.log(unused)
   }
@@ -163,6 +168,8 @@ export class Campaign {
           isOver ||= broken >= mostBrokenRuns && !Number.isFinite(planned.count)
           isOver ||= !keepGoing && isFailure(run.outcome) && !isExplained(run, this.results.findings())
           if (text !== undefined && isFailure(run.outcome)) await this.#queue.save()
+          // With a time limit, the examples cannot wait until the end.
+          if (run.hints && Number.isFinite(budget.leftMs)) await this.#hintExamples.store(this.#options.signal)
         },
       })
       return !isOver && ended > 0 && !hasTime() && this.results.left > 0
@@ -199,11 +206,13 @@ export class Campaign {
   #add(finished: FinishedRun): string | undefined {
     const { run } = finished
     this.results.add(run)
+    this.#hintExamples.add(finished)
     if (run.mode === 'real') this.#list([run], appendFileSync)
     const isFirst = this.#queue.failedRuns.add(finished)
     if (isFirst || run.mode === 'real' || performance.now() - this.#writtenMs > writeEveryMs) this.#write()
     const { root, keepsValid = true } = this.#options
-    if (!keepsValid && run.outcome === 'valid' && run.dir !== undefined && existsSync(run.dir))
+    const isKept = keepsValid || this.results.hints.needs(run.id)
+    if (!isKept && run.outcome === 'valid' && run.dir !== undefined && existsSync(run.dir))
       removeRun(root, readRow(root, basename(run.dir)))
     if (run.mode === 'sim' && !isFirst) return undefined
     const cause = run.outcome === 'valid' && run.title === undefined ? '' : `\n  ${run.cause}`
@@ -231,6 +240,7 @@ export class Campaign {
     if (summary.notSimulated !== undefined) printNotSimulated(summary.notSimulated)
     printTested(summary)
     for (const line of blindSpotLines(summary.blindSpots)) console.log(pc.yellow(visible(line)))
+    printHints(this.results.hints.rows())
     printFindings(this.results.findings().map((finding) => rowOf(finding, root)))
     for (const problem of this.#problems) console.log(pc.red(problem))
     if (this.#responses.mistake) console.log(pc.yellow(this.#responses.mistake.text))
@@ -282,6 +292,11 @@ function printTested(tested: Tested): void {
   if (lines.length > 0) console.log(wrapped(['tested', ...lines].map(visible).join('\n')))
   const missing = missingText(tested)
   if (missing !== undefined) console.log(pc.yellow(visible(`The campaign has not passed: ${missing}`)))
+}
+
+function printHints(rows: readonly HintRow[]): void {
+  if (rows.length > 0) console.log(pc.yellow(hintsHeading))
+  for (const row of rows) console.log(`${wrapped(`  ${visible(hintText(row))}`)}\n    ${row.dir ?? row.repeat ?? row.id}`)
 }
 
 /** The open findings come last. Of the others, one line each is enough. */

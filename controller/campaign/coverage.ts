@@ -1,7 +1,7 @@
 /** Collects what the runs of a campaign have tested, for the table in its summary. */
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
-import { type Coverage, coverageRows, type Offer, paceOf } from '../../results/situations/coverage.ts'
+import { type Coverage, coverageRows, diskCoverage, type Offer, paceOf } from '../../results/situations/coverage.ts'
 import { noSituations, type SituationRow, situationRows, withRun } from '../../results/situations/rows.ts'
 import { emptyTally, type Tally, withTally } from '../../results/situations/tally.ts'
 import type { PlannedRuns } from '../batch/planned-runs.ts'
@@ -62,6 +62,7 @@ export class CampaignCoverage {
       ...(real.runs > 0 && { real: paceOf(real, Math.round(this.#realSeconds * 1000) / 1000) }),
       ...(sim.runs > 0 && { sim: paceOf(sim, this.#simulated.us / 1e6) }),
       rows,
+      ...diskCoverage(tally),
     }
     return { situations: situationRows(totals, rows), coverage }
   }

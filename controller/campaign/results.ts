@@ -1,5 +1,6 @@
 /** Collects the results of a campaign, simulated and real: its findings, its exit code and its summary. */
 
+import { HintTally } from '../../results/summaries/hints.ts'
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import type { Mode } from '../../cluster/system/runtime.ts'
@@ -58,6 +59,7 @@ export class CampaignResults implements Results {
   readonly #before: CampaignSummary | undefined
   readonly name: string
   readonly earlier: readonly Finding[]
+  readonly hints = new HintTally()
   canary: Canary | undefined
   /** Why the simulation was given up. Its failures until then still count. */
   notSimulated: string | undefined
@@ -147,7 +149,8 @@ export class CampaignResults implements Results {
     if (isPlanned(run) && mode === 'real' && isUseless && tries === 1) this.#repeated.add(id)
     else this.#repeated.delete(id)
     if (isPlanned(run) && this.#planned) this.#coverage.offer(this.#planned)
-    const { situations: _situations, tally: _tally, blindSpots, ...listed } = run
+    const { situations: _situations, tally: _tally, hints: _hints, usualLogErrors: _usual, blindSpots, ...listed } = run
+    this.hints.add(run)
     if (tries === 1) this.#blindSpots.add(blindSpots)
     const { validListed = 10_000 } = this.#options
     if (mode === 'sim' && outcome === 'valid' && seedNumber - numberOf(this.#planned?.idAt(0) ?? '') >= validListed) {
@@ -222,6 +225,7 @@ export class CampaignResults implements Results {
     }
     const tested = this.#coverage.tested()
     const blindSpots = this.#blindSpots.rows()
+    const hints = this.hints.rows()
     const lacksNamed = tested.coverage !== undefined && missingRows(tested.coverage).length > 0
     const isOver = this.#isTimed && !isCutShort && this.#ended > 0
     const missing = isOver || !Number.isFinite(this.left) ? 0 : this.left
@@ -242,6 +246,7 @@ export class CampaignResults implements Results {
       findings: findings.map((finding) => rowOf(finding, root)),
       ...tested,
       ...(blindSpots.length > 0 && { blindSpots }),
+      ...(hints.length > 0 && { hints }),
       runs: runs.map((run) => withNamesOfFindings(run, findings)),
       planned: this.finished + missing,
       onlyCounted: this.#onlyCounted,

@@ -1,4 +1,6 @@
 /** Runs the session of a real run, and writes its history and its events to disk as they happen. */
+import { logErrorsOf } from '../judge/log-errors.ts'
+import { LogGrowth } from './log-growth.ts'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { UsageError } from '../../cluster/base/usage.ts'
@@ -22,6 +24,7 @@ export interface Recording {
   readonly originUs: number
   /** The longest delay of the tester's event loop since then. */
   readonly lagMs: number
+  readonly logged: ReturnType<typeof logErrorsOf>
   /** Whether the nodes have started, and are not frozen. */
   readonly mayKeepNodes: boolean
   /** Frees the memory of the history. `result.history` is empty afterwards. */
@@ -37,6 +40,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   const { signal, limits = options.failFast || plan.endsAtViolation ? monitoredLimits : historyLimits } = options
   const lag = monitorEventLoopDelay({ resolution: lagResolutionMs })
   const recorder = new Recorder(run, (what) => session.fail(what))
+  const logs = new LogGrowth(run.nodes.system)
   const ended = withResolvers<SessionResult>()
   let clientsBeganAt: string | undefined
   const session: Session = new Session({
@@ -46,12 +50,14 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     comparesReplicas: true,
     onHistory: (event) => {
       recorder.addToHistory(event)
+      logs.sample(event.timeUs)
       limitHistory(session, event, recorder.historyBytes, limits)
     },
     onSystem: (event) => recorder.addToEvents(event),
     onPhase: (phase) => {
       if (phase === 'main') {
         clientsBeganAt = new Date().toISOString()
+        logs.sample(-1)
         lag.reset()
         display?.enterMain(session)
       } else if (phase !== 'over') display?.enter(phase)
@@ -77,6 +83,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
       startUs,
       clientsBeganAt,
       lagMs,
+      logged: logErrorsOf(logs.lines(), result.evidence),
       mayKeepNodes,
       clearHistory: () => session.history?.clear(),
     }

@@ -50,9 +50,10 @@ export class RunWire {
     })
   }
 
-  /** The messages to store, on the history's clock. A valid run stores none. */
+  /** The messages to store, on the history's clock. A valid run stores them only for a hint that quotes some. */
   messagesOf(outcome: Outcome, result: SessionResult, startUs: number): NodeMessage[] {
-    if (outcome.outcome === 'valid') return []
+    const isQuoted = outcome.readings?.some(({ lines }) => lines.some(({ messageId }) => messageId !== undefined))
+    if (outcome.outcome === 'valid' && !isQuoted) return []
     for (const timeUs of failureTimes(outcome, result.events, endOfRun(result)))
       this.recorder.keepAround('failure', startUs + timeUs)
     for (const { timeUs } of outcome.readings?.flatMap(({ lines }) => lines) ?? [])

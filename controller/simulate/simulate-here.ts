@@ -1,5 +1,6 @@
 /** Simulates a plan in this thread, and decides its outcome. Uses the same session as runs on real processes, but virtual time. */
 
+import { logErrorsOf, simulatedLines } from '../judge/log-errors.ts'
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
@@ -130,11 +131,13 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       result = { ...result, harness: [...result.harness, uncaught] }
       outcome = judge(plan, workload, withResponders(result), conditions)
     }
+    const logs = simulation.logs?.(startUs ?? 0)
     const notes = traffic?.notesOf(outcome).map(masked) ?? []
     return {
       ...result,
       outcome: {
         ...outcome,
+        ...logErrorsOf(simulatedLines(logs), result.evidence),
         notes: [...outcome.notes, ...notes, ...sharedFileNotes(simulation.sharedFile?.(), outcome)],
       },
       seconds: clock.monotonicUs() / 1e6,
@@ -143,7 +146,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       digest: hash?.digest('hex').slice(0, 16) ?? '',
       ...(branches && { branchFingerprint: branches.fingerprint() }),
       ...(traffic && { messages: traffic.messagesOf(outcome, result, startUs ?? 0) }),
-      ...(!isDiscarded && simulation.logs && { logs: simulation.logs(startUs ?? 0) }),
+      ...(!isDiscarded && logs && { logs }),
     }
   } finally {
     ignoreUncaught()

@@ -176,6 +176,17 @@ export interface CampaignRun {
   readonly tally?: Tally
   /** What the audit of messages did not check. Listed like `situations`. */
   readonly blindSpots?: readonly string[]
+  /** The hints of a valid run, and the patterns of the errors that it logged before any fault. Listed like `situations`. */
+  readonly hints?: readonly RunHint[]
+  readonly usualLogErrors?: readonly string[]
+}
+
+/** Something suspicious that did not fail its run. */
+export interface RunHint {
+  readonly name: string
+  /** Tells logged errors apart. */
+  readonly pattern?: string
+  readonly text: string
 }
 
 /** Whether a run is one of the campaign's seeds. */

@@ -1,11 +1,11 @@
 /** The report's section on the audits of traces and of messages: proven violations first, then hints. */
 import { ruleNamed } from '../../cluster/audit/rules.ts'
 import type { AuditResult, QuotedLine } from '../../cluster/system/system.ts'
-import type { Outcome } from '../store/outcome.ts'
-import { moment } from './figures.ts'
+import type { LogError, Outcome } from '../store/outcome.ts'
+import { moment, plural } from './figures.ts'
 import { type Html, html } from './html.ts'
 
-type Audited = AuditResult & Partial<Pick<Outcome, 'cause'>>
+type Audited = AuditResult & Partial<Pick<Outcome, 'cause' | 'logErrors'>>
 
 const inMemory =
   'If the store is meant to keep its state only in memory, add `audit: { durable: false }` to its definition.'
@@ -25,6 +25,11 @@ export function violationLines(audited: Audited): string[] {
 /** Each hint begins with an empty line. */
 export function hintLines(audited: Audited): string[] {
   return hints(audited).flatMap(linesOf)
+}
+
+/** `n2 at 3.120 s, 4 times in all: TypeError: …` */
+export function logErrorText({ count, node, text, timeUs }: LogError): string {
+  return `${node} at ${moment(timeUs)}${count > 1 ? `, ${plural(count, 'time')} in all` : ''}: ${text}`
 }
 
 export function auditPanel(audited: Audited): Html | undefined {
@@ -66,12 +71,15 @@ function guessText(guessed: Readonly<Record<string, string>>): string[] {
   ]
 }
 
-function hints({ readings = [] }: Audited): Entry[] {
-  return readings.map(({ sentence, lookAt, lines }) => ({
+function hints({ logErrors = [], readings = [] }: Audited): Entry[] {
+  const patterns = readings.map(({ sentence, lookAt, lines }) => ({
     sentence: `${lines.some(({ to }) => to !== undefined) ? 'Hint: ' : ''}${sentence}.`,
     lines,
     advice: [`Look at ${lookAt}`],
   }))
+  if (logErrors.length === 0) return patterns
+  const lines = logErrors.map((error) => ({ ...error, text: logErrorText(error) }))
+  return [...patterns, { sentence: 'Hint: no node logged these errors before the first fault.', lines, advice: [] }]
 }
 
 function linesOf({ sentence, lines, advice }: Entry): string[] {

@@ -1,4 +1,5 @@
 /** The pages of the campaigns: their list, and one page for each. */
+import { hintText } from '../summaries/hints.ts'
 import { existsSync, lstatSync, readdirSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { confirmationText, exampleText, seenText, statusText, symptomsText, titleOf } from '../findings/rows.ts'
@@ -111,6 +112,7 @@ function panels(campaign: Campaign, campaigns: string, root: string): Html {
 ${mistake && html`<pre>${mistake}</pre>`}
 ${notSimulated && html`<p>${notSimulatedText(notSimulated)}</p>`}
 ${blindSpotLines(summary?.blindSpots).map((line) => html`<p>${line}</p>`)}
+${summary?.hints?.map((row) => html`<p>Hint ${hintText(row)} (${linkTo(row.dir, row.id)})</p>`)}
 ${summary && html`<p class="hint">${originText(summary)}</p><p class="chips">${Object.values(summaryFiles).map((file) => html`<a href="/campaigns/${encodeURIComponent(name)}/${file}">${file}</a>`)}</p>`}
 ${
   findings.length === 0

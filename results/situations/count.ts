@@ -14,9 +14,22 @@ export const situationTitles = {
   'snapshot-installed': 'snapshots installed from another node',
   'unsynced-power-cut': 'power cuts with unsynced data',
   'crash-point': 'crash points hit',
+  'stale-candidate': 'elections with a stale log',
+  'log-truncated': 'logs truncated',
+  'late-reply': 'replies of an earlier term',
 } as const
 
 export type SituationName = keyof typeof situationTitles
+
+/** Only the messages of a Raft store show these. */
+export const raftSituations = ['stale-candidate', 'log-truncated', 'late-reply'] as const
+
+export type RaftSituation = (typeof raftSituations)[number]
+export type GeneralSituation = Exclude<SituationName, RaftSituation>
+
+export function isOfRaft(name: SituationName): name is RaftSituation {
+  return raftSituations.some((each) => each === name)
+}
 
 export const situationNames = Object.keys(situationTitles) as readonly SituationName[]
 
@@ -26,7 +39,7 @@ export interface Recording {
 }
 
 /** `lateUs` is how long after a change of a node's role its event may have been recorded. */
-export function countSituations({ events, history }: Recording, lateUs = 0): Record<SituationName, number> {
+export function countSituations({ events, history }: Recording, lateUs = 0): Record<GeneralSituation, number> {
   const groups = leadershipsByGroup(events)
   const reported = events.flatMap((event) => (event.type === 'trace' ? event.event.type : []))
   const deaths = events.filter((event) => event.type === 'node-dead')

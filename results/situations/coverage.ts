@@ -41,6 +41,8 @@ export interface Coverage {
   readonly real?: Pace
   readonly sim?: Pace
   readonly rows: readonly CoverageRow[]
+  /** The number of distinct disk steps, and those at which no node died. Absent if no run saw one. */
+  readonly diskSteps?: { readonly seen: number; readonly missed: readonly string[] }
 }
 
 /** If several offers have one name, the campaign draws it as soon as one of them says so. */
@@ -63,6 +65,12 @@ export function countOf({ kind, name, picks }: Offer, tally: Tally): Count {
 export function paceOf(tally: Tally, seconds: number): Pace {
   const faults = sumOf(Object.values(tally.faults)).effects
   return { faults, seconds, faultsPerMinute: seconds === 0 ? 0 : Math.round((faults / seconds) * 600) / 10 }
+}
+
+export function diskCoverage({ diskSteps }: Tally): Pick<Coverage, 'diskSteps'> {
+  if (diskSteps === undefined) return {}
+  const { hit, seen } = diskSteps
+  return { diskSteps: { seen: seen.length, missed: seen.filter((step) => !hit.includes(step)) } }
 }
 
 /** What the user has named, and never took effect. */

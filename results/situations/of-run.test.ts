@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest'
+import { diskCoverage } from './coverage.ts'
+import { tableRows } from './table.ts'
+import { emptyTally, withTally } from './tally.ts'
 import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
 import { reasonIn } from '../../cluster/system/runtime.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
@@ -74,4 +77,32 @@ test('a campaign gets the advice of the run that came closest, and no advice onc
   for (const order of [runs, runs.toReversed()])
     expect(rowOf('lagging-restart', ...order)).toMatch(/^never \| 0 of 3 \| No write was acknowledged/)
   expect(rowOf('lagging-restart', ...runs, { ...quiet(full), 'lagging-restart': 4 })).toBe('4 | 1 of 4 | ')
+})
+
+test('the checklist of a Raft store says what is missing, and how to get snapshots', () => {
+  const reached = { 'stale-candidate': 2, 'log-truncated': 1, 'late-reply': 0, 'snapshot-installed': 0 }
+  const run = situationsOf({
+    mode: 'real',
+    kind: supported(thirdPartySystem(bare)),
+    plan: { ...plan, system: { name: './store.yaml', nodes: 3, options: { compactAfter: 5000 } } },
+    outcome: { audited: { messages: 9, understood: 9, mapping: {}, uncheckedRules: [], reached } },
+    evidence: [],
+    events: [],
+    history: [],
+  })
+  const tally = withTally(
+    { ...emptyTally, diskSteps: { seen: ['sync', 'write'], hit: ['write'] } },
+    { ...emptyTally, diskSteps: { seen: ['rename', 'sync'], hit: ['sync'] } },
+  )
+  const coverage = { operations: 0, rows: [], ...diskCoverage(tally) }
+  const rows = tableRows({ situations: situationRows(withRun(noSituations, run)), coverage })
+  expect(rows.slice(1, 6).map(([, text]) => text)).toEqual([
+    '✕ snapshots installed from another node 0',
+    '✓ elections with a stale log 2',
+    '✓ logs truncated 1',
+    '✕ replies of an earlier term 0',
+    '✕ disk steps hit 2 of 3, but not `rename`',
+  ])
+  expect(rowOf('snapshot-installed', run)).toMatch(/No snapshot was sent.*vary: \{ options: \{ compactAfter: /)
+  expect(rowOf('log-truncated', quiet(full))).toMatch(/^cannot be observed/)
 })

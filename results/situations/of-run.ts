@@ -1,12 +1,13 @@
 /** The situations of one run. For each that it has not reached, names the change that would reach it. */
+import type { Outcome } from '../store/outcome.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import type { Report, SystemKind } from '../../cluster/system/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
-import { countSituations, type Recording, type SituationName, situationNames } from './count.ts'
+import { countSituations, type GeneralSituation, isOfRaft, type RaftSituation, type Recording, type SituationName, situationNames } from './count.ts'
 
 /** The number of times that a run has reached each situation, or why it has not. */
-export type RunSituations = Readonly<Record<SituationName, number | Miss>>
+export type RunSituations = Readonly<Partial<Record<SituationName, number | Miss>>>
 
 export interface Miss {
   readonly obstacle: (typeof obstacles)[number]
@@ -25,6 +26,7 @@ export interface RecordedRun extends Recording {
   readonly plan: Plan
   readonly kind: SystemKind
   readonly evidence: readonly FaultEvidence[]
+  readonly outcome?: Pick<Outcome, 'audited'> | undefined
 }
 
 /** Third-party systems are asked every 200 ms whether they lead. */
@@ -32,14 +34,33 @@ const pollUs = 250_000
 
 export function situationsOf(run: RecordedRun): RunSituations {
   const counts = countSituations(run, run.kind.isBlackBox ? pollUs : 0)
-  const entries = situationNames.map((name) => {
-    const unobserved = whyUnobserved(name, run)
-    if (unobserved === undefined) return [name, counts[name] || missOf(name, run)]
+  const { audited } = run.outcome ?? {}
+  // The built-in store has traces instead.
+  const isRaft = run.kind.protocol === 'raft' && (run.kind.isBlackBox || audited !== undefined)
+  const entries = situationNames.flatMap((name): [SituationName, number | Miss][] => {
+    if (isOfRaft(name)) return isRaft ? [[name, audited?.reached?.[name] || raftMiss(name, run)]] : []
+    const inMessages = name === 'snapshot-installed' ? audited?.reached?.[name] : undefined
+    const unobserved = inMessages === undefined ? whyUnobserved(name, run) : undefined
+    if (unobserved === undefined) return [[name, counts[name] || inMessages || missOf(name, run)]]
     const nodes = tooFewNodes(name, run)
     const advice = nodes === undefined ? unobserved : `${unobserved} ${nodes}`
-    return [name, { obstacle: nodes === undefined ? 'system' : 'nodes', advice, isUnobserved: true }]
+    return [[name, { obstacle: nodes === undefined ? 'system' : 'nodes', advice, isUnobserved: true }]]
   })
   return Object.fromEntries(entries)
+}
+
+/** The fault that leads to each situation most directly. */
+const raftFaults: Readonly<Record<RaftSituation, string>> = {
+  'stale-candidate': 'partition',
+  'log-truncated': 'partition:isolate-leader',
+  'late-reply': 'pause,weather',
+}
+
+function raftMiss(name: RaftSituation, run: RecordedRun): Miss {
+  if (run.outcome?.audited?.reached)
+    return { obstacle: 'chance', advice: `Use more runs, or \`${commandWith(raftFaults[name], run)}\`.` }
+  const advice = 'Only the audit of messages sees these, and it was off or understood too little.'
+  return { obstacle: 'system', advice, isUnobserved: true }
 }
 
 interface Needs {
@@ -48,7 +69,7 @@ interface Needs {
   readonly faults: readonly string[]
 }
 
-const needs: Readonly<Record<SituationName, Needs>> = {
+const needs: Readonly<Record<GeneralSituation, Needs>> = {
   'leader-change': { hasPeers: true, faults: ['kill:leader', 'partition:isolate-leader', 'pause:leader'] },
   'deposed-leader': { hasPeers: true, faults: ['pause:leader', 'partition:isolate-leader'] },
   'lagging-restart': { hasPeers: true, faults: ['kill:one'] },
@@ -61,7 +82,7 @@ const needs: Readonly<Record<SituationName, Needs>> = {
 type Lack = NonNullable<SystemKind['lacks']>[number]
 
 /** What a system must do for a run to reach a situation. */
-const abilities: Readonly<Partial<Record<SituationName, Lack>>> = {
+const abilities: Readonly<Partial<Record<GeneralSituation, Lack>>> = {
   'leader-change': 'failover',
   'deposed-leader': 'failover',
   'snapshot-taken': 'snapshots',
@@ -78,7 +99,7 @@ const lackTexts: Readonly<Record<Lack, string>> = {
 }
 
 /** The events that show a situation. A log that names only elections does not show when the old leader stepped down. */
-const shownBy: Readonly<Partial<Record<SituationName, readonly Report[]>>> = {
+const shownBy: Readonly<Partial<Record<GeneralSituation, readonly Report[]>>> = {
   'leader-change': ['leader-elected'],
   'deposed-leader': ['leader-elected', 'leader-deposed'],
   'snapshot-taken': ['snapshot-taken'],
@@ -86,7 +107,7 @@ const shownBy: Readonly<Partial<Record<SituationName, readonly Report[]>>> = {
 }
 
 /** Returns how to make the system report the situation; `undefined` if it does. */
-function whyUnobserved(name: SituationName, { kind, plan }: RecordedRun): string | undefined {
+function whyUnobserved(name: GeneralSituation, { kind, plan }: RecordedRun): string | undefined {
   if ((shownBy[name] ?? []).every((report) => kind.reports.includes(report))) return undefined
   const { reportingFields = [] } = kind
   const add = (field: string): string =>
@@ -100,12 +121,12 @@ function whyUnobserved(name: SituationName, { kind, plan }: RecordedRun): string
     : 'Only a definition that starts its nodes, and is not for Maelstrom, can have `logEvents`.'
 }
 
-function tooFewNodes(name: SituationName, { kind, plan }: RecordedRun): string | undefined {
+function tooFewNodes(name: GeneralSituation, { kind, plan }: RecordedRun): string | undefined {
   if (!needs[name].hasPeers || plan.system.nodes > 1) return undefined
   return kind.nodes.max === 1 ? 'The system has only one node.' : 'This needs several nodes. Use `--nodes 3`.'
 }
 
-function missOf(name: SituationName, run: RecordedRun): Miss {
+function missOf(name: GeneralSituation, run: RecordedRun): Miss {
   const { mode, plan, kind, evidence } = run
   const nodes = tooFewNodes(name, run)
   if (nodes !== undefined) return { obstacle: 'nodes', advice: nodes }
@@ -128,13 +149,14 @@ function missOf(name: SituationName, run: RecordedRun): Miss {
   return { obstacle: 'faults', advice: `${advice}.`, ...only }
 }
 
-function snapshotMiss(name: SituationName, { kind, plan: { system } }: RecordedRun): Miss {
+function snapshotMiss(name: GeneralSituation, { kind, outcome, plan: { system } }: RecordedRun): Miss {
   const isTaken = name === 'snapshot-taken'
   const { options: wanted, sentOnlyIf } = kind.frequentSnapshots ?? {}
   if (wanted === undefined) {
-    const change = isTaken ? 'take snapshots more often' : 'keep a shorter log, and use the fault kill'
-    const advice = `No line of the logs matched \`logEvents.${name}\`. Set an option in \`vary.options\` that makes the nodes ${change}.`
-    return { obstacle: 'system', advice }
+    if (!isTaken && outcome?.audited?.mapping.snapshot)
+      return { obstacle: 'chance', advice: 'Snapshots were sent, but no follower was seen to continue after one. Use more runs.' }
+    const seen = !isTaken && outcome?.audited?.reached ? 'No snapshot was sent' : `No line of the logs matched \`logEvents.${name}\``
+    return { obstacle: 'system', advice: `${seen}. ${thresholdAdvice(system.options)}` }
   }
   const flags = Object.entries(wanted).flatMap(([option, value]) =>
     system.options[option] === value ? [] : `--set ${option}=${value}`,
@@ -148,8 +170,17 @@ function snapshotMiss(name: SituationName, { kind, plan: { system } }: RecordedR
   }
 }
 
+/** Names the option that seems to be the threshold for snapshots. */
+function thresholdAdvice(options: Plan['system']['options']): string {
+  const option = Object.keys(options).find((name) => /snap|compact/i.test(name) && typeof options[name] === 'number')
+  const vary = `\`vary: { options: { ${option ?? 'snapshotEvery'}: [10, 100] } }\``
+  return option === undefined
+    ? `If the store takes snapshots, add its threshold to \`options\`, pass it in \`start\`, and lower it, as in ${vary}.`
+    : `Lower the threshold in the definition, as in ${vary}.`
+}
+
 /** Advice for a run that had the right kind of fault. */
-function harderFault(name: SituationName, fault: string, run: RecordedRun): string {
+function harderFault(name: GeneralSituation, fault: string, run: RecordedRun): string {
   if (name === 'crash-point') return 'No node passed its crash point during the fault. Use a longer `--fault-length`.'
   if (name === 'unsynced-power-cut') {
     const isUnsure = run.events.some((event) => event.type === 'node-dead' && event.spared !== undefined)

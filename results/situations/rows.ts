@@ -32,13 +32,14 @@ export const noSituations: SituationTotals = { runs: 0, byName: {} }
 /** Runs without situations, such as those of older versions, are left out. */
 export function withRun(totals: SituationTotals, run: RunSituations | undefined): SituationTotals {
   if (run === undefined) return totals
-  const entries = situationNames.map((name): [SituationName, Total] => {
+  const entries = situationNames.flatMap((name): [SituationName, Total][] => {
     const { times = 0, hits = 0, miss } = totals.byName[name] ?? {}
     const reached = run[name]
-    if (typeof reached === 'number') return [name, { times: times + reached, hits: hits + 1, miss }]
-    return [name, { times, hits, miss: miss === undefined || isCloser(reached, miss) ? reached : miss }]
+    if (reached === undefined) return []
+    if (typeof reached === 'number') return [[name, { times: times + reached, hits: hits + 1, miss }]]
+    return [[name, { times, hits, miss: miss === undefined || isCloser(reached, miss) ? reached : miss }]]
   })
-  return { runs: totals.runs + 1, byName: Object.fromEntries(entries) }
+  return { runs: totals.runs + 1, byName: { ...totals.byName, ...Object.fromEntries(entries) } }
 }
 
 function isCloser(one: Miss, other: Miss): boolean {

@@ -1,6 +1,6 @@
 /** The table of what a campaign has tested. The terminal, `summary.md` and the web interface show the same rows. */
 import { count } from '../report/figures.ts'
-import { situationTitles } from './count.ts'
+import { isOfRaft, situationTitles } from './count.ts'
 import { type Coverage, type CoverageRow, missingRows } from './coverage.ts'
 import type { SituationRow } from './rows.ts'
 
@@ -21,7 +21,12 @@ const beyondDefaults =
 /** What took effect comes first, in one row for each kind. The others follow, in one row for each reason. */
 export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
   const { rows = [] } = coverage ?? {}
-  const titled = situations.map((row) => ({ ...row, name: situationTitles[row.name] }))
+  const isRaft = situations.some(({ name }) => isOfRaft(name))
+  const titled = situations.map((row) => ({
+    ...row,
+    name: situationTitles[row.name],
+    isOnChecklist: isRaft && (isOfRaft(row.name) || row.name === 'snapshot-installed'),
+  }))
   const beyond = rows.filter(({ isBeyondDefaults }) => isBeyondDefaults)
   const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind)
   return [
@@ -29,7 +34,8 @@ export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
     ...reached('workloads', ofKind('workload')),
     ...reached('faults', ofKind('fault'), coverage && paceText(coverage)),
     ...reached('scenarios', ofKind('scenario')),
-    ...reached('situations', titled),
+    ...reached('situations', titled.filter(({ isOnChecklist }) => !isOnChecklist)),
+    ...checklist(titled.filter(({ isOnChecklist }) => isOnChecklist), coverage?.diskSteps),
     ...(beyond.length > 0 ? [[`beyond the defaults: ${namesOf(beyond)}`, beyondDefaults] as const] : []),
     ...byAdvice(
       'never',
@@ -66,6 +72,17 @@ interface Item {
 function reached(what: string, items: readonly Item[], more = ''): TableRow[] {
   const counts = items.flatMap(({ name, times = 0 }) => (times === 0 ? [] : `${name} ${count(times)}`))
   return counts.length === 0 ? [] : [[what, `${counts.join(', ')}${more}`]]
+}
+
+/** The hard cases of a Raft store, and the disk steps of any store, each in its own row. */
+function checklist(items: readonly Item[], steps: Coverage['diskSteps']): TableRow[] {
+  const lines = items.map(({ name, times }) => (times === undefined ? `? ${name}` : `${times > 0 ? '✓' : '✕'} ${name} ${count(times)}`))
+  if (steps) {
+    const { seen, missed } = steps
+    const example = missed.length > 0 ? `, but not \`${missed[0]}\`` : ''
+    lines.push(`${missed.length > 0 ? '✕' : '✓'} disk steps hit ${seen - missed.length} of ${seen}${example}`)
+  } else if (lines.length > 0) lines.push('✕ disk steps hit 0, which needs the fault disk-step')
+  return lines.map((line, at) => [at === 0 ? 'checklist' : '', line])
 }
 
 function paceText({ real, sim }: Coverage): string {

@@ -11,6 +11,7 @@ export interface Tally {
   /** By `NAME:TARGET`. */
   readonly faults: Counts
   readonly scenarios: Counts
+  readonly diskSteps?: FaultEvidence['diskSteps']
 }
 
 type Counts = Readonly<Record<string, Count>>
@@ -42,6 +43,7 @@ export function tallyOf(run: CountedRun): Tally {
     workloads: { [run.plan.workload.name]: oneTry(hasTested, cause) },
     faults: sumByName(run.evidence.map((each) => faultCount(each, run))),
     scenarios: sumByName(scenarioCounts(run)),
+    ...allDiskSteps(run.evidence),
   }
 }
 
@@ -55,6 +57,7 @@ export function withTally(sum: Tally, run: Tally = emptyTally): Tally {
     workloads: both('workloads'),
     faults: both('faults'),
     scenarios: both('scenarios'),
+    ...allDiskSteps([sum, run]),
   }
 }
 
@@ -66,6 +69,12 @@ export function sumOf(counts: readonly Count[]): Count {
     ...(why !== undefined && { why }),
     ...(counts.some(({ isNeedless }) => isNeedless) && { isNeedless: true }),
   }
+}
+
+function allDiskSteps(parts: readonly Pick<Tally, 'diskSteps'>[]): Pick<Tally, 'diskSteps'> {
+  const union = (list: 'seen' | 'hit') => [...new Set(parts.flatMap(({ diskSteps }) => diskSteps?.[list] ?? []))].sort()
+  const seen = union('seen')
+  return seen.length === 0 ? {} : { diskSteps: { seen, hit: union('hit') } }
 }
 
 type Named = readonly [name: string, count: Count]

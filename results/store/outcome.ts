@@ -3,7 +3,7 @@
 import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
 import type { ReachedCounts } from '../../cluster/audit/messages/reached.ts'
-import type { AuditResult, MessageCounts, NodeStatus } from '../../cluster/system/system.ts'
+import type { AuditResult, MessageCounts, NodeStatus, QuotedLine } from '../../cluster/system/system.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import type { ReproducerFacts } from './experiments.ts'
 import { isFields } from './fields.ts'
@@ -153,6 +153,13 @@ export type Warning =
       readonly elected?: string
     }
 
+/** The first line of one kind of error in the logs of the nodes. */
+export interface LogError extends QuotedLine {
+  /** The line without its numbers, which is the same in other runs. */
+  readonly pattern: string
+  readonly count: number
+}
+
 export interface Outcome extends AuditResult {
   readonly outcome: OutcomeName
   /** A more exact title than that of its outcome. An anomaly has its own. Reports get the title from `headlineOf`. */
@@ -167,6 +174,9 @@ export interface Outcome extends AuditResult {
   readonly setupError?: SetupError
   /** Only a `valid` outcome can have them. */
   readonly warnings?: readonly Warning[]
+  /** The rarest errors that the nodes logged only after the first fault, and the patterns of those before it. */
+  readonly logErrors?: readonly LogError[]
+  readonly usualLogErrors?: readonly string[]
   /** The run ended early, so its history may lack the final reads. */
   readonly isInterrupted?: boolean
   /** The response or event that `why` is about. If a value was lost, that happened in `period`. */

@@ -1,5 +1,6 @@
 /** Writes the summaries of a campaign: `summary.json`, `junit.xml` and `summary.md`. */
 
+import { type HintRow, hintsHeading, hintText } from './hints.ts'
 import { lstatSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, sep } from 'node:path'
 import type { CampaignRun } from '../findings/finding.ts'
@@ -75,6 +76,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly coverage?: Coverage
   /** What the audit of messages did not check. Absent if there is nothing to say. */
   readonly blindSpots?: readonly BlindSpotRow[]
+  /** What the valid runs showed without failing. Absent if there is nothing to say. */
+  readonly hints?: readonly HintRow[]
   readonly runs: readonly CampaignRun[]
   /** Number of further `valid` runs that are not listed in `runs`. */
   readonly onlyCounted?: number
@@ -125,6 +128,7 @@ export function writeCampaignSummaries(dir: string, facts: CampaignFacts): Campa
   const summary = campaignSummary({
     ...facts,
     findings: findings.map((row) => relativeTo(dir, row)),
+    ...(facts.hints && { hints: facts.hints.map((row) => relativeTo(dir, row)) }),
     runs: facts.runs.map((run) => relativeTo(dir, run)),
   })
   writeAtomically(dir, summaryFiles.json, `${JSON.stringify(summary, undefined, 2)}\n`)
@@ -258,6 +262,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...nextCommands(findings, root, artifacts),
     ...(tested.length === 0 ? [] : ['', ...table(tableHeads, tested)]),
     ...blindSpotLines(summary.blindSpots).flatMap((line) => ['', blindSpotMarkdown(line)]),
+    ...(summary.hints ? ['', ...table([hintsHeading, 'example'], summary.hints.map((row) => hintCells(row, artifacts)))] : []),
     ...weak.flatMap(([noun, ofKind]) =>
       ofKind
         .slice(0, 1)
@@ -303,6 +308,12 @@ export function issueCommand(signature: string, root: string): string {
 function rootOf(findings: readonly FindingRow[]): string | undefined {
   const dir = findings.find((row) => row.dir !== undefined)?.dir
   return dir === undefined ? undefined : dirname(dir)
+}
+
+function hintCells(row: HintRow, artifacts?: string): string[] {
+  const { dir, id } = row
+  const example = dir && `[${escapeMarkdown(basename(dir))}](${artifacts ?? linkTarget(`${dir}/${files.page}`)})`
+  return [escapeMarkdown(hintText(row)), example ?? escapeMarkdown(id)]
 }
 
 function findingCells(row: FindingRow, artifacts?: string): string[] {

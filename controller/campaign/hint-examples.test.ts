@@ -1,0 +1,33 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { readSmallFiles } from '../../results/store/load.ts'
+import { HintTally } from '../../results/summaries/hints.ts'
+import { simulate } from '../batch/finished-run.ts'
+import { simulatedRuns } from '../batch/planned-runs.ts'
+import { HintExamples } from './hint-examples.ts'
+
+test('each hint keeps the run with its lowest seed, unless it is an error of a healthy cluster', { tags: ['slow'] }, async () => {
+  const root = mkdtempSync(join(tmpdir(), 'faultline-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const planned = simulatedRuns({ isVaried: false, faults: [], durationMs: 300, seed: '9' }, 3)
+  const lag = { name: 'commit-lags', text: 'n1 lags.' }
+  const shown = [
+    { hints: [lag], usualLogErrors: ['ERROR #'] },
+    { hints: [lag] },
+    { hints: [{ name: 'logged-error', pattern: 'ERROR #', text: 'ERROR 1' }] },
+  ]
+  const tally = new HintTally()
+  const examples = new HintExamples(tally, root)
+  for (const at of [2, 1, 0]) {
+    const finished = await simulate(planned.at(at))
+    const run = { ...finished.run, ...shown[at] }
+    tally.add(run)
+    examples.add({ ...finished, run })
+  }
+  await examples.store(new AbortController().signal)
+  expect(tally.rows()).toMatchObject([{ ...lag, runs: 2 }])
+  expect(readSmallFiles(tally.rows()[0]?.dir ?? '').plan.seed).toBe('9')
+  expect(readdirSync(root).filter((name) => /^\d/.test(name))).toHaveLength(1)
+})

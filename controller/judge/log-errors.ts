@@ -1,0 +1,66 @@
+/** Finds the errors in the logs of the nodes, and tells those that began with the faults from those of a healthy cluster. */
+import { stripVTControlCharacters } from 'node:util'
+import { readable } from '../../cluster/processes/program-output.ts'
+import type { QuotedLine } from '../../cluster/system/system.ts'
+import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { virtualStamp } from '../../results/report/log-clock.ts'
+import type { LogError, Outcome } from '../../results/store/outcome.ts'
+
+/** A level or the name of an exception, but no part of a name such as `on-error`, and no field such as `error=`. */
+const errorMark = /(?<![\w./-])(\w*(error|exception)|fatal|panic(ked)?|critical|severe|assertion)(?![\w/=-]|\.\w|":)/i
+const lowLevel = /^.{0,60}?\b(trace|debug|info|warn(ing)?)\b/i
+/** These errors only report the fault itself. */
+const ofFaults =
+  /\bE(CONN\w+|PIPE|TIMEDOUT|\w+UNREACH|IO|NOSPC|OF)\b|connection (refused|reset|closed)|broken pipe|hang up|fetch failed|\btimed? ?out|deadline|unreachable|unavailable|AbortError|was aborted|no space left|input\/output/i
+/** The tester's own lines, and the frames of a stack trace. */
+const noMessage = /^(\$ |faultline: |\s+at )/
+const maxLength = 300
+const maxPatterns = 200
+const maxShown = 5
+
+export function logErrorsOf(
+  lines: Iterable<QuotedLine>,
+  evidence: readonly Pick<FaultEvidence, 'beganUs'>[],
+): Pick<Outcome, 'logErrors' | 'usualLogErrors'> {
+  const firstFaultUs = Math.min(...evidence.map(({ beganUs = Infinity }) => beganUs))
+  const errors = new Map<string, LogError>()
+  for (const line of lines) {
+    const text = errorIn(line.text)
+    if (text === undefined) continue
+    const pattern = patternOf(text)
+    const known = errors.get(pattern)
+    if (known === undefined && errors.size >= maxPatterns) continue
+    const first = known && known.timeUs <= line.timeUs ? known : { ...line, text, pattern }
+    errors.set(pattern, { ...first, count: (known?.count ?? 0) + 1 })
+  }
+  const usual = [...errors.values()].flatMap(({ pattern, timeUs }) => (timeUs < firstFaultUs ? pattern : []))
+  const rarest = [...errors.values()].filter(({ timeUs }) => timeUs >= firstFaultUs).sort((a, b) => a.count - b.count)
+  return {
+    ...(rarest.length > 0 && { logErrors: rarest.slice(0, maxShown) }),
+    ...(usual.length > 0 && { usualLogErrors: usual }),
+  }
+}
+
+/** The lines of the logs of a simulation, with their times. */
+export function* simulatedLines(logs: Readonly<Record<string, string>> = {}): Generator<QuotedLine> {
+  for (const [node, log] of Object.entries(logs))
+    for (const line of log.split('\n')) {
+      const stamp = virtualStamp(line)
+      if (stamp) yield { node, timeUs: stamp.timeUs, text: line.slice(stamp.end + 1) }
+    }
+}
+
+function errorIn(line: string): string | undefined {
+  const text = line.includes('\u001b') ? stripVTControlCharacters(line) : line
+  const at = text.slice(0, maxLength).search(errorMark)
+  if (at < 0 || lowLevel.test(text.slice(0, at)) || noMessage.test(text) || ofFaults.test(text)) return undefined
+  return readable(text.trim(), maxLength)
+}
+
+/** Times, ids, indexes and paths differ between the occurrences of one error. */
+function patternOf(text: string): string {
+  return text
+    .replace(/[\w./-]+/g, (word) => (/[\d/]/.test(word) ? '#' : word))
+    .replace(/#(\W*#)+/g, '#')
+    .slice(0, 120)
+}

@@ -1,0 +1,45 @@
+/** Dates the lines of log files by the sizes that the files had during the run, so the logs need no timestamps. */
+import { existsSync, statSync } from 'node:fs'
+import { fileLines } from '../../cluster/base/file-pieces.ts'
+import type { NodeId, QuotedLine, System } from '../../cluster/system/system.ts'
+import { longestLogLine } from '../../results/report/logs.ts'
+
+const sampleEveryUs = 100_000
+
+export class LogGrowth {
+  readonly #system: Pick<System, 'logs'>
+  readonly #sizes = new Map<NodeId, { readonly timeUs: number; readonly bytes: number }[]>()
+  #sampledUs = Number.NEGATIVE_INFINITY
+
+  constructor(system: Pick<System, 'logs'>) {
+    this.#system = system
+  }
+
+  sample(timeUs: number): void {
+    if (timeUs - this.#sampledUs < sampleEveryUs) return
+    this.#sampledUs = timeUs
+    for (const [node, path] of Object.entries(this.#system.logs())) {
+      const sizes = this.#sizes.get(node) ?? []
+      const bytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0
+      if (bytes !== sizes.at(-1)?.bytes) sizes.push({ timeUs, bytes })
+      this.#sizes.set(node, sizes)
+    }
+  }
+
+  /** Each line has the time of the first sample that included it. The lines of the shutdown come after the last sample. */
+  *lines(): Generator<QuotedLine> {
+    for (const [node, path] of Object.entries(this.#system.logs())) {
+      const sizes = this.#sizes.get(node) ?? []
+      // The sizes say nothing about a file that was cut to its limit.
+      if (!existsSync(path) || sizes.some(({ bytes }, at) => bytes < (sizes[at - 1]?.bytes ?? 0))) continue
+      let [offset, at] = [0, 0]
+      for (const text of fileLines(path, longestLogLine)) {
+        while ((sizes[at]?.bytes ?? Infinity) <= offset) at++
+        const sample = sizes[at]
+        if (sample === undefined) break
+        yield { node, timeUs: sample.timeUs, text }
+        offset += Buffer.byteLength(text) + 1
+      }
+    }
+  }
+}
