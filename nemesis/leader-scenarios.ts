@@ -1,5 +1,6 @@
 /** Scenarios about when a leader must give way, and when it must stay. They need no messages. */
 import { writeAtSuccessor } from './late-scenarios.ts'
+import type { Label } from './scenario.ts'
 import type { Scenario } from './script.ts'
 
 export const leaderScenarios: Readonly<Record<string, Scenario>> = {
@@ -36,6 +37,22 @@ export const leaderScenarios: Readonly<Record<string, Scenario>> = {
         s.hit('partition', old, s.choose('follower', s.nodes, [old, kept]))
       }
       // The rule of progress judges only long periods.
+      s.wait(11, 11, 9000)
+    },
+  },
+
+  /** As many leaders in a row as the cluster can spare are isolated, and stay away for long. */
+  exile: {
+    needs: ['partition:isolate-leader'],
+    keepsLinks: true,
+    write(s) {
+      const gone: Label[] = []
+      do {
+        if (gone.length > 0) s.failover([...gone])
+        const leader = s.choose('leader', 1, [...gone])
+        s.hit('partition', leader)
+        gone.push(leader)
+      } while (gone.length < s.minority)
       s.wait(11, 11, 9000)
     },
   },

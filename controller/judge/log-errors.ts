@@ -7,7 +7,7 @@ import { virtualStamp } from '../../results/report/log-clock.ts'
 import type { LogError, Outcome } from '../../results/store/outcome.ts'
 
 /** A level or the name of an exception, but no part of a name such as `on-error`, and no field such as `error=`. */
-const errorMark = /(?<![\w./-])(\w*(error|exception)|fatal|panic(ked)?|critical|severe|assertion)(?![\w/=-]|\.\w|":)/i
+const errorMark = /(?<![\w/-])(\w*(error|exception)|fatal|panic(ked)?|critical|severe|assertion)(?![\w/=-]|\.\w|":)/i
 const lowLevel = /^.{0,60}?\b(trace|debug|info|warn(ing)?)\b/i
 /** These errors only report the fault itself. */
 const ofFaults =

@@ -22,7 +22,7 @@ export const staleLeaders = { ...withHolds, scenarios: ['late-ack', 'rewind'] }
 export const elections = { ...withHolds, scenarios: ['second-term', 'after-vote'] }
 
 export const progress = {
-  scenarios: ['holdout', 'returnee'],
+  scenarios: ['holdout', 'returnee', 'exile'],
   applies: ({ subject }: Ranges): boolean => subject.kind.protocol === 'raft',
   amend: withShortBreaks,
 }

@@ -8,7 +8,7 @@ import type { WireMessage } from '../wire.ts'
 import { FieldFinder, type Fields, type Path, type Rivals } from './fields.ts'
 import { contradicts, hasFlag, isReplyBy, mayMatter, requestKind, topicOf } from './kinds.ts'
 import { type Label, Labels, type Topic } from './labels.ts'
-import { rolesOfKind } from './roles.ts'
+import { Roles, rolesOfKind } from './roles.ts'
 
 export interface RaftMessage {
   readonly wire: WireMessage
@@ -67,6 +67,7 @@ const replyKinds = {
   heartbeat: 'heartbeat-reply',
 } as const
 const noTerms: readonly number[] = []
+const usualRoles = new Roles()
 const maxUnread = 16
 
 export class RaftReader {
@@ -108,7 +109,7 @@ export class RaftReader {
   summary(): KindSummary[] {
     const { entryTermName } = this.#finder
     return [...this.#seen].map(([kind, { count, example, paths, unread }]) => {
-      const found = [...paths].flatMap(({ role, text }) => (role === undefined ? [] : [[role, text]]))
+      const found = [...paths].flatMap((path) => (path.role === undefined ? [] : [[roleIn(kind, path), path.text]]))
       const ofEntries = kind === 'append' && entryTermName !== undefined && { entryTerm: entryTermName }
       return { kind, count, example, unread, fields: { ...Object.fromEntries(found), ...ofEntries } }
     })
@@ -143,6 +144,11 @@ export class RaftReader {
       }
     }
     this.#noteRivals(kind, fields)
+    if (topic === 'vote')
+      for (const path of this.#finder.found) {
+        if (roleIn(kind, path) === 'lastIndex') fields.lastIndex ??= fields.snapshotIndex
+        if (roleIn(kind, path) === 'lastTerm') fields.lastTerm ??= fields.snapshotTerm
+      }
     return {
       wire,
       kind,
@@ -217,6 +223,12 @@ export class RaftReader {
       if (seen.count <= 1_000 && seen.unread.size < maxUnread) seen.unread.set(path, value)
     if (isOpaque || seen.paths.size > pathsBefore) seen.example = wire
   }
+}
+
+/** hashicorp/raft has `LastLogIndex` in snapshots and in vote requests. Naming it for the first leaves it to the second too. */
+function roleIn(kind: MessageKind, { names, role }: Path): FieldRole | undefined {
+  const isShared = (kind === 'vote' || kind === 'pre-vote') && role?.startsWith('snapshot')
+  return (isShared ? usualRoles.of(names)?.role : undefined) ?? role
 }
 
 function kindOf(topic: Topic, label: Label, fields: Fields, request: RaftMessage | undefined): MessageKind {
