@@ -147,6 +147,8 @@ export interface FaultEvidence {
   readonly effect?: string
   /** What a power cut removed from the files of its nodes. Absent if the runtime does not count that. */
   readonly loss?: PowerCutLoss
+  /** The distinct steps of disk work that `disk-step` has seen, and those at which a node died. */
+  readonly diskSteps?: { readonly seen: readonly string[]; readonly hit: readonly string[] }
   /** What shows that the fault did not happen, although its commands succeeded. */
   readonly refuted?: string
   /** Why it is not known whether the fault happened: its commands showed no effect, or an attempt of its code failed. */

@@ -1,6 +1,5 @@
 /** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
 
-import { hintsOf } from '../../results/summaries/hints.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
@@ -9,6 +8,7 @@ import { situationsOf } from '../../results/situations/of-run.ts'
 import { tallyOf } from '../../results/situations/tally.ts'
 import { DamagedRunError, readRun } from '../../results/store/load.ts'
 import { isFailure, type Outcome } from '../../results/store/outcome.ts'
+import { hintsOf } from '../../results/summaries/hints.ts'
 import { systemNamed } from '../plan/parts.ts'
 import { numberOf } from '../plan/seed.ts'
 import type { SessionResult } from '../session/result.ts'

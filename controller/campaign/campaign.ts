@@ -3,8 +3,6 @@
  * between its runs and the work on their findings, which `work/queue.ts` orders.
  */
 
-import { type HintRow, hintsHeading, hintText } from '../../results/summaries/hints.ts'
-import { HintExamples } from './hint-examples.ts'
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import pc from 'picocolors'
@@ -20,6 +18,7 @@ import { removeRun } from '../../results/store/list/prune.ts'
 import { readRow } from '../../results/store/list/run-list.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
 import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
+import { type HintRow, hintsHeading, hintText } from '../../results/summaries/hints.ts'
 import { type CampaignSummary, type Canary, notSimulatedText } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
 import { doRuns, type RunsOptions } from '../batch/do-runs.ts'
@@ -30,6 +29,7 @@ import { NotSimulated } from '../plan/parts.ts'
 import { isIsolated } from '../simulate/simulate.ts'
 import { annotate, showProgress, wrapped } from '../terminal/display.ts'
 import { ResponseTests } from './first-anomaly.ts'
+import { HintExamples } from './hint-examples.ts'
 import { CampaignResults, type ResultsOptions } from './results.ts'
 import { Budget } from './work/budget.ts'
 import { CampaignFindings } from './work/campaign-findings.ts'
@@ -296,7 +296,8 @@ function printTested(tested: Tested): void {
 
 function printHints(rows: readonly HintRow[]): void {
   if (rows.length > 0) console.log(pc.yellow(hintsHeading))
-  for (const row of rows) console.log(`${wrapped(`  ${visible(hintText(row))}`)}\n    ${row.dir ?? row.repeat ?? row.id}`)
+  for (const row of rows)
+    console.log(`${wrapped(`  ${visible(hintText(row))}`)}\n    ${row.dir ?? row.repeat ?? row.id}`)
 }
 
 /** The open findings come last. Of the others, one line each is enough. */

@@ -8,7 +8,9 @@ import { simulate } from '../batch/finished-run.ts'
 import { simulatedRuns } from '../batch/planned-runs.ts'
 import { HintExamples } from './hint-examples.ts'
 
-test('each hint keeps the run with its lowest seed, unless it is an error of a healthy cluster', { tags: ['slow'] }, async () => {
+test('each hint keeps the run with its lowest seed, unless it is an error of a healthy cluster', {
+  tags: ['slow'],
+}, async () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   const planned = simulatedRuns({ isVaried: false, faults: [], durationMs: 300, seed: '9' }, 3)

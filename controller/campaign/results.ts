@@ -1,6 +1,5 @@
 /** Collects the results of a campaign, simulated and real: its findings, its exit code and its summary. */
 
-import { HintTally } from '../../results/summaries/hints.ts'
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import type { Mode } from '../../cluster/system/runtime.ts'
@@ -16,6 +15,7 @@ import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
 import { versionText } from '../../results/store/run.ts'
 import { BlindSpotTally } from '../../results/summaries/blind-spots.ts'
+import { HintTally } from '../../results/summaries/hints.ts'
 import {
   type CampaignFacts,
   type CampaignOrigin,

@@ -1,4 +1,5 @@
 /** The emphases on rare events, late messages and leadership. Those that hold messages need a Raft store. */
+import type { Random } from '../../cluster/base/random.ts'
 import { hold } from '../../nemesis/hold-fault.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import type { Ranges } from './ranges.ts'
@@ -24,7 +25,15 @@ export const elections = { ...withHolds, scenarios: ['second-term', 'after-vote'
 export const progress = {
   scenarios: ['holdout', 'returnee', 'exile'],
   applies: ({ subject }: Ranges): boolean => subject.kind.protocol === 'raft',
-  amend: withShortBreaks,
+  // A smaller cluster has no room for a second failover, or for a leader that keeps a follower.
+  narrow: ({ nodes }: Ranges): Partial<Ranges> => (nodes.includes(5) ? { nodes: [5] } : {}),
+  /** A stall soon after another fault proves nothing, so the run begins with one of the long scenarios. */
+  amend(plan: Plan, { random }: { readonly random: Random }): Plan {
+    if (plan.scenarios === undefined) return plan
+    const order = random.chance(0.75) ? progress.scenarios : progress.scenarios.toReversed()
+    const list = order.flatMap((name) => plan.scenarios?.list.find((each) => each.name === name) ?? [])
+    return withShortBreaks({ ...plan, scenarios: { ...plan.scenarios, list } })
+  },
 }
 
 /** These scenarios send the writes that they need, so they wait for only a few before they begin. */

@@ -48,7 +48,12 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     ...fileNotes,
   ]
   const shown = withRawResponses(judgement, result.responses)
-  return maskedOutcome({ ...shown, ...recording.logged, notes, ...(clientsBeganAt === undefined ? {} : { clientsBeganAt }) })
+  return maskedOutcome({
+    ...shown,
+    ...recording.logged,
+    notes,
+    ...(clientsBeganAt === undefined ? {} : { clientsBeganAt }),
+  })
 }
 
 /** Some settings allow what a run calls an anomaly, such as reads that one node answers alone. */

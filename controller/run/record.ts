@@ -1,17 +1,18 @@
 /** Runs the session of a real run, and writes its history and its events to disk as they happen. */
-import { logErrorsOf } from '../judge/log-errors.ts'
-import { LogGrowth } from './log-growth.ts'
+
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { type LineFile, reasonOf, StoreError } from '../../results/store/disk.ts'
+import { logErrorsOf } from '../judge/log-errors.ts'
 import { withStoreErrors } from '../judge/reasons.ts'
 import type { SessionResult } from '../session/result.ts'
 import { Session } from '../session/session.ts'
 import { createHistory, type RunDirectory } from './directory.ts'
 import { type HistorySize, historyLimits, limitHeapGrowth, limitReached, monitoredLimits } from './history-limits.ts'
+import { LogGrowth } from './log-growth.ts'
 import type { PreparedRun, RunOptions } from './prepare.ts'
 
 export interface Recording {

@@ -1,6 +1,5 @@
 /** Simulates a plan in this thread, and decides its outcome. Uses the same session as runs on real processes, but virtual time. */
 
-import { logErrorsOf, simulatedLines } from '../judge/log-errors.ts'
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
@@ -10,6 +9,7 @@ import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
 import { type Plan, setupOf } from '../../nemesis/plan.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { judge } from '../judge/judge.ts'
+import { logErrorsOf, simulatedLines } from '../judge/log-errors.ts'
 import { withResponders } from '../judge/responses.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 import { partsOf, runtimeOf } from '../plan/parts.ts'

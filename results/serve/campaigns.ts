@@ -1,5 +1,5 @@
 /** The pages of the campaigns: their list, and one page for each. */
-import { hintText } from '../summaries/hints.ts'
+
 import { existsSync, lstatSync, readdirSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { confirmationText, exampleText, seenText, statusText, symptomsText, titleOf } from '../findings/rows.ts'
@@ -8,6 +8,7 @@ import { type Html, html, type Part } from '../report/html.ts'
 import { missingText, type Tested, tableHeads, tableRows } from '../situations/table.ts'
 import { isLocked } from '../store/disk.ts'
 import { blindSpotLines } from '../summaries/blind-spots.ts'
+import { hintText } from '../summaries/hints.ts'
 import { type CampaignSummary, notSimulatedText, originText, readCampaign, timeText } from '../summaries/of-campaign.ts'
 import { summaryFiles } from '../summaries/of-run.ts'
 import { badge, framed, runLink, tableOf } from './frame.ts'

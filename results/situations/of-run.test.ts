@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest'
-import { diskCoverage } from './coverage.ts'
-import { tableRows } from './table.ts'
-import { emptyTally, withTally } from './tally.ts'
 import { thirdPartySystem } from '../../cluster/runtimes/third-party/system.ts'
 import { reasonIn } from '../../cluster/system/runtime.ts'
 import type { SystemKind } from '../../cluster/system/system-kind.ts'
 import { systems } from '../../cluster/systems/index.ts'
 import { illegalRun } from '../store/examples.fixture.ts'
 import type { SituationName } from './count.ts'
+import { diskCoverage } from './coverage.ts'
 import { type RunSituations, situationsOf } from './of-run.ts'
 import { noSituations, situationRows, withRun } from './rows.ts'
+import { tableRows } from './table.ts'
+import { emptyTally, withTally } from './tally.ts'
 
 const { definition: etcd } = systems.etcd
 const { plan } = illegalRun()

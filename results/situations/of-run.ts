@@ -1,10 +1,19 @@
 /** The situations of one run. For each that it has not reached, names the change that would reach it. */
-import type { Outcome } from '../store/outcome.ts'
+
 import type { Mode } from '../../cluster/system/runtime.ts'
 import type { Report, SystemKind } from '../../cluster/system/system-kind.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
-import { countSituations, type GeneralSituation, isOfRaft, type RaftSituation, type Recording, type SituationName, situationNames } from './count.ts'
+import type { Outcome } from '../store/outcome.ts'
+import {
+  countSituations,
+  type GeneralSituation,
+  isOfRaft,
+  type RaftSituation,
+  type Recording,
+  type SituationName,
+  situationNames,
+} from './count.ts'
 
 /** The number of times that a run has reached each situation, or why it has not. */
 export type RunSituations = Readonly<Partial<Record<SituationName, number | Miss>>>
@@ -154,8 +163,14 @@ function snapshotMiss(name: GeneralSituation, { kind, outcome, plan: { system } 
   const { options: wanted, sentOnlyIf } = kind.frequentSnapshots ?? {}
   if (wanted === undefined) {
     if (!isTaken && outcome?.audited?.mapping.snapshot)
-      return { obstacle: 'chance', advice: 'Snapshots were sent, but no follower was seen to continue after one. Use more runs.' }
-    const seen = !isTaken && outcome?.audited?.reached ? 'No snapshot was sent' : `No line of the logs matched \`logEvents.${name}\``
+      return {
+        obstacle: 'chance',
+        advice: 'Snapshots were sent, but no follower was seen to continue after one. Use more runs.',
+      }
+    const seen =
+      !isTaken && outcome?.audited?.reached
+        ? 'No snapshot was sent'
+        : `No line of the logs matched \`logEvents.${name}\``
     return { obstacle: 'system', advice: `${seen}. ${thresholdAdvice(system.options)}` }
   }
   const flags = Object.entries(wanted).flatMap(([option, value]) =>

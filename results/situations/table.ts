@@ -34,8 +34,14 @@ export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
     ...reached('workloads', ofKind('workload')),
     ...reached('faults', ofKind('fault'), coverage && paceText(coverage)),
     ...reached('scenarios', ofKind('scenario')),
-    ...reached('situations', titled.filter(({ isOnChecklist }) => !isOnChecklist)),
-    ...checklist(titled.filter(({ isOnChecklist }) => isOnChecklist), coverage?.diskSteps),
+    ...reached(
+      'situations',
+      titled.filter(({ isOnChecklist }) => !isOnChecklist),
+    ),
+    ...checklist(
+      titled.filter(({ isOnChecklist }) => isOnChecklist),
+      coverage?.diskSteps,
+    ),
     ...(beyond.length > 0 ? [[`beyond the defaults: ${namesOf(beyond)}`, beyondDefaults] as const] : []),
     ...byAdvice(
       'never',
@@ -76,7 +82,9 @@ function reached(what: string, items: readonly Item[], more = ''): TableRow[] {
 
 /** The hard cases of a Raft store, and the disk steps of any store, each in its own row. */
 function checklist(items: readonly Item[], steps: Coverage['diskSteps']): TableRow[] {
-  const lines = items.map(({ name, times }) => (times === undefined ? `? ${name}` : `${times > 0 ? '✓' : '✕'} ${name} ${count(times)}`))
+  const lines = items.map(({ name, times }) =>
+    times === undefined ? `? ${name}` : `${times > 0 ? '✓' : '✕'} ${name} ${count(times)}`,
+  )
   if (steps) {
     const { seen, missed } = steps
     const example = missed.length > 0 ? `, but not \`${missed[0]}\`` : ''

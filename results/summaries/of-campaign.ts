@@ -1,6 +1,5 @@
 /** Writes the summaries of a campaign: `summary.json`, `junit.xml` and `summary.md`. */
 
-import { type HintRow, hintsHeading, hintText } from './hints.ts'
 import { lstatSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, sep } from 'node:path'
 import type { CampaignRun } from '../findings/finding.ts'
@@ -27,6 +26,7 @@ import { type OutcomeName, outcomes } from '../store/outcome.ts'
 import { files } from '../store/run.ts'
 import { defaultRoot, writeAtomically } from '../store/store.ts'
 import { type BlindSpotRow, blindSpotLines, blindSpotMarkdown } from './blind-spots.ts'
+import { type HintRow, hintsHeading, hintText } from './hints.ts'
 import { type Case, junitXml, resultOf } from './junit.ts'
 import { escapeAroundCode, escapeMarkdown, linkTarget, table } from './markdown.ts'
 import { summaryFiles } from './of-run.ts'
@@ -262,7 +262,15 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...nextCommands(findings, root, artifacts),
     ...(tested.length === 0 ? [] : ['', ...table(tableHeads, tested)]),
     ...blindSpotLines(summary.blindSpots).flatMap((line) => ['', blindSpotMarkdown(line)]),
-    ...(summary.hints ? ['', ...table([hintsHeading, 'example'], summary.hints.map((row) => hintCells(row, artifacts)))] : []),
+    ...(summary.hints
+      ? [
+          '',
+          ...table(
+            [hintsHeading, 'example'],
+            summary.hints.map((row) => hintCells(row, artifacts)),
+          ),
+        ]
+      : []),
     ...weak.flatMap(([noun, ofKind]) =>
       ofKind
         .slice(0, 1)

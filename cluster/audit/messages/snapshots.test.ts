@@ -86,7 +86,8 @@ test('each hard case is counted once', () => {
 
 test('snapshots and vote requests may name their last entry alike', () => {
   const s = new Script(true, { fields: { snapshotIndex: 'LastLogIndex', snapshotTerm: 'LastLogTerm' } })
-  const read = (type: string) => s.audit.reader.read(s.send('n1', 'n2', { type, Term: 3, LastLogIndex: 9, LastLogTerm: 2 }))
+  const read = (type: string) =>
+    s.audit.reader.read(s.send('n1', 'n2', { type, Term: 3, LastLogIndex: 9, LastLogTerm: 2 }))
   expect(read('RequestVote')).toMatchObject({ kind: 'vote', fields: { lastIndex: 9, lastTerm: 2 } })
   expect(read('InstallSnapshot')).toMatchObject({ kind: 'snapshot', fields: { snapshotIndex: 9, snapshotTerm: 2 } })
 })
