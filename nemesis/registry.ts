@@ -7,6 +7,7 @@ import type { NodeId } from '../cluster/system/system.ts'
 import type { SystemKind } from '../cluster/system/system-kind.ts'
 import { membership, moveLeader } from './change-faults.ts'
 import { hold } from './hold-fault.ts'
+import { diskStep } from './disk-steps/fault.ts'
 import { partition, weather } from './link-faults.ts'
 import { clock, crashPoint, disk, kill, pause, power } from './node-faults.ts'
 import { restart, upgrade } from './restart-faults.ts'
@@ -32,7 +33,14 @@ export const restartFaults = { restart, upgrade }
  */
 export const changes = { membership, 'move-leader': moveLeader } satisfies Record<string, Fault>
 
-export const builtInFaults: Readonly<Record<string, Fault>> = { ...faults, ...restartFaults, ...changes, hold }
+/** An own fault may also take the name `disk-step` or `hold`. */
+export const builtInFaults: Readonly<Record<string, Fault>> = {
+  ...faults,
+  'disk-step': diskStep,
+  ...restartFaults,
+  ...changes,
+  hold,
+}
 
 /** The faults that a run of this system may use. Throws a `UsageError` if a name is taken, or a fault cannot run there. */
 export function faultsWith(system: SystemKind, more: readonly Fault[] = []): Readonly<Record<string, Fault>> {

@@ -10,6 +10,7 @@ import type { Action, ClusterView, Fault, OwnFault } from '../cluster/system/fau
 import { membersOf, type NodeId, type System, type SystemEvent } from '../cluster/system/system.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { type DirectedFault, Director } from './director.ts'
+import { StepDeaths, type StepFault } from './disk-steps/deaths.ts'
 import { eventsOfFault } from './fault-events.ts'
 import type { Change } from './membership/change.ts'
 import { Membership } from './membership/membership.ts'
@@ -52,6 +53,8 @@ interface Entry {
   occurrence?: Occurrence
   /** Exists if the fault changes the members or the leader. */
   change?: Change | Transfer | undefined
+  /** Exists if the fault kills nodes at their disk steps. */
+  steps?: StepFault
   /** When the schedule called the controls to begin and to end the fault. */
   beganUs?: number
   endedUs?: number
@@ -64,6 +67,7 @@ interface Entry {
 export class Schedule {
   readonly #options: ScheduleOptions
   readonly #shared: SharedControls
+  readonly #stepDeaths: StepDeaths
   readonly #planClock: PlanClock
   readonly #entries: Entry[]
   readonly #director: Director | undefined
@@ -79,6 +83,7 @@ export class Schedule {
   constructor(options: ScheduleOptions) {
     this.#options = options
     this.#shared = new SharedControls(options.system.controls)
+    this.#stepDeaths = new StepDeaths({ system: options.system, clock: options.clock, shared: this.#shared })
     this.#planClock = new PlanClock(options.clock)
     this.#entries = options.faults.map((planned) => this.#entry(planned))
     this.#unsubscribe = options.system.subscribe((event) => this.#see(event))
@@ -107,6 +112,7 @@ export class Schedule {
   /** Must be called for every acknowledged write, because faults may wait for one. */
   acknowledged(node = ''): void {
     this.#director?.acknowledged(node)
+    this.#stepDeaths.acknowledged()
     this.#trigger('write-acknowledged')
   }
 
@@ -135,6 +141,7 @@ export class Schedule {
     this.#unsubscribe()
     this.#director?.stop()
     this.#membership?.stop()
+    this.#stepDeaths.stop()
     for (const entry of this.#entries) {
       entry.cancel()
       entry.change?.end()
@@ -172,10 +179,11 @@ export class Schedule {
   #effectOf(
     entry: Entry,
     resolved: ResolvedTarget,
-  ): Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed' | 'mistake' | 'loss'> | undefined {
+  ): Pick<FaultEvidence, 'effect' | 'refuted' | 'unconfirmed' | 'mistake' | 'loss' | 'diskSteps'> | undefined {
     const { clock, system } = this.#options
     const { fault, planned } = entry
     if ('code' in fault) return entry.occurrence?.evidence
+    if (entry.steps) return entry.steps.evidence()
     if (entry.change) return entry.change.evidence
     const action = fault.action(planned.target)
     if (system.commands === undefined) {
@@ -233,6 +241,7 @@ export class Schedule {
   #see(event: SystemEvent): void {
     this.#events.push(event)
     this.#shared.observe(event)
+    this.#stepDeaths.observe(event)
     if (event.type === 'node-dead' && event.cause === 'disk') {
       // Not at once, because other listeners have not seen the death yet.
       this.#options.clock.after(0, () => {
@@ -296,6 +305,8 @@ export class Schedule {
     if ('code' in fault) return this.#beginCode(entry, fault, resolved)
     const action = fault.action(planned.target)
     entry.change = this.#beginChange(entry, action)
+    if (action.control === 'diskSteps')
+      entry.steps = this.#stepDeaths.begin(resolved.nodes, action.death, planned.target.draw)
     entry.begun.push(this.#shared.begin(action, resolved))
     this.#awaitCommands(entry, 'brokenUs')
   }
@@ -355,6 +366,7 @@ export class Schedule {
     entry.state = 'ended'
     entry.endedUs = this.#options.clock.monotonicUs()
     entry.change?.end()
+    entry.steps?.end()
     for (const begun of entry.begun) this.#shared.end(begun)
     this.#awaitCommands(entry, 'repairedUs')
   }

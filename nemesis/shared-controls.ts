@@ -34,6 +34,7 @@ const states = {
   pause: 'frozen',
   crashPoint: 'armed',
   disk: 'disk',
+  diskSteps: 'watched',
   clock: 'clock',
   links: 'cut',
   weather: 'weather',
@@ -100,7 +101,7 @@ export class SharedControls {
         for (const node of intactNodes) crash?.stop?.(node)
         break
       case 'power': // Also of dead nodes: their machines can still lose unsynced writes.
-        for (const node of nodes) power?.cut(node)
+        for (const node of nodes) power?.cut(node, action.undoesNames)
         break
       case 'pause': // A dead node cannot be frozen. `observe` freezes it after its restart.
         for (const node of intactNodes) if (!this.#is('dead', node)) pause?.pause(node)
@@ -125,6 +126,8 @@ export class SharedControls {
         break
       case 'holds':
         this.#controls.holds?.begin(fault.id, links, action.hold)
+        break
+      case 'diskSteps': // Each death is held as a fault: see `disk-steps/`.
         break
       case 'leadership':
       case 'members': // These only send requests: see `membership/`.
@@ -186,6 +189,7 @@ export class SharedControls {
       case 'holds':
         this.#controls.holds?.end(fault.id)
         break
+      case 'diskSteps':
       case 'leadership':
       case 'members':
         break

@@ -33,6 +33,7 @@ const onlyFiles = 'faultline sees only the writes, syncs and renames of a third-
 /** For programs whose disks are controlled from outside, by a tracer. */
 export const tracedProgram: Reasons = {
   disk: whyNoTracing,
+  'disk-step': whyNoTracing,
   'crash-point': whyNoTracing,
   'crash-point:before-send': onlyFiles,
   'crash-point:after-send': onlyFiles,

@@ -30,19 +30,25 @@ export interface ClusterView {
 /** What a fault does to its nodes or links until it ends, named after the control of the system that it uses. */
 export type Action =
   /** `crash`, `stop` and `power` keep nodes dead. */
-  | { readonly control: 'crash' | 'stop' | 'power' | 'pause' | 'links' }
+  | { readonly control: 'crash' | 'stop' | 'pause' | 'links' }
+  | { readonly control: 'power'; readonly undoesNames?: boolean }
   | { readonly control: 'weather'; readonly weather: LinkWeather }
   | { readonly control: 'holds'; readonly hold: Hold }
   | { readonly control: 'clock'; readonly error: ClockError }
   | { readonly control: 'disk'; readonly damage: DiskDamage }
   /** Kills a node the next time it passes this point, and keeps it dead. */
   | { readonly control: 'crashPoint'; readonly point: CrashPoint }
+  /** Kills nodes at the steps of their disk work, and restarts them at once. */
+  | { readonly control: 'diskSteps'; readonly death: StepDeath }
   /** Transfers the leadership from the first node to the second. */
   | { readonly control: 'leadership' }
   /** Its changes remain when the fault ends. */
   | { readonly control: 'members'; readonly change: MemberChange }
 
 export type MemberChange = 'remove' | 'remove-leader' | 'add' | 'replace' | 'remove-several' | 'even' | 'grow'
+
+/** `power`: by kills and by power cuts. `names`: these cuts also undo changes of names in unsynced directories. */
+export type StepDeath = 'kill' | 'power' | 'names'
 
 export type DiskDamage = 'flip' | 'truncate' | { readonly slowUs: number } | { readonly fails: 'eio' | 'enospc' }
 

@@ -6,6 +6,7 @@
 import type { Versions } from '../base/upgrade.ts'
 import type { LastError } from '../processes/last-error.ts'
 import type { DefinedNode } from './defined-node.ts'
+import type { DiskStepsControl } from './disk-steps.ts'
 import type { FaultCode } from './fault-code.ts'
 import type { HeldMessage, Hold } from './hold.ts'
 import { type ChangeReply, isMember, type MemberState, type MembersControl, type OddList, type Via } from './members.ts'
@@ -97,6 +98,8 @@ export type SystemEvent = { readonly timeUs: number } & (
       readonly signal?: string
       readonly lostBytes?: number
       readonly spared?: string
+      /** The changes of names that a power cut has undone, such as `rename of log.new`. */
+      readonly undoneNames?: readonly string[]
       /** A simulated power cut found unsynced data. It may have kept all of it. */
       readonly hadUnsyncedData?: true
       /** The node was asked to shut down. It exited, or was killed when its time was over. */
@@ -254,7 +257,8 @@ export type CrashPoint =
 
 /** Cuts the power of a node's machine: data that was not synced may be lost. `crash.restart` starts the node again. */
 export interface PowerControl {
-  cut(node: NodeId): void
+  /** `undoesNames` applies to the changes made while `diskSteps` watched the node. Default: false. */
+  cut(node: NodeId, undoesNames?: boolean): void
 }
 
 /** The faults of a disk; `flip`: one of its bits was flipped; `truncate`: a file lost its end. */
@@ -327,6 +331,8 @@ export interface Controls {
   readonly holds: HoldControl
   readonly power: PowerControl
   readonly disk: DiskControl
+  /** Only the nodes of a definition have it. */
+  readonly diskSteps?: DiskStepsControl
   readonly clock: ClockControl
   readonly members: MembersControl
   readonly leadership: LeadershipControl

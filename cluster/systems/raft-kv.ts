@@ -93,6 +93,7 @@ export const blackBoxRuntime: SimulatedRuntime = {
       {
         ...(nodes === 1 && withoutPeers),
         ...bothSnapshotPoints(onlySyncs),
+        'disk-step': onlySyncs,
         ...{ 'crash-point:before-send': onlySyncs, 'crash-point:after-send': onlySyncs },
         ...{ 'crash-point:before-write': onlySyncs, 'crash-point:before-rename': onlySyncs },
         ...{ clock: notImitated, 'disk:flip': notImitated, 'disk:truncate': notImitated },
@@ -120,7 +121,11 @@ interface BuiltIn extends Omit<SystemKind, 'runtimes' | 'operations' | 'isBlackB
 /** A system whose nodes run a program of this project, as processes or in simulation. */
 function builtInSystem({ program, links, unsupported, search, ...kind }: BuiltIn): SystemKind {
   const whyNot = (fault: string, cluster: ClusterSettings, more: Reasons): string | undefined => {
-    const traced = { 'crash-point:before-write': notMarked, 'crash-point:before-rename': notMarked }
+    const traced = {
+      'crash-point:before-write': notMarked,
+      'crash-point:before-rename': notMarked,
+      'disk-step': notMarked,
+    }
     return reasonIn({ ...traced, ...unsupported(cluster), ...more }, fault)
   }
   return {

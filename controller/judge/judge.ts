@@ -2,6 +2,7 @@
 import type { CheckOptions } from 'porcupine-ts'
 import type { Matched } from 'porcupine-ts/formats'
 import type { AuditResult } from '../../cluster/system/system.ts'
+import { undoneNameNotes } from '../../nemesis/disk-steps/fault.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { type Observed, originOf } from '../../results/origin/origin.ts'
@@ -142,7 +143,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
       ...misreadNotes(plan, problems),
       ...notes,
       ...shortenedNotes(result, plan),
-      ...(problems.length > 0 ? segmentNotes(plan) : []),
+      ...(problems.length > 0 ? [...undoneNameNotes(result.events), ...segmentNotes(plan)] : []),
       ...reasons
         .slice(1)
         .filter((each) => !isProblem(each))

@@ -119,7 +119,7 @@ export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, scene
 }
 
 /** The deaths say all about these faults. */
-const killers = ['kill', 'power', 'crash-point']
+const killers = ['kill', 'power', 'crash-point', 'disk-step']
 
 /** No event shows what a fault of the user did to the nodes, so the one nearest to the response is named. */
 export function ownFault(response: Response, { faults, lastUs }: Scene): Fact | undefined {

@@ -11,6 +11,7 @@ const nouns: Readonly<Record<string, string>> = {
   clock: 'a clock fault',
   disk: 'a disk fault',
   'crash-point': 'a crash point',
+  'disk-step': 'a crash at a disk step',
   restart: 'a restart',
   upgrade: 'an upgrade',
   membership: 'a membership change',

@@ -10,7 +10,7 @@ export function describeEvent(event: SystemEvent): string {
     case 'node-ready':
       return 'ready'
     case 'node-dead':
-      return `down (${event.how})${counted([event.lostBytes, 'unsynced byte', 'lost'])}`
+      return `down (${event.how})${counted([event.lostBytes, 'unsynced byte', 'lost'], [event.undoneNames?.length, 'unsynced name change', 'undone'])}`
     case 'node-upgraded':
       return `upgraded to ${event.to}`
     case 'node-paused':

@@ -88,7 +88,8 @@ const unreadable: FileEvent = { type: 'untraceable', why: 'a line of strace coul
 
 function eventsOf(call: string): FileEvent[] {
   const name = call.slice(0, call.indexOf('('))
-  if (/ = -1 /.test(call)) return []
+  // Other faults add their own calls to the trace.
+  if (/ = -1 /.test(call) || !(calls.includes(name) || calls.includes(`?${name}`))) return []
   // These may have had their effect even if they never returned.
   if (/^(rename|link)/.test(name)) return nameEvents(name, call)
   if (name === 'io_submit') return asynchronousEvents(call)

@@ -66,9 +66,9 @@ export class CallReader {
   }
 }
 
-/** The absolute paths of the files that a call writes, syncs or renames. `pid` is the process of a call without a thread. */
+/** The absolute paths of the files that a call opens, changes or syncs. `pid` is the process of a call without a thread. */
 export function filesOf({ name, text, thread }: Call, pid: number | undefined): string[] {
-  if (!name.startsWith('rename')) return [decode(/<((?:\\x..)+)/.exec(text)?.[1] ?? '')]
+  if (!/^(rename|open|unlink|rmdir|truncate)/.test(name)) return [decode(/<((?:\\x..)+)/.exec(text)?.[1] ?? '')]
   return Array.from(text.matchAll(/(?:<((?:\\x..)+)>, )?"((?:\\x..)*)"/g), ([, folder, path = '']) =>
     resolve(folder === undefined ? workingDirectory(thread || String(pid)) : decode(folder), decode(path)),
   )

@@ -5,6 +5,7 @@
  * file from one to a socket. But it hides files that are created later, and calls without a path, such as `sync`. So it is
  * used only if a fault needs it, and a filtered trace tells a power cut nothing.
  */
+import type { FileCall } from '../../system/disk-steps.ts'
 import type { CrashPoint } from '../../system/system.ts'
 
 export type DiskInjection = { readonly slowUs: number } | { readonly fails: 'eio' | 'enospc' }
@@ -14,6 +15,8 @@ export interface TracerJob {
   readonly point: CrashPoint | undefined
   /** The calls that power cuts must see; `undefined` in runs without them. */
   readonly watched: readonly string[] | undefined
+  /** Whether the node may be killed at the steps of its disk work. Default: false. */
+  readonly hasSteps?: boolean
 }
 
 /** `?`: the call does not exist on every kind of processor. */
@@ -22,7 +25,8 @@ const syncs = ['fsync', 'fdatasync']
 /** These never write to a socket. */
 const fileWrites = ['pwrite64', 'pwritev', 'pwritev2']
 const writes = ['write', 'writev', ...fileWrites]
-const reads = ['read', 'readv', 'pread64', 'preadv', 'preadv2', '?open', 'openat']
+const opens = ['?open', 'openat']
+const reads = ['read', 'readv', 'pread64', 'preadv', 'preadv2', ...opens]
 const needingSpace = [...writes, 'fallocate', ...renames]
 const changing = [...needingSpace, ...syncs, 'sync_file_range']
 
@@ -33,6 +37,22 @@ export const heldCalls: Partial<Record<CrashPoint, readonly string[]>> = {
   'after-sync': syncs,
   'before-rename': renames,
 }
+
+/**
+ * The calls that are steps of disk work. Delaying `write` would also delay all messages. The moments around it are covered
+ * by the end of the `open` before it and the beginning of the sync or rename after it.
+ */
+export const stepCalls: readonly { readonly kind: FileCall['kind']; readonly names: readonly string[] }[] = [
+  { kind: 'open', names: opens },
+  { kind: 'write', names: fileWrites },
+  { kind: 'truncate', names: ['truncate', 'ftruncate'] },
+  { kind: 'sync', names: syncs },
+  { kind: 'rename', names: renames },
+  { kind: 'remove', names: ['?unlink', 'unlinkat', '?rmdir'] },
+]
+
+/** `strace` cannot hold back a single call on request. Each step waits this long, in which the tester can kill the node. */
+const stepDelayUs = 3000
 
 /** `strace` lets a held call continue after this time, so the node must be killed earlier. */
 const maxHoldUs = 1_000_000
@@ -68,10 +88,14 @@ export function straceOptions(job: TracerJob): string[] {
   const inject = (calls: readonly string[], what: string | undefined): string[] =>
     calls.length === 0 ? [] : ['-e', `inject=${calls.join()}:${what}`]
   const brokenAndHeld = held.filter((call) => broken.includes(call))
+  const steps = job.hasSteps ? stepCalls : []
+  // A write after an `open` shows that a kill has come too late.
+  const stepped = job.hasSteps ? [...steps.flatMap(({ names }) => names), ...writes] : []
   return [
     ...outputOptions,
-    ...['-e', `trace=${[...new Set([...broken, ...held, ...watched])].join()}`],
+    ...['-e', `trace=${[...new Set([...broken, ...held, ...watched, ...stepped])].join()}`],
     ...(watched.length > 0 ? withoutIoUring : []),
+    ...steps.flatMap(({ kind, names }) => inject(names, `delay_${kind === 'open' ? 'exit' : 'enter'}=${stepDelayUs}`)),
     ...inject(broken, effect),
     ...inject(held, hold),
     ...inject(brokenAndHeld, effect?.startsWith('error') || point === 'after-sync' ? `${effect}:${hold}` : hold),

@@ -1,17 +1,19 @@
 /**
  * The disk of a third-party node, as one `strace` sees and breaks it without root. It delays the node's calls on the files
- * in its directory or makes them fail, holds one back at a crash point, and reports its syncs for power cuts.
+ * in its directory or makes them fail, kills it at a crash point or a step, and reports its syncs for power cuts.
  *
  * A process can have only one tracer, and `strace` cannot change its options. So each change of the faults replaces it. As
  * it slows all system calls down, it is attached only while it has a job.
  */
 import { realpathSync } from 'node:fs'
 import { signalTo } from '../../processes/process-tree.ts'
+import type { FileCall, StepObserver } from '../../system/disk-steps.ts'
 import type { CrashPoint, NodeId } from '../../system/system.ts'
 import { Attachment } from './attachment.ts'
 import { type Call, filesOf } from './calls.ts'
 import { brokenCalls, type DiskInjection, heldCalls, isFiltered, straceOptions, type TracerJob } from './options.ts'
 import { KnownPaths } from './paths.ts'
+import { stepOf } from './steps.ts'
 
 export { whyNoTracing } from './attachment.ts'
 export type { DiskInjection }
@@ -26,7 +28,7 @@ export type DiskEvent =
 /** A node was killed because it had reached a crash point. */
 export interface CrashPointDeath {
   /** Absent if the kill came too late to stop the node there. */
-  readonly name?: CrashPoint
+  readonly name?: string
   readonly isStillArmed: boolean
 }
 
@@ -85,6 +87,7 @@ export class TracedDisk implements BreakableDisk {
   /** The active fault of the disk; `undefined` if it works. */
   #injection: DiskInjection | undefined
   #point: CrashPoint | undefined
+  #observer: StepObserver | undefined
   /** Whether the end of the fault is still to be reported. */
   #isBroken = false
   /** The last fault whose beginning was reported. */
@@ -97,7 +100,7 @@ export class TracedDisk implements BreakableDisk {
   /** Whether the node may have made calls that the watcher has not seen or been told about. */
   #hasGap = false
   /** The call at which the node is being killed. */
-  #held: { readonly call: Call; readonly point: CrashPoint; hasReturned: boolean } | undefined
+  #held: { readonly call: Call; readonly point: string; readonly isStep?: true; hasReturned: boolean } | undefined
   #killTimer: NodeJS.Timeout | undefined
   #isAlive = false
   #isReady = false
@@ -115,8 +118,8 @@ export class TracedDisk implements BreakableDisk {
 
   get crashPoint(): CrashPointDeath | undefined {
     if (this.#held === undefined) return undefined
-    const { hasReturned, point } = this.#held
-    return { ...(!hasReturned && { name: point }), isStillArmed: this.#point !== undefined }
+    const { hasReturned, isStep, point } = this.#held
+    return { ...(!hasReturned && { name: point }), isStillArmed: isStep ?? this.#point !== undefined }
   }
 
   break(injection: DiskInjection): void {
@@ -135,6 +138,11 @@ export class TracedDisk implements BreakableDisk {
     if (point === this.#point) return
     this.#point = point
     if (this.#isReady) this.#update()
+  }
+
+  watchSteps(observer: StepObserver | undefined): void {
+    this.#observer = observer
+    this.#update()
   }
 
   nodeStarted(): void {
@@ -188,7 +196,8 @@ export class TracedDisk implements BreakableDisk {
     for (const done of this.#onDetached.splice(0)) done()
     if (!this.#isAlive || this.#held || this.#attachment || this.#failures >= maxFailures) return
     const point = this.#isReady ? this.#point : undefined
-    const job = { injection: this.#injection, point, watched: this.#options.watcher?.calls }
+    const hasSteps = this.#observer !== undefined
+    const job = { injection: this.#injection, point, hasSteps, watched: this.#options.watcher?.calls }
     if (job.injection || job.point || job.watched) this.#attach(job)
   }
 
@@ -206,17 +215,21 @@ export class TracedDisk implements BreakableDisk {
         filesOf(call, first[0]).some((path) => [top, directory].some((own) => `${path}/`.startsWith(`${own}/`))))
     const { injection, point } = job
     const broken = brokenCalls(job)
+    const stepAt = (call: Call) => (job.hasSteps ? stepOf(call, [top, directory], first[0]) : undefined)
     const attachment: Attachment = new Attachment(first, {
       options: [...straceOptions(job), ...(isFiltered(job) ? this.#paths.options() : [])],
       directory,
       pids,
       line: (line) => trace?.read(line),
       began: (call) => {
+        if (this.#held?.isStep && this.#held.call.thread === call.thread) this.#held.hasReturned = true
+        if (!call.name.startsWith('open')) this.#passStep(attachment, call, stepAt(call))
         if (injection && isOwn(call, broken)) this.#count(injection)
         if (point && point !== 'after-sync' && isOwn(call, heldCalls[point])) this.#hold(attachment, call, point)
       },
       returned: (call, hasFailed) => {
         if (this.#held?.call === call) this.#held.hasReturned = true
+        if (call.name.startsWith('open') && !hasFailed) this.#passStep(attachment, call, stepAt(call))
         if (point === 'after-sync' && !hasFailed && isOwn(call, heldCalls[point])) this.#hold(attachment, call, point)
       },
       attached: () => {
@@ -268,6 +281,16 @@ export class TracedDisk implements BreakableDisk {
     if (this.#held || attachment.isDetaching) return
     this.#held = { call, point, hasReturned: false }
     this.#killTimer = setTimeout(() => this.#kill(attachment), holdMs)
+  }
+
+  #passStep(attachment: Attachment, call: Call, step: FileCall | undefined): void {
+    if (step === undefined || this.#held || attachment.isDetaching) return
+    const point = this.#observer?.(step)
+    if (point === undefined) return
+    this.#held = { call, point, isStep: true, hasReturned: false }
+    // Listing all processes takes longer than the step waits. A signal to a thread kills its whole process.
+    if (call.thread !== '') signalTo(Number(call.thread), 'SIGKILL')
+    this.#options.kill()
   }
 
   /**

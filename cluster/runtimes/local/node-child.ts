@@ -8,6 +8,7 @@ import { type SyncWatcher, TracedDisk } from '../../disk/tracer/traced-disk.ts'
 import type { Exit } from '../../processes/children.ts'
 import type { StopSignal } from '../../processes/process-tree.ts'
 import { type Death, isDefect, isListed, isProgramError } from '../../system/crashes.ts'
+import type { StepObserver } from '../../system/disk-steps.ts'
 import type { NodeId, ReportedEvent } from '../../system/system.ts'
 import { type LastWords, watchLog } from './last-words.ts'
 import { Machine, type MachineEvent } from './machine.ts'
@@ -236,6 +237,10 @@ export class NodeChild {
     if (this.#damage !== 'new' || !this.#isHealed) return
     this.#files?.repair()
     this.#damage = undefined
+  }
+
+  watchSteps(observer: StepObserver | undefined): void {
+    this.#traced?.watchSteps(observer)
   }
 
   pause(): void {

@@ -155,6 +155,7 @@ class ProcessSystem implements System {
       ...((options.machineRandom || options.files) && {
         power: { cut: (node) => this.#child(node).cutPower() },
       }),
+      ...(options.watchers && { diskSteps: { watch: (node, observer) => this.#child(node).watchSteps(observer) } }),
       ...(options.machineRandom && {
         clock: {
           set: (node, error) => this.#child(node).machine?.setClock(error),

@@ -49,6 +49,7 @@ const unsupported: Reasons = {
   ...tracedProgram,
   ...fixedCluster,
   hold: 'the router of Maelstrom messages cannot hold them',
+  'disk-step': noFiles,
   'disk:flip': noFiles,
   'disk:truncate': noFiles,
   'weather:duplicating': 'a correct node executes a forwarded request twice if its message is duplicated',
@@ -116,7 +117,7 @@ function simulatedRuntime(definition: MaelstromDefinition): SimulatedRuntime {
       reasonIn(
         {
           ...always,
-          ...(options.amnesia === true && { ...withAmnesia, power: forgets }),
+          ...(options.amnesia === true && { ...withAmnesia, power: forgets, 'disk-step': forgets }),
           ...(nodes === 1 && { partition: noLinks, weather: noLinks }),
         },
         fault,

@@ -9,6 +9,7 @@ import { prepareDirectory } from '../../definitions/nodes.ts'
 import { MachineClock } from '../../faults/clock.ts'
 import { lineSplitter } from '../../processes/program-output.ts'
 import { type Death, isListed } from '../../system/crashes.ts'
+import type { StepObserver } from '../../system/disk-steps.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
 import type { Observers } from '../../system/runtime.ts'
 import type { CrashPoint } from '../../system/system.ts'
@@ -21,6 +22,7 @@ import type { Process } from './guest/process.ts'
 import type { Log } from './log.ts'
 import { Disk, type DiskFault } from './machine/disk.ts'
 import type { Machine } from './machine/machine.ts'
+import { UnsyncedNames } from './machine/unsynced-names.ts'
 
 /** What runs on the nodes. */
 export interface Programs {
@@ -64,6 +66,7 @@ export class SimulatedNode implements Machine {
   readonly disk: Disk
   readonly files: Machine['files']
   readonly network: Machine['network']
+  watch: Machine['watch']
   /** Why its last check for readiness failed. */
   problem = ''
   readonly #options: NodeOptions
@@ -102,9 +105,11 @@ export class SimulatedNode implements Machine {
   }
 
   /** As for real processes, a node that is dead already is reported dead again. */
-  cutPower(): void {
+  cutPower(undoesNames = false): void {
     this.#end()
     const lostBytes = this.disk.losePower()
+    if (!undoesNames) this.watch?.names.commitAll()
+    const undoneNames = this.watch?.names.undo() ?? []
     this.#options.emit({
       type: 'node-dead',
       node: this.id,
@@ -112,6 +117,7 @@ export class SimulatedNode implements Machine {
       how: 'power cut',
       cause: 'power-cut',
       lostBytes,
+      ...(undoneNames.length > 0 && { undoneNames }),
     })
   }
 
@@ -122,6 +128,22 @@ export class SimulatedNode implements Machine {
   pass(point: CrashPoint): void {
     if (this.#armed !== point) return
     this.#armed = undefined
+    this.#dieAt(point)
+  }
+
+  watchSteps(observer: StepObserver | undefined): void {
+    const { random, view } = this.#options
+    this.watch = observer && {
+      directory: view.dir,
+      names: new UnsyncedNames(this.#trueClock, random.fork(`names ${this.#starts}`)),
+      pass: (call) => {
+        const step = observer(call)
+        if (step !== undefined) this.#dieAt(step)
+      },
+    }
+  }
+
+  #dieAt(point: string): void {
     this.#die({ wanted: true, how: `crash point ${point}`, cause: 'crash-point', crashPoint: point })
   }
 

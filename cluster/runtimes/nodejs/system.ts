@@ -165,7 +165,8 @@ class NodeSystem implements System {
         arm: (id, point) => node(id).arm(point),
       },
       pause: { pause: (id) => node(id).setPaused(true), resume: (id) => node(id).setPaused(false) },
-      power: { cut: (id) => node(id).cutPower() },
+      power: { cut: (id, undoesNames) => node(id).cutPower(undoesNames) },
+      diskSteps: { watch: (id, observer) => node(id).watchSteps(observer) },
       links: { cut: (links) => network.cut(links), heal: (links) => network.heal(links) },
       ...(holds && { holds: { begin: holds.begin.bind(holds), end: holds.end.bind(holds) } }),
       weather: {

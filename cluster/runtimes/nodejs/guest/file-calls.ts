@@ -3,6 +3,7 @@ import { constants } from 'node:fs'
 import { resolve } from 'node:path'
 import { Directory, type Entry, File, FileError, SocketFile } from '../machine/files.ts'
 import { create, type Path, pathOf, touched } from './file-names.ts'
+import { passStep } from './file-steps.ts'
 import type { Process } from './process.ts'
 import { refuse } from './refusals.ts'
 import { ownedByProcess } from './replace.ts'
@@ -101,6 +102,7 @@ export function write(self: Process, fd: number, bytes: Uint8Array, given: Posit
   const { disk, files, id } = self.machine
   const at = flags & O_APPEND ? entry.size : isGiven(position) ? Number(position) : file.position
   if (bytes.length === 0 && at > entry.size) return 0
+  passStep(self, 'write', file.path)
   if (!(flags & O_EXCL)) files.shared.write(id, file.path, flags & O_APPEND ? 'append' : 'overwrite')
   disk.willChange(entry, at)
   touched(self, entry).write(bytes, at)
@@ -111,9 +113,17 @@ export function write(self: Process, fd: number, bytes: Uint8Array, given: Posit
 }
 
 export function truncate(self: Process, fd: number, size: number): void {
-  const { entry, flags } = opened(self, fd)
+  const { entry, flags, path } = opened(self, fd)
   if (!(entry instanceof File) || !(flags & (O_WRONLY | O_RDWR))) throw new FileError('EINVAL')
+  passStep(self, 'truncate', path)
   resize(self, entry, size)
+}
+
+/** The sync of a file's data takes time, so `Disk.beginSync` handles it. */
+export function sync(self: Process, fd: number): void {
+  const { entry, path } = opened(self, fd)
+  passStep(self, 'sync', path)
+  if (entry instanceof Directory) self.machine.watch?.names.synced(entry)
 }
 
 function resize(self: Process, file: File, size: number): void {

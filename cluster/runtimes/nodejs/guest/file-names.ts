@@ -1,6 +1,7 @@
 /** The system calls that create, move and remove names. They update the times, and throw a `FileError`. */
 import { dirname, resolve } from 'node:path'
 import { Directory, type Entry, File, FileError } from '../machine/files.ts'
+import { changeNames, passStep } from './file-steps.ts'
 import type { Process } from './process.ts'
 
 export type Path = string | Uint8Array
@@ -15,7 +16,7 @@ export function find(self: Process, path: Path): Entry | undefined {
 
 export function create<Created extends Entry>(self: Process, given: Path, entry: Created, mode = 0o777): Created {
   const path = pathOf(self, given)
-  self.machine.files.add(path, touched(self, entry))
+  changeNames(self, 'creation', [path], () => self.machine.files.add(path, touched(self, entry)))
   entry.createdUs = entry.accessedUs = entry.modifiedUs
   entry.permissions = mode & 0o777 & ~self.umask
   touchParent(self, path)
@@ -36,7 +37,7 @@ export function link(self: Process, from: Path, to: Path): void {
   const { files, id } = self.machine
   const [entry, path] = [files.get(pathOf(self, from)), pathOf(self, to)]
   if (!(entry instanceof File)) throw new FileError('EPERM')
-  files.add(path, entry)
+  changeNames(self, 'creation', [path], () => files.add(path, entry))
   files.shared.lock(id, path)
   touchParent(self, path)
 }
@@ -45,7 +46,8 @@ export function rename(self: Process, givenFrom: Path, givenTo: Path): void {
   const { files, id } = self.machine
   const [from, to] = [pathOf(self, givenFrom), pathOf(self, givenTo)]
   const entry = existing(self, from)
-  files.rename(from, to)
+  passStep(self, 'rename', from)
+  changeNames(self, 'rename', [from, to], () => files.rename(from, to))
   if (entry instanceof File) files.shared.write(id, to, 'replace')
   touchParent(self, from)
   if (dirname(to) !== dirname(from)) touchParent(self, to)
@@ -57,7 +59,8 @@ export function remove(self: Process, given: Path, kind?: 'file' | 'directory'):
   const path = pathOf(self, given)
   if (kind === 'file' && existing(self, path) instanceof Directory) throw new FileError('EISDIR')
   if (kind === 'directory' && files.list(path).length > 0) throw new FileError('ENOTEMPTY')
-  files.remove(path)
+  passStep(self, 'remove', path)
+  changeNames(self, 'removal', [path], () => files.remove(path))
   files.shared.remove(id, path)
   touchParent(self, path)
 }

@@ -37,7 +37,7 @@ const fs = (): typeof Fs => builtin('node:fs')
 const on = (kind: DiskCall, run: Call['run'], syscall?: string): Call => ({ kind, run, ...(syscall && { syscall }) })
 const lookUp = (run: Call['run']): Call => ({ kind: 'name', run, readsRealFiles: true })
 const ifExists = on('name', (self, file: Path | number) => void calls.entryOf(self, file))
-const sync = on('sync', ifExists.run)
+const sync = on('sync', calls.sync)
 
 const stat = lookUp((self, path: Path, isBig: boolean, _request: unknown, mustExist = true) =>
   mustExist || find(self, path) ? calls.statsOf(calls.entryOf(self, path), isBig) : undefined,

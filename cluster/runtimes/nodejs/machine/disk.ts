@@ -1,6 +1,6 @@
 /**
  * The disk of a simulated machine: its latency, its faults, and what a power cut takes. A cut leaves the same states as
- * one of real processes, which `cluster/disk/power/unsynced-data.ts` justifies. Names are never rolled back.
+ * one of real processes, which `cluster/disk/power/unsynced-data.ts` justifies. `unsynced-names.ts` covers names.
  */
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'

@@ -74,6 +74,12 @@ export class Directory extends Inode {
 
 export type Entry = File | Directory
 
+/** What a name in a directory led to, if anything. */
+export interface SavedName {
+  readonly directory: Directory
+  restore(): void
+}
+
 /** All paths are absolute and normalized. The methods throw a `FileError`. */
 export class FileTree {
   readonly shared = new SharedFiles()
@@ -138,6 +144,19 @@ export class FileTree {
     this.#put(to, entry)
     this.remove(from)
     if (replaced) replaced.links--
+  }
+
+  /** Returns `undefined` if the path has no directory. */
+  save(path: string): SavedName | undefined {
+    const [directory, name, entry] = [this.find(dirname(path)), basename(path), this.find(path)]
+    if (!(directory instanceof Directory)) return undefined
+    const restore = (): void => {
+      const present = directory.entries.get(name)
+      if (present) present.links--
+      if (entry) entry.links++
+      directory.entries.set(name, entry)
+    }
+    return { directory, restore }
   }
 
   /** Makes a real file one of the simulation, so that it can be changed. */

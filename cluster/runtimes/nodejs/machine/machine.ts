@@ -1,9 +1,19 @@
 /** What the processes of one simulated node share, and what outlives them. */
 import type { Clock } from '../../../base/clock.ts'
+import type { FileCall } from '../../../system/disk-steps.ts'
 import type { CrashPoint, Endpoint } from '../../../system/system.ts'
 import type { Disk } from './disk.ts'
 import type { FileTree } from './files.ts'
 import type { Network } from './network.ts'
+import type { UnsyncedNames } from './unsynced-names.ts'
+
+/** Follows the disk work of a node for the fault `disk-step`. */
+export interface DiskWatch {
+  readonly directory: string
+  readonly names: UnsyncedNames
+  /** Kills the processes of the machine if it must die at this step. */
+  pass(call: FileCall): void
+}
 
 export interface Machine {
   readonly id: Endpoint
@@ -11,6 +21,7 @@ export interface Machine {
   readonly disk: Disk
   readonly files: FileTree
   readonly network: Network
+  readonly watch?: DiskWatch | undefined
   /** Kills the processes of the machine if this crash point is armed. */
   pass(point: CrashPoint): void
 }

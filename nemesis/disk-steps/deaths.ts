@@ -1,0 +1,206 @@
+/**
+ * Kills nodes at each distinct step of their disk work. A crash at a random time nearly always hits an append to the log,
+ * and hardly ever the moment between two steps of a snapshot or a vote.
+ *
+ * A step is a call and its file, the previous call and its file, and the role of the node. The role tells apart work that
+ * shares its code, such as taking a snapshot and installing one.
+ */
+import type { Clock } from '../../cluster/base/clock.ts'
+import { type Random, seededRandom } from '../../cluster/base/random.ts'
+import type { FileCall } from '../../cluster/system/disk-steps.ts'
+import type { Action, StepDeath } from '../../cluster/system/fault.ts'
+import type { NodeId, System, SystemEvent } from '../../cluster/system/system.ts'
+import type { FaultEvidence } from '../plan.ts'
+import type { SharedControls } from '../shared-controls.ts'
+import { FilePatterns } from './file-patterns.ts'
+
+export interface StepDeathsOptions {
+  readonly system: Pick<System, 'controls' | 'leader'>
+  readonly clock: Clock
+  readonly shared: SharedControls
+}
+
+type StepEvidence = Pick<FaultEvidence, 'effect' | 'diskSteps'>
+
+/** One occurrence of the fault. */
+export interface StepFault {
+  evidence(): StepEvidence
+  end(): void
+}
+
+interface Watch {
+  readonly nodes: readonly NodeId[]
+  readonly death: StepDeath
+  readonly random: Random
+  readonly seen: Set<string>
+  readonly hits: { readonly node: NodeId; readonly step: string }[]
+}
+
+type Way = 'crash' | 'power'
+
+interface NodeState {
+  previous?: FileCall | undefined
+  /** The node counts as catching up until this time. */
+  catchingUpUntilUs: number
+  /** Exists after a torn write: the calls that the recovered node may make before it is killed again. */
+  callsLeft?: number | undefined
+  /** Exists from the decision to kill the node until its death is reported. */
+  dying?: { readonly step: string; readonly way: Way; readonly watch: Watch } | undefined
+}
+
+/** The chances of the first and the second death at a step. With certain deaths, short runs would all hit the same steps. */
+const [firstChance, secondChance] = [0.6, 0.3]
+/** A long run hits its steps again, in other states of the system. */
+const roundUs = 30_000_000
+/** Further deaths wait for an acknowledged write, so that the system builds up state between them. */
+const maxDeathsInRow = 3
+const downUs = 50_000
+const catchUpUs = 1_000_000
+/** Enough to append behind a torn record and to sync, but rarely enough to compact the log. */
+const callsAfterTear = 3
+
+/** Serves all occurrences of the fault in a run, so that each continues with the steps that the others have left. */
+export class StepDeaths {
+  readonly #options: StepDeathsOptions
+  readonly #patterns = new FilePatterns()
+  readonly #states = new Map<NodeId, NodeState>()
+  readonly #watches = new Set<Watch>()
+  /** The ways in which nodes have died at each step in this round. */
+  readonly #tried = new Map<string, readonly Way[]>()
+  #roundEndUs = 0
+  #deathsInRow = 0
+  #isStopped = false
+
+  constructor(options: StepDeathsOptions) {
+    this.#options = options
+  }
+
+  begin(nodes: readonly NodeId[], death: StepDeath, draw: number): StepFault {
+    const control = this.#options.system.controls.diskSteps
+    const watch: Watch = { nodes, death, random: seededRandom(draw).fork('disk steps'), seen: new Set(), hits: [] }
+    const unwatched = (): NodeId[] => nodes.filter((node) => this.#watchOf(node) === undefined)
+    for (const node of unwatched()) {
+      this.#stateOf(node).previous = undefined
+      control?.watch(node, (call) => this.#pass(node, call))
+    }
+    this.#watches.add(watch)
+    this.#deathsInRow = 0
+    return {
+      evidence: () => evidenceOf(watch),
+      end: () => {
+        if (this.#watches.delete(watch)) for (const node of unwatched()) control?.watch(node, undefined)
+      },
+    }
+  }
+
+  /** Must be called for every acknowledged write. */
+  acknowledged(): void {
+    this.#deathsInRow = 0
+  }
+
+  /** Must be called with every event of the system. */
+  observe(event: SystemEvent): void {
+    const returned = event.type === 'link-healed' ? event.link.to : event.type === 'node-resumed' && event.node
+    if (returned) this.#stateOf(returned).catchingUpUntilUs = event.timeUs + catchUpUs
+    if (event.type !== 'node-dead') return
+    const { crashPoint, lostBytes, node, timeUs } = event
+    const state = this.#stateOf(node)
+    const { dying } = state
+    state.previous = state.dying = undefined
+    if (lostBytes) state.callsLeft = callsAfterTear
+    if (timeUs < state.catchingUpUntilUs) state.catchingUpUntilUs = timeUs + catchUpUs
+    // The kill of a real process can come too late for its step.
+    if (dying === undefined || crashPoint !== dying.step) return
+    dying.watch.hits.push({ node, step: dying.step })
+    this.#tried.set(dying.step, [...(this.#tried.get(dying.step) ?? []), dying.way])
+  }
+
+  /** Kills and restarts no more nodes. */
+  stop(): void {
+    this.#watches.clear()
+    this.#isStopped = true
+  }
+
+  #pass(node: NodeId, { kind, file }: FileCall): string | undefined {
+    const watch = this.#watchOf(node)
+    const state = this.#stateOf(node)
+    if (watch === undefined || state.dying) return undefined
+    const { previous } = state
+    const call = { kind, file: this.#patterns.of(file) }
+    // Most sequences end by syncing a directory. Their last change of a name says more about what has happened.
+    if (kind !== 'sync' || (previous?.kind !== 'rename' && previous?.kind !== 'remove')) state.previous = call
+    const step = stepName(this.#roleOf(node), call, previous)
+    watch.seen.add(step)
+    const way = this.#hasWrittenAfterTear(node) ? 'crash' : this.#drawWay(step, call, watch)
+    if (way === undefined) return undefined
+    state.dying = { step, way, watch }
+    this.#deathsInRow++
+    this.#restart(node, way === 'power' ? { control: way, undoesNames: watch.death === 'names' } : { control: way })
+    return step
+  }
+
+  /** A recovery that leaves a torn record in the log fails only at the start after the next write. */
+  #hasWrittenAfterTear(node: NodeId): boolean {
+    const state = this.#stateOf(node)
+    if (state.callsLeft === undefined || !this.#options.shared.isReady(node) || state.callsLeft-- > 0) return false
+    state.callsLeft = undefined
+    return true
+  }
+
+  /** Returns `undefined` if the node passes the step. */
+  #drawWay(step: string, { kind }: FileCall, { death, random }: Watch): Way | undefined {
+    const nowUs = this.#options.clock.monotonicUs()
+    if (nowUs >= this.#roundEndUs) {
+      this.#tried.clear()
+      this.#roundEndUs = nowUs + roundUs
+    }
+    const tried = this.#tried.get(step) ?? []
+    // A kill shows a file that is half written, which a power cut would roll back. Elsewhere a power cut takes more.
+    const ways: Way[] =
+      death === 'kill' ? ['crash'] : kind === 'open' || kind === 'write' ? ['crash', 'power'] : ['power', 'crash']
+    const way = ways.find((each) => !tried.includes(each))
+    if (way === undefined || this.#deathsInRow >= maxDeathsInRow) return undefined
+    return random.chance(tried.length === 0 ? firstChance : secondChance) ? way : undefined
+  }
+
+  /** The runtime kills the node. Holding it dead like any other fault keeps the restart from undoing an overlapping kill. */
+  #restart(node: NodeId, action: Action): void {
+    const { clock, shared } = this.#options
+    clock.after(0, () => {
+      if (this.#isStopped) return
+      const held = shared.begin(action, { nodes: [node], links: [], text: node })
+      clock.after(downUs, () => this.#isStopped || shared.end(held))
+    })
+  }
+
+  #roleOf(node: NodeId): string {
+    const { clock, shared, system } = this.#options
+    if (!shared.isReady(node)) return 'recovering'
+    if (system.leader?.() === node) return 'leading'
+    return clock.monotonicUs() < this.#stateOf(node).catchingUpUntilUs ? 'catching up' : 'running'
+  }
+
+  #watchOf(node: NodeId): Watch | undefined {
+    return [...this.#watches].findLast(({ nodes }) => nodes.includes(node))
+  }
+
+  #stateOf(node: NodeId): NodeState {
+    const state = this.#states.get(node) ?? { catchingUpUntilUs: 0 }
+    this.#states.set(node, state)
+    return state
+  }
+}
+
+/** For example `between write log and sync log, while leading`. */
+function stepName(role: string, call: FileCall, previous: FileCall | undefined): string {
+  const text = ({ kind, file }: FileCall): string => `${kind} ${file === '.' ? 'directory' : file}`
+  if (call.kind === 'open') return `after ${previous ? `${text(previous)} and ` : ''}${text(call)}, while ${role}`
+  return `${previous ? `between ${text(previous)} and` : 'before'} ${text(call)}, while ${role}`
+}
+
+function evidenceOf({ hits, seen }: Watch): StepEvidence {
+  const hit = [...new Set(hits.map(({ step }) => step))]
+  const nodes = [...new Set(hits.map(({ node }) => node))].sort()
+  const effect = `${nodes.join(', ')} died at ${hit.length} of ${seen.size} disk ${seen.size === 1 ? 'step' : 'steps'}`
+  return { diskSteps: { seen: [...seen], hit }, ...(hit.length > 0 && { effect }) }
+}

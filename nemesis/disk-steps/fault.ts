@@ -1,0 +1,39 @@
+/** The fault `disk-step`. `deaths.ts` carries it out. */
+import { defineFault } from '../../cluster/faults/define-fault.ts'
+import { knownPick, resolveAt, type StepDeath } from '../../cluster/system/fault.ts'
+import type { SystemEvent } from '../../cluster/system/system.ts'
+
+/** `names` is never drawn, because common file systems keep more names than POSIX promises. */
+const picks: Readonly<Record<StepDeath, number>> = { power: 3, kill: 1, names: 0 }
+
+const texts: Readonly<Record<StepDeath, string>> = {
+  kill: 'kills',
+  power: 'kills and power cuts',
+  names: 'kills and power cuts that undo unsynced names',
+}
+
+export const diskStep = defineFault({
+  name: 'disk-step',
+  summary: 'kill nodes or cut their power at each distinct step of their disk work, and restart them at once',
+  picks,
+  places: ['all'],
+  takesNodes: true,
+  resolve(target, view) {
+    const { nodes, links, text } = resolveAt(target, view, ['all'])
+    return { nodes, links, text: `${text}: ${texts[knownPick(picks, target.pick)]}` }
+  },
+  action: ({ pick }) => ({ control: 'diskSteps', death: knownPick(picks, pick) }),
+  // The events do not say which of two overlapping faults has killed a node, so `StepDeaths` records the evidence.
+  effect: () => undefined,
+})
+
+/** A note for a failed run in which power cuts have undone changes of names. */
+export function undoneNameNotes(events: readonly SystemEvent[]): string[] {
+  const cuts = events.filter((event) => event.type === 'node-dead')
+  const changes = [...new Set(cuts.flatMap(({ undoneNames = [] }) => undoneNames))]
+  if (changes.length === 0) return []
+  const list = changes.slice(0, 4).join(', ') + (changes.length > 4 ? ` and ${changes.length - 4} more` : '')
+  return [
+    `this failure may need a file system that keeps only what POSIX promises. Power cuts undid changes whose directory was not synced (${list}). With disk-step:power, they stay`,
+  ]
+}
