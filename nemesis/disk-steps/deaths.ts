@@ -42,22 +42,27 @@ interface NodeState {
   previous?: FileCall | undefined
   /** The node counts as catching up until this time. */
   catchingUpUntilUs: number
-  /** Exists after a torn write: the calls that the recovered node may make before it is killed again. */
-  callsLeft?: number | undefined
+  /** The file of the last step at which the node was killed. */
+  lastFile?: string
+  /** Power cuts have removed data at steps on these files, and the node has not written to them since. */
+  readonly tornFiles: Set<string>
   /** Exists from the decision to kill the node until its death is reported. */
   dying?: { readonly step: string; readonly way: Way; readonly watch: Watch } | undefined
 }
 
-/** The chances of the first and the second death at a step. With certain deaths, short runs would all hit the same steps. */
-const [firstChance, secondChance] = [0.6, 0.3]
+/**
+ * The chance of a death, by what is new about it. With certain deaths, short runs would all hit the same steps. After
+ * `maxInRow` deaths, further ones wait for an acknowledged write, so that the system builds up state between them.
+ */
+const eagerness = {
+  call: { chance: 0.7, maxInRow: 6 },
+  step: { chance: 0.5, maxInRow: 2 },
+  way: { chance: 0.2, maxInRow: 1 },
+}
 /** A long run hits its steps again, in other states of the system. */
 const roundUs = 30_000_000
-/** Further deaths wait for an acknowledged write, so that the system builds up state between them. */
-const maxDeathsInRow = 3
 const downUs = 50_000
 const catchUpUs = 1_000_000
-/** Enough to append behind a torn record and to sync, but rarely enough to compact the log. */
-const callsAfterTear = 3
 
 /** Serves all occurrences of the fault in a run, so that each continues with the steps that the others have left. */
 export class StepDeaths {
@@ -67,6 +72,8 @@ export class StepDeaths {
   readonly #watches = new Set<Watch>()
   /** The ways in which nodes have died at each step in this round. */
   readonly #tried = new Map<string, readonly Way[]>()
+  /** The calls at which a node was killed, in any role and after any call. */
+  readonly #chosenCalls = new Set<string>()
   #roundEndUs = 0
   #deathsInRow = 0
   #isStopped = false
@@ -107,7 +114,7 @@ export class StepDeaths {
     const state = this.#stateOf(node)
     const { dying } = state
     state.previous = state.dying = undefined
-    if (lostBytes) state.callsLeft = callsAfterTear
+    if (lostBytes && state.lastFile) state.tornFiles.add(state.lastFile)
     if (timeUs < state.catchingUpUntilUs) state.catchingUpUntilUs = timeUs + catchUpUs
     // The kill of a real process can come too late for its step.
     if (dying === undefined || crashPoint !== dying.step) return
@@ -131,24 +138,25 @@ export class StepDeaths {
     if (kind !== 'sync' || (previous?.kind !== 'rename' && previous?.kind !== 'remove')) state.previous = call
     const step = stepName(this.#roleOf(node), call, previous)
     watch.seen.add(step)
-    const way = this.#hasWrittenAfterTear(node) ? 'crash' : this.#drawWay(step, call, watch)
+    const way = this.#hasWrittenAfterTear(node, call, previous) ? 'crash' : this.#drawWay(step, call, watch)
     if (way === undefined) return undefined
     state.dying = { step, way, watch }
+    state.lastFile = call.file
+    this.#chosenCalls.add(textOf(call))
     this.#deathsInRow++
     this.#restart(node, way === 'power' ? { control: way, undoesNames: watch.death === 'names' } : { control: way })
     return step
   }
 
-  /** A recovery that leaves a torn record in the log fails only at the start after the next write. */
-  #hasWrittenAfterTear(node: NodeId): boolean {
-    const state = this.#stateOf(node)
-    if (state.callsLeft === undefined || !this.#options.shared.isReady(node) || state.callsLeft-- > 0) return false
-    state.callsLeft = undefined
-    return true
+  /** A recovery that leaves a torn record in a file fails only at the start after the next write to that file. */
+  #hasWrittenAfterTear(node: NodeId, call: FileCall, previous: FileCall | undefined): boolean {
+    if (previous?.kind !== 'sync' || !this.#options.shared.isReady(node)) return false
+    // A file that is renamed after its sync was written anew.
+    return this.#stateOf(node).tornFiles.delete(previous.file) && call.kind !== 'rename'
   }
 
   /** Returns `undefined` if the node passes the step. */
-  #drawWay(step: string, { kind }: FileCall, { death, random }: Watch): Way | undefined {
+  #drawWay(step: string, call: FileCall, { death, random }: Watch): Way | undefined {
     const nowUs = this.#options.clock.monotonicUs()
     if (nowUs >= this.#roundEndUs) {
       this.#tried.clear()
@@ -157,10 +165,11 @@ export class StepDeaths {
     const tried = this.#tried.get(step) ?? []
     // A kill shows a file that is half written, which a power cut would roll back. Elsewhere a power cut takes more.
     const ways: Way[] =
-      death === 'kill' ? ['crash'] : kind === 'open' || kind === 'write' ? ['crash', 'power'] : ['power', 'crash']
+      death === 'kill' ? ['crash'] : call.kind === 'open' || call.kind === 'write' ? ['crash', 'power'] : ['power', 'crash']
     const way = ways.find((each) => !tried.includes(each))
-    if (way === undefined || this.#deathsInRow >= maxDeathsInRow) return undefined
-    return random.chance(tried.length === 0 ? firstChance : secondChance) ? way : undefined
+    const novelty = !this.#chosenCalls.has(textOf(call)) ? 'call' : tried.length === 0 ? 'step' : 'way'
+    const { chance, maxInRow } = eagerness[novelty]
+    return way && this.#deathsInRow < maxInRow && random.chance(chance) ? way : undefined
   }
 
   /** The runtime kills the node. Holding it dead like any other fault keeps the restart from undoing an overlapping kill. */
@@ -185,7 +194,7 @@ export class StepDeaths {
   }
 
   #stateOf(node: NodeId): NodeState {
-    const state = this.#states.get(node) ?? { catchingUpUntilUs: 0 }
+    const state = this.#states.get(node) ?? { catchingUpUntilUs: 0, tornFiles: new Set() }
     this.#states.set(node, state)
     return state
   }
@@ -193,9 +202,12 @@ export class StepDeaths {
 
 /** For example `between write log and sync log, while leading`. */
 function stepName(role: string, call: FileCall, previous: FileCall | undefined): string {
-  const text = ({ kind, file }: FileCall): string => `${kind} ${file === '.' ? 'directory' : file}`
-  if (call.kind === 'open') return `after ${previous ? `${text(previous)} and ` : ''}${text(call)}, while ${role}`
-  return `${previous ? `between ${text(previous)} and` : 'before'} ${text(call)}, while ${role}`
+  if (call.kind === 'open') return `after ${previous ? `${textOf(previous)} and ` : ''}${textOf(call)}, while ${role}`
+  return `${previous ? `between ${textOf(previous)} and` : 'before'} ${textOf(call)}, while ${role}`
+}
+
+function textOf({ kind, file }: FileCall): string {
+  return `${kind} ${file === '.' ? 'directory' : file}`
 }
 
 function evidenceOf({ hits, seen }: Watch): StepEvidence {

@@ -1,0 +1,32 @@
+/** The emphases on the disks of a definition's nodes. The built-in nodes get crash points and disk errors in all runs. */
+import type { Plan } from '../../nemesis/plan.ts'
+import type { Ranges } from './ranges.ts'
+
+export const diskSteps = {
+  scenarios: ['stumble', 'relapse', 'limp'],
+  adds: ['disk-step:kill'],
+  // A reason against crash points also speaks against these deaths.
+  applies: ({ isExcluded }: Ranges): boolean => !isExcluded('crash-point'),
+  narrow: ({ faults }: Ranges): Partial<Ranges> => ({
+    faults(workload) {
+      const wanted = faults(workload)
+      return { ...wanted, kept: [...(wanted.kept ?? []), 'power'] }
+    },
+  }),
+}
+
+export const diskErrors = {
+  scenarios: ['hiccup'],
+  adds: ['disk:full', 'disk:error'],
+  // Real databases may need a repair after a disk error, and not only a restart.
+  applies: ({ subject }: Ranges): boolean => subject.mode === 'sim' && subject.kind.isBlackBox,
+  amend: withFinalRestart,
+}
+
+/** A node may refuse all work from a disk error until its restart, and the main phase can end between the two. */
+function withFinalRestart(plan: Plan): Plan {
+  if (!plan.scenarios?.list.some(({ name }) => name === 'hiccup')) return plan
+  const begin = { atMs: Math.max(0, plan.durationMs - 1) }
+  const restart = { id: `f${plan.faults.length + 1}`, fault: 'kill', target: { pick: 'all', draw: 0 }, begin, forMs: 1 }
+  return { ...plan, faults: [...plan.faults, restart] }
+}

@@ -1,0 +1,64 @@
+/** Scenarios about the disk work of nodes. Most lead a node into rare work while `disk-step` watches it. */
+import type { Scenario, Script } from '../script.ts'
+
+/** A system that must not be killed, such as one without files, gets no deaths at disk steps either. */
+const deaths = ['disk-step:kill', 'kill']
+
+export const diskScenarios: Readonly<Record<string, Scenario>> = {
+  /** All nodes die at their disk steps. The deaths of leaders bring the steps of elections. */
+  stumble: {
+    needs: deaths,
+    minNodes: 1,
+    keepsLinks: true,
+    write(s) {
+      s.drawn(stepFault(s))
+      s.wait(3, 4)
+    },
+  },
+
+  /** A node returns with a stale or conflicting log, and dies at the steps of truncating it or installing a snapshot. */
+  relapse: {
+    needs: [...deaths, 'partition'],
+    keepsLinks: true,
+    write(s) {
+      const role = s.random.pick(['leader', 'follower'] as const)
+      const behind = s.choose(role, 1)
+      const cut = s.hit('partition', behind)
+      if (role === 'leader') s.failover([behind])
+      s.writes(s.random.pick([5, 40, 150]), [behind], 4)
+      s.hit(stepFault(s), behind)
+      s.end(cut)
+      s.wait(1.5, 2)
+    },
+  },
+
+  /** A follower with a slow disk falls behind, so its background work overlaps with catching up. It dies at its steps. */
+  limp: {
+    needs: [...deaths, 'disk:slow'],
+    keepsLinks: true,
+    write(s) {
+      const slow = s.choose('follower', s.minority)
+      s.hit('disk:slow', slow)
+      s.hit(stepFault(s), slow)
+      s.wait(3, 4)
+    },
+  },
+
+  /** A disk fails for a moment. A node that survives it serves on, and is then restarted, as an operator would do. */
+  hiccup: {
+    needs: ['disk:full', 'disk:error', 'kill'],
+    minNodes: 1,
+    write(s) {
+      const node = s.choose(s.random.pick(['leader', 'leader', 'follower']), 1)
+      const fault = s.hit(s.random.pick(['disk:full', 'disk:error']), node)
+      s.wait(0.2, 0.6)
+      s.end(fault)
+      s.writes(10, [], 1)
+      s.blink(s.hit('kill', node))
+    },
+  },
+}
+
+function stepFault(s: Script): string {
+  return s.has('power') || s.has('disk-step:power') ? 'disk-step:power' : 'disk-step:kill'
+}
