@@ -6,6 +6,7 @@
 import type { Random } from '../cluster/base/random.ts'
 import { lookUp, setting } from '../cluster/base/usage.ts'
 import { changeScenarios } from './change-scenarios.ts'
+import { diskScenarios } from './disk-steps/scenarios.ts'
 import { followerScenarios } from './follower-scenarios.ts'
 import { hold } from './hold-fault.ts'
 import { lateScenarios } from './late-scenarios.ts'
@@ -225,6 +226,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
 export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...scenarios,
   ...changeScenarios,
+  ...diskScenarios,
   ...followerScenarios,
   ...strikeScenarios,
   ...lateScenarios,
@@ -305,7 +307,9 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
     write(script)
     // A second change of members would take the size that a scenario has prepared.
     const extra = Object.hasOwn(changeScenarios, name) ? own.filter((choice) => !isMembership(choice, options)) : own
-    if (extra.length > 0 && script.random.chance(ownShare)) script.overlap(script.random.pick(extra))
+    // The scenarios for disks place `disk-step` themselves.
+    if (extra.length > 0 && !Object.hasOwn(diskScenarios, name) && script.random.chance(ownShare))
+      script.overlap(script.random.pick(extra))
     return { id: `s${at + 1}`, name, steps: script.steps }
   })
   return { failoverMs: Math.ceil(faultLengthMs / 2), ...(calmMs === undefined ? {} : { calmMs }), list }

@@ -78,6 +78,11 @@ export class Script {
     return allows(faults, fault) && !(fault.includes(':') && without.includes(fault))
   }
 
+  /** Whether the faults name exactly this target, and not only its kind. */
+  names(fault: string): boolean {
+    return this.#options.faults.includes(fault)
+  }
+
   /** A fault that takes nodes out of the cluster. */
   anyWay(): string {
     const target = this.has('partition') ? '' : ':leader'

@@ -141,6 +141,10 @@ export const promises = object({
     ),
   ),
   exactlyOnce: described('A write that is repeated with its ids takes effect only once.', v.optional(v.boolean())),
+  syncsDirectories: described(
+    'A node syncs a directory before it relies on a changed name in it.',
+    v.optional(v.boolean()),
+  ),
   stableLeader: described('A leader stays while it reaches a majority, as with pre-votes.', v.optional(v.boolean())),
 })
 

@@ -81,6 +81,8 @@ export interface Promises {
   readonly progress?: 'clean-partitions' | 'partial-partitions' | false | undefined
   /** A leader stays while it reaches a majority, as with pre-votes. */
   readonly stableLeader?: boolean | undefined
+  /** A node syncs a directory before it relies on a changed name in it. Simulated campaigns then draw `disk-step:names`. */
+  readonly syncsDirectories?: boolean | undefined
   /** A write that is sent again with its `{clientId}` and `{serial}` takes effect only once. Default: a trial decides. */
   readonly exactlyOnce?: boolean | undefined
 }

@@ -3,14 +3,17 @@ import type { Plan } from '../../nemesis/plan.ts'
 import type { Ranges } from './ranges.ts'
 
 export const diskSteps = {
-  scenarios: ['stumble', 'relapse', 'limp'],
+  scenarios: ['stumble', 'setback'],
   adds: ['disk-step:kill'],
   // A reason against crash points also speaks against these deaths.
   applies: ({ isExcluded }: Ranges): boolean => !isExcluded('crash-point'),
-  narrow: ({ faults }: Ranges): Partial<Ranges> => ({
+  narrow: ({ faults, given, subject }: Ranges): Partial<Ranges> => ({
     faults(workload) {
       const wanted = faults(workload)
-      return { ...wanted, kept: [...(wanted.kept ?? []), 'power'] }
+      const isOpen = given.faults === undefined && wanted.names.includes('power')
+      const undoesNames = isOpen && subject.mode === 'sim' && subject.kind.promises?.syncsDirectories === true
+      const names = undoesNames ? [...wanted.names, 'disk-step:names'] : wanted.names
+      return { ...wanted, names, kept: [...(wanted.kept ?? []), 'power'] }
     },
   }),
 }

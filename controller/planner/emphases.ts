@@ -6,6 +6,7 @@
 import type { Picker, Random } from '../../cluster/base/random.ts'
 import { followerScenarios } from '../../nemesis/follower-scenarios.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import { diskErrors, diskSteps } from './disk-emphases.ts'
 import { changesMembers } from './draw-plan.ts'
 import { elections, lateMessages, progress, staleLeaders, strikes } from './message-emphases.ts'
 import type { Ranges } from './ranges.ts'
@@ -35,6 +36,8 @@ export const emphases: Readonly<Record<string, Emphasis>> = {
   staleLeaders: { weight: 1, ...staleLeaders },
   elections: { weight: 1, ...elections },
   progress: { weight: 1, ...progress },
+  diskSteps: { weight: 2, ...diskSteps },
+  diskErrors: { weight: 1, ...diskErrors },
   followers: { weight: 1, scenarios: Object.keys(followerScenarios) },
 }
 

@@ -72,6 +72,27 @@ describe('the verdict', () => {
   })
 })
 
+describe('the disk work of a store', { tags: ['slow'] }, () => {
+  const steps = (target: string) => ({ faults: [`disk-step:${target}`], faultLengthMs: 7000 })
+  const errors = { scenarios: ['hiccup'] }
+
+  test.each([
+    ['none', steps('names'), 'valid'],
+    ['none', errors, 'valid'],
+    ['in-place', steps('kill'), 'node-crash'],
+    ['keeps-torn-record', steps('kill'), 'valid'],
+    ['keeps-torn-record', steps('power'), 'node-crash'],
+    ['no-directory-sync', steps('power'), 'valid'],
+    ['no-directory-sync', steps('names'), 'illegal'],
+    ['ignores-errors', errors, 'illegal'],
+  ])('with the bug %s under %j is %s', async (bug, options, expected) => {
+    const { outcome } = await simulate(join(stores, 'compacting.yaml'), { ...options, systemOptions: { bug } })
+    expect(outcome.outcome, outcome.cause).toBe(expected)
+    expect(outcome.faults.tookEffect).toBeGreaterThan(0)
+    expect(outcome.notes.join().includes('POSIX')).toBe(bug === 'no-directory-sync' && expected !== 'valid')
+  })
+})
+
 test('a definition in YAML names a file that decodes its messages, and an exception there is only a note', {
   tags: ['slow'],
 }, async () => {

@@ -42,10 +42,10 @@ interface NodeState {
   previous?: FileCall | undefined
   /** The node counts as catching up until this time. */
   catchingUpUntilUs: number
-  /** The file of the last step at which the node was killed. */
-  lastFile?: string
-  /** Power cuts have removed data at steps on these files, and the node has not written to them since. */
-  readonly tornFiles: Set<string>
+  /** The last step at which the node was killed. */
+  last?: { readonly file: string; readonly step: string }
+  /** The steps at which power cuts have removed data, by file, until the node writes to that file again. */
+  readonly tears: Map<string, string>
   /** Exists from the decision to kill the node until its death is reported. */
   dying?: { readonly step: string; readonly way: Way; readonly watch: Watch } | undefined
 }
@@ -61,6 +61,8 @@ const eagerness = {
 }
 /** A long run hits its steps again, in other states of the system. */
 const roundUs = 30_000_000
+/** Only half of the cuts leave a part of a record, so a round repeats some of those that hit an append. */
+const tearRepeats = 4
 const downUs = 50_000
 const catchUpUs = 1_000_000
 
@@ -75,6 +77,7 @@ export class StepDeaths {
   /** The calls at which a node was killed, in any role and after any call. */
   readonly #chosenCalls = new Set<string>()
   #roundEndUs = 0
+  #repeatsLeft = 0
   #deathsInRow = 0
   #isStopped = false
 
@@ -114,7 +117,7 @@ export class StepDeaths {
     const state = this.#stateOf(node)
     const { dying } = state
     state.previous = state.dying = undefined
-    if (lostBytes && state.lastFile) state.tornFiles.add(state.lastFile)
+    if (lostBytes && state.last) state.tears.set(state.last.file, state.last.step)
     if (timeUs < state.catchingUpUntilUs) state.catchingUpUntilUs = timeUs + catchUpUs
     // The kill of a real process can come too late for its step.
     if (dying === undefined || crashPoint !== dying.step) return
@@ -141,7 +144,7 @@ export class StepDeaths {
     const way = this.#hasWrittenAfterTear(node, call, previous) ? 'crash' : this.#drawWay(step, call, watch)
     if (way === undefined) return undefined
     state.dying = { step, way, watch }
-    state.lastFile = call.file
+    state.last = { file: call.file, step }
     this.#chosenCalls.add(textOf(call))
     this.#deathsInRow++
     this.#restart(node, way === 'power' ? { control: way, undoesNames: watch.death === 'names' } : { control: way })
@@ -151,8 +154,13 @@ export class StepDeaths {
   /** A recovery that leaves a torn record in a file fails only at the start after the next write to that file. */
   #hasWrittenAfterTear(node: NodeId, call: FileCall, previous: FileCall | undefined): boolean {
     if (previous?.kind !== 'sync' || !this.#options.shared.isReady(node)) return false
+    const { tears } = this.#stateOf(node)
+    const step = tears.get(previous.file)
+    tears.delete(previous.file)
     // A file that is renamed after its sync was written anew.
-    return this.#stateOf(node).tornFiles.delete(previous.file) && call.kind !== 'rename'
+    if (step === undefined || call.kind === 'rename') return false
+    if (this.#repeatsLeft-- > 0) this.#tried.delete(step)
+    return true
   }
 
   /** Returns `undefined` if the node passes the step. */
@@ -160,12 +168,17 @@ export class StepDeaths {
     const nowUs = this.#options.clock.monotonicUs()
     if (nowUs >= this.#roundEndUs) {
       this.#tried.clear()
+      this.#repeatsLeft = tearRepeats
       this.#roundEndUs = nowUs + roundUs
     }
     const tried = this.#tried.get(step) ?? []
     // A kill shows a file that is half written, which a power cut would roll back. Elsewhere a power cut takes more.
     const ways: Way[] =
-      death === 'kill' ? ['crash'] : call.kind === 'open' || call.kind === 'write' ? ['crash', 'power'] : ['power', 'crash']
+      death === 'kill'
+        ? ['crash']
+        : call.kind === 'open' || call.kind === 'write'
+          ? ['crash', 'power']
+          : ['power', 'crash']
     const way = ways.find((each) => !tried.includes(each))
     const novelty = !this.#chosenCalls.has(textOf(call)) ? 'call' : tried.length === 0 ? 'step' : 'way'
     const { chance, maxInRow } = eagerness[novelty]
@@ -194,7 +207,7 @@ export class StepDeaths {
   }
 
   #stateOf(node: NodeId): NodeState {
-    const state = this.#states.get(node) ?? { catchingUpUntilUs: 0, tornFiles: new Set() }
+    const state = this.#states.get(node) ?? { catchingUpUntilUs: 0, tears: new Map() }
     this.#states.set(node, state)
     return state
   }

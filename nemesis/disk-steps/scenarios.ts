@@ -17,7 +17,7 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
   },
 
   /** A node returns with a stale or conflicting log, and dies at the steps of truncating it or installing a snapshot. */
-  relapse: {
+  setback: {
     needs: [...deaths, 'partition'],
     keepsLinks: true,
     write(s) {
@@ -25,22 +25,10 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
       const behind = s.choose(role, 1)
       const cut = s.hit('partition', behind)
       if (role === 'leader') s.failover([behind])
-      s.writes(s.random.pick([5, 40, 150]), [behind], 4)
+      if (s.random.chance(0.7)) s.manyWrites([behind])
       s.hit(stepFault(s), behind)
       s.end(cut)
       s.wait(1.5, 2)
-    },
-  },
-
-  /** A follower with a slow disk falls behind, so its background work overlaps with catching up. It dies at its steps. */
-  limp: {
-    needs: [...deaths, 'disk:slow'],
-    keepsLinks: true,
-    write(s) {
-      const slow = s.choose('follower', s.minority)
-      s.hit('disk:slow', slow)
-      s.hit(stepFault(s), slow)
-      s.wait(3, 4)
     },
   },
 
@@ -48,10 +36,13 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
   hiccup: {
     needs: ['disk:full', 'disk:error', 'kill'],
     minNodes: 1,
+    keepsLinks: true,
     write(s) {
       const node = s.choose(s.random.pick(['leader', 'leader', 'follower']), 1)
       const fault = s.hit(s.random.pick(['disk:full', 'disk:error']), node)
-      s.wait(0.2, 0.6)
+      s.wait(0.05, 0.05)
+      s.write(node, 2)
+      s.wait(0.1, 0.5)
       s.end(fault)
       s.writes(10, [], 1)
       s.blink(s.hit('kill', node))
@@ -60,5 +51,6 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
 }
 
 function stepFault(s: Script): string {
+  if (s.names('disk-step:names')) return 'disk-step:names'
   return s.has('power') || s.has('disk-step:power') ? 'disk-step:power' : 'disk-step:kill'
 }

@@ -15,6 +15,7 @@ test.each<[string, string[], FileEvent[]]>([
   ['a sync of a descriptor without a path counts for all files', ['fdatasync(3) = 0'], [{ type: 'synced' }]],
   ['syncfs counts for all files', ['syncfs(3<@{/a}>) = 0'], [{ type: 'synced' }]],
   ['an asynchronous msync is no sync', ['msync(0x7f00, 4096, MS_ASYNC) = 0'], []],
+  ['the calls of other faults are no syncs', ['pwrite64(3<@{/a}>, ""..., 1, 0) = 1', 'unlink("@{/a}") = 0'], []],
   ['a write without flags is no sync', ['pwritev2(3<@{/a}>, [...], 1, 0, 0) = 16'], []],
   [
     'the halves of a call are joined by thread',
