@@ -35,6 +35,8 @@ async function run(fault: string, pick: string, given: Case) {
     Object.assign(controls, {
       crash: { ...controls.crash, ...noting('stop', 'upgrade') },
       disk: { ...controls.disk, ...noting('truncate'), whyNoDamage },
+      diskSteps: noting('watch'),
+      holds: noting('begin', 'end'),
       leadership: noting('transfer'),
       members: { ...noting('add', 'remove', 'promote', 'wipe', 'join', 'mark', 'report'), list },
     })
