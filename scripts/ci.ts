@@ -49,7 +49,7 @@ async function waitingSteps(): Promise<Step[]> {
   // The correct nodes under all faults, and three known bugs, three runs of each. A run needs about a third of a core.
   const zoo = await Promise.all(
     ['none', 'vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote'].map((bug) =>
-      step(`node controller/launch.js zoo --simulated 0 --runs 3 --at-least 2 ${bug}`),
+      step(`node controller/launch.js zoo --simulated 0 --runs 3 --at-least 2 --first-seed v2-1 ${bug}`),
     ),
   )
   return [asUser, clusters, ...zoo]

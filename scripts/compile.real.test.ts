@@ -44,7 +44,9 @@ test('the package runs in an empty project, also on a Node.js version that canno
   expect(await typed('run --time 2 --faults none --quiet')).toMatchObject({ exitCode: 0 })
   expect(readFileSync(join(project, 'results/runs/latest/report.html'), 'utf8')).toContain('<script')
   expect(await typed('run --system raft-kv-blind --time 2 --faults none --quiet')).toMatchObject({ exitCode: 0 })
-  expect(await typed('simulate --runs 2 --jobs 1 --time 5 --faults none')).toMatchObject({ exitCode: 0 })
+  expect(await typed('simulate --runs 2 --jobs 1 --time 5 --faults none --first-seed v2-1')).toMatchObject({
+    exitCode: 0,
+  })
 
   writeFileSync(join(project, 'any.ts'), model)
   cpSync(join(root, 'checker/fixtures/valid-touching-intervals.jsonl'), join(project, 'history.jsonl'))

@@ -17,7 +17,7 @@ try {
   await sh`npm run types`
   await sh`npm test`
   await sh`npm test -- --pool threads`
-  await sh`npx --no faultline simulate --system ./warehouse.ts --runs 1 --time 5 --faults kill`
+  await sh`npx --no faultline simulate --system ./warehouse.ts --runs 1 --first-seed v2-1 --time 5 --faults kill`
 } finally {
   rmSync(project, { recursive: true, force: true })
 }

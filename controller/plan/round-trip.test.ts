@@ -40,7 +40,7 @@ for (const system of [...usersSystems, ...Object.keys(systems)]) {
   const tags = [example, 'zookeeper'].includes(system) ? [] : ['slow']
   test.for(modes)(`the %s plans of ${system} are accepted, and their commands draw them again`, { tags }, (mode) => {
     for (const [at, seed] of seeds.entries()) {
-      const switches = seed.startsWith('v2') ? {} : { isVaried: true, hasScenarios: true, hasChanges: true }
+      const switches = seed.startsWith('v') ? {} : { isVaried: true, hasScenarios: true, hasChanges: true }
       const { plan, repeat } = onMachine(machines[at % machines.length]!, () => {
         const drawn = repeatablePlan({ ...switches, system, seed, isSimulated: mode === 'sim' })
         expect(checkedPlan(JSON.parse(JSON.stringify(drawn.plan)), { mode })).toEqual(drawn.plan)
