@@ -22,9 +22,10 @@ export const lateScenarios: Readonly<Record<string, Scenario>> = {
       s.held(hold)
       s.write(leader, 5)
       s.writes(6, [behind], 2)
-      s.wait(0.1, 0.1)
+      // The followers have not applied the writes yet, so their state cannot hide a loss.
+      s.hold('onward', 'any', leader)
       s.end(hold)
-      s.wait(0.02, 0.2)
+      s.wait(0.05, 0.1)
       s.hit('partition', leader)
       s.wait(0.1, 0.5)
       s.end(cut)

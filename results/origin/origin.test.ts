@@ -47,6 +47,20 @@ test('a loss without any event has an unknown cause', () => {
   )
 })
 
+test.each([
+  ['n1', 5.5, true],
+  ['n2', 5.5, false],
+  ['n1', 6.5, false],
+])('a snapshot that is released to %s at %d s is part of the cause: %s', (to, releasedS, isNamed) => {
+  const link = { from: 'n3', to }
+  const events: SystemEvent[] = [
+    { type: 'message-held', timeUs: 1e6, id: 1, link, message: 'snapshot' },
+    { type: 'messages-released', timeUs: releasedS * 1e6, id: 1, link, count: 1 },
+  ]
+  const { why } = explained(lost, register, [1, 5], { events })
+  expect(why?.includes(`a snapshot from n3 to ${to} was held from 1.000 s`)).toBe(isNamed)
+})
+
 test('a value that returns was not lost', () => {
   const events = [leader(4, 'n1', 2)]
   expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events })).toMatchObject({

@@ -14,7 +14,7 @@ import { isAboutLiveness } from '../store/problems.ts'
 import { leadersAt, type Reign, reignsOf, twoLeaders } from '../store/reigns.ts'
 import { endOf } from '../store/statistics.ts'
 import { lastReports, withoutIdleCuts } from './nodes.ts'
-import { activeFault, follower, lagOf, lossBetween, near, outdated, ownFault, type Scene } from './responses.ts'
+import { activeFault, follower, lagOf, lateMessage, lossBetween, near, outdated, ownFault, type Scene } from './responses.ts'
 import { fateOf, otherKeyOf, withoutFailed } from './values.ts'
 
 /** The fields of a problem that its cause depends on. */
@@ -164,12 +164,12 @@ function sceneUntil(responses: readonly Response[], { events: recorded, faults }
   return { events, faults, reigns: reignsOf(events), lastUs: Math.max(...responses.map(({ timeUs }) => timeUs)) }
 }
 
-/** The change of members and the system's own fault near the response that the best fact blames, or else near the last one. */
+/** The late message, the change of members and the system's own fault near the response that the best fact blames, or else near the last one. */
 function factsAround(best: Fact | undefined, responses: readonly Response[], scene: Scene): Facts {
   const response = (best && blamedBy(best)) ?? responses.at(-1)
   if (response === undefined) return []
   const isExplainedLoss = best?.type === 'loss' && kindOf(best) !== undefined
-  return [memberChange(response, scene.events), isExplainedLoss ? undefined : ownFault(response, scene)]
+  return [lateMessage(response, scene), memberChange(response, scene.events), isExplainedLoss ? undefined : ownFault(response, scene)]
 }
 
 function blamedBy(fact: Fact): Response | undefined {

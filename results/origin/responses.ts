@@ -1,4 +1,5 @@
 /** What is known about a node at the time of one response. */
+import type { HeldMessage } from '../../cluster/system/hold.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { hasTerms } from '../report/lane-states.ts'
@@ -53,6 +54,19 @@ export function near(response: Response, scene: Scene): Fact | undefined {
   const event = response.isRead ? beforeRead(response, scene) : afterWrite(response, scene)
   return event && { type: 'near', response, event }
 }
+
+/** The last held append, snapshot or acknowledgement that the node got shortly before its response. */
+export function lateMessage({ node, timeUs }: Response, { events }: Scene): Fact | undefined {
+  const late = events.flatMap((held): Fact[] => {
+    if (held.type !== 'message-held' || held.link.to !== node || !changesState.includes(held.message)) return []
+    const releasedUs = events.find((each) => each.type === 'messages-released' && each.id === held.id)?.timeUs
+    if (releasedUs === undefined || releasedUs > timeUs || timeUs - releasedUs > nearUs) return []
+    return [{ type: 'late-message', link: held.link, message: held.message, sentUs: held.timeUs, releasedUs }]
+  })
+  return late.at(-1)
+}
+
+const changesState: readonly HeldMessage[] = ['entries', 'snapshot', 'ack', 'stored']
 
 function beforeRead(response: Response, scene: Scene): NearEvent | undefined {
   const { node, timeUs: readUs } = response

@@ -1,5 +1,6 @@
 /** Writes the cause in the headline of a run from the facts of its origin. */
 
+import { heldMessages } from '../../cluster/system/hold.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import type { Cut, Deaths, Election, Fact, LastReport, Loss, NearEvent, Response } from '../store/origin.ts'
 import type { Outcome } from '../store/outcome.ts'
@@ -77,6 +78,10 @@ function sentencesOf(fact: Fact): string[] {
         return [`${responseText(response)}${comma} ${away(seenUs)} before it was first seen as leader`]
       const when = `${away(Math.abs(seenUs))} ${response.isRead ? 'after' : 'before'}`
       return [`${responseText(response)}${comma} ${when} ${eventText(event)}`]
+    }
+    case 'late-message': {
+      const { link, message, releasedUs, sentUs } = fact
+      return [`One ${heldMessages[message]} from ${link.from} to ${link.to} was held from ${moment(sentUs)} to ${moment(releasedUs)}`]
     }
     case 'fault':
       return [faultSentence(fact)]

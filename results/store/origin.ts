@@ -1,5 +1,6 @@
 /** The cause of a failure as typed facts. `results/origin/` finds them, and `results/report/why.ts` writes the sentences. */
-import type { BrokenInvariant, NodeStatus } from '../../cluster/system/system.ts'
+import type { HeldMessage } from '../../cluster/system/hold.ts'
+import type { BrokenInvariant, Link, NodeStatus } from '../../cluster/system/system.ts'
 
 export interface Origin {
   readonly kind: OriginKind
@@ -50,6 +51,8 @@ export type Fact =
   | { readonly type: 'follower'; readonly response: Response; readonly leader: Election }
   /** What happened to a node shortly before it served a read, or shortly after it acknowledged a write. */
   | { readonly type: 'near'; readonly response: Response; readonly event: NearEvent }
+  /** A held message was released to the node shortly before its response. */
+  | { readonly type: 'late-message'; readonly link: Link; readonly message: HeldMessage; readonly sentUs: number; readonly releasedUs: number }
   /** The fault nearest to a response. A built-in one is only named if it was active, and nothing else is known. */
   | { readonly type: 'fault'; readonly response: Response; readonly fault: NamedFault; readonly isOwn: boolean }
   | { readonly type: 'member-change'; readonly change: MemberChange; readonly atUs: number }
