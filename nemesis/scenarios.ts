@@ -126,6 +126,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   /** Followers that were frozen send late responses and retries. These reach the old leader after it was replaced. */
   straggler: {
     needs: ['partition', 'pause', 'weather:slow'],
+    replacedBy: 'late-ack',
     keepsLinks: true,
     write(s) {
       const slow = s.drawn('weather:slow', 'all')

@@ -45,6 +45,8 @@ export interface Scenario {
   readonly keepsLinks?: true
   /** It may be the first scenario of a run with `membership`, because a majority can commit its first change. */
   readonly mayOpen?: true
+  /** A scenario that reaches the same situation by holding messages. */
+  readonly replacedBy?: string
   write(script: Script): void
 }
 

@@ -98,7 +98,14 @@ const forms: readonly (readonly [string, Check])[] = [
     'One [a-z ]+ from NODE to NODE was held from TIME to TIME',
     ([from, to, ...times], { run }) =>
       ['message-held', 'messages-released'].every((type, at) =>
-        run.events.some((each) => each.type === type && 'link' in each && each.link.from === from && each.link.to === to && isAt(times[at], each.timeUs)),
+        run.events.some(
+          (each) =>
+            each.type === type &&
+            'link' in each &&
+            each.link.from === from &&
+            each.link.to === to &&
+            isAt(times[at], each.timeUs),
+        ),
       ),
   ],
   ['SUBJECT still acted as leader', ([node], r) => about(r, node, (at) => isSoleLeader(r.run, at))],

@@ -121,6 +121,7 @@ function drawFaults(
     durationMs: plan.durationMs,
     hasScenarios: pick('scenarios', ranges.scenarios),
     only: ranges.onlyScenarios,
+    among: ranges.among,
     faultLengthMs: ranges.faultLengthMs,
     calmMs: ranges.calmMs,
     reportsLeaders: reportsLeaders(subject.kind),

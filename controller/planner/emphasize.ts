@@ -3,7 +3,7 @@
 import { type Picker, seededRandom, stratifiedPicker } from '../../cluster/base/random.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { isMembership } from '../../nemesis/registry.ts'
-import { minNodesOf, scenarioNamed } from '../../nemesis/scenarios.ts'
+import { allScenarios, minNodesOf, scenarioNamed } from '../../nemesis/scenarios.ts'
 import { allows } from '../../nemesis/script.ts'
 import { keyRequestsOf } from '../../workloads/clients/cues.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
@@ -28,7 +28,7 @@ export function hasEmphasis(seed: Seed | undefined): boolean {
 
 export function drawEmphasizedPlan(ranges: Ranges, seed: Seed): Plan {
   const { pick, row } = emphasisOf(ranges, seed)
-  const open = row.scenarios ? cheaper(withScenarios(ranges, row)) : ranges
+  const open = row.scenarios ? cheaper(withScenarios(ranges, row)) : { ...ranges, among: keptScenarios(ranges) }
   const drawn = drawPlan({ ...open, ...row.narrow?.(open) }, seed, pick)
   const plan = { ...drawn, ...drawClients(ranges, drawn, pick) }
   return row.amend?.(plan, { random: seededRandom(seedText(seed)).fork('emphasis'), pick }) ?? plan
@@ -52,6 +52,20 @@ export function emphasesFor(ranges: Ranges): Emphasis[] {
     const scenarios = playableScenarios(ranges, row)
     return scenarios.length === 0 ? [] : { ...row, scenarios }
   })
+}
+
+/**
+ * The scenario of an emphasis that does the work of a general one in fewer steps. Real processes keep both, because the
+ * messages of many, such as etcd, cannot be read.
+ */
+export function replacementOf(name: string, ranges: Ranges): string | undefined {
+  const { replacedBy } = scenarioNamed(name)
+  if (replacedBy === undefined || ranges.subject.mode === 'real') return undefined
+  return emphasesFor(ranges).some(({ scenarios }) => scenarios?.includes(replacedBy)) ? replacedBy : undefined
+}
+
+function keptScenarios(ranges: Ranges): string[] {
+  return Object.keys(allScenarios).filter((name) => replacementOf(name, ranges) === undefined)
 }
 
 function playableScenarios(ranges: Ranges, row: Emphasis): string[] {

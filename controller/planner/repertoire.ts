@@ -13,7 +13,7 @@ import { type Subject, subjectOf, supportOf, type WhyNot } from '../plan/subject
 import { checkedSystem } from '../plan/validate.ts'
 import { hasOptions, keepsToDefaults, servedWorkloads } from './candidates.ts'
 import { addedChanges, changesMembers } from './draw-plan.ts'
-import { emphasesFor, hasEmphasis } from './emphasize.ts'
+import { emphasesFor, hasEmphasis, replacementOf } from './emphasize.ts'
 import { fewestNodes, wantedFaults, withFaults } from './needs.ts'
 import { type Ranges, rangesOf } from './ranges.ts'
 
@@ -179,6 +179,7 @@ function scenarioOffers(drawn: Drawn): Offer[] {
   return Object.entries(allScenarios).flatMap(([name, scenario]): Offer | [] => {
     if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
     if (drawn.emphasized?.includes(name)) return { kind: 'scenario', name }
+    if (drawn.emphasized && replacementOf(name, drawn.ranges)) return []
     const isGeneral = Object.hasOwn(generalScenarios, name) || Object.hasOwn(changeScenarios, name)
     if (!isGeneral && drawn.emphasized === undefined) return []
     const undrawn = isGeneral

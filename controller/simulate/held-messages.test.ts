@@ -46,10 +46,13 @@ test.for([
   expect(evidence.filter(({ effect }) => effect).map(({ planned }) => planned.target.pick)).toContain(message)
 })
 
-test.each(Object.keys({ ...strikeScenarios, ...lateScenarios }))('%s is a valid plan, also without its holds', (name) => {
-  const plan = planWith(name, {})
-  expect([plan, withoutKind(plan, 'hold')].map(planProblem)).toEqual([undefined, undefined])
-})
+test.each(Object.keys({ ...strikeScenarios, ...lateScenarios }))(
+  '%s is a valid plan, also without its holds',
+  (name) => {
+    const plan = planWith(name, {})
+    expect([plan, withoutKind(plan, 'hold')].map(planProblem)).toEqual([undefined, undefined])
+  },
+)
 
 test('the steps of a reproducer name the held messages and the cues', () => {
   const text = stepsOf(planWith('late-ack', {})).steps.join(' ')

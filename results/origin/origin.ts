@@ -14,7 +14,17 @@ import { isAboutLiveness } from '../store/problems.ts'
 import { leadersAt, type Reign, reignsOf, twoLeaders } from '../store/reigns.ts'
 import { endOf } from '../store/statistics.ts'
 import { lastReports, withoutIdleCuts } from './nodes.ts'
-import { activeFault, follower, lagOf, lateMessage, lossBetween, near, outdated, ownFault, type Scene } from './responses.ts'
+import {
+  activeFault,
+  follower,
+  lagOf,
+  lateMessage,
+  lossBetween,
+  near,
+  outdated,
+  ownFault,
+  type Scene,
+} from './responses.ts'
 import { fateOf, otherKeyOf, withoutFailed } from './values.ts'
 
 /** The fields of a problem that its cause depends on. */
@@ -169,7 +179,11 @@ function factsAround(best: Fact | undefined, responses: readonly Response[], sce
   const response = (best && blamedBy(best)) ?? responses.at(-1)
   if (response === undefined) return []
   const isExplainedLoss = best?.type === 'loss' && kindOf(best) !== undefined
-  return [lateMessage(response, scene), memberChange(response, scene.events), isExplainedLoss ? undefined : ownFault(response, scene)]
+  return [
+    lateMessage(response, scene),
+    memberChange(response, scene.events),
+    isExplainedLoss ? undefined : ownFault(response, scene),
+  ]
 }
 
 function blamedBy(fact: Fact): Response | undefined {

@@ -81,7 +81,9 @@ function sentencesOf(fact: Fact): string[] {
     }
     case 'late-message': {
       const { link, message, releasedUs, sentUs } = fact
-      return [`One ${heldMessages[message]} from ${link.from} to ${link.to} was held from ${moment(sentUs)} to ${moment(releasedUs)}`]
+      return [
+        `One ${heldMessages[message]} from ${link.from} to ${link.to} was held from ${moment(sentUs)} to ${moment(releasedUs)}`,
+      ]
     }
     case 'fault':
       return [faultSentence(fact)]

@@ -52,7 +52,13 @@ export type Fact =
   /** What happened to a node shortly before it served a read, or shortly after it acknowledged a write. */
   | { readonly type: 'near'; readonly response: Response; readonly event: NearEvent }
   /** A held message was released to the node shortly before its response. */
-  | { readonly type: 'late-message'; readonly link: Link; readonly message: HeldMessage; readonly sentUs: number; readonly releasedUs: number }
+  | {
+      readonly type: 'late-message'
+      readonly link: Link
+      readonly message: HeldMessage
+      readonly sentUs: number
+      readonly releasedUs: number
+    }
   /** The fault nearest to a response. A built-in one is only named if it was active, and nothing else is known. */
   | { readonly type: 'fault'; readonly response: Response; readonly fault: NamedFault; readonly isOwn: boolean }
   | { readonly type: 'member-change'; readonly change: MemberChange; readonly atUs: number }
