@@ -148,8 +148,10 @@ export function keepingOthers(
     )
     if (others.length === 0) return false
     seen.push(...others.map((failure) => soughtOf(failure).finding))
-    const id = `${whileShrinking} ${basename(run.dir ?? others[0]?.signature ?? '')}`
-    onOther({ ...finished, run: { ...run, id, isFromShrinking: true } }, others)
+    // A simulated try has no directory to make its id unique.
+    const name = run.dir === undefined ? `another finding (${others[0]?.signature})` : basename(run.dir)
+    const id = `${whileShrinking} ${name}`
+    onOther({ ...finished, run: { ...run, id, group: run.workload ?? run.group, isFromShrinking: true } }, others)
     return true
   }
 }
