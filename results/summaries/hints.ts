@@ -10,8 +10,9 @@ export interface HintRow extends RunHint, Pick<CampaignRun, 'id' | 'dir' | 'repe
   readonly runs: number
 }
 
-/** A chatty store has more kinds of errors than a summary has room for, or than deserve a stored run. */
+/** A chatty store has more kinds of errors than deserve a stored run. */
 const maxKinds = 40
+/** A summary lists this many of them. */
 const maxLogErrors = 5
 
 export function hintsOf({ logErrors = [], outcome, readings = [], warnings = [] }: Outcome): RunHint[] {

@@ -37,6 +37,8 @@ export interface MessageAuditResult {
   /** The nodes that have asked for a vote or granted one. */
   readonly voters: readonly NodeId[]
   readonly candidacies: readonly Candidacy[]
+  /** When a leader announced new commits, at most once a second. */
+  readonly commitTimesUs: readonly number[]
 }
 
 /** The first request of a node for votes in a term. */
@@ -205,6 +207,7 @@ export class MessageAudit implements WireListener {
       ...(isCounted && { reached: { ...this.#reached.counts } }),
       voters: [...this.#cluster.voters],
       candidacies: this.#candidacies(startUs),
+      commitTimesUs: this.#cluster.commitTimesUs.map((timeUs) => timeUs - startUs),
     }
   }
 

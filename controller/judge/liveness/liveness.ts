@@ -67,11 +67,14 @@ function stallText({ fromUs, isPartial, nodes, toUs }: Stall, { evidence, reigns
 }
 
 function judgeElections(scene: Scene, { promises = {}, protocol }: Promising): (Problem | Warning)[] {
-  const elections = (promises.stableLeader ?? protocol === 'raft') ? needlessElectionsIn(scene) : []
-  const [first] = elections
+  const all = (promises.stableLeader ?? protocol === 'raft') ? needlessElectionsIn(scene) : []
+  const elections = all.filter(({ isByAbsentNode }) => isByAbsentNode)
+  // On real processes, the other elections say more about the machine than about the system.
+  const [first] = elections.length > 0 || scene.lagMs !== undefined ? elections : all
   if (first === undefined) return []
   const sentence = electionText(first)
   const warning = (excuse: string): Warning[] => [{ kind: 'needless-election', sentence, excuse }]
+  if (!first.isByAbsentNode) return warning('load may have delayed the leader')
   if (!promises.stableLeader) return warning('the definition has no `promises: { stableLeader: true }`')
   if (scene.lagMs !== undefined && (elections.length === 1 || scene.lagMs >= noticeableLagMs))
     return warning('a busy machine may have delayed the leader')
@@ -82,9 +85,9 @@ function judgeElections(scene: Scene, { promises = {}, protocol }: Promising): (
   ]
 }
 
-function electionText({ deposed, elected }: NeedlessElection): string {
+function electionText({ deposed, elected, isByAbsentNode }: NeedlessElection): string {
   return (
-    `${elected.node} was elected in term ${elected.term} at ${moment(elected.timeUs)}, although ${deposed.node} led term ${deposed.term} and still reached a majority. ` +
-    'The usual cause is a node that raises its term without a pre-vote.'
+    `${elected.node} was elected in term ${elected.term} at ${moment(elected.timeUs)}, although ${deposed.node} led term ${deposed.term} and still reached a majority.` +
+    (isByAbsentNode ? ' The usual cause is a node that raises its term without a pre-vote.' : '')
   )
 }

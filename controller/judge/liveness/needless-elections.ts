@@ -10,22 +10,28 @@ import type { Scene } from './scene.ts'
 export interface NeedlessElection {
   readonly deposed: Election
   readonly elected: Election
+  /** A follower was away, and terms were skipped. Otherwise load alone may have delayed the leader's heartbeats. */
+  readonly isByAbsentNode: boolean
 }
+
+/** One split vote skips a term too. */
+const manyTerms = 3
 
 export function needlessElectionsIn(scene: Scene): NeedlessElection[] {
   const elections = electionsOf(scene.reigns)
   return elections.flatMap((elected, at) => {
     const deposed = elections[at - 1]
-    return deposed && isNeedless({ deposed, elected }, scene) ? { deposed, elected } : []
+    return (deposed && ifNeedless({ deposed, elected }, scene)) ?? []
   })
 }
 
-function isNeedless({ deposed, elected }: NeedlessElection, scene: Scene): boolean {
-  const { disturbances, failoverUs, lagMs, majority, phases, plan, writes } = scene
-  // A busy machine deposes leaders too. A node that has campaigned alone differs from that by the terms that it skips.
-  const fewestTerms = lagMs === undefined ? 1 : 3
-  if (!((elected.term ?? Number.NaN) - (deposed.term ?? Number.NaN) >= fewestTerms)) return false
-  if (elected.timeUs >= (phases.at(-1)?.toUs ?? 0)) return false
+function ifNeedless(
+  { deposed, elected }: Pick<NeedlessElection, 'deposed' | 'elected'>,
+  scene: Scene,
+): NeedlessElection | undefined {
+  const { disturbances, failoverUs, majority, phases, plan, writes } = scene
+  const terms = (elected.term ?? 0) - (deposed.term ?? Infinity)
+  if (terms <= 0 || elected.timeUs >= (phases.at(-1)?.toUs ?? 0)) return undefined
   // Until all nodes have followed the leader for a while, one may still have the higher term of an earlier election.
   const settled = phases.findLast((phase) => {
     const isFirst = phase === phases[0] && deposed.timeUs < phase.fromUs
@@ -35,13 +41,14 @@ function isNeedless({ deposed, elected }: NeedlessElection, scene: Scene): boole
       fromUs < toUs && areAllConnected(phase) && writes.some((write) => fromUs <= write.fromUs && write.toUs <= toUs)
     )
   })
-  if (settled === undefined) return false
+  if (settled === undefined) return undefined
   const reign = { fromUs: settled.fromUs + 1, toUs: elected.timeUs }
   if (disturbances.some(({ fromUs, toUs }) => overlap({ fromUs, toUs: toUs + plan.recoveryMs * 1000 }, reign)))
-    return false
+    return undefined
   const during = phases.filter((phase) => overlap(phase, reign))
   const kept = peersOf(settled, deposed.node).filter((node) =>
     during.every((phase) => areConnected(phase, deposed.node, node)),
   )
-  return kept.length >= majority
+  const isByAbsentNode = terms >= manyTerms && during.some((phase) => !areAllConnected(phase))
+  return kept.length >= majority ? { deposed, elected, isByAbsentNode } : undefined
 }

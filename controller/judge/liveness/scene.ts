@@ -12,7 +12,7 @@ export interface LivenessRun extends Pick<SessionResult, 'events' | 'evidence' |
   readonly plan: Pick<Plan, 'system' | 'durationMs' | 'recoveryMs' | 'scenarios'>
   /** The operations that can change data, in the order of their invocations. */
   readonly changes: readonly Matched[]
-  readonly messages?: Pick<MessageAuditResult, 'candidacies' | 'voters'> | undefined
+  readonly messages?: Partial<Pick<MessageAuditResult, 'candidacies' | 'commitTimesUs' | 'voters'>> | undefined
   /** The longest delay of the tester's event loop. Absent in a simulation. */
   readonly lagMs?: number | undefined
 }

@@ -72,6 +72,7 @@ function stallIn(phase: Phase, scene: Scene, boundUs: number): Stall | undefined
     lacksVoters(stall, scene) ??
     stillRecovers(stall, scene) ??
     splitVote(stall, scene, boundUs) ??
+    backlog(stall, scene, boundUs) ??
     slowLeader({ electable, late, toUs }, scene, boundUs)
   return { ...stall, excuse }
 }
@@ -106,6 +107,12 @@ function splitVote({ nodes, toUs }: Stalled, { candidacies }: Scene, boundUs: nu
   )
   const isSplit = recent.some((one) => recent.some((other) => one.term === other.term && one.node !== other.node))
   return isSplit ? 'their votes were split' : undefined
+}
+
+/** An overloaded leader makes progress, although each of its clients times out. */
+function backlog({ toUs }: Stalled, { messages }: Scene, boundUs: number): string | undefined {
+  const hasCommitted = messages?.commitTimesUs?.some((timeUs) => toUs - boundUs / 2 < timeUs && timeUs < toUs)
+  return hasCommitted ? 'a leader still committed entries, and may have been overloaded' : undefined
 }
 
 /** A leader that waits for the timeout of a lost follower serves, but only patient clients see that. */
