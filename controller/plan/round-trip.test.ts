@@ -30,7 +30,16 @@ const usersSystems = [
   './controller/fixtures/stores/forgetful.yaml',
   './controller/planner/v1/fixtures/own-faults.yaml',
 ]
-const seeds = ['v2-plain-1', 'v2-plain-2', '1', '2', '3', '4', ...Array.from({ length: 10 }, (_none, at) => `v2-${at}`)]
+const seeds = [
+  'v2-plain-1',
+  'v2-plain-2',
+  '1',
+  '2',
+  '3',
+  '4',
+  ...Array.from({ length: 10 }, (_none, at) => `v2-${at}`),
+  ...Array.from({ length: 8 }, (_none, at) => `v3-${at}`),
+]
 
 /** The reasons for leaving a fault out differ between machines. */
 const comparable = ({ leftOut = {}, ...plan }: Plan) => ({ ...plan, leftOut: Object.keys(leftOut) })

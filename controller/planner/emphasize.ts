@@ -116,14 +116,21 @@ function withScenarios(ranges: Ranges, row: Emphasis): Ranges {
   }
 }
 
-/** Prefers the smallest cluster, and shortens the run unless a setting suggests that the system is slow. */
+/** Prefers the smallest cluster and low rates, and shortens the run unless a setting suggests that the system is slow. */
 function cheaper(ranges: Ranges): Ranges {
   const { calmMs, durationsMs, faultLengthMs, given, nodes, subject } = ranges
   const times = [given.durationMs, subject.preset.timeLimitS, subject.kind.vary?.timeLimitS, faultLengthMs, calmMs]
+  const { rates = [] } = subject.kind.runtimes.sim ?? {}
   const smallest = Math.min(...nodes)
   return {
     ...ranges,
     nodes: [smallest, smallest, ...nodes],
+    workloadOptions(workload) {
+      const options = ranges.workloadOptions(workload)
+      // The cost of a simulated program grows with its requests, and these scenarios send their own bursts.
+      const isOpen = rates.length > 1 && options.rate === rates
+      return isOpen ? { ...options, rate: rates.toSorted((a, b) => a - b).slice(0, -1) } : options
+    },
     ...(times.every((each) => each === undefined) && {
       durationsMs: durationsMs.map((ms) => Math.min(ms, shortRunMs)),
     }),
@@ -146,6 +153,6 @@ function drawClients(
   return {
     ...(given.opTimeoutMs === undefined && opTimeoutMs < patienceMs && { patienceMs }),
     ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
-    ...(mayRepeat && pick('repeats', [true, false]) && { repeatShare: 0.15 }),
+    ...(mayRepeat && pick('repeats', [true, true, true, false]) && { repeatShare: 0.15 }),
   }
 }
