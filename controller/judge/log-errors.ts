@@ -11,7 +11,7 @@ const errorMark = /(?<![\w/-])(\w*(error|exception)|fatal|panic(ked)?|critical|s
 const lowLevel = /^.{0,60}?\b(trace|debug|info|warn(ing)?)\b/i
 /** These errors only report the fault itself. */
 const ofFaults =
-  /\bE(CONN\w+|PIPE|TIMEDOUT|\w+UNREACH|IO|NOSPC|OF)\b|connection (refused|reset|closed)|broken pipe|hang up|fetch failed|\btimed? ?out|deadline|unreachable|unavailable|AbortError|was aborted|no space left|input\/output/i
+  /\bE(CONN\w+|PIPE|TIMEDOUT|\w+UNREACH|IO|NOSPC|OF)\b|connection (refused|reset|closed)|closed network|broken pipe|hang up|fetch failed|\btimed? ?out|deadline|unreachable|unavailable|AbortError|was aborted|no space left|input\/output/i
 /** The tester's own lines, and the frames of a stack trace. */
 const noMessage = /^(\$ |faultline: |\s+at )/
 const maxLength = 300

@@ -74,10 +74,13 @@ function candidacyIn(each: SystemEvent): Candidacy[] {
   return [{ node: each.node, term: each.event.term, timeUs: each.timeUs }]
 }
 
-/** Some stores skip the timeout of their first election, so this time is only a lower bound of a failover. */
+/**
+ * A rough lower bound of a failover, since some stores skip the timeout of their first election. Only half of the time
+ * counts, because it includes the start of the processes.
+ */
 function firstElectionUs(events: readonly SystemEvent[], [first]: readonly Reign[]): number {
   const start = first && events.findLast(({ timeUs, type }) => type === 'node-started' && timeUs <= first.fromUs)
-  return start ? first.fromUs - start.timeUs : 0
+  return start ? (first.fromUs - start.timeUs) / 2 : 0
 }
 
 /** The time until the first write, in each phase that began without a leader that reached a majority. */
