@@ -139,6 +139,8 @@ export class StepDeaths {
     const call = { kind, file: this.#patterns.of(file) }
     // Most sequences end by syncing a directory. Their last change of a name says more about what has happened.
     if (kind !== 'sync' || (previous?.kind !== 'rename' && previous?.kind !== 'remove')) state.previous = call
+    // The watch may have begun in the middle of a sequence, so its first call is no step of its own.
+    if (previous === undefined && this.#options.shared.isReady(node)) return undefined
     const step = stepName(this.#roleOf(node), call, previous)
     watch.seen.add(step)
     const way = this.#hasWrittenAfterTear(node, call, previous) ? 'crash' : this.#drawWay(step, call, watch)

@@ -12,7 +12,10 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
     keepsLinks: true,
     write(s) {
       s.drawn(stepFault(s))
-      s.wait(3, 4)
+      s.wait(2, 3)
+      // A program may have steps only in its recovery, for example if it writes through mmap.
+      s.blink(s.drawn('kill:one'))
+      s.wait(1, 1)
     },
   },
 

@@ -51,8 +51,18 @@ export const stepCalls: readonly { readonly kind: FileCall['kind']; readonly nam
   { kind: 'remove', names: ['?unlink', 'unlinkat', '?rmdir'] },
 ]
 
-/** `strace` cannot hold back a single call on request. Each step waits this long, in which the tester can kill the node. */
-const stepDelayUs = 3000
+/**
+ * `strace` cannot hold back a single call on request. Each step waits for a moment, in which the tester can kill
+ * the node. Calls that programs make by the hundred wait least.
+ */
+const stepDelays: Readonly<Record<FileCall['kind'], string>> = {
+  open: 'delay_exit=3000',
+  write: 'delay_enter=3000',
+  sync: 'delay_enter=10000',
+  truncate: 'delay_enter=10000',
+  rename: 'delay_enter=10000',
+  remove: 'delay_enter=10000',
+}
 
 /** `strace` lets a held call continue after this time, so the node must be killed earlier. */
 const maxHoldUs = 1_000_000
@@ -95,7 +105,7 @@ export function straceOptions(job: TracerJob): string[] {
     ...outputOptions,
     ...['-e', `trace=${[...new Set([...broken, ...held, ...watched, ...stepped])].join()}`],
     ...(watched.length > 0 ? withoutIoUring : []),
-    ...steps.flatMap(({ kind, names }) => inject(names, `delay_${kind === 'open' ? 'exit' : 'enter'}=${stepDelayUs}`)),
+    ...steps.flatMap(({ kind, names }) => inject(names, stepDelays[kind])),
     ...inject(broken, effect),
     ...inject(held, hold),
     ...inject(brokenAndHeld, effect?.startsWith('error') || point === 'after-sync' ? `${effect}:${hold}` : hold),
