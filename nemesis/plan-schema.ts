@@ -35,6 +35,7 @@ const target = object({
   nodes: v.optional(names),
   from: v.optional(names),
   extent: v.optional(oneOf(holdExtents)),
+  nth: v.optional(wholeAbove0),
 })
 
 const triggers = ['leader-elected', 'write-acknowledged', 'snapshot-taken'] satisfies TriggerEvent[]
@@ -67,7 +68,11 @@ const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
   held: { fault: v.string(), failovers: amount },
   silence: {},
   resume: {},
-  write: { on: v.string(), count: v.pipe(wholeAbove0, within32Bits), timeoutMs: v.optional(v.pipe(above0, withinWeek)) },
+  write: {
+    on: v.string(),
+    count: v.pipe(wholeAbove0, within32Bits),
+    timeoutMs: v.optional(v.pipe(above0, withinWeek)),
+  },
   read: { on: v.string() },
 }
 

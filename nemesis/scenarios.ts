@@ -297,7 +297,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const named = Object.entries(allScenarios).filter((card) => only?.includes(card[0]) && isPossible(card))
   const first = (options.first ?? []).map((name) => cardFor(name, options))
   const cards = [...first, ...(named.length > 0 ? deal(named, count, random) : mixed)]
-  const list = cards.map(([name, { write, keepsLinks }], at) => {
+  const list = cards.map(([name, { write, keepsLinks, needs }], at) => {
     const script = new Script({ ...options, random: random.fork(`scenario ${at}`) })
     // The first scenario measures the failover time.
     const isSlow = at > 0 && !keepsLinks && script.has('weather:slow') && script.random.chance(slowShare)
@@ -309,8 +309,8 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
     // A second change of members would take the size that a scenario has prepared.
     const extra = Object.hasOwn(changeScenarios, name) ? own.filter((choice) => !isMembership(choice, options)) : own
     // The scenarios for disks place `disk-step` themselves.
-    if (extra.length > 0 && !Object.hasOwn(diskScenarios, name) && script.random.chance(ownShare))
-      script.overlap(script.random.pick(extra))
+    const isOfDisks = Object.hasOwn(diskScenarios, name) || needs.includes('disk-step:kill')
+    if (extra.length > 0 && !isOfDisks && script.random.chance(ownShare)) script.overlap(script.random.pick(extra))
     return { id: `s${at + 1}`, name, steps: script.steps }
   })
   return { failoverMs: Math.ceil(faultLengthMs / 2), ...(calmMs === undefined ? {} : { calmMs }), list }

@@ -306,7 +306,7 @@ export class Schedule {
     const action = fault.action(planned.target)
     entry.change = this.#beginChange(entry, action)
     if (action.control === 'diskSteps')
-      entry.steps = this.#stepDeaths.begin(resolved.nodes, action.death, planned.target.draw)
+      entry.steps = this.#stepDeaths.begin(resolved.nodes, action.death, planned.target)
     entry.begun.push(this.#shared.begin(action, resolved))
     this.#awaitCommands(entry, 'brokenUs')
   }

@@ -203,6 +203,11 @@ export class Script {
     this.end(hold)
   }
 
+  /** Kills the node once, at the `nth` of its next disk steps. */
+  dieAtStep(node: Label, nth: number): string {
+    return this.#begin('disk-step', { pick: 'kill', draw: 0, nth }, { on: node })
+  }
+
   /** Cuts only the links from these nodes to the others. */
   mute(nodes: Label): string {
     return this.#begin('partition', { pick: 'one-way', draw: 0 }, { on: nodes })

@@ -83,42 +83,55 @@ export const strikeScenarios: Readonly<Record<string, Scenario>> = {
     },
   },
 
-  /** Only one node hears a candidate, and votes for it. It restarts, and the others then campaign for the same term. */
+  /** A node restarts right after its vote. */
   'after-vote': {
     needs,
     minNodes: 5,
     keepsLinks: true,
-    write(s) {
-      s.silence()
-      s.wait(0.2, 0.2)
-      const voter = s.choose('leader', 1)
-      const first = s.choose('follower', 1, [voter])
-      const rivals = s.choose('follower', s.nodes, [voter, first])
-      s.hold('each', 'candidacy', voter)
-      const waiting = s.hold('each', 'candidacy', rivals)
-      s.hold('each', 'vote', first, rivals)
-      // The voter's refusal would tell the rivals of the term.
-      s.hold('each', 'pre-vote', rivals, voter)
-      const vote = s.hold('each', 'voted', voter, first)
-      // A node that has just started may refuse to vote.
-      const early = s.hold('each', 'candidacy', first)
-      s.blink(s.hit('kill', voter))
-      s.wait(0.7, 0.7)
-      s.end(early)
-      s.held(vote)
-      // The next term of the candidate makes the voter replace its vote.
-      const inSteps = s.has('disk-step:kill') && s.random.chance(0.7)
-      const death = s.hit(inSteps ? 'disk-step:kill' : anyDeath(s), voter)
-      if (inSteps) s.pass('vote', first, voter)
-      s.wait(0.1, 0.1)
-      s.hit('partition', first)
-      s.end(death)
-      s.wait(0.8, 1)
-      s.end(waiting)
-      s.resume()
-      s.failover([first])
-    },
+    write: (s) => askTwice(s, (voter) => s.hit(anyDeath(s), voter)),
   },
+
+  /** A node dies at one of the disk steps with which it replaces its vote, when its candidate tries the next term. */
+  'between-votes': {
+    needs: [...needs, 'disk-step:kill'],
+    minNodes: 5,
+    keepsLinks: true,
+    write: (s) =>
+      askTwice(s, (voter, candidate) => {
+        const death = s.dieAtStep(voter, s.random.between(2, 8))
+        s.pass('vote', candidate, voter)
+        return death
+      }),
+  },
+}
+
+/** Only one node hears a candidate, and votes for it. After the fault of `kill`, the others ask it in the same term. */
+function askTwice(s: Script, kill: (voter: Label, candidate: Label) => string): void {
+  s.silence()
+  s.wait(0.2, 0.2)
+  const voter = s.choose('leader', 1)
+  const first = s.choose('follower', 1, [voter])
+  const rivals = s.choose('follower', s.nodes, [voter, first])
+  s.hold('each', 'candidacy', voter)
+  const waiting = s.hold('each', 'candidacy', rivals)
+  s.hold('each', 'vote', first, rivals)
+  // The voter's refusal would tell the rivals of the term.
+  s.hold('each', 'pre-vote', rivals, voter)
+  const vote = s.hold('each', 'voted', voter, first)
+  // A node that has just started may refuse to vote.
+  const early = s.hold('each', 'candidacy', first)
+  s.blink(s.hit('kill', voter))
+  s.wait(0.7, 0.7)
+  s.end(early)
+  s.held(vote)
+  const death = kill(voter, first)
+  s.wait(0.1, 0.1)
+  s.hit('partition', first)
+  s.end(death)
+  s.wait(0.7, 0.9)
+  s.end(waiting)
+  s.resume()
+  s.election([voter, first])
 }
 
 /** Restarts the node, keeps it alone until its requests for votes reveal its state, makes it lead, or several of these. */

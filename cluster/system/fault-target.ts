@@ -24,6 +24,8 @@ export interface Target {
   readonly from?: readonly NodeId[]
   /** Only for `hold`. Default: `first`. */
   readonly extent?: HoldExtent
+  /** Only for `disk-step`: the only step with a death, counted from 1. Default: each distinct step. */
+  readonly nth?: number
 }
 
 /** The nodes and links that a target stood for in a run. */

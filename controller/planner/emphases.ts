@@ -8,7 +8,7 @@ import { followerScenarios } from '../../nemesis/follower-scenarios.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { diskErrors, diskSteps } from './disk-emphases.ts'
 import { changesMembers } from './draw-plan.ts'
-import { elections, lateMessages, progress, staleLeaders, strikes } from './message-emphases.ts'
+import { elections, lateMessages, progress, staleLeaders, strikes, votes } from './message-emphases.ts'
 import type { Ranges } from './ranges.ts'
 
 export interface Emphasis {
@@ -35,6 +35,7 @@ export const emphases: Readonly<Record<string, Emphasis>> = {
   lateMessages: { weight: 2, ...lateMessages },
   staleLeaders: { weight: 1, ...staleLeaders },
   elections: { weight: 1, ...elections },
+  votes: { weight: 1, ...votes },
   progress: { weight: 1, ...progress },
   diskSteps: { weight: 2, ...diskSteps },
   diskErrors: { weight: 1, ...diskErrors },

@@ -22,6 +22,13 @@ export const staleLeaders = { ...withHolds, scenarios: ['late-ack', 'rewind'] }
 
 export const elections = { ...withHolds, scenarios: ['second-term', 'after-vote'] }
 
+export const votes = {
+  ...withHolds,
+  scenarios: ['between-votes'],
+  adds: ['hold', 'disk-step:kill'],
+  applies: (ranges: Ranges): boolean => withHolds.applies(ranges) && !ranges.isExcluded('crash-point'),
+}
+
 export const progress = {
   scenarios: ['holdout', 'returnee', 'exile'],
   applies: ({ subject }: Ranges): boolean => subject.kind.protocol === 'raft',

@@ -5,6 +5,7 @@
  * A step is a call and its file, the previous call and its file, and the role of the node. The role tells apart work that
  * shares its code, such as taking a snapshot and installing one.
  */
+import type { Target } from '../../cluster/system/fault-target.ts'
 import type { Clock } from '../../cluster/base/clock.ts'
 import { type Random, seededRandom } from '../../cluster/base/random.ts'
 import type { FileCall } from '../../cluster/system/disk-steps.ts'
@@ -34,6 +35,8 @@ interface Watch {
   readonly random: Random
   readonly seen: Set<string>
   readonly hits: { readonly node: NodeId; readonly step: string }[]
+  /** Exists if the target names the only step with a death. */
+  stepsLeft: number | undefined
 }
 
 type Way = 'crash' | 'power'
@@ -85,9 +88,16 @@ export class StepDeaths {
     this.#options = options
   }
 
-  begin(nodes: readonly NodeId[], death: StepDeath, draw: number): StepFault {
+  begin(nodes: readonly NodeId[], death: StepDeath, { draw, nth }: Pick<Target, 'draw' | 'nth'>): StepFault {
     const control = this.#options.system.controls.diskSteps
-    const watch: Watch = { nodes, death, random: seededRandom(draw).fork('disk steps'), seen: new Set(), hits: [] }
+    const watch: Watch = {
+      nodes,
+      death,
+      random: seededRandom(draw).fork('disk steps'),
+      seen: new Set(),
+      hits: [],
+      stepsLeft: nth,
+    }
     const unwatched = (): NodeId[] => nodes.filter((node) => this.#watchOf(node) === undefined)
     for (const node of unwatched()) {
       this.#stateOf(node).previous = undefined
@@ -166,7 +176,9 @@ export class StepDeaths {
   }
 
   /** Returns `undefined` if the node passes the step. */
-  #drawWay(step: string, call: FileCall, { death, random }: Watch): Way | undefined {
+  #drawWay(step: string, call: FileCall, watch: Watch): Way | undefined {
+    const { death, random } = watch
+    if (watch.stepsLeft !== undefined) return --watch.stepsLeft !== 0 ? undefined : death === 'kill' ? 'crash' : 'power'
     const nowUs = this.#options.clock.monotonicUs()
     if (nowUs >= this.#roundEndUs) {
       this.#tried.clear()

@@ -1,0 +1,21 @@
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
+import { runSimulated } from '../../controller/simulate/simulate.ts'
+
+const system = join(import.meta.dirname, 'kv.yaml')
+const flags = '--seed v2-plain-1 --clients 3 --with rate=10 --set snapshotEvery=10'
+
+test.for([
+  ['late-ack', 'read-counts-old-heartbeat', '--nodes 3 --time 4', 'illegal'],
+  ['rewind', 'lease-on-wall-clock', '--nodes 3 --time 6 --set reads=lease', 'illegal'],
+  ['second-term', 'reply-of-old-term-counts', '--nodes 5 --time 6', 'invariant'],
+  ['between-votes', 'vote-and-term-apart', '--nodes 5 --time 14', 'invariant'],
+])('%s finds %s, and the correct store passes', { tags: ['slow'] }, async ([scenario, bug, more, failure]) => {
+  const outcomeWith = async (bug = 'none') => {
+    const words = `${flags} ${more} --scenario ${scenario} --set bug=${bug}`.split(' ')
+    const [plan] = plansOfCommand(['simulate', '--system', system, ...words])
+    return (await runSimulated(plan!, { repeats: 'never' })).outcome.outcome
+  }
+  expect([await outcomeWith(bug), await outcomeWith()]).toEqual([failure, 'valid'])
+})
