@@ -137,7 +137,7 @@ function askTwice(s: Script, kill: (voter: Label, candidate: Label) => string): 
 /** Restarts the node, keeps it alone until its requests for votes reveal its state, makes it lead, or several of these. */
 function strike(s: Script, node: Label, hold: string): void {
   s.held(hold)
-  if (s.random.chance(0.75)) s.blink(s.hit(anyDeath(s), node))
+  if (s.random.chance(0.9)) s.blink(s.hit(anyDeath(s), node))
   if (s.random.chance(0.75)) s.wait(1.3, 1.5)
   s.end(hold)
   s.wait(0.3, 1.5)

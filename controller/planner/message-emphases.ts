@@ -16,7 +16,7 @@ export const strikes = {
   scenarios: ['after-snapshot', 'after-overload', 'after-truncation', 'after-recovery'],
 }
 
-export const lateMessages = { ...withHolds, scenarios: ['late-append', 'late-snapshot', 'figure-8'] }
+export const lateMessages = { ...withHolds, scenarios: ['late-append', 'late-snapshot', 'late-ack', 'figure-8'] }
 
 export const staleLeaders = { ...withHolds, scenarios: ['late-ack', 'rewind'] }
 

@@ -5,11 +5,12 @@
  * A step is a call and its file, the previous call and its file, and the role of the node. The role tells apart work that
  * shares its code, such as taking a snapshot and installing one.
  */
-import type { Target } from '../../cluster/system/fault-target.ts'
+
 import type { Clock } from '../../cluster/base/clock.ts'
 import { type Random, seededRandom } from '../../cluster/base/random.ts'
 import type { FileCall } from '../../cluster/system/disk-steps.ts'
 import type { Action, StepDeath } from '../../cluster/system/fault.ts'
+import type { Target } from '../../cluster/system/fault-target.ts'
 import type { NodeId, System, SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../plan.ts'
 import type { SharedControls } from '../shared-controls.ts'
