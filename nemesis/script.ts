@@ -240,9 +240,9 @@ export class Script {
   }
 
   /** Writes enough for many stores to compact their logs. Returns the leader. */
-  manyWrites(outside: readonly Label[]): Label {
+  manyWrites(outside: readonly Label[], count?: number): Label {
     const leader = this.choose('leader', 1, outside)
-    for (let bursts = this.random.pick([10, 10, 10, 10, 50]); bursts > 0; bursts--) {
+    for (let bursts = count ?? this.random.pick([10, 10, 10, 10, 50]); bursts > 0; bursts--) {
       this.write(leader, 12)
       this.writes(12, outside, 0.5)
     }

@@ -7,7 +7,13 @@ export const diskSteps = {
   adds: ['disk-step:kill'],
   // A reason against crash points also speaks against these deaths.
   applies: ({ isExcluded }: Ranges): boolean => !isExcluded('crash-point'),
-  narrow: ({ faults, given, subject }: Ranges): Partial<Ranges> => ({
+  narrow: ({ faults, given, subject, workloadOptions }: Ranges): Partial<Ranges> => ({
+    // A tester that is busy with requests kills real processes too late for their steps.
+    workloadOptions(workload) {
+      const values = workloadOptions(workload)
+      const isOpen = 'rate' in values && subject.kind.vary?.workloadOptions?.rate === undefined
+      return isOpen ? { ...values, rate: [3] } : values
+    },
     faults(workload) {
       const wanted = faults(workload)
       const isOpen = given.faults === undefined && wanted.names.includes('power')

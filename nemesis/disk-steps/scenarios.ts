@@ -28,7 +28,7 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
       const behind = s.choose(role, 1)
       const cut = s.hit('partition', behind)
       if (role === 'leader') s.failover([behind])
-      if (s.random.chance(0.7)) s.manyWrites([behind])
+      if (s.random.chance(0.7)) s.manyWrites([behind], 10)
       s.hit(stepFault(s), behind)
       s.end(cut)
       s.wait(1.5, 2)

@@ -59,9 +59,9 @@ const stepDelays: Readonly<Record<FileCall['kind'], string>> = {
   open: 'delay_exit=3000',
   write: 'delay_enter=3000',
   sync: 'delay_enter=10000',
-  truncate: 'delay_enter=10000',
-  rename: 'delay_enter=10000',
-  remove: 'delay_enter=10000',
+  truncate: 'delay_enter=30000',
+  rename: 'delay_enter=30000',
+  remove: 'delay_enter=30000',
 }
 
 /** `strace` lets a held call continue after this time, so the node must be killed earlier. */
