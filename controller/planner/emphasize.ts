@@ -56,7 +56,7 @@ export function emphasesFor(ranges: Ranges): Emphasis[] {
 
 /**
  * The scenario of an emphasis that does the work of a general one in fewer steps. Real processes keep both, because the
- * messages of many, such as etcd, cannot be read.
+ * messages of many cannot be read.
  */
 export function replacementOf(name: string, ranges: Ranges): string | undefined {
   const { replacedBy } = scenarioNamed(name)
