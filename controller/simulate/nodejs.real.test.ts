@@ -73,7 +73,9 @@ describe('the verdict', () => {
 })
 
 describe('the disk work of a store', { tags: ['slow'] }, () => {
-  const steps = (target: string) => ({ faults: [`disk-step:${target}`], faultLengthMs: 7000 })
+  // A lost write may be overwritten before a read, so each step is hit in three rounds.
+  const rounds = { durationMs: 80_000, faultLengthMs: 77_000, workloadOptions: { rate: 3 } }
+  const steps = (target: string) => ({ faults: [`disk-step:${target}`], ...rounds })
   const errors = { scenarios: ['hiccup'] }
 
   test.each([

@@ -67,6 +67,8 @@ const eagerness = {
 const roundUs = 30_000_000
 /** Only half of the cuts leave a part of a record, so a round repeats some of those that hit an append. */
 const tearRepeats = 4
+/** Each restart repeats the steps of the recovery, so they get only this share of the chance. */
+const recoveryShare = 0.2
 const downUs = 50_000
 const catchUpUs = 1_000_000
 
@@ -156,6 +158,7 @@ export class StepDeaths {
     watch.seen.add(step)
     const way = this.#hasWrittenAfterTear(node, call, previous) ? 'crash' : this.#drawWay(step, call, watch)
     if (way === undefined) return undefined
+    if (!this.#options.shared.isReady(node) && !watch.random.chance(recoveryShare)) return undefined
     state.dying = { step, way, watch }
     state.last = { file: call.file, step }
     this.#chosenCalls.add(textOf(call))

@@ -31,7 +31,7 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
       if (s.random.chance(0.7)) s.manyWrites([behind], 10)
       s.hit(stepFault(s), behind)
       s.end(cut)
-      s.wait(1.5, 2)
+      s.wait(2.5, 3.5)
     },
   },
 
