@@ -6,7 +6,7 @@ import { ScriptedSystem } from '../workloads/fixtures/scripted-system.ts'
 import { Director } from './director.ts'
 import { faults as known } from './registry.ts'
 import type { Step } from './scenario.ts'
-import { drawScenarios, scenarios } from './scenarios.ts'
+import { drawScenarios, scenarios } from './scenarios/scenarios.ts'
 import { Schedule } from './schedule.ts'
 
 const nodes = ['n1', 'n2', 'n3']

@@ -10,7 +10,6 @@ import type { Action, ClusterView, Fault, OwnFault } from '../cluster/system/fau
 import { membersOf, type NodeId, type System, type SystemEvent } from '../cluster/system/system.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { type DirectedFault, Director } from './director.ts'
-import { StepDeaths, type StepFault } from './disk-steps/deaths.ts'
 import { eventsOfFault } from './fault-events.ts'
 import type { Change } from './membership/change.ts'
 import { Membership } from './membership/membership.ts'
@@ -22,6 +21,7 @@ import { PlanClock } from './plan-clock.ts'
 import { faultIn } from './registry.ts'
 import type { Scenarios } from './scenario.ts'
 import { type BegunFault, SharedControls } from './shared-controls.ts'
+import { StepDeaths, type StepFault } from './step-deaths.ts'
 
 export interface ScheduleOptions {
   readonly faults: readonly PlannedFault[]

@@ -127,7 +127,7 @@ export class SharedControls {
       case 'holds':
         this.#controls.holds?.begin(fault.id, links, action.hold)
         break
-      case 'diskSteps': // Each death is held as a fault: see `disk-steps/`.
+      case 'diskSteps': // Each death is held as a fault: see `step-deaths.ts`.
         break
       case 'leadership':
       case 'members': // These only send requests: see `membership/`.

@@ -3,9 +3,9 @@
  * printed command of the run still repeats it.
  */
 import { UsageError } from '../../cluster/base/usage.ts'
-import { changeScenarios } from '../../nemesis/change-scenarios.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { isMembership } from '../../nemesis/registry.ts'
+import { changeScenarios } from '../../nemesis/scenarios/change-scenarios.ts'
 import { countOf, type Offer } from '../../results/situations/coverage.ts'
 import { sumOf, type Tally } from '../../results/situations/tally.ts'
 import type { PlanOptions } from '../plan/options.ts'

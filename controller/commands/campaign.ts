@@ -1,6 +1,6 @@
 import { Command } from 'commander'
 import { UsageError } from '../../cluster/base/usage.ts'
-import { scenarioNamed } from '../../nemesis/scenarios.ts'
+import { scenarioNamed } from '../../nemesis/scenarios/scenarios.ts'
 import {
   type CampaignDefinition,
   planCampaign,

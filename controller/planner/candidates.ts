@@ -5,7 +5,7 @@
 import type { RunSettings, Variations } from '../../cluster/base/settings.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { nameIn } from '../../nemesis/registry.ts'
-import { allows } from '../../nemesis/script.ts'
+import { allows } from '../../nemesis/scenarios/script.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import { additionalWorkloadsFor, workloadsFor } from '../../workloads/index.ts'
 import { defaults, type PlanOptions } from '../plan/options.ts'

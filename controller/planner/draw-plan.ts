@@ -2,9 +2,9 @@
 
 import { type Picker, type Random, seededRandom, stratifiedPicker } from '../../cluster/base/random.ts'
 import { reportsLeaders } from '../../cluster/system/system-kind.ts'
-import { drawNemesis, type NemesisOptions } from '../../nemesis/draw-nemesis.ts'
 import { nodeNames, type Plan } from '../../nemesis/plan.ts'
 import { changes, isMembership, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
+import { drawNemesis, type NemesisOptions } from '../../nemesis/scenarios/draw-nemesis.ts'
 import { workloadFor } from '../plan/parts.ts'
 import { type Seed, seedText } from '../plan/seed.ts'
 import { leftOutOf, refuseUnsupported, supportOf, unsupportedTargets, type WhyNot } from '../plan/subject.ts'

@@ -4,8 +4,8 @@
  */
 
 import type { Picker, Random } from '../../cluster/base/random.ts'
-import { followerScenarios } from '../../nemesis/follower-scenarios.ts'
 import type { Plan } from '../../nemesis/plan.ts'
+import { followerScenarios } from '../../nemesis/scenarios/follower-scenarios.ts'
 import { diskErrors, diskSteps } from './disk-emphases.ts'
 import { changesMembers } from './draw-plan.ts'
 import { elections, lateMessages, progress, staleLeaders, strikes, votes } from './message-emphases.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
-import { allScenarios } from '../../nemesis/scenarios.ts'
+import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import { plansOfCommand, runsOfCommand } from './commands.fixture.ts'
 
 const plansOf = (command: string, count = 1): Plan[] => plansOfCommand(command.split(' '), count)

@@ -1,8 +1,8 @@
 /** What `--scenario` and `--start-with` need of a plan: certain faults, and enough nodes. */
 import { setting, UsageError } from '../../cluster/base/usage.ts'
 import { nameIn } from '../../nemesis/registry.ts'
-import { minNodesOf, scenarioNamed } from '../../nemesis/scenarios.ts'
-import { allows } from '../../nemesis/script.ts'
+import { minNodesOf, scenarioNamed } from '../../nemesis/scenarios/scenarios.ts'
+import { allows } from '../../nemesis/scenarios/script.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { firstSeed } from '../plan/seed.ts'

@@ -1,10 +1,15 @@
 /** Lists what the seeds of a campaign can draw. For every other workload, fault and scenario, it gives the reason. */
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
-import { changeScenarios } from '../../nemesis/change-scenarios.ts'
 import { nodeNames, type Plan } from '../../nemesis/plan.ts'
 import { builtInFaults, changes, isExtra, nameIn, parseFault, restartFaults } from '../../nemesis/registry.ts'
-import { allScenarios, scenarios as generalScenarios, minNodesOf, scenarioNamed } from '../../nemesis/scenarios.ts'
-import { allows, type Scenario } from '../../nemesis/script.ts'
+import { changeScenarios } from '../../nemesis/scenarios/change-scenarios.ts'
+import {
+  allScenarios,
+  scenarios as generalScenarios,
+  minNodesOf,
+  scenarioNamed,
+} from '../../nemesis/scenarios/scenarios.ts'
+import { allows, type Scenario } from '../../nemesis/scenarios/script.ts'
 import type { Offer } from '../../results/situations/coverage.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { workloadFor } from '../plan/parts.ts'

@@ -2,10 +2,10 @@
 
 import { seededRandom } from '../../../cluster/base/random.ts'
 import { reportsLeaders } from '../../../cluster/system/system-kind.ts'
-import { tooShortFor } from '../../../nemesis/draw-nemesis.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan.ts'
 import { nameIn, parseFault } from '../../../nemesis/registry.ts'
-import { drawScenarios } from '../../../nemesis/scenarios.ts'
+import { tooShortFor } from '../../../nemesis/scenarios/draw-nemesis.ts'
+import { drawScenarios } from '../../../nemesis/scenarios/scenarios.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'
 import { usualWorkloads, workloadFor } from '../../plan/parts.ts'
 import { leftOutOf, refuseUnsupported, type Subject } from '../../plan/subject.ts'

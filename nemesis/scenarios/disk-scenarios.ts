@@ -1,5 +1,5 @@
 /** Scenarios about the disk work of nodes. Most lead a node into rare work while `disk-step` watches it. */
-import type { Scenario, Script } from '../script.ts'
+import type { Scenario, Script } from './script.ts'
 
 /** A system that must not be killed, such as one without files, gets no deaths at disk steps either. */
 const deaths = ['disk-step:kill', 'kill']

@@ -4,13 +4,13 @@
  * 2012). A correct system survives every subset, as all faults are healed at the end.
  */
 
-import type { Picker, Random } from '../cluster/base/random.ts'
-import { setting, UsageError } from '../cluster/base/usage.ts'
-import { drawTarget } from '../cluster/system/fault.ts'
-import { type DrawFaultsOptions, drawFaults } from './draw.ts'
-import { weather } from './link-faults.ts'
-import type { Plan, PlannedFault } from './plan.ts'
-import { isExtra, isMembership, nameIn } from './registry.ts'
+import type { Picker, Random } from '../../cluster/base/random.ts'
+import { setting, UsageError } from '../../cluster/base/usage.ts'
+import { drawTarget } from '../../cluster/system/fault.ts'
+import { type DrawFaultsOptions, drawFaults } from '../draw.ts'
+import { weather } from '../link-faults.ts'
+import type { Plan, PlannedFault } from '../plan.ts'
+import { isExtra, isMembership, nameIn } from '../registry.ts'
 import { drawScenarios } from './scenarios.ts'
 import { allows } from './script.ts'
 

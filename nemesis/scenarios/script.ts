@@ -1,11 +1,11 @@
 /** The language in which scenarios write their steps. */
 
-import type { Random } from '../cluster/base/random.ts'
-import { drawTarget, type MemberChange } from '../cluster/system/fault.ts'
-import type { Place, Target } from '../cluster/system/fault-target.ts'
-import type { HeldMessage, HoldExtent } from '../cluster/system/hold.ts'
-import { type FaultNames, nameIn, parseFault } from './registry.ts'
-import type { Label, Step } from './scenario.ts'
+import type { Random } from '../../cluster/base/random.ts'
+import { drawTarget, type MemberChange } from '../../cluster/system/fault.ts'
+import type { Place, Target } from '../../cluster/system/fault-target.ts'
+import type { HeldMessage, HoldExtent } from '../../cluster/system/hold.ts'
+import { type FaultNames, nameIn, parseFault } from '../registry.ts'
+import type { Label, Step } from '../scenario.ts'
 
 export interface DrawScenariosOptions extends FaultNames {
   /** The faults that may be used, as `NAME` or `NAME:TARGET`. */

@@ -2,7 +2,7 @@
  * Scenarios that strike a node right after something rare has happened to it. Its next entries or its next snapshot would
  * repair most mistakes, so the clients are silent, and a hold cuts the node off at the message that shows the event.
  */
-import type { Label } from './scenario.ts'
+import type { Label } from '../scenario.ts'
 import type { Scenario, Script } from './script.ts'
 
 const needs = ['hold', 'partition', 'kill']

@@ -3,16 +3,16 @@
  * reach. They know nothing about a particular system or bug.
  */
 
-import type { Random } from '../cluster/base/random.ts'
-import { lookUp, setting } from '../cluster/base/usage.ts'
+import type { Random } from '../../cluster/base/random.ts'
+import { lookUp, setting } from '../../cluster/base/usage.ts'
+import { hold } from '../hold-fault.ts'
+import { isExtra, isMembership, parseFault } from '../registry.ts'
+import type { Label, Scenarios } from '../scenario.ts'
 import { changeScenarios } from './change-scenarios.ts'
-import { diskScenarios } from './disk-steps/scenarios.ts'
+import { diskScenarios } from './disk-scenarios.ts'
 import { followerScenarios } from './follower-scenarios.ts'
-import { hold } from './hold-fault.ts'
 import { lateScenarios } from './late-scenarios.ts'
 import { leaderScenarios } from './leader-scenarios.ts'
-import { isExtra, isMembership, parseFault } from './registry.ts'
-import type { Label, Scenarios } from './scenario.ts'
 import { allows, type DrawScenariosOptions, type Scenario, Script } from './script.ts'
 import { strikeScenarios } from './strike-scenarios.ts'
 

@@ -1,5 +1,5 @@
 /** Scenarios that hold a message of Raft until the cluster has moved on, and then deliver it. */
-import type { Label } from './scenario.ts'
+import type { Label } from '../scenario.ts'
 import type { Scenario, Script } from './script.ts'
 
 const needs = ['hold', 'partition']

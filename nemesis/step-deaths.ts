@@ -6,15 +6,15 @@
  * shares its code, such as taking a snapshot and installing one.
  */
 
-import type { Clock } from '../../cluster/base/clock.ts'
-import { type Random, seededRandom } from '../../cluster/base/random.ts'
-import type { FileCall } from '../../cluster/system/disk-steps.ts'
-import type { Action, StepDeath } from '../../cluster/system/fault.ts'
-import type { Target } from '../../cluster/system/fault-target.ts'
-import type { NodeId, System, SystemEvent } from '../../cluster/system/system.ts'
-import type { FaultEvidence } from '../plan.ts'
-import type { SharedControls } from '../shared-controls.ts'
-import { FilePatterns } from './file-patterns.ts'
+import type { Clock } from '../cluster/base/clock.ts'
+import { type Random, seededRandom } from '../cluster/base/random.ts'
+import type { FileCall } from '../cluster/system/disk-steps.ts'
+import type { Action, StepDeath } from '../cluster/system/fault.ts'
+import type { Target } from '../cluster/system/fault-target.ts'
+import type { NodeId, System, SystemEvent } from '../cluster/system/system.ts'
+import { FilePatterns } from './disk-steps/file-patterns.ts'
+import type { FaultEvidence } from './plan.ts'
+import type { SharedControls } from './shared-controls.ts'
 
 export interface StepDeathsOptions {
   readonly system: Pick<System, 'controls' | 'leader'>

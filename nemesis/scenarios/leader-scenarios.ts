@@ -1,6 +1,7 @@
 /** Scenarios about when a leader must give way, and when it must stay. They need no messages. */
+
+import type { Label } from '../scenario.ts'
 import { writeAtSuccessor } from './late-scenarios.ts'
-import type { Label } from './scenario.ts'
 import type { Scenario } from './script.ts'
 
 export const leaderScenarios: Readonly<Record<string, Scenario>> = {

@@ -2,7 +2,7 @@
  * Scenarios that change the members while nodes are cut off or restart. Most begin with an even number of voters: only
  * there can two changes of one member each lead to majorities that do not overlap.
  */
-import type { Label } from './scenario.ts'
+import type { Label } from '../scenario.ts'
 import type { Scenario, Script } from './script.ts'
 
 export const changeScenarios: Readonly<Record<string, Scenario>> = {
