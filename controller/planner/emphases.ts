@@ -3,7 +3,7 @@
  * a deep bug needs, so each run concentrates on one row of this table.
  */
 
-import type { Picker, Random } from '../../cluster/base/random.ts'
+import type { Random } from '../../cluster/base/random.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { followerScenarios } from '../../nemesis/scenarios/follower-scenarios.ts'
 import { diskErrors, diskSteps } from './disk-emphases.ts'
@@ -23,7 +23,7 @@ export interface Emphasis {
   /** Returns the ranges to replace. It must keep to what the user and the definition have set. */
   narrow?(ranges: Ranges): Partial<Ranges>
   /** Changes the drawn plan. */
-  amend?(plan: Plan, draw: { readonly random: Random; readonly pick: Picker }): Plan
+  amend?(plan: Plan, draw: { readonly random: Random; readonly ranges: Ranges }): Plan
 }
 
 export const emphases: Readonly<Record<string, Emphasis>> = {

@@ -31,7 +31,7 @@ export function drawEmphasizedPlan(ranges: Ranges, seed: Seed): Plan {
   const open = row.scenarios ? cheaper(withScenarios(ranges, row)) : { ...ranges, among: keptScenarios(ranges) }
   const drawn = drawPlan({ ...open, ...row.narrow?.(open) }, seed, pick)
   const plan = { ...drawn, ...drawClients(ranges, drawn, pick) }
-  return row.amend?.(plan, { random: seededRandom(seedText(seed)).fork('emphasis'), pick }) ?? plan
+  return row.amend?.(plan, { random: seededRandom(seedText(seed)).fork('emphasis'), ranges }) ?? plan
 }
 
 /** The picker counts only the runs of the row, so each row soon meets each value of a setting. */

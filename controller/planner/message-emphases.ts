@@ -35,8 +35,8 @@ export const progress = {
   // A smaller cluster has no room for a second failover, or for a leader that keeps a follower.
   narrow: ({ nodes }: Ranges): Partial<Ranges> => (nodes.includes(5) ? { nodes: [5] } : {}),
   /** A stall soon after another fault proves nothing, so the run begins with one of the long scenarios. */
-  amend(plan: Plan, { random }: { readonly random: Random }): Plan {
-    if (plan.scenarios === undefined) return plan
+  amend(plan: Plan, { random, ranges }: { readonly random: Random; readonly ranges: Ranges }): Plan {
+    if (plan.scenarios === undefined || ranges.given.startsWith?.length) return plan
     const order = random.chance(0.75) ? progress.scenarios : progress.scenarios.toReversed()
     const list = order.flatMap((name) => plan.scenarios?.list.find((each) => each.name === name) ?? [])
     return withShortBreaks({ ...plan, scenarios: { ...plan.scenarios, list } })

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
+import { assumeMachine } from '../../cluster/system/runtime.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { allScenarios } from '../../nemesis/scenarios/scenarios.ts'
 import { plansOfCommand, runsOfCommand } from './commands.fixture.ts'
@@ -6,11 +7,15 @@ import { plansOfCommand, runsOfCommand } from './commands.fixture.ts'
 const plansOf = (command: string, count = 1): Plan[] => plansOfCommand(command.split(' '), count)
 const namesIn = ({ scenarios }: Plan): string[] => scenarios?.list.map(({ name }) => name) ?? []
 
+beforeAll(() => assumeMachine({}))
+
 test.each(Object.keys(allScenarios))('with --scenario %s, every seed plays only that one', (name) => {
+  // Only the nodes of a definition have disk steps.
+  const system = allScenarios[name]!.needs.includes('disk-step:kill') ? 'calibration/library/kv.yaml' : 'raft-kv'
   const plans = [
-    ...plansOf(`simulate --scenario ${name}`, 6),
-    ...plansOf(`run --scenario ${name}`),
-    ...plansOf(`campaign --scenario ${name} --seeds 1 --workload append`),
+    ...plansOf(`simulate --system ${system} --scenario ${name}`, 6),
+    ...plansOf(`run --system ${system} --scenario ${name}`),
+    ...plansOf(`campaign --system ${system} --scenario ${name} --seeds 1 --workload append`),
   ]
   expect(plans.map((plan) => [...new Set(namesIn(plan))])).toEqual(Array(8).fill([name]))
 })

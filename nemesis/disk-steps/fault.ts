@@ -1,4 +1,4 @@
-/** The fault `disk-step`. `deaths.ts` carries it out. */
+/** The fault `disk-step`. `step-deaths.ts` carries it out. */
 import { defineFault } from '../../cluster/faults/define-fault.ts'
 import { knownPick, resolveAt, type StepDeath } from '../../cluster/system/fault.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
