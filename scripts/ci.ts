@@ -27,6 +27,7 @@ const packages = {
 const otherNodes = ['22.24.0', '24.24.0']
 
 const reports = '.cache/reports'
+const zoo = 'node controller/launch.js zoo --simulated 0'
 
 interface Step {
   readonly ok: boolean
@@ -46,13 +47,19 @@ process.exitCode = [...lanes.flat(), merged, summary].every(({ ok }) => ok) ? 0 
 async function waitingSteps(): Promise<Step[]> {
   const asUser = await step('node scripts/ci-user.ts')
   const clusters = await step(allTestsOf('clusters'))
-  // The correct nodes under all faults, and three known bugs, three runs of each. A run needs about a third of a core.
-  const zoo = await Promise.all(
-    ['none', 'vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote'].map((bug) =>
-      step(`node controller/launch.js zoo --simulated 0 --runs 3 --at-least 2 --first-seed v2-1 ${bug}`),
-    ),
-  )
-  return [asUser, clusters, ...zoo]
+  const bugs = ['vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote']
+  const correct = step(`${zoo} --runs 3 --at-least 2 --first-seed v2-1 none`)
+  return [asUser, clusters, ...(await Promise.all([correct, ...bugs.map(findInTwoOfThree)]))]
+}
+
+/** Two of three real runs must find the bug. The third run is left out if it cannot change that result. */
+async function findInTwoOfThree(bug: string): Promise<Step> {
+  let found = 0
+  for (const seed of ['v2-1', 'v2-2', 'v2-3']) {
+    if ((await step(`${zoo} --runs 1 --at-least 1 --first-seed ${seed} ${bug}`)).ok) found++
+    if (found === 2) return { ok: true }
+  }
+  return { ok: false }
 }
 
 /** The steps that use the idle time, at a lower priority. */
@@ -61,8 +68,8 @@ async function computingSteps(): Promise<Step[]> {
     await step('nice npm run lint'),
     await step('nice npm run types'),
     await step(`nice -n 7 ${allTestsOf('others', 'guests')}`),
-    // The example builds the package, as one of the tests above does.
-    ...(await Promise.all([step('npm run example'), ...otherNodes.map(testSimulationOn)])),
+    // The example packs what one of the tests above has built.
+    ...(await Promise.all([step('npm run example -- --ignore-scripts'), ...otherNodes.map(testSimulationOn)])),
   ]
 }
 

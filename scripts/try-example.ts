@@ -11,7 +11,8 @@ try {
   cpSync(join(root, 'examples'), project, { recursive: true, filter: isSource })
   // `npm ci` has left the versions of the lock file in the cache of npm, so the installation needs no network.
   cpSync(join(root, 'package-lock.json'), join(project, 'package-lock.json'))
-  const tarball = (await $({ cwd: root })`npm pack --silent --pack-destination ${project}`).lines().at(-1)
+  const packOptions = ['--silent', '--pack-destination', project, ...process.argv.slice(2)]
+  const tarball = (await $({ cwd: root })`npm pack ${packOptions}`).lines().at(-1)
   const sh = $({ cwd: project, stdio: 'inherit' })
   await sh`npm install --prefer-offline --no-audit --no-fund --save-dev ./${tarball}`
   await sh`npm run types`
