@@ -31,7 +31,7 @@ export const doubleAppend: Anomaly = ({ core, history, key, at }) =>
       const times = value.split(text).length - 1
       if (times < 2 || history.some((each) => each !== append && textOf(each).includes(text))) return undefined
       const what = `${nameOf(read)} read ${key}${onNode(read)} ${at(read.return)}, with ${JSON.stringify(text)} in it ${times} times`
-      const request = `${nameOf(append)} requested that append only once, ${at(append.call)}`
+      const request = `The history has that append only once, by ${nameOf(append)} ${at(append.call)}`
       return { kind: 'double apply', text: `${what}. ${request}.`, operations: [append, read] }
     })
   })

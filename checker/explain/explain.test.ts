@@ -33,7 +33,7 @@ const sentences: Record<string, [kind: string, text: string]> = {
   ],
   'illegal-double-apply': [
     'double apply',
-    'double apply: c1 read k7 at 0.006 s, with "a;" in it 2 times. c1 requested that append only once, at 0.001 s.',
+    'double apply: c1 read k7 at 0.006 s, with "a;" in it 2 times. The history has that append only once, by c1 at 0.001 s.',
   ],
   'illegal-append-lost-after-a-read': [
     'lost acknowledged write',

@@ -83,7 +83,7 @@ export interface Promises {
   readonly stableLeader?: boolean | undefined
   /** A node syncs a directory before it relies on a changed name in it. Simulated campaigns then draw `disk-step:names`. */
   readonly syncsDirectories?: boolean | undefined
-  /** A write that is sent again with its `{clientId}` and `{serial}` takes effect only once. Default: a trial decides. */
+  /** A write that is sent again with its `{clientId}` and `{serial}` takes effect only once. Only YAML can promise it. */
   readonly exactlyOnce?: boolean | undefined
 }
 

@@ -61,6 +61,11 @@ test('an unknown field is a warning when the definition is loaded, and stays wit
   expect('ports' in loaded && thirdPartySystem(loaded).definitionWarnings?.()).toEqual(warnings)
 })
 
+test('a definition in code cannot ask for repeated writes', () => {
+  const definition = { ...etcdSystem.definition, promises: { exactlyOnce: true } }
+  expect(() => readDefinition(definition, '/')).toThrow('promises.exactlyOnce needs a definition in YAML')
+})
+
 test('the built-in definitions fit the schema, so that users can extend them', () => {
   const defined = Object.entries(systems).flatMap(([name, kind]) => ('definition' in kind ? [{ name, kind }] : []))
   expect(defined.length).toBeGreaterThan(10)

@@ -37,14 +37,21 @@ export function loadDefinition(name: string): SystemDefinition | MaelstromDefini
   const definition = isData
     ? (maelstromTemplate(text) ?? clusterTemplate(text, directory, path) ?? templateDefinition(text, directory, path))
     : defaultExportOf(path)
-  return readDefinition(definition, directory)
+  return isData ? checkedDefinition(definition, directory) : readDefinition(definition, directory)
 }
 
-/** Checks a definition whose files are in `directory`. Throws a `DefinitionError` that says what is wrong. */
+/** Checks a definition in code, whose files are in `directory`. Throws a `DefinitionError` that says what is wrong. */
 export function readDefinition(
   given: unknown,
   directory: string,
 ): SystemDefinition | MaelstromDefinition | ClusterDefinition {
+  const definition = checkedDefinition(given, directory)
+  if ('promises' in definition && definition.promises?.exactlyOnce)
+    throw new DefinitionError('promises.exactlyOnce needs a definition in YAML, whose requests have {clientId} and {serial}')
+  return definition
+}
+
+function checkedDefinition(given: unknown, directory: string): ReturnType<typeof readDefinition> {
   const definition = withoutStrayFields(given)
   if (isCluster(definition)) checkCluster(definition)
   else checkDefinition(definition)

@@ -35,6 +35,7 @@ import {
   untriedReasons,
   vacuousReasons,
 } from './reasons.ts'
+import { withRepetitions } from './repetitions.ts'
 import { coverageOf } from './rules/message-notes.ts'
 import { type RuleResult, withRules } from './rules/rules.ts'
 import { warningsOf } from './warnings.ts'
@@ -66,8 +67,8 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const isBeforeStuck = conditions.audited?.invariant === undefined
   const guarantee = guaranteeOf(workload, plan.workload.options, { faults: faultsOf(plan).map(({ fault }) => fault) })
   const recorded = matchedOperations(result.history)
-  const { history, isInterrupted } = result
-  const decided = decide(guarantee, { events: history, recorded, isInterrupted }, limits)
+  const { history, isInterrupted, repetitions } = result
+  const decided = withRepetitions(decide(guarantee, { events: history, recorded, isInterrupted }, limits), repetitions)
   const { problem, reason, isVacuous, notes = [], problems: anomalies = [], ...verdict } = decided
   const { durations, mistake: unmeasured } = measure(workload, recorded)
   const { evidence } = result
@@ -136,6 +137,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(result.recovery ? { recovery: result.recovery } : {}),
     ...(result.traffic && { messages: result.traffic }),
     ...(rules.messages && { audited: coverageOf(rules.messages) }),
+    ...(repetitions && { repeatedWrites: repetitions.writes.length }),
     ...(durations.length > 0 && { durations }),
     nodes: result.nodes,
     faults: faultCounts(evidence),

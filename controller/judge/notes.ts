@@ -35,7 +35,6 @@ export function notesOf(plan: Plan, result: SessionResult): string[] {
     ),
     ...hungNotes(result),
     ...silentNotes(result),
-    ...repetitionNotes(result),
     ...sparedNotes(events),
     ...stopNotes(events),
     ...expectedCrashNotes(events),
@@ -107,15 +106,4 @@ export function shortenedNotes({ shortened }: SessionResult, { durationMs }: Pla
   const when = `after ${Math.round(shortened.timeUs / 1e6)} of ${durationMs / 1000} s`
   const advice = shortened.isPlanned ? '' : '. To test for longer, use a campaign of several runs'
   return [`the clients stopped ${when}, because ${shortened.reason}${advice}`]
-}
-
-function repetitionNotes({ repetitions }: SessionResult): string[] {
-  if (repetitions?.basis === undefined) return []
-  const { acknowledged, basis, sent } = repetitions
-  const field = (value: boolean): string => `\`promises: { exactlyOnce: ${value} }\``
-  if (basis === 'executes duplicates' || basis === 'undecided')
-    return [`no write was repeated, as the store was not seen to drop a duplicate. If it should, write ${field(true)}`]
-  const repeated = `writes were sent again with the same client id and serial (${sent} sent, ${acknowledged} acknowledged). The history shows only first attempts`
-  const assumed = `. The store dropped a duplicate in a trial. If it need not always do so, write ${field(false)}`
-  return sent === 0 ? [] : [basis === 'promised' ? repeated : repeated + assumed]
 }

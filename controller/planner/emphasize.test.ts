@@ -46,11 +46,11 @@ test('no emphasis overrides the limits of a definition', () => {
   expect(['power', 'clock'].filter((fault) => excluding.has(fault))).toEqual([])
 })
 
-test('clients differ in each run, and only a Raft store gets repeated writes unasked', () => {
+test('clients differ in each run, and writes are repeated only after a promise', () => {
   const plans = plansOf({})
   expect(plans.filter(({ patienceMs, readBackShare }) => !patienceMs || !readBackShare)).toEqual([])
-  expect(plans.some(({ repeatShare }) => repeatShare)).toBe(true)
-  expect(plansOf({ system: 'controller/fixtures/stores/raft.yaml' }).some(({ repeatShare }) => repeatShare)).toBe(false)
+  expect(plans.some(({ repeatShare }) => repeatShare)).toBe(false)
+  expect(plansOf({ system: 'calibration/library/kv.yaml' }).some(({ repeatShare }) => repeatShare)).toBe(true)
 })
 
 test('a campaign leaves a run with its own scenarios as it is', () => {

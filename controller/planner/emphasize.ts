@@ -148,11 +148,9 @@ function drawClients(
   pick: Picker,
 ): Pick<Plan, 'patienceMs' | 'readBackShare' | 'repeatShare'> {
   if (availability !== undefined) return {}
-  // Raft prescribes replicated sessions. Other stores may drop duplicates only as long as nothing fails.
-  const mayRepeat = kind.promises?.exactlyOnce ?? (kind.protocol === 'raft' && kind.sessions === undefined)
   return {
     ...(given.opTimeoutMs === undefined && opTimeoutMs < patienceMs && { patienceMs }),
     ...(given.clients === undefined && { readBackShare: pick('read back', [0.1, 0.3]) }),
-    ...(mayRepeat && pick('repeats', [true, true, true, false]) && { repeatShare: 0.15 }),
+    ...(kind.promises?.exactlyOnce && pick('repeats', [true, true, true, false]) && { repeatShare: 0.15 }),
   }
 }

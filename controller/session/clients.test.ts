@@ -101,12 +101,12 @@ test('the first write of a new leader is read at the old one', () => {
 
 test.each([
   // The store keeps its sessions for this long.
-  { keepsS: 99, exactlyOnce: undefined, isRepeated: true, isExposed: false },
-  { keepsS: 2, exactlyOnce: undefined, isRepeated: true, isExposed: true },
+  { keepsS: 99, exactlyOnce: true, isRepeated: true, isExposed: false },
+  { keepsS: 2, exactlyOnce: true, isRepeated: true, isExposed: true },
   { keepsS: 2, exactlyOnce: false, isRepeated: false, isExposed: false },
-  { keepsS: 0, exactlyOnce: undefined, isRepeated: false, isExposed: false },
+  { keepsS: 2, exactlyOnce: undefined, isRepeated: false, isExposed: false },
   { keepsS: 0, exactlyOnce: true, isRepeated: true, isExposed: true },
-])('writes are repeated only after a promise or a dropped duplicate: %o', ({ exactlyOnce, keepsS, ...expected }) => {
+])('writes are repeated only after a promise: %o', ({ exactlyOnce, keepsS, ...expected }) => {
   const data = new Map<string, (Json | undefined)[]>()
   const serials = new Map<number, number>()
   const { clients, clock, events } = begin({
@@ -122,10 +122,10 @@ test.each([
     },
   })
   clock.runUntil(5e6)
-  const applied = [...data].flatMap(([key, values]) => (key.startsWith('k') ? values : []))
+  const applied = [...data.values()].flat()
   expect(events.filter(({ type, value }) => type === 'fail' && applied.includes(value))).toEqual([])
   expect({
-    isRepeated: (clients.repeats?.repetitions.acknowledged ?? 0) > 0,
+    isRepeated: (clients.repeats.repetitions?.acknowledged ?? 0) > 0,
     isExposed: new Set(applied).size < applied.length,
   }).toEqual(expected)
 })

@@ -8,7 +8,7 @@ import type { Request } from '../../cluster/system/operation.ts'
 import { type NodeId, type System, servingNodesOf } from '../../cluster/system/system.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { isAcknowledgedWrite } from '../../nemesis/schedule.ts'
-import { CuedClients, keyRequestsOf } from '../../workloads/clients/cues.ts'
+import { CuedClients } from '../../workloads/clients/cues.ts'
 import type { History } from '../../workloads/clients/history.ts'
 import { type Interpretation, interpret } from '../../workloads/clients/interpreter.ts'
 import { RepeatedWrites } from '../../workloads/clients/repeated-writes.ts'
@@ -46,7 +46,7 @@ const mostCued = { simulated: 128, real: 32 }
 export class Clients {
   readonly history: History
   readonly cues: CuedClients
-  readonly repeats: RepeatedWrites | undefined
+  readonly repeats: RepeatedWrites
   readonly #readBackRandom: Random
   readonly #silences: Cancel[] = []
   #isMain = true
@@ -73,15 +73,12 @@ export class Clients {
       mostOpen: isSimulated ? mostCued.simulated : mostCued.real,
       silence: () => this.#silence(),
     })
-    if (plan.repeatShare === undefined || exactlyOnce === false) return
     this.repeats = new RepeatedWrites({
       system,
       clock,
       random: random.fork('repeats'),
       operations: workload.operations,
-      share: plan.repeatShare,
-      isPromised: exactlyOnce === true,
-      requests: keyRequestsOf(workload, plan.workload.options),
+      share: exactlyOnce ? plan.repeatShare : undefined,
     })
   }
 
@@ -123,7 +120,7 @@ export class Clients {
   endMain(): void {
     this.#isMain = false
     this.cues.stop()
-    this.repeats?.stop()
+    this.repeats.stop()
     for (const end of this.#silences.splice(0)) end()
   }
 

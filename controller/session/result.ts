@@ -38,7 +38,7 @@ export interface SessionResult {
   /** Why the system did not start. Absent if it did. */
   readonly startError?: Error
   readonly traffic?: Traffic
-  /** Absent if the plan repeats no writes. */
+  /** Absent if no write had a client id and a serial. */
   readonly repetitions?: Repetitions
   /** Whether the tester carries all messages, and no node sent one to a node in any phase. Default: false. */
   readonly hasSilentNodes?: boolean

@@ -420,7 +420,7 @@ export class Session {
       harness: this.#harness,
       ...(this.#workloadErrors.length > 0 && { workloadErrors: this.#workloadErrors }),
       ...(this.#startError && { startError: this.#startError }),
-      ...(this.#clients?.repeats && { repetitions: this.#clients.repeats.repetitions }),
+      ...(this.#clients?.repeats.repetitions && { repetitions: this.#clients.repeats.repetitions }),
       ...(this.#traffic && { traffic: this.#traffic }),
       ...(this.#options.system.messageCounts?.()?.betweenNodes === 0 && { hasSilentNodes: true }),
       isInterrupted: this.#isInterrupted,

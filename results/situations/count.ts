@@ -14,6 +14,7 @@ export const situationTitles = {
   'snapshot-installed': 'snapshots installed from another node',
   'unsynced-power-cut': 'power cuts with unsynced data',
   'crash-point': 'crash points hit',
+  'repeated-write': 'repeated writes',
   'stale-candidate': 'elections with a stale log',
   'log-truncated': 'logs truncated',
   'late-reply': 'replies of an earlier term',
@@ -25,7 +26,7 @@ export type SituationName = keyof typeof situationTitles
 export const raftSituations = ['stale-candidate', 'log-truncated', 'late-reply'] as const
 
 export type RaftSituation = (typeof raftSituations)[number]
-export type GeneralSituation = Exclude<SituationName, RaftSituation>
+export type GeneralSituation = Exclude<SituationName, RaftSituation | 'repeated-write'>
 
 export function isOfRaft(name: SituationName): name is RaftSituation {
   return raftSituations.some((each) => each === name)

@@ -106,3 +106,15 @@ test('the checklist of a Raft store says what is missing, and how to get snapsho
   expect(rowOf('snapshot-installed', run)).toMatch(/No snapshot was sent.*vary: \{ options: \{ compactAfter: /)
   expect(rowOf('log-truncated', quiet(full))).toMatch(/^cannot be observed/)
 })
+
+test.each([
+  [undefined, {}, undefined],
+  [undefined, { repeatedWrites: 0 }, { obstacle: 'system', advice: expect.stringContaining('exactlyOnce: true') }],
+  [false, { repeatedWrites: 0 }, undefined],
+  [true, {}, { obstacle: 'system', advice: expect.stringContaining('No write was sent with both') }],
+  [true, { repeatedWrites: 7 }, 7],
+])('with exactlyOnce %s and %o, the summary counts repeated writes or says what they need', (exactlyOnce, outcome, row) => {
+  const kind = { ...full, promises: { exactlyOnce } }
+  const run = situationsOf({ mode: 'real', kind, plan, outcome, evidence: [], events: [], history: [] })
+  expect(run['repeated-write']).toEqual(row)
+})

@@ -35,7 +35,7 @@ export interface RecordedRun extends Recording {
   readonly plan: Plan
   readonly kind: SystemKind
   readonly evidence: readonly FaultEvidence[]
-  readonly outcome?: Pick<Outcome, 'audited'> | undefined
+  readonly outcome?: Pick<Outcome, 'audited' | 'repeatedWrites'> | undefined
 }
 
 /** Third-party systems are asked every 200 ms whether they lead. */
@@ -43,11 +43,15 @@ const pollUs = 250_000
 
 export function situationsOf(run: RecordedRun): RunSituations {
   const counts = countSituations(run, run.kind.isBlackBox ? pollUs : 0)
-  const { audited } = run.outcome ?? {}
+  const { audited, repeatedWrites } = run.outcome ?? {}
   // The built-in store has traces instead.
   const isRaft = run.kind.protocol === 'raft' && (run.kind.isBlackBox || audited !== undefined)
   const entries = situationNames.flatMap((name): [SituationName, number | Miss][] => {
     if (isOfRaft(name)) return isRaft ? [[name, audited?.reached?.[name] || raftMiss(name, run)]] : []
+    if (name === 'repeated-write') {
+      const isListed = run.kind.promises?.exactlyOnce ?? repeatedWrites !== undefined
+      return isListed ? [[name, repeatedWrites || repetitionMiss(run)]] : []
+    }
     const inMessages = name === 'snapshot-installed' ? audited?.reached?.[name] : undefined
     const unobserved = inMessages === undefined ? whyUnobserved(name, run) : undefined
     if (unobserved === undefined) return [[name, counts[name] || inMessages || missOf(name, run)]]
@@ -70,6 +74,15 @@ function raftMiss(name: RaftSituation, run: RecordedRun): Miss {
     return { obstacle: 'chance', advice: `Use more runs, or \`${commandWith(raftFaults[name], run)}\`.` }
   const advice = 'Only the audit of messages sees these, and it was off or understood too little.'
   return { obstacle: 'system', advice, isUnobserved: true }
+}
+
+function repetitionMiss({ kind, outcome }: RecordedRun): Miss {
+  if (outcome?.repeatedWrites === undefined)
+    return { obstacle: 'system', advice: 'No write was sent with both `{clientId}` and `{serial}`.' }
+  if (kind.promises?.exactlyOnce)
+    return { obstacle: 'chance', advice: 'Use more runs that draw their settings, from a seed such as `v3-1`.' }
+  const advice = 'If the store never executes a `{clientId}` and `{serial}` twice, add `promises: { exactlyOnce: true }`.'
+  return { obstacle: 'system', advice }
 }
 
 interface Needs {

@@ -196,6 +196,8 @@ export interface Outcome extends AuditResult {
   readonly messages?: Traffic
   /** Present if the messages between the nodes were audited. */
   readonly audited?: AuditCoverage
+  /** How many writes were sent again. Present if writes had a client id and a serial. */
+  readonly repeatedWrites?: number
   readonly durations?: readonly Durations[]
   /**
    * Written by earlier versions: a simulated run was repeated up to a moment, and then with other random numbers. `hits`

@@ -153,12 +153,13 @@ class Interpreter implements Interpretation {
     client.connections.set(node, connection)
     for (const other of client.connections.values()) if (other !== connection) other.closeStream?.(request.f)
     client.state = 'open'
-    this.#update(history.invoke(client.number, { ...request, node }))
+    const invocation = history.invoke(client.number, { ...request, node })
+    this.#update(invocation)
     let isOpen = true
     connection.call(request, timeoutFor?.(client.number, request) ?? opTimeoutMs, (reply, response) => {
       assert(isOpen, `${node} ended a call of client ${client.number} twice`)
       isOpen = false
-      if (repeats?.offer(request, node, reply, response)) disconnect(client, node)
+      if (repeats?.offer({ request, node, invocation }, reply, response)) disconnect(client, node)
       this.#ended(client, node, reply, response)
     })
   }

@@ -7,59 +7,54 @@
  *   To the store, that is a client which has lost the response.
  * - A write that has certainly failed is never repeated.
  *
+ * Only a definition can promise this. A store that drops one duplicate may still expire its sessions, or cache few ids.
  * Uses callbacks, never promises.
  */
-import { isDeepStrictEqual } from 'node:util'
+import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import type { Random } from '../../cluster/base/random.ts'
 import { isEmpty } from '../../cluster/system/members.ts'
-import type { Output, Reply, Request, RequestIds, Response } from '../../cluster/system/operation.ts'
+import type { Reply, Request, RequestIds, Response } from '../../cluster/system/operation.ts'
 import type { Connection, NodeId, System } from '../../cluster/system/system.ts'
 import type { OperationSpecs } from '../../cluster/system/workload-spec.ts'
-import type { KeyRequests } from './cues.ts'
 
 export interface RepeatedWritesOptions {
   readonly system: System
   readonly clock: Clock
   readonly random: Random
   readonly operations: OperationSpecs
-  /** The share of acknowledged writes that are repeated. All indeterminate ones are. */
-  readonly share: number
-  /** Whether the definition promises to detect duplicates. Otherwise a trial with `requests` must show that. */
-  readonly isPromised: boolean
-  readonly requests: KeyRequests | undefined
+  /** The share of acknowledged writes that are repeated, as all indeterminate ones then are. `undefined`: no write is. */
+  readonly share: number | undefined
 }
 
 export interface Repetitions {
-  /** How the store was judged. Absent if no write had a client id and a serial. */
-  readonly basis?: 'promised' | 'drops duplicates' | 'executes duplicates' | 'undecided'
-  readonly sent: number
+  /** The invocations of the writes that were sent again. */
+  readonly writes: readonly HistoryEvent[]
+  /** The number of repetitions that succeeded. */
   readonly acknowledged: number
 }
 
-interface Attempt {
+export interface SentOp {
   readonly request: Request
-  readonly ids?: RequestIds | undefined
+  readonly node: NodeId
+  readonly invocation: HistoryEvent
 }
 
-/** Yields requests, and continues only if they succeed. */
-type Trial = Generator<Attempt, boolean, { readonly output: Output; readonly ids: RequestIds | undefined }>
+interface Attempt extends SentOp {
+  readonly ids: RequestIds
+}
 
 /** The longest wait before each repetition. Stores may forget a client after a longer silence. */
 const waitsMs = [100, 3000, 5000]
 const timeoutMs = 1000
-const mostTrials = 5
 
 export class RepeatedWrites {
   readonly #options: RepeatedWritesOptions
-  readonly #counts = { sent: 0, acknowledged: 0 }
+  readonly #repeated = new Set<HistoryEvent>()
   /** Ends the timers and calls that are open. */
   readonly #cancels = new Set<Cancel>()
-  #basis: Repetitions['basis']
-  /** The operation whose duplicate the store has dropped in the trial. */
-  #tried: string | undefined
-  #trials = 0
-  #isTrying = false
+  #acknowledged = 0
+  #hasIds = false
   /** The node that has acknowledged the newest write. */
   #writer: NodeId | undefined
   #isStopped = false
@@ -68,21 +63,22 @@ export class RepeatedWrites {
     this.#options = options
   }
 
-  get repetitions(): Repetitions {
-    return { ...this.#counts, ...(this.#basis && { basis: this.#basis }) }
+  /** `undefined` if no write had a client id and a serial. */
+  get repetitions(): Repetitions | undefined {
+    return this.#hasIds ? { writes: [...this.#repeated], acknowledged: this.#acknowledged } : undefined
   }
 
   /** Takes each ended op. Returns whether it will be repeated, in which case its connection must not be used again. */
-  offer(request: Request, node: NodeId, reply: Reply, { ids }: Response = {}): boolean {
-    const { isPromised, operations, random, share } = this.#options
-    if (this.#isStopped || !ids || reply.type === 'fail' || operations[request.f]?.readOnly) return false
-    this.#basis ??= isPromised ? 'promised' : 'undecided'
+  offer(op: SentOp, reply: Reply, { ids }: Response = {}): boolean {
+    const { operations, random, share } = this.#options
+    if (!ids || operations[op.request.f]?.readOnly) return false
+    this.#hasIds = true
+    if (this.#isStopped || share === undefined || reply.type === 'fail') return false
     if (reply.type === 'ok') {
-      this.#writer = reply.node ?? node
-      this.#beginTrial(this.#writer)
+      this.#writer = reply.node ?? op.node
+      if (!random.chance(share)) return false
     }
-    if (!(isPromised || request.f === this.#tried) || (reply.type === 'ok' && !random.chance(share))) return false
-    this.#repeat({ request, ids }, node, reply.type === 'ok' ? waitsMs.slice(1) : waitsMs)
+    this.#repeat({ ...op, ids }, reply.type === 'ok' ? waitsMs.slice(1) : waitsMs)
     return true
   }
 
@@ -92,42 +88,20 @@ export class RepeatedWrites {
     this.#cancels.clear()
   }
 
-  #repeat(attempt: Attempt, first: NodeId, [waitMs, ...laterMs]: readonly number[]): void {
+  #repeat(attempt: Attempt, [waitMs, ...laterMs]: readonly number[]): void {
     const { clock, random, system } = this.#options
     if (waitMs === undefined) return
     const cancel = clock.after(random.between(0, waitMs * 1000), () => {
       this.#cancels.delete(cancel)
-      const node = this.#writer ?? first
+      const node = this.#writer ?? attempt.node
       if (isEmpty(system.memberState?.(node))) return
-      this.#counts.sent++
+      this.#repeated.add(attempt.invocation)
       this.#send(node, attempt, ({ type }) => {
-        if (type === 'ok') this.#counts.acknowledged++
-        this.#repeat(attempt, first, laterMs)
+        if (type === 'ok') this.#acknowledged++
+        this.#repeat(attempt, laterMs)
       })
     })
     this.#cancels.add(cancel)
-  }
-
-  #beginTrial(node: NodeId): void {
-    const { requests } = this.#options
-    if (!requests || this.#basis !== 'undecided' || this.#isTrying || this.#trials === mostTrials) return
-    const key = `duplicate-probe-${++this.#trials}`
-    // The writes on cue count up from 0.
-    const writes = [requests.write(key, -2 * this.#trials), requests.write(key, 1 - 2 * this.#trials)] as const
-    const trial = dropsDuplicate(writes, requests.read(key))
-    const advance = (step: ReturnType<Trial['next']>): void => {
-      this.#isTrying = !step.done
-      if (step.done) {
-        this.#basis = step.value ? 'drops duplicates' : 'executes duplicates'
-        this.#tried = step.value ? writes[0].f : undefined
-        return
-      }
-      this.#send(node, step.value, (reply, response) => {
-        if (reply.type === 'ok') advance(trial.next({ output: reply.output, ids: response?.ids }))
-        else this.#isTrying = false
-      })
-    }
-    advance(trial.next())
   }
 
   #send(node: NodeId, { ids, request }: Attempt, done: Parameters<Connection['call']>[2]): void {
@@ -142,15 +116,4 @@ export class RepeatedWrites {
     }
     connection.call(request, timeoutMs, ended, { ids })
   }
-}
-
-/** The second write must change the key. Otherwise the operation may be one that has no effect the second time anyway. */
-function* dropsDuplicate([first, second]: readonly [Request, Request], read: Request): Trial {
-  const { ids } = yield { request: first }
-  const afterFirst = yield { request: read }
-  yield { request: second }
-  const afterSecond = yield { request: read }
-  if (ids === undefined || isDeepStrictEqual(afterFirst.output, afterSecond.output)) return false
-  yield { request: first, ids }
-  return isDeepStrictEqual((yield { request: read }).output, afterSecond.output)
 }
