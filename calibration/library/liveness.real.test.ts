@@ -1,5 +1,7 @@
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/simulate/simulate.ts'
 
@@ -9,12 +11,32 @@ test.for([
   ['no-check-quorum', '--scenario holdout --nodes 5 --time 15', 'no progress'],
   ['no-pre-vote', '--scenario returnee --nodes 3 --time 9', 'needless election'],
 ] as const)('%s breaks a promise that the correct store keeps', { tags: ['slow'] }, async ([bug, flags, kind]) => {
-  const outcomeWith = async (name: string) => {
-    const words = `--seed v2-plain-1 --clients 5 --with rate=5 --fault-length 2 --set bug=${name} ${flags}`.split(' ')
-    const [plan] = plansOfCommand(['simulate', '--system', system, ...words])
-    return (await runSimulated(plan!, { repeats: 'never' })).outcome
-  }
+  const outcomeWith = (name: string) => outcomeOf(system, `--set bug=${name} ${flags}`)
   expect(await outcomeWith(bug)).toMatchObject({ outcome: 'illegal', anomaly: { class: kind } })
   const { outcome, warnings } = await outcomeWith('none')
   expect([outcome, warnings]).toEqual(['valid', undefined])
 })
+
+test('a store that needs four of five nodes fails without any promise', { tags: ['slow'] }, async () => {
+  const copy = mkdtempSync(join(tmpdir(), 'faultline-quorum-'))
+  onTestFinished(() => rmSync(copy, { recursive: true }))
+  cpSync(import.meta.dirname, copy, { recursive: true })
+  writeFileSync(join(copy, 'package.json'), '{ "type": "module" }')
+  const edit = (file: string, from: RegExp, to: string) =>
+    writeFileSync(join(copy, file), readFileSync(join(copy, file), 'utf8').replace(from, to))
+  edit('kv.yaml', /^promises:.*/m, '')
+  edit('store/settings.ts', /majority = Math.floor/, 'majority = Math.ceil')
+  const flags = '--scenario exile --nodes 5 --time 18'
+  expect(await outcomeOf(join(copy, 'kv.yaml'), flags)).toMatchObject({
+    outcome: 'illegal',
+    anomaly: { class: 'no progress' },
+  })
+  const { outcome, warnings } = await outcomeOf(system, flags)
+  expect([outcome, warnings]).toEqual(['valid', undefined])
+})
+
+async function outcomeOf(definition: string, flags: string) {
+  const words = `--seed v2-plain-1 --clients 5 --with rate=5 --fault-length 2 ${flags}`.split(' ')
+  const [plan] = plansOfCommand(['simulate', '--system', definition, ...words])
+  return (await runSimulated(plan!, { repeats: 'never' })).outcome
+}

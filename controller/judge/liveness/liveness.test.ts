@@ -29,10 +29,15 @@ function fault(name: string, from: number, to: number): FaultEvidence[] {
   return [{ planned, beganUs: from * 1e6, endedUs: to * 1e6 }]
 }
 
-function writes(type: 'ok' | 'fail' | 'info', from: number, to: number, { at = nodes, takes = 0.1 } = {}): Matched[] {
+function writes(
+  type: 'ok' | 'fail' | 'info',
+  from: number,
+  to: number,
+  { at = nodes, takes = 0.1, f = 'write' } = {},
+): Matched[] {
   return Array.from({ length: (to - from) * 2 }, (_, step) => from + step / 2).flatMap((time) =>
     at.map((node): Matched => {
-      const op = { index: 0, process: 0, client: 0, f: 'write', key: 'k', value: 1, node } as const
+      const op = { index: 0, process: 0, client: 0, f, key: 'k', value: 1, node } as const
       return {
         invocation: { ...op, type: 'invoke', timeUs: time * 1e6 },
         completion: { ...op, type, timeUs: (time + takes) * 1e6 },
@@ -58,6 +63,10 @@ describe('a majority acknowledges no write for 12 s', () => {
   const partial = [...failover, ...cut('n1', 30, 42, ['n2'])]
   const lostFollower = [...failover, ...cut('n2', 30, 42)]
   const candidacies = ['n2', 'n3'].map((node) => ({ node, term: 5, timeUs: 38e6 }))
+  const exit: SystemEvent[] = [
+    { type: 'node-dead', node: 'n3', timeUs: 2e6, wanted: true, how: 'SIGKILL', cause: 'kill' },
+    { type: 'node-ready', node: 'n3', timeUs: 8e6 },
+  ]
   const fails = 'fails: no progress'
 
   test.each<[string, Case, string]>([
@@ -76,6 +85,23 @@ describe('a majority acknowledges no write for 12 s', () => {
     ],
     ['with unknown timeouts', { events: [leads('n1', 1, -1), ...cut('n1', 30, 42)] }, 'how long one takes'],
     ['with slow failovers', { changes: changes.filter(({ invocation }) => invocation.timeUs > 5e6) }, 'nothing'],
+    [
+      'with a slow failover that another fault divides',
+      {
+        events: [
+          leads('n3', 1, -1),
+          ...cut('n3', 2, 8),
+          ...cut('clients', 6.5, 8, ['n3']),
+          leads('n1', 2, 7),
+          ...cut('n1', 30, 42),
+        ],
+        changes: [...writes('ok', 0, 2), ...writes('ok', 7, 30), ...writes('fail', 30, 42)],
+      },
+      'nothing',
+    ],
+    ['with only the failover after an exit', { events: [...events, ...exit] }, 'how long one takes'],
+    ['with only the failover of a transfer', { evidence: fault('move-leader', 1.9, 2.1) }, 'how long one takes'],
+    ['to transactions', { changes: [...served, ...writes('fail', 30, 42, { f: 'txn' })] }, 'locks'],
     ['on a busy machine', { lagMs: 400 }, 'nothing'],
     ['with split votes', { messages: { candidacies, voters: nodes } }, 'split'],
     ['while it commits a backlog', { messages: { commitTimesUs: [41e6] } }, 'overloaded'],

@@ -41,7 +41,10 @@ function judgeStalls(scene: Scene, kind: Promising): (Problem | Warning)[] {
   return [anomalyProblem({ key: '', class: 'no progress', sentence, core, guarantee, confirmed: false }, timesUs)]
 }
 
-function whyUnpromised({ isPartial }: Stall, scene: Scene, kind: Promising): string | undefined {
+/** Other operations, such as transactions, may wait for a lock of a client at a lost node. */
+const plainWrites = ['write', 'cas', 'delete', 'append', 'add', 'put', 'send']
+
+function whyUnpromised({ failed, isPartial }: Stall, scene: Scene, kind: Promising): string | undefined {
   const needed: Promises['progress'] = isPartial ? 'partial-partitions' : 'clean-partitions'
   const { progress } = kind.promises ?? {}
   if (progress === needed || progress === 'partial-partitions') return undefined
@@ -49,6 +52,8 @@ function whyUnpromised({ isPartial }: Stall, scene: Scene, kind: Promising): str
   const isPlainRaft = kind.protocol === 'raft' && durable && !skip.some((rule) => rule.endsWith('-majority'))
   const unpromised = `the definition has no \`promises: { progress: ${needed} }\``
   if (isPartial || !isPlainRaft) return unpromised
+  if (!failed.every(({ invocation }) => plainWrites.includes(invocation.f)))
+    return `these operations may have waited for locks, and ${unpromised}`
   return scene.isFailoverMeasured ? undefined : `no failover of this run shows how long one takes, and ${unpromised}`
 }
 

@@ -5,7 +5,7 @@ import type { Candidacy, MessageAuditResult } from '../../../cluster/audit/messa
 import type { SystemEvent } from '../../../cluster/system/system.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan.ts'
 import { type Reign, reignsOf } from '../../../results/store/reigns.ts'
-import { type Period, type Phase, peersOf, timelineOf } from '../../../results/store/timeline.ts'
+import { overlap, type Period, type Phase, peersOf, timelineOf } from '../../../results/store/timeline.ts'
 import type { SessionResult } from '../../session/result.ts'
 
 export interface LivenessRun extends Pick<SessionResult, 'events' | 'evidence' | 'shortened'> {
@@ -49,7 +49,7 @@ export function sceneOf(run: LivenessRun): Scene {
     completion?.type === 'ok' ? { fromUs: invocation.timeUs, toUs: completion.timeUs } : [],
   )
   const facts = { phases, writes, reigns: reignsOf(events), majority: majorityOf(plan.system.nodes) }
-  const measured = failoversUs(facts).filter((us) => us >= shortestFailoverUs)
+  const failovers = failoversIn(facts).filter(({ fromUs, toUs }) => toUs - fromUs >= shortestFailoverUs)
   return {
     ...run,
     ...facts,
@@ -58,9 +58,9 @@ export function sceneOf(run: LivenessRun): Scene {
     failoverUs: Math.max(
       (plan.scenarios?.failoverMs ?? 1000) * 1000,
       firstElectionUs(events, facts.reigns),
-      ...measured,
+      ...failovers.map(({ fromUs, toUs }) => toUs - fromUs),
     ),
-    isFailoverMeasured: measured.length > 0,
+    isFailoverMeasured: failovers.some((each) => each.isSilent && !disturbances.some((other) => overlap(each, other))),
   }
 }
 
@@ -83,13 +83,23 @@ function firstElectionUs(events: readonly SystemEvent[], [first]: readonly Reign
   return start ? (first.fromUs - start.timeUs) / 2 : 0
 }
 
-/** The time until the first write, in each phase that began without a leader that reached a majority. */
-function failoversUs(facts: Pick<Scene, 'phases' | 'writes' | 'reigns' | 'majority'>): number[] {
+interface Failover extends Period {
+  /** The old leader's process stayed. Its exit closes connections, so followers may not have waited for a timeout. */
+  readonly isSilent: boolean
+}
+
+/** Each time from a leader's loss of its majority to the first write without it, even if other faults came in between. */
+function failoversIn(facts: Pick<Scene, 'phases' | 'writes' | 'reigns' | 'majority'>): Failover[] {
   const { majority, phases, reigns, writes } = facts
-  return phases.flatMap((phase) => {
-    const leader = reigns.findLast(({ fromUs }) => fromUs <= phase.fromUs)
-    if (leader === undefined || peersOf(phase, leader.node).length >= majority) return []
-    const during = writes.filter(({ fromUs, toUs }) => fromUs > phase.fromUs && toUs <= phase.toUs)
-    return during.length === 0 ? [] : during.reduce((us, { toUs }) => Math.min(us, toUs), Infinity) - phase.fromUs
+  return phases.flatMap(({ fromUs }, at) => {
+    const leader = reigns.findLast((reign) => reign.fromUs <= fromUs)?.node
+    if (leader === undefined) return []
+    const isLost = (phase: Phase | undefined): boolean =>
+      phase !== undefined && peersOf(phase, leader).length < majority
+    if (!isLost(phases[at]) || isLost(phases[at - 1])) return []
+    const toUs = writes.reduce((us, write) => (write.fromUs > fromUs ? Math.min(us, write.toUs) : us), Infinity)
+    const during = phases.slice(at).filter((phase) => phase.fromUs < toUs)
+    if (toUs > (during.at(-1)?.toUs ?? 0) || !during.every(isLost)) return []
+    return { fromUs, toUs, isSilent: during.every(({ nodes }) => nodes.get(leader) !== 'dead') }
   })
 }
