@@ -45,6 +45,8 @@ describe.each([true, false])('refusals after a snapshot, with paired replies: %s
   test.each<[string, Variant, string[]]>([
     ['a whole snapshot', {}, rule],
     ['the last chunk', { chunk: { offset: 2, done: true }, reply: { success: true } }, rule],
+    ['the only chunk', { chunk: { offset: 0, done: true } }, rule],
+    ['a reply that cannot report a missed chunk', { chunk: { offset: 2, done: true } }, hint],
     ['an earlier chunk', { chunk: { offset: 1, done: false } }, []],
     ['a chunk without a flag', { chunk: { offset: 1 } }, []],
     ['a refused snapshot', { reply: { success: false } }, []],

@@ -9,6 +9,7 @@ import { entryText, type Position } from './leader-log.ts'
 const manyRefusals = 4
 /** An installation in the background that takes this long would also show after other snapshots. */
 const longInstallUs = 500_000
+const chunkField = /offset|chunk|part|seq|more/i
 
 /** The newest snapshot that has reached a follower, until the follower accepts entries again. */
 interface Transfer {
@@ -17,6 +18,8 @@ interface Transfer {
   request: RaftMessage
   /** The first reply that accepted the whole snapshot. */
   acknowledgement?: RaftMessage
+  /** Whether the acknowledged message followed other chunks. */
+  hasChunks?: boolean
   refusals: number
   firstRefusal?: RaftMessage
 }
@@ -47,6 +50,9 @@ export class Snapshots {
     const isLast = isLastChunk(transfer.request)
     if (isLast) {
       transfer.acknowledgement ??= reply
+      transfer.hasChunks ??= transfer.request.fields.unread.some(
+        ({ path, value }) => chunkField.test(path) && value !== 0,
+      )
       this.#cluster.likelyRequests.set(reply.wire, transfer.request)
     } else if (isLast === undefined) {
       const doubt = { why: 'the last chunk of a snapshot was not recognized' }
@@ -70,12 +76,13 @@ export class Snapshots {
 
   /**
    * `acknowledged-snapshot-refused`. After a snapshot, a follower's log continues at the snapshot's last entry, so it has
-   * no reason to refuse a request that follows this entry. A correct follower may still do so in three cases:
+   * no reason to refuse a request that follows this entry. A correct follower may still do so in four cases:
    *
    * 1. It acknowledges on receipt, and installs in the background. So the store's other snapshots must show that it does
    *    not (`installs`), and the refusals must last, while no fault slows the node.
    * 2. It has lost the snapshot in a restart. That loses no data, as a snapshot has only committed entries.
    * 3. It was ahead of the snapshot, and has compacted this position.
+   * 4. It has missed an earlier chunk, and has discarded the last one. The reply of the paper cannot say so.
    */
   appendRefused(request: RaftMessage, reply: RaftMessage): void {
     const cluster = this.#cluster
@@ -95,6 +102,7 @@ export class Snapshots {
     const { pausedUntilUs, slowDiskUntilUs } = cluster.node(from)
     const sinceUs = Math.max(transfer.firstRefusal.wire.sentUs, pausedUntilUs, slowDiskUntilUs)
     if (reply.wire.sentUs - sinceUs < longInstallUs || this.#mayBeAhead(from, last)) return
+    if (acknowledgement.isYes === undefined && acknowledgement.fields.match === undefined && transfer.hasChunks) return
     const broken = { rule: 'acknowledged-snapshot-refused', term, index: last.index, sentence } as const
     cluster.suspect(broken, quoted, ['disks', 'installs'])
   }
@@ -140,5 +148,5 @@ function accepts({ fields, isYes, request, wire }: RaftMessage, snapshot: RaftMe
 function isLastChunk({ fields: { unread } }: RaftMessage): boolean | undefined {
   const flag = unread.find(({ path, value }) => typeof value === 'boolean' && /done|last|final|eof/i.test(path))
   if (flag) return flag.value === true
-  return unread.some(({ path }) => /offset|chunk|part|seq|more/i.test(path)) ? undefined : true
+  return unread.some(({ path }) => chunkField.test(path)) ? undefined : true
 }
