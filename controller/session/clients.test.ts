@@ -6,6 +6,7 @@ import type { Plan } from '../../nemesis/plan.ts'
 import { examplePlan } from '../../results/store/examples.fixture.ts'
 import { bank } from '../../workloads/built-in/bank.ts'
 import { append, register } from '../../workloads/built-in/kv.ts'
+import { keyRequestsOf } from '../../workloads/clients/cues.ts'
 import { History } from '../../workloads/clients/history.ts'
 import { workloadOptions } from '../../workloads/definition/options.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
@@ -66,6 +67,14 @@ test.each([
 test('a workload with its own check gets no operations on cue', () => {
   const { cues } = begin({ workload: bank })
   expect([cues.write('n1').sent, cues.whyNot]).toEqual([0, 'the workload bank cannot write and read on cue'])
+})
+
+test.each<[string, Partial<Workload>]>([
+  ['never reads at any node', { options: {} }],
+  ['has one scratch key', { scratch: (_key, value) => ({ changes: [{ f: 'write', key: 'spare', value }] }) }],
+  ['changes a key in its final read', { finalRead: 'delete' }],
+])('a workload that %s gets no operations on cue', (_name, change) => {
+  expect(keyRequestsOf({ ...register, ...change }, {})).toBeUndefined()
 })
 
 test('the phase waits for a burst, whose timeouts reuse no process', () => {

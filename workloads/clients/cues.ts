@@ -52,14 +52,17 @@ const firstValue = 100_000
 
 /**
  * A model judges any ops on independent keys, but a `check` may rely on what the workload's own clients send. A workload
- * with a `probe` may have a single object, which a write to another key would change.
+ * with a `probe` may have a single object, which a write to another key would change. The option `anyReads` shows
+ * that a workload has independent keys, and expects fresh reads at every node.
  */
 export function keyRequestsOf(workload: Workload, options: WorkloadOptions): KeyRequests | undefined {
   const { check, finalRead, model, operations, probe } = workload
   const enabled = Object.entries(operations).flatMap(([f, { weight = '' }]) => (options[weight] === 0 ? [] : f))
   const change = (key: string, number: number): Request | undefined =>
     scratchRequests(workload, enabled, { key, number: probeValue(firstValue + number) }).change
-  if (check || probe || !model || finalRead === undefined || !change('cue0', 0)) return undefined
+  if (check || probe || !model || finalRead === undefined) return undefined
+  const isKeyed = 'anyReads' in (workload.options ?? {}) && change('cue0', 0)?.key === 'cue0'
+  if (!isKeyed || !operations[finalRead]?.readOnly) return undefined
   const read = (key: string): Request => ({ f: finalRead, key })
   return { write: (key, number) => change(key, number) ?? read(key), read }
 }
