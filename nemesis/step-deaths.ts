@@ -82,6 +82,8 @@ export class StepDeaths {
   readonly #tried = new Map<string, readonly Way[]>()
   /** The calls at which a node was killed, in any role and after any call. */
   readonly #chosenCalls = new Set<string>()
+  /** The wiped nodes that have not been ready since. Many systems need an operator if their first start is interrupted. */
+  readonly #fresh = new Set<NodeId>()
   #roundEndUs = 0
   #repeatsLeft = 0
   #deathsInRow = 0
@@ -123,6 +125,8 @@ export class StepDeaths {
 
   /** Must be called with every event of the system. */
   observe(event: SystemEvent): void {
+    if (event.type === 'member' && event.state === 'wiped') this.#fresh.add(event.node)
+    if (event.type === 'node-ready') this.#fresh.delete(event.node)
     const returned = event.type === 'link-healed' ? event.link.to : event.type === 'node-resumed' && event.node
     if (returned) this.#stateOf(returned).catchingUpUntilUs = event.timeUs + catchUpUs
     if (event.type !== 'node-dead') return
@@ -147,7 +151,7 @@ export class StepDeaths {
   #pass(node: NodeId, { kind, file }: FileCall): string | undefined {
     const watch = this.#watchOf(node)
     const state = this.#stateOf(node)
-    if (watch === undefined || state.dying) return undefined
+    if (watch === undefined || state.dying || this.#fresh.has(node)) return undefined
     const { previous } = state
     const call = { kind, file: this.#patterns.of(file) }
     // Most sequences end by syncing a directory. Their last change of a name says more about what has happened.

@@ -58,3 +58,14 @@ test('no real run begins that could not pass before the time is up', async () =>
   )
   expect([tries, seen]).toEqual([3, [false, false, false]])
 })
+
+test.each([
+  ['disk:slow', 1],
+  ['disk:error', 0],
+])('a try that is stuck after %s adds %i findings', async (fault, count) => {
+  const others: object[] = []
+  const isKept = keepingOthers([], ({ run }) => others.push(run))
+  const plan = planOf({ seed: 'v2-plain-1', isSimulated: true, faults: [fault] })
+  await tryPlans([plan], { ...trialsWith(() => 'stuck'), isKept }, { isHit: () => false })
+  expect(others).toHaveLength(count)
+})

@@ -1,7 +1,7 @@
 /** Runs plans until enough of them have failed as expected: to shrink a plan, to measure a rate, or to catch a known bug. */
 import { rmSync } from 'node:fs'
 import { basename } from 'node:path'
-import type { Plan } from '../../nemesis/plan.ts'
+import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import type { RunFailure } from '../../results/findings/failures.ts'
 import { failuresIn } from '../../results/findings/grouping.ts'
 import { reproduces, type Sought, shows, soughtOf, type Wanted } from '../../results/findings/wanted.ts'
@@ -142,7 +142,9 @@ export function keepingOthers(
 ): (finished: FinishedRun) => boolean {
   const seen = [...known]
   return (finished) => {
-    const { run } = finished
+    const { plan, run } = finished
+    // A node may need a restart after a disk error, and the search may have removed that restart from the plan.
+    if (run.outcome === 'stuck' && hasDiskErrors(plan)) return false
     const others = failuresIn(run).filter(
       (failure) => outcomes[failure.outcome].exitCode === 1 && !seen.some((wanted) => shows(failure, wanted)),
     )
@@ -154,4 +156,8 @@ export function keepingOthers(
     onOther({ ...finished, run: { ...run, id, group: run.workload ?? run.group, isFromShrinking: true } }, others)
     return true
   }
+}
+
+function hasDiskErrors(plan: Plan): boolean {
+  return faultsOf(plan).some(({ fault, target }) => fault === 'disk' && ['full', 'error'].includes(target.pick))
 }

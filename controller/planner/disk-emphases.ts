@@ -29,11 +29,10 @@ export const diskErrors = {
   adds: ['disk:full', 'disk:error'],
   // Real databases may need a repair after a disk error, and not only a restart.
   applies: ({ subject }: Ranges): boolean => subject.mode === 'sim' && subject.kind.isBlackBox,
-  amend: withFinalRestart,
 }
 
 /** A node may refuse all work from a disk error until its restart, and the main phase can end between the two. */
-function withFinalRestart(plan: Plan): Plan {
+export function withFinalRestart(plan: Plan): Plan {
   if (!plan.scenarios?.list.some(({ name }) => name === 'hiccup')) return plan
   const begin = { atMs: Math.max(0, plan.durationMs - 1) }
   const restart = { id: `f${plan.faults.length + 1}`, fault: 'kill', target: { pick: 'all', draw: 0 }, begin, forMs: 1 }

@@ -67,3 +67,8 @@ test('a campaign never moves a scenario or fault out of its emphasis', () => {
   expect(first).toContain('kill')
   expect(first.filter((name) => ['dropout', 'hold'].includes(name))).toEqual([])
 })
+
+test('a run with hiccup ends with a restart, also if a flag names the scenario', () => {
+  const { durationMs, faults } = planOf({ system, isSimulated: true, scenarios: ['hiccup'], seed: 'v3-plain-1' })
+  expect(faults).toMatchObject([{ fault: 'kill', target: { pick: 'all' }, begin: { atMs: durationMs - 1 } }])
+})

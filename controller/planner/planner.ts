@@ -9,6 +9,7 @@ import type { PlanOptions } from '../plan/options.ts'
 import { repeatCommand } from '../plan/repeat.ts'
 import { parseSeed, withVariation } from '../plan/seed.ts'
 import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../plan/subject.ts'
+import { withFinalRestart } from './disk-emphases.ts'
 import { drawPlan } from './draw-plan.ts'
 import { drawEmphasizedPlan, emphasisOf, hasEmphasis } from './emphasize.ts'
 import { refuseNamedScenarios } from './needs.ts'
@@ -45,7 +46,7 @@ function drawnPlan(given: PlanOptions, lacking: Set<string>): Plan {
   const drawn = namingVary(subject, (each) =>
     seed === undefined ? planOfV1(each, options) : draw(rangesOf(each, options, seed.isVaried), seed),
   )
-  const plan = withAudit(drawn, subject, options.isAudited)
+  const plan = withAudit(withFinalRestart(drawn), subject, options.isAudited)
   return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }
 }
 
