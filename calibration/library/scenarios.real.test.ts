@@ -19,3 +19,11 @@ test.for([
   }
   expect([await outcomeWith(bug), await outcomeWith()]).toEqual([failure, 'valid'])
 })
+
+test('an append that was applied twice is shown as repeated', { tags: ['slow'] }, async () => {
+  const more = '--workload append --faults kill:all --time 8 --with opsPerKey=100 --set bug=sessions-not-in-snapshot'
+  const [plan] = plansOfCommand(['simulate', '--system', system, ...`${flags} ${more}`.split(' ')])
+  const { outcome } = await runSimulated({ ...plan!, repeatShare: 0.5 }, { repeats: 'never' })
+  expect(outcome.cause).toMatch(/double apply.* was sent again with the same client id and serial/)
+  expect(outcome.repeatedWrites).toBeGreaterThan(0)
+})

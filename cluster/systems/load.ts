@@ -47,7 +47,9 @@ export function readDefinition(
 ): SystemDefinition | MaelstromDefinition | ClusterDefinition {
   const definition = checkedDefinition(given, directory)
   if ('promises' in definition && definition.promises?.exactlyOnce)
-    throw new DefinitionError('promises.exactlyOnce needs a definition in YAML, whose requests have {clientId} and {serial}')
+    throw new DefinitionError(
+      'promises.exactlyOnce needs a definition in YAML, whose requests have {clientId} and {serial}',
+    )
   return definition
 }
 

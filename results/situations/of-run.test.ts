@@ -113,8 +113,11 @@ test.each([
   [false, { repeatedWrites: 0 }, undefined],
   [true, {}, { obstacle: 'system', advice: expect.stringContaining('No write was sent with both') }],
   [true, { repeatedWrites: 7 }, 7],
-])('with exactlyOnce %s and %o, the summary counts repeated writes or says what they need', (exactlyOnce, outcome, row) => {
-  const kind = { ...full, promises: { exactlyOnce } }
-  const run = situationsOf({ mode: 'real', kind, plan, outcome, evidence: [], events: [], history: [] })
-  expect(run['repeated-write']).toEqual(row)
-})
+])(
+  'with exactlyOnce %s and %o, the summary counts repeated writes or says what they need',
+  (exactlyOnce, outcome, row) => {
+    const kind = { ...full, promises: { exactlyOnce } }
+    const run = situationsOf({ mode: 'real', kind, plan, outcome, evidence: [], events: [], history: [] })
+    expect(run['repeated-write']).toEqual(row)
+  },
+)
