@@ -429,3 +429,13 @@ test('a set of ranges has all that was added, and nothing else while it is small
     { numRuns: 30 },
   )
 })
+
+test('a node may ask for unmarked pre-votes and grant one, without a hint', () => {
+  const s = new Script(true).begin()
+  s.ask('n3', 'n1', 2, '12/1')
+  for (const term of [2, 3]) {
+    for (const _round of ['pre-vote', 'vote']) s.answer(s.ask('n2', 'n3', term, '12/1'))
+    s.answer(s.append('n2', 'n3', { term, prev: '12/1', entries: [], commit: 12 }))
+  }
+  expect(s.audit.result().readings).toEqual([])
+})

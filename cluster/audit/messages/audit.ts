@@ -9,7 +9,7 @@ import { type AuditSettings, type MessageKind, type MessageRule, messageRules } 
 import type { BrokenInvariant, NodeId, QuotedLine, Reading, SystemEvent } from '../../system/system.ts'
 import { factsOf, rules } from '../rules.ts'
 import { Cluster, none, pushRecent, type Suspicion, termOf } from './cluster.ts'
-import { assumptionsOf, type Doubt, rolesOf } from './doubts/assumptions.ts'
+import { type Assumption, assumptionsOf, type Doubt, rolesOf } from './doubts/assumptions.ts'
 import { type BlindSpot, blindness, blindSpots } from './doubts/blind-spots.ts'
 import { Followers } from './followers.ts'
 import { acknowledgementDelivered, leaderSent, typeOfEntry } from './leaders.ts'
@@ -186,10 +186,8 @@ export class MessageAudit implements WireListener {
       spot.fromUs === undefined ? spot : { ...spot, fromUs: spot.fromUs - startUs },
     )
     const isMisleading = (hint: string): boolean =>
-      assumptions.doubtAt(
-        Number.POSITIVE_INFINITY,
-        hint === 'commit-lags' ? ['one-group', 'terms', 'commits'] : ['one-group', 'terms'],
-      ) !== undefined || broken.some(({ rule }) => rule === provenForms[hint])
+      assumptions.doubtAt(Number.POSITIVE_INFINITY, ['one-group', 'terms', ...(neededByHints[hint] ?? [])]) !==
+        undefined || broken.some(({ rule }) => rule === provenForms[hint])
     const readings = hints.readings((message) => quote(message)).filter(({ name }) => !isMisleading(name))
     const mapping = Object.fromEntries(kinds.map(({ kind, fields }) => [kind, fields]))
     const given = Object.entries(this.#settings.fields ?? {}).flatMap(([role, names]) => (names === false ? [] : role))
@@ -290,6 +288,11 @@ export class MessageAudit implements WireListener {
   }
 }
 
+/** Besides `one-group` and `terms`, which all hints need. */
+const neededByHints: Readonly<Record<string, readonly Assumption[]>> = {
+  'commit-lags': ['commits'],
+  'candidate-voted-for-another': ['real-votes'],
+}
 /** The rules whose violation makes a hint redundant. */
 const provenForms: Readonly<Record<string, MessageRule>> = {
   'refused-old-position': 'acknowledged-entry-forgotten',

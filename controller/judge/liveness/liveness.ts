@@ -91,8 +91,10 @@ function judgeElections(scene: Scene, { promises = {}, protocol }: Promising): (
 }
 
 function electionText({ deposed, elected, isByAbsentNode }: NeedlessElection): string {
+  const [verb, leader] =
+    elected.node === deposed.node ? ['had to be elected again', 'it'] : ['was elected', deposed.node]
   return (
-    `${elected.node} was elected in term ${elected.term} at ${moment(elected.timeUs)}, although ${deposed.node} led term ${deposed.term} and still reached a majority.` +
+    `${elected.node} ${verb} in term ${elected.term} at ${moment(elected.timeUs)}, although ${leader} led term ${deposed.term} and still reached a majority.` +
     (isByAbsentNode ? ' The usual cause is a node that raises its term without a pre-vote.' : '')
   )
 }
