@@ -37,7 +37,9 @@ export const progress = {
   /** A stall soon after another fault proves nothing, so the run begins with one of the long scenarios. */
   amend(plan: Plan, { random, ranges }: { readonly random: Random; readonly ranges: Ranges }): Plan {
     if (plan.scenarios === undefined || ranges.given.startsWith?.length) return plan
-    const order = random.chance(0.75) ? progress.scenarios : progress.scenarios.toReversed()
+    // Without this promise, only the last one can fail the run.
+    const isPromised = ranges.subject.kind.promises?.progress === 'partial-partitions'
+    const order = random.chance(isPromised ? 0.75 : 0.25) ? progress.scenarios : progress.scenarios.toReversed()
     const list = order.flatMap((name) => plan.scenarios?.list.find((each) => each.name === name) ?? [])
     return withShortBreaks({ ...plan, scenarios: { ...plan.scenarios, list } })
   },
