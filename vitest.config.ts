@@ -10,9 +10,9 @@ import { summaryReporter } from './scripts/summary-reporter.ts'
  * real tests need prompt responses from their nodes, and run afterwards.
  */
 const withoutNodes = [
-  '{checker,results,scripts}/**/*.real.test.ts',
-  'controller/{batch,simulate}/*.real.test.ts',
-  'controller/commands/{cli,released,runs,verify}.real.test.ts',
+  '{checker,results,scripts/bench}/**/*.real.test.ts',
+  'controller/simulate/*.real.test.ts',
+  'controller/commands/{cli,runs,verify}.real.test.ts',
   'controller/verify/edits.real.test.ts',
   'calibration/simulated.real.test.ts',
 ]

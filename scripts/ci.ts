@@ -49,7 +49,9 @@ async function waitingSteps(): Promise<Step[]> {
   const clusters = await step(allTestsOf('clusters'))
   const bugs = ['vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote']
   const correct = step(`${zoo} --runs 3 --at-least 2 --first-seed v2-1 none`)
-  return [asUser, clusters, ...(await Promise.all([correct, ...bugs.map(findInTwoOfThree)]))]
+  const known = await Promise.all([correct, ...bugs.map(findInTwoOfThree)])
+  // The example packs what one of the tests above has built.
+  return [asUser, clusters, ...known, await step('npm run example -- --ignore-scripts')]
 }
 
 /** Two of three real runs must find the bug. The third run is left out if it cannot change that result. */
@@ -68,8 +70,7 @@ async function computingSteps(): Promise<Step[]> {
     await step('nice npm run lint'),
     await step('nice npm run types'),
     await step(`nice -n 7 ${allTestsOf('others', 'guests')}`),
-    // The example packs what one of the tests above has built.
-    ...(await Promise.all([step('npm run example -- --ignore-scripts'), ...otherNodes.map(testSimulationOn)])),
+    ...(await Promise.all(otherNodes.map(testSimulationOn))),
   ]
 }
 
