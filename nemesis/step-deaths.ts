@@ -55,7 +55,7 @@ interface NodeState {
 }
 
 /**
- * The chance of a death, by what is new about it. With certain deaths, short runs would all hit the same steps. After
+ * The probability of a kill depends on how new the step is. If it were 1, short runs would all hit the same steps. After
  * `maxInRow` deaths, further ones wait for an acknowledged write, so that the system builds up state between them.
  */
 const eagerness = {
@@ -154,9 +154,9 @@ export class StepDeaths {
     if (watch === undefined || state.dying || this.#fresh.has(node)) return undefined
     const { previous } = state
     const call = { kind, file: this.#patterns.of(file) }
-    // Most sequences end by syncing a directory. Their last change of a name says more about what has happened.
+    // Most sequences end by syncing a directory. The last change of a file name identifies the sequence better.
     if (kind !== 'sync' || (previous?.kind !== 'rename' && previous?.kind !== 'remove')) state.previous = call
-    // The watch may have begun in the middle of a sequence, so its first call is no step of its own.
+    // The watch may have begun in the middle of a sequence, so its first call does not count as a step.
     if (previous === undefined && this.#options.shared.isReady(node)) return undefined
     const step = stepName(this.#roleOf(node), call, previous)
     watch.seen.add(step)
@@ -177,7 +177,7 @@ export class StepDeaths {
     const { tears } = this.#stateOf(node)
     const step = tears.get(previous.file)
     tears.delete(previous.file)
-    // A file that is renamed after its sync was written anew.
+    // A file that is renamed after its sync was rewritten, not appended to.
     if (step === undefined || call.kind === 'rename') return false
     if (this.#repeatsLeft-- > 0) this.#tried.delete(step)
     return true

@@ -14,7 +14,7 @@ import type { Ranges } from './ranges.ts'
 export interface Emphasis {
   /** Its number of runs in each round of consecutive seeds. */
   readonly weight: number
-  /** The run plays only these, as far as its faults allow. The row is not drawn if they allow none. Default: any schedule. */
+  /** The only scenarios of the run. The row is drawn only if the allowed faults suffice for one. Default: any schedule. */
   readonly scenarios?: readonly string[]
   /** Faults for these scenarios that other runs never have. A list of faults or an exclusion still rules them out. */
   readonly adds?: readonly string[]

@@ -35,7 +35,7 @@ export const strikeScenarios: Readonly<Record<string, Scenario>> = {
       s.silence()
       const leader = s.choose('leader', 1)
       const node = s.choose('follower', 1, [leader])
-      // The node applies these entries only when it returns, which may start a snapshot of its own.
+      // The node applies these entries only when it returns, and may then take a local snapshot.
       const count = s.random.pick([30, 30, 100])
       s.write(leader, count)
       s.writes(count, [node], 0.5)
