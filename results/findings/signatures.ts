@@ -14,6 +14,11 @@ export function fixedSignature(signature: string, number: number): string {
   return `${signature}/fixed-${number}`
 }
 
+/** Undoes `fixedSignature`. */
+export function originalSignatureOf(signature: string): string {
+  return signature.replace(/\/fixed-\d+$/, '')
+}
+
 /** The failure that a stored record names. A name without an outcome, as a user may type it, matches no other name. */
 export function failureNamed({
   signature,

@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest'
+import { defaultRoot } from '../store/run.ts'
+import { findingTitle, nextSteps } from './advice.ts'
+import { failureNamed } from './signatures.ts'
+
+test.each([
+  ['illegal/stale-read-from-deposed-leader', 'Stale read on key k19', 'Stale read from a deposed leader'],
+  ['illegal/stale-read/fixed-2', 'Non-monotonic read on key k1', 'Stale read'],
+  ['illegal/missing-write-after-power-cut', 'Lost writes: 3 of 9 appends', 'Missing write after a power cut'],
+  ['illegal/election-safety', 'Lost write on key k2', 'Broken Raft invariant: election safety'],
+  ['illegal/member-vanished', 'Lost write on key k2', 'Broken membership invariant: member vanished'],
+  ['illegal/g-nonadjacent', 'G-nonadjacent in at least 4 transactions', 'G-nonadjacent'],
+  ['illegal/no-order', 'No valid order on key k3', 'No valid order'],
+  ['node-crash/rangeerror-in-load', 'Node crash: n1, n3 with RangeError in load', 'Node crash: RangeError in load'],
+  ['node-crash/exit-2', 'Node crash: n1', 'Node crash: exit 2'],
+  ['stuck', 'No recovery: n2 is behind', 'No recovery'],
+  ['harness', 'The system did not start', 'The system did not start'],
+])('the title of %s names its cause', (name, title, expected) => {
+  const signature = `store/${name}`
+  expect(findingTitle({ signature, outcome: failureNamed({ signature }).outcome, title })).toBe(expected)
+})
+
+test.each([
+  [{ dir: 'run', isShrunk: false }, ['shrink', 'verify']],
+  [{ dir: 'run', isShrunk: true }, ['verify']],
+  [{ dir: 'run', isShrunk: false, status: 'not seen' }, ['verify']],
+  [{ dir: 'run', status: 'gone' }, ['save']],
+  [{ dir: 'run', outcome: 'harness' }, ['replay']],
+  [{ repeat: 'npx faultline simulate --seed 1' }, ['simulate']],
+  [{}, []],
+] as const)('a finding with %j leads to %j', (fields, commands) => {
+  const steps = nextSteps({ signature: 'store/stuck', outcome: 'stuck', status: 'new', ...fields }, defaultRoot)
+  expect(steps.map(({ command }) => command.split(' ')[2])).toEqual(commands)
+})

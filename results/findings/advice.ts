@@ -1,0 +1,59 @@
+/** The title of a finding, and the commands to run next. The terminal, the summaries and the pages share them. */
+import { rules } from '../../cluster/audit/rules.ts'
+import { nameOf, outcomeTitles, ruleTitle } from '../report/headline.ts'
+import { commandOn } from '../report/shell.ts'
+import { outcomes } from '../store/outcome.ts'
+import { isMembershipRule } from '../store/problems.ts'
+import type { Example, Finding, FindingStatus } from './finding.ts'
+import { failureNamed, originalSignatureOf, word } from './signatures.ts'
+
+type Named = Pick<Finding, 'signature' | 'outcome'>
+
+/** The causes that `origins.ts` names. */
+const causeTitles = new Map([
+  ['stale-read-from-deposed-leader', 'Stale read from a deposed leader'],
+  ['stale-read-from-new-leader', 'Stale read from a new leader'],
+  ['stale-read-from-follower', 'Stale read from a follower'],
+  ['missing-write', 'Missing write'],
+  ['missing-write-after-power-cut', 'Missing write after a power cut'],
+])
+
+const invariants = new Set(['state-machine-safety', ...Object.values(rules).map(({ invariant }) => invariant)])
+
+/**
+ * Names the cause, without the keys, nodes and counts of one run. `title` is that of the reproducer. It supplies the
+ * capitals and the punctuation that the signature has lost.
+ */
+export function findingTitle({ signature, outcome, title }: Named & Pick<Example, 'title'>): string {
+  const { cause } = failureNamed({ signature: originalSignatureOf(signature) })
+  if (outcomes[outcome].exitCode !== 1) return title ?? outcomeTitles[outcome]
+  if (cause === '') return outcomeTitles[outcome]
+  if (outcome === 'invariant' || invariants.has(cause) || isMembershipRule(cause)) return ruleTitle(cause)
+  const words = cause.replaceAll('-', ' ')
+  if (outcome === 'node-crash') return `${outcomeTitles[outcome]}: ${title?.match(/ with (.+)/)?.[1] ?? words}`
+  const start = title?.slice(0, cause.length) ?? ''
+  return causeTitles.get(cause) ?? (word(start) === cause ? start : nameOf(words))
+}
+
+export interface NextStep {
+  readonly command: string
+  /** An imperative without a full stop. */
+  readonly purpose: string
+}
+
+interface Standing extends Named, Pick<Example, 'isShrunk' | 'repeat'> {
+  readonly status: FindingStatus
+  /** The directory of the reproducer. */
+  readonly dir?: string
+}
+
+/** The commands that lead to a proved fix, in order. There are none if the finding has no run to repeat. */
+export function nextSteps({ signature, outcome, status, dir, isShrunk, repeat }: Standing, root: string): NextStep[] {
+  const on = (command: string): string => commandOn(command, signature, root)
+  if (dir === undefined) return repeat === undefined ? [] : [{ command: repeat, purpose: 'Repeat the failed run' }]
+  if (status === 'gone') return [{ command: `${on('save')} regression.yaml`, purpose: 'Keep it as a regression test' }]
+  if (outcomes[outcome].exitCode !== 1) return [{ command: on('replay'), purpose: 'Repeat the failed run' }]
+  if (status === 'not seen') return [{ command: on('verify'), purpose: 'Find out whether it is fixed' }]
+  const verify = { command: on('verify'), purpose: 'After your fix, prove that it is gone' }
+  return isShrunk === false ? [{ command: on('shrink'), purpose: 'Reduce it to a few faults' }, verify] : [verify]
+}
