@@ -4,6 +4,7 @@
  */
 
 import type { Versions } from '../base/upgrade.ts'
+import type { RaftFacts } from '../messages/raft/facts.ts'
 import type { LastError } from '../processes/last-error.ts'
 import type { DefinedNode } from './defined-node.ts'
 import type { DiskStepsControl } from './disk-steps.ts'
@@ -204,6 +205,7 @@ export interface NodeMessage {
   readonly text: string
   /** Only messages of Raft have a term. */
   readonly term?: number
+  readonly raft?: RaftFacts
   /** True for an accepted append without entries and for its reply. Reports can hide these, as there are many. */
   readonly isHeartbeat?: boolean
   /** The `id` of the request that it responds to, if that is proven. */

@@ -10,6 +10,7 @@ import { isPlan } from '../../nemesis/plan-schema.ts'
 import { reasonOf } from './disk.ts'
 import { isFields } from './fields.ts'
 import { isStoredMessage } from './messages.ts'
+import { translatedMessage } from './older-messages.ts'
 import {
   translatedEnvironment,
   translatedEvent,
@@ -58,7 +59,7 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
   const notes: string[] = []
   const { plan, environment } = readSetup(path)
   const events = readLines(path, files.events, isSystemEvent, notes)?.map(translatedEvent) ?? []
-  const messages = readLines(path, files.messages, isStoredMessage, notes)
+  const messages = readLines(path, files.messages, isStoredMessage, notes)?.map(translatedMessage)
   const evidence = optional(path, files.evidence, isEvidence, notes)?.faults.map(translatedEvidence)
   if (evidence === undefined)
     notes.push('There is no evidence.json, so it is not known whether the faults took effect.')

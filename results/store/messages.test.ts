@@ -64,7 +64,7 @@ test('messages are read back as they were written, and damaged lines are left ou
     const { messages } = withMessages(illegalRun({ ops: 100 }))
     stored.writeMessages(messages!)
     const loaded = readRun(stored.dir)
-    expect(loaded.messages).toEqual(messages)
+    expect(loaded.messages).toMatchObject(messages!)
     expect(loaded.files).toContain('messages.jsonl')
     appendFileSync(join(stored.dir, 'messages.jsonl'), '{"sentUs":"soon"}\n{"sen')
     const damaged = readRun(stored.dir)

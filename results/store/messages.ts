@@ -1,6 +1,7 @@
 /** The messages between nodes that a failing run stores, and the moments at which it went wrong. */
 import { crashesIn } from '../../cluster/system/crashes.ts'
 import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
+import { isFields } from './fields.ts'
 import type { Outcome } from './outcome.ts'
 
 /** Its times are on the history's clock. */
@@ -52,10 +53,18 @@ export function isStoredMessage(value: unknown): value is StoredMessage {
   const { sentUs, receivedUs, lost, from, to, type, term, text }: Partial<Record<keyof StoredMessage, unknown>> = value
   const { id, requestId, status, duplicatesUs = [], path }: Partial<Record<keyof StoredMessage, unknown>> = value
   return (
+    (!('raft' in value) || isRaftFacts(value.raft)) &&
     Array.isArray(duplicatesUs) &&
     [sentUs, ...duplicatesUs, ...[term, receivedUs, id, requestId, status].map((each) => each ?? 0)].every(
       Number.isFinite,
     ) &&
     [from, to, type, text, lost ?? '', path ?? ''].every((each) => typeof each === 'string')
   )
+}
+
+function isRaftFacts(value: unknown): boolean {
+  if (!isFields(value)) return false
+  const { kind, index = 0, logTerm = 0, commit = 0, entries = [] } = value
+  const areRuns = Array.isArray(entries) && entries.every((run) => Array.isArray(run) && run.length === 2)
+  return typeof kind === 'string' && areRuns && [index, logTerm, commit, ...entries.flat()].every(Number.isSafeInteger)
 }

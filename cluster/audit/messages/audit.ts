@@ -2,6 +2,7 @@
  * Audits Raft from the messages between the nodes of any store, while the run goes on. `cluster.ts` says what the order
  * of messages proves, and `doubts/` when a rule switches itself off.
  */
+import { typeOfEntry } from '../../messages/raft/facts.ts'
 import { type KindSummary, type RaftMessage, RaftReader } from '../../messages/raft/reader.ts'
 import { rolesOfKind } from '../../messages/raft/roles.ts'
 import type { Gap, WireListener, WireMessage } from '../../messages/wire.ts'
@@ -12,7 +13,7 @@ import { Cluster, none, pushRecent, type Suspicion, termOf } from './cluster.ts'
 import { type Assumption, assumptionsOf, type Doubt, rolesOf } from './doubts/assumptions.ts'
 import { type BlindSpot, blindness, blindSpots } from './doubts/blind-spots.ts'
 import { Followers } from './followers.ts'
-import { acknowledgementDelivered, leaderSent, typeOfEntry } from './leaders.ts'
+import { acknowledgementDelivered, leaderSent } from './leaders.ts'
 import { quoteEntries } from './quote.ts'
 import { Reached, type ReachedCounts } from './reached.ts'
 import { Snapshots } from './snapshots.ts'

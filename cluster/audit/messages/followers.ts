@@ -1,11 +1,12 @@
 /** The rules of what a follower accepts and refuses. Raft 5.3. */
+import { realEntries } from '../../messages/raft/facts.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import type { NodeId } from '../../system/system.ts'
 import { type Cluster, isPromise, none, pushRecent, type Term, termOf } from './cluster.ts'
 import { needing } from './doubts/assumptions.ts'
 import { mayHold } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
-import { endOf, realEntries, revealAppend } from './leaders.ts'
+import { endOf, revealAppend } from './leaders.ts'
 import { Prefixes } from './prefixes.ts'
 import type { Reached } from './reached.ts'
 import type { Snapshots } from './snapshots.ts'

@@ -1,4 +1,5 @@
 /** The rules of what a leader sends: its entries and its commit index. Raft 5.3 and 5.4. */
+import { realEntries } from '../../messages/raft/facts.ts'
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import { committedByCounting } from '../elections.ts'
 import { type Cluster, Leader, none, type Term, termOf } from './cluster.ts'
@@ -62,20 +63,6 @@ export function revealAppend(cluster: Cluster, leader: Leader, append: RaftMessa
     if (at === count - 1 || at === 0 || term !== entryTerms[at - 1] || term !== entryTerms[at + 1])
       reveal(cluster, leader, prevIndex + 1 + at, term, append)
   }
-}
-
-/** The number of entries that a follower surely stores. A heartbeat may carry a placeholder. */
-export function realEntries({ entryTerms, fields: { entries = [] } }: RaftMessage): number {
-  if (entryTerms.length === 1 && /beat/i.test(typeOfEntry(entries[0]))) return 0
-  const unknown = entryTerms.findIndex((term) => term === undefined || term <= 0)
-  return unknown < 0 ? entryTerms.length : unknown
-}
-
-export function typeOfEntry(entry: unknown): string {
-  if (typeof entry !== 'object' || entry === null) return ''
-  const { kind, type, Type, entryType, entry_type } = entry as Readonly<Record<string, unknown>>
-  const name = kind ?? type ?? Type ?? entryType ?? entry_type
-  return typeof name === 'string' ? name : ''
 }
 
 /** `leader-contradicts-itself`. A leader only appends, so all its messages describe one log, whose terms never fall. */

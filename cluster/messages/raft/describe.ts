@@ -1,11 +1,11 @@
 /** Describes a message of Raft in one line, for diagrams. `11/3` is index 11, term 3. */
+import { entryCount, type RaftFacts, raftFacts } from './facts.ts'
 import type { RaftMessage } from './reader.ts'
 
 export interface RaftDescription {
   /** `vote-request`, `append-reply` … */
   readonly type: string
-  /** `append 12..14 prev 11/3 commit 10` */
-  readonly text: string
+  readonly raft: RaftFacts
   readonly term?: number
   /** An append without entries, or a reply that is known to accept one. */
   readonly isHeartbeat?: boolean
@@ -18,7 +18,7 @@ export function describeRaft(message: RaftMessage): RaftDescription | undefined 
   const type = `${kind.replace('pre-', '')}${kind.endsWith('-reply') ? '' : '-request'}`
   const term = fields.term ?? request?.fields.term
   const isHeartbeat = isBeat(message) || (isYes !== false && request !== undefined && isBeat(request))
-  return { type, text: textOf(message), ...(term !== undefined && { term }), ...(isHeartbeat && { isHeartbeat }) }
+  return { type, raft: raftFacts(message), ...(term !== undefined && { term }), ...(isHeartbeat && { isHeartbeat }) }
 }
 
 function isBeat({ kind, entryTerms, isYes }: RaftMessage): boolean {
@@ -29,28 +29,30 @@ function isBeat({ kind, entryTerms, isYes }: RaftMessage): boolean {
   )
 }
 
-function textOf({ kind, fields, isYes, entryTerms }: RaftMessage): string {
+/** `append 12..14 prev 11/3 commit 10` */
+export function raftText(facts: RaftFacts): string {
+  const { kind, isYes, index, logTerm, commit } = facts
   const answer = (yes: string): string => (isYes === undefined ? 'reply' : isYes ? yes : 'refused')
   switch (kind) {
     case 'pre-vote':
     case 'vote':
-      return `${kind} for me?${position('last', fields.lastIndex, fields.lastTerm)}`
+      return `${kind} for me?${position('last', index, logTerm)}`
     case 'pre-vote-reply':
       return `pre-vote ${answer('granted')}`
     case 'vote-reply':
       return `vote ${answer('granted')}`
     case 'append':
     case 'heartbeat': {
-      const [first, count] = [(fields.prevIndex ?? 0) + 1, entryTerms.length]
+      const [first, count] = [(index ?? 0) + 1, entryCount(facts)]
       const what = count === 0 ? 'heartbeat' : `append ${first}${count > 1 ? `..${first + count - 1}` : ''}`
-      return `${what}${position('prev', fields.prevIndex, fields.prevTerm)}${position('commit', fields.commit)}`
+      return `${what}${position('prev', index, logTerm)}${position('commit', commit)}`
     }
     case 'append-reply':
-      return `append ${answer('ok')}${isYes ? position('match', fields.match) : position('at', fields.refusedIndex)}`
+      return `append ${answer('ok')}${position(isYes ? 'match' : 'at', index)}`
     case 'snapshot':
-      return `snapshot${position('up to', fields.snapshotIndex, fields.snapshotTerm)}`
+      return `snapshot${position('up to', index, logTerm)}`
     case 'snapshot-reply':
-      return `snapshot reply${position('match', fields.match)}`
+      return `snapshot reply${position('match', index)}`
     default:
       return `heartbeat ${answer('ok')}`
   }

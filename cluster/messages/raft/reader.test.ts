@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { RaftMapping } from '../../system/audit-settings.ts'
 import type { WireMessage } from '../wire.ts'
-import { describeRaft } from './describe.ts'
+import { describeRaft, raftText } from './describe.ts'
 import { RaftReader } from './reader.ts'
 
 function wire(body: unknown, more: Partial<WireMessage> = {}): WireMessage {
@@ -10,7 +10,8 @@ function wire(body: unknown, more: Partial<WireMessage> = {}): WireMessage {
 
 function described(message: WireMessage, reader = new RaftReader()): string {
   const read = reader.read(message)
-  const { term = '?', text } = describeRaft(read) ?? {}
+  const { term = '?', raft } = describeRaft(read) ?? {}
+  const text = raft && raftText(raft)
   return text === undefined ? (read.isOpaque ? 'opaque' : 'other') : `${term}: ${text}`
 }
 

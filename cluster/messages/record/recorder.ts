@@ -5,6 +5,7 @@
 import { masked } from '../../base/secrets.ts'
 import type { NodeMessage } from '../../system/system.ts'
 import { MessageMap } from '../message-map.ts'
+import { raftText } from '../raft/describe.ts'
 import type { RaftReader } from '../raft/reader.ts'
 import type { Gap, WireListener, WireMessage } from '../wire.ts'
 import { bodyMasker, cut, shortJson } from './bodies.ts'
@@ -18,7 +19,7 @@ export interface RecorderLimits {
 }
 
 const usualLimits: RecorderLimits = { memoryBytes: 16 * 2 ** 20, storedBytes: 3 * 2 ** 20 }
-const bytesPerMessage = 220
+const bytesPerMessage = 260
 const distanceFactors = { heartbeat: 30, usual: 1, rare: 1 / 100 }
 const quotedAtMost = 500
 const duplicatesAtMost = 3
@@ -183,7 +184,11 @@ function messageOf(entry: Entry, startUs: number, maskedBody: (body: unknown) =>
     sentUs: entry.sentUs - startUs,
     ...(receivedUs === undefined ? lost !== undefined && { lost } : { receivedUs: receivedUs - startUs }),
     ...(duplicatesUs && { duplicatesUs: duplicatesUs.map((us) => us - startUs) }),
-    ...{ from, to, type, text: summary.text ?? textOfOther(type, status, body) },
+    from,
+    to,
+    type,
+    text: summary.raft ? raftText(summary.raft) : textOfOther(type, status, body),
+    ...(summary.raft && { raft: summary.raft }),
     ...(summary.term !== undefined && { term: summary.term }),
     ...(entry.isHeartbeat && { isHeartbeat: true }),
     ...(requestId !== undefined && { requestId }),

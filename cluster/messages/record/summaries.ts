@@ -1,6 +1,7 @@
 /** Says in one line what a message is, and how much it matters to a reader. */
 import { isObject } from '../../base/schema.ts'
 import { describeRaft } from '../raft/describe.ts'
+import type { RaftFacts } from '../raft/facts.ts'
 import type { RaftReader } from '../raft/reader.ts'
 import type { WireMessage } from '../wire.ts'
 import { cut } from './bodies.ts'
@@ -8,7 +9,7 @@ import { cut } from './bodies.ts'
 export interface Summary {
   readonly type: string
   /** Absent if only the body tells what the message says. */
-  readonly text?: string
+  readonly raft?: RaftFacts
   readonly term?: number
   /** `rare`: votes, snapshots, refusals and errors. */
   readonly rank: 'heartbeat' | 'usual' | 'rare'
@@ -17,7 +18,7 @@ export interface Summary {
 interface Link {
   /** Whether the last append that arrived was a heartbeat. */
   isIdle: boolean
-  lastReply: string | undefined
+  lastReply: RaftFacts | undefined
 }
 
 export class Summaries {
@@ -34,18 +35,20 @@ export class Summaries {
     const read = this.#reader.read(message)
     const described = describeRaft(read)
     if (described === undefined) return summaryOfOther(message)
-    const { type, text, term } = described
+    const { type, raft, term } = described
     let isHeartbeat = described.isHeartbeat === true
     if (read.kind === 'append-reply' && read.request === undefined) {
       // Such a reply does not name its request. It is a heartbeat's if it follows one and says nothing new.
       const link = this.#link(message.to, message.from)
-      isHeartbeat = read.isYes !== false && link.isIdle && link.lastReply === text
-      link.lastReply = text
+      const { isIdle, lastReply } = link
+      const isRepeated = lastReply !== undefined && lastReply.isYes === raft.isYes && lastReply.index === raft.index
+      isHeartbeat = read.isYes !== false && isIdle && isRepeated
+      link.lastReply = raft
     }
     const isRare = read.isYes === false || !(type.startsWith('append') || type.startsWith('heartbeat'))
     return {
       type,
-      text,
+      raft,
       ...(term !== undefined && { term }),
       rank: isHeartbeat ? 'heartbeat' : isRare ? 'rare' : 'usual',
     }

@@ -1,0 +1,74 @@
+/** What a message of Raft says, in one shape for all stores. It is stored with the message, whose body may be cut. */
+import type { MessageKind } from '../../system/audit-settings.ts'
+import type { RaftMessage } from './reader.ts'
+
+export interface RaftFacts {
+  readonly kind: MessageKind
+  /** Whether a reply grants or accepts. */
+  readonly isYes?: boolean | undefined
+  /** The last entry of a candidate or a snapshot, the entry before those of an append, or the one that a reply names. */
+  readonly index?: number | undefined
+  /** The term of that entry. */
+  readonly logTerm?: number | undefined
+  /** The entries of an append, in runs of one term. Term 0 stands for an unknown term or a placeholder. */
+  readonly entries?: readonly (readonly [term: number, count: number])[] | undefined
+  readonly commit?: number | undefined
+}
+
+export function raftFacts(message: RaftMessage): RaftFacts {
+  const { kind, fields, isYes } = message
+  switch (kind) {
+    case 'pre-vote':
+    case 'vote':
+      return { kind, index: fields.lastIndex, logTerm: fields.lastTerm }
+    case 'append':
+    case 'heartbeat':
+      return {
+        kind,
+        index: fields.prevIndex,
+        logTerm: fields.prevTerm,
+        entries: runsOf(message),
+        commit: fields.commit,
+      }
+    case 'append-reply':
+      return { kind, isYes, index: isYes ? fields.match : fields.refusedIndex }
+    case 'snapshot':
+      return { kind, index: fields.snapshotIndex, logTerm: fields.snapshotTerm }
+    case 'snapshot-reply':
+      return { kind, isYes, index: fields.match }
+    default:
+      return { kind, isYes }
+  }
+}
+
+export function entryCount({ entries = [] }: RaftFacts): number {
+  return entries.reduce((sum, [, count]) => sum + count, 0)
+}
+
+/** The number of entries that a follower surely stores. A heartbeat may carry a placeholder. */
+export function realEntries({ entryTerms, fields: { entries = [] } }: RaftMessage): number {
+  if (entryTerms.length === 1 && /beat/i.test(typeOfEntry(entries[0]))) return 0
+  const unknown = entryTerms.findIndex((term) => term === undefined || term <= 0)
+  return unknown < 0 ? entryTerms.length : unknown
+}
+
+export function typeOfEntry(entry: unknown): string {
+  if (typeof entry !== 'object' || entry === null) return ''
+  const { kind, type, Type, entryType, entry_type } = entry as Readonly<Record<string, unknown>>
+  const name = kind ?? type ?? Type ?? entryType ?? entry_type
+  return typeof name === 'string' ? name : ''
+}
+
+function runsOf(message: RaftMessage): RaftFacts['entries'] {
+  const { entryTerms } = message
+  if (entryTerms.length === 0) return undefined
+  const real = realEntries(message)
+  const runs: [number, number][] = []
+  for (let at = 0; at < entryTerms.length; at++) {
+    const term = at < real ? (entryTerms[at] ?? 0) : 0
+    const run = runs.at(-1)
+    if (run?.[0] === term) run[1]++
+    else runs.push([term, 1])
+  }
+  return runs
+}
