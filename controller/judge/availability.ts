@@ -3,12 +3,12 @@
  * tester had made its node unreachable, so a system is blamed only for what a running node failed to do.
  */
 import type { Matched } from 'porcupine-ts/formats'
-import type { Link, NodeId, SystemEvent } from '../../cluster/system/system.ts'
+import type { Link, NodeId } from '../../cluster/system/system.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { count, moment, plural, share, shortened } from '../../results/report/figures.ts'
 import { outcomeOf, shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly } from '../../results/store/outcome.ts'
-import { overlap, type Period } from '../../results/store/timeline.ts'
+import { overlap, type Period, type Timeline, timelineOf } from '../../results/store/timeline.ts'
 import { damageOf } from '../../workloads/checking/op.ts'
 import type { SessionResult } from '../session/result.ts'
 
@@ -44,7 +44,8 @@ export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly 
   const sent = recorded.filter(
     ({ invocation, completion }) => invocation.timeUs < endUs && !completion?.error?.startsWith(unsupported),
   )
-  const counted = withoutExcused(sent, outagesOf(result))
+  const timeline = timelineOf(result.events)
+  const counted = withoutExcused(sent, outagesOf(timeline, result.evidence))
   if (counted.length === 0) return { untested: 'availability was not tested: no request went to a running node' }
   const failed = counted.filter((op) => outcomeOf(op) !== 'ok')
   const succeeded = counted.length - failed.length
@@ -58,7 +59,7 @@ export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly 
           `availability leaves out ${plural(excused, 'request')} to nodes that were down or unreachable because of a fault`,
         ]
   if (succeeded / counted.length >= required) {
-    const untested = whyUntested(sent, result.events, endUs)
+    const untested = whyUntested(sent, timeline, endUs)
     return {
       notes: [`availability: ${figures}, and ${wanted} had to succeed`, ...notes],
       ...(untested && { untested }),
@@ -99,33 +100,18 @@ function withoutExcused(sent: readonly Matched[], outages: readonly Outage[]): M
 }
 
 /** The periods in which a node was killed, paused or no full member, or in which its links to the clients were broken. */
-function outagesOf({ events, evidence }: Recorded): Outage[] {
-  const outages: Outage[] = []
-  const open = new Map<string, Omit<Outage, 'toUs'>>()
-  const track = (reason: string, node: NodeId, isDown: boolean, timeUs: number): void => {
-    const began = open.get(`${reason} ${node}`)
-    if (isDown && began === undefined) open.set(`${reason} ${node}`, { node, fromUs: timeUs })
-    if (isDown || began === undefined) return
-    outages.push({ ...began, toUs: timeUs })
-    open.delete(`${reason} ${node}`)
-  }
-  for (const event of events) {
-    const { type, timeUs } = event
-    if (type === 'node-paused') track('paused', event.node, true, goneSinceUs(event, evidence))
-    if (type === 'node-resumed') track('paused', event.node, false, timeUs)
-    if (type === 'member') track('removed', event.node, event.state !== 'member', timeUs)
-    if (type === 'node-ready') track('dead', event.node, false, timeUs)
-    if (type !== 'node-dead' || !event.wanted) continue
-    track('paused', event.node, false, timeUs)
-    track('dead', event.node, true, goneSinceUs(event, evidence))
-  }
+function outagesOf({ down, members, paused }: Timeline, evidence: readonly FaultEvidence[]): Outage[] {
+  const stopped = [...paused, ...down.filter(({ wanted }) => wanted)].map((span) => ({
+    ...span,
+    fromUs: goneSinceUs(span, evidence),
+  }))
   const cutFromClients = evidence.flatMap((fault) => {
     const period = activeIn(fault)
     return period === undefined
       ? []
       : (fault.resolved?.links ?? []).flatMap(servingEnd).map((node) => ({ node, ...period }))
   })
-  return [...outages, ...[...open.values()].map((each) => ({ ...each, toUs: Infinity })), ...cutFromClients]
+  return [...stopped, ...members.filter(({ state }) => state !== 'member'), ...cutFromClients]
 }
 
 /**
@@ -149,17 +135,11 @@ function servingEnd({ from, to }: Link): NodeId[] {
 }
 
 /** A run must have asked each node that lost links to its peers, at a time when they were cut. */
-function whyUntested(sent: readonly Matched[], events: readonly SystemEvent[], endUs: number): string | undefined {
-  const cuts = new Map<NodeId, Period[]>()
-  const open = new Map<string, number>()
-  for (const event of events) {
-    if (event.type !== 'link-cut' && event.type !== 'link-healed') continue
-    const { from, to } = event.link
-    const fromUs = open.get(`${from} ${to}`)
-    if (event.type === 'link-cut') open.set(`${from} ${to}`, event.timeUs)
-    else if (fromUs !== undefined && fromUs < endUs && servingEnd(event.link).length === 0)
-      for (const node of [from, to]) cuts.set(node, [...(cuts.get(node) ?? []), { fromUs, toUs: event.timeUs }])
-  }
+function whyUntested(sent: readonly Matched[], timeline: Timeline, endUs: number): string | undefined {
+  const ends = timeline.cuts
+    .filter(({ fromUs, link, toUs }) => fromUs < endUs && toUs < Infinity && servingEnd(link).length === 0)
+    .flatMap((cut) => [cut.link.from, cut.link.to].map((node) => ({ ...cut, node })))
+  const cuts = Map.groupBy(ends, ({ node }) => node)
   const isAsked = ([node, periods]: [NodeId, Period[]]): boolean =>
     sent.some((op) => op.invocation.node === node && periods.some((period) => overlap(periodOf(op), period)))
   const missed = [...cuts].filter((each) => !isAsked(each)).map(([node]) => node)

@@ -8,6 +8,7 @@ import { outcomeTitles } from '../../results/report/headline.ts'
 import { stillServedText } from '../../results/report/why.ts'
 import type { OutcomeName, SetupError } from '../../results/store/outcome.ts'
 import type { Problem, Reason } from '../../results/store/problems.ts'
+import { ofNode, spansAt, timelineOf } from '../../results/store/timeline.ts'
 import type { Guarantee } from '../../workloads/definition/guarantee.ts'
 import type { SessionResult } from '../session/result.ts'
 import type { Verdict } from './key-value.ts'
@@ -79,7 +80,8 @@ export function absenceReasons({ crashes, events, recovery }: SessionResult): Re
       : [stuck('node did not come back', notBack, `${absent.nodes.join(', ')} did not come back`)]
   }
   const title = 'A fault was not undone'
-  const closed = absent.nodes.filter((node) => isStarting(node, events)).join(', ')
+  const { starting } = timelineOf(events)
+  const closed = absent.nodes.filter((node) => ofNode(starting, node).at(-1)?.toUs === Infinity).join(', ')
   if (closed !== '') {
     const advice = 'Does the command `restart` always start a node? If it does, see the log of the node'
     return [{ ...reasonFor('harness', `${closed} accepted no connection after the restart. ${advice}`), title }]
@@ -99,11 +101,6 @@ function hasDamagedFiles(node: NodeId, events: readonly SystemEvent[]): boolean 
   return events.some(
     (event) => event.type === 'disk-broken' && event.node === node && ['flip', 'truncate'].includes(event.how),
   )
-}
-
-function isStarting(node: NodeId, events: readonly SystemEvent[]): boolean {
-  const lives = events.filter(({ type }) => ['node-dead', 'node-started', 'node-ready'].includes(type))
-  return lives.findLast((event) => 'node' in event && event.node === node)?.type === 'node-started'
 }
 
 /** A hung node may also be behind or unreadable. That is one problem, so the hang is then only a note. */
@@ -284,13 +281,9 @@ export function untriedReasons(recorded: readonly Matched[]): Reason[] {
 
 /** Counts the ops that failed at a node between its death and its return. They fail at once, so there can be very many. */
 function refusedByDeadNodes({ events, history }: SessionResult): number {
-  const lives = Map.groupBy(
-    events.filter((event) => event.type === 'node-dead' || event.type === 'node-ready'),
-    ({ node }) => node,
-  )
+  const down = Map.groupBy(timelineOf(events).down, ({ node }) => node)
   return history.filter(
-    ({ node = '', timeUs, type }) =>
-      type === 'fail' && lives.get(node)?.findLast((event) => event.timeUs <= timeUs)?.type === 'node-dead',
+    ({ node = '', timeUs, type }) => type === 'fail' && spansAt(down.get(node) ?? [], timeUs).length > 0,
   ).length
 }
 

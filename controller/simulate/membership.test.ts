@@ -7,6 +7,7 @@ import { builtInFaults } from '../../nemesis/registry.ts'
 import { changeScenarios } from '../../nemesis/scenarios/change-scenarios.ts'
 import { Script } from '../../nemesis/scenarios/script.ts'
 import { memberHistory } from '../../results/report/members.ts'
+import { timelineOf } from '../../results/store/timeline.ts'
 import type { PlanOptions } from '../plan/options.ts'
 import { checkedPlan } from '../plan/read-plan.ts'
 import { planOf } from '../planner/planner.ts'
@@ -17,7 +18,7 @@ test('a replaced node is wiped only after its removal, and returns as a learner 
   expect(run.outcome.outcome).toBe('valid')
   expect(statesOf(run, 'n2')).toEqual(['leaving', 'removed', 'wiped', 'joining', 'learner', 'member'])
   expect(run.evidence[0]?.effect).toBe('removed n2; added n2')
-  expect(memberHistory(run.events, 1e8).periods.map(({ members }) => members.length)).toEqual([5, 4, 5])
+  expect(memberHistory(timelineOf(run.events), 1e8).periods.map(({ members }) => members.length)).toEqual([5, 4, 5])
 })
 
 test('a removed node keeps running, but other faults, the recovery and the final reads leave it out', async () => {

@@ -2,10 +2,10 @@
 import type { Matched } from 'porcupine-ts/formats'
 import type { NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
-import { statesOf } from '../report/lane-states.ts'
-import { lastChanges } from '../report/members.ts'
+import { cutOff, lastChanges } from '../store/isolations.ts'
 import { shownOperation } from '../store/operations.ts'
 import type { Cut, Deaths, LastReport } from '../store/origin.ts'
+import { byBeginning, ofNode, type Period, type Timeline, timelineOf } from '../store/timeline.ts'
 
 /** Only events within this time before or after a response are related to it. */
 export const nearUs = 1_000_000
@@ -25,40 +25,15 @@ export function withoutIdleCuts(events: readonly SystemEvent[], faults: readonly
   })
 }
 
-/**
- * The partition of a node at this time, if it left no majority on its side. The members are those at the first cut,
- * because a removal that an isolated leader has confirmed since then does not isolate the others.
- */
-export function cutOff(node: string, timeUs: number, events: readonly SystemEvent[]): Cut | undefined {
-  const started = startedNodes(events)
-  const links = new Map<string, { peer: string; sinceUs: number }>()
-  for (const event of events) {
-    if (event.timeUs > timeUs || (event.type !== 'link-cut' && event.type !== 'link-healed')) continue
-    const { from, to } = event.link
-    const peer = from === node ? to : to === node ? from : undefined
-    if (peer === undefined || !started.has(peer)) continue
-    const name = `${from} ${to}`
-    if (event.type === 'link-healed') links.delete(name)
-    else if (!links.has(name)) links.set(name, { peer, sinceUs: event.timeUs })
-  }
-  const cuts = new Map<string, number>()
-  for (const { peer, sinceUs } of links.values()) if (!cuts.has(peer)) cuts.set(peer, sinceUs)
-  const outside = lastChanges(events, Math.min(timeUs, ...cuts.values())).filter(
-    (change) => change.what === 'removed' && change.node !== node,
-  )
-  for (const each of outside) cuts.delete(each.node)
-  const members = started.size - outside.length
-  if (cuts.size === 0 || members - cuts.size > members / 2) return undefined
-  return { peers: [...cuts.keys()].sort(), isIsolated: cuts.size === members - 1, sinceUs: Math.max(...cuts.values()) }
-}
-
 /** A leader learns of its successor only some time after the heal, so a partition that has just ended is still the cause. */
-export function healedCut(node: string, timeUs: number, events: readonly SystemEvent[]): Cut | undefined {
-  const ends = events.flatMap(({ type, timeUs: healedUs }) => {
-    const isNear = type === 'link-healed' && healedUs <= timeUs && timeUs - healedUs <= nearUs
-    const cut = isNear ? cutOff(node, healedUs - 1, events) : undefined
-    return cut === undefined ? [] : [{ ...cut, healedUs }]
-  })
+export function healedCut(timeline: Timeline, node: string, timeUs: number): Cut | undefined {
+  const healsUs = timeline.cuts.map(({ toUs }) => toUs).filter((us) => us <= timeUs && timeUs - us <= nearUs)
+  const ends = healsUs
+    .sort((a, b) => a - b)
+    .flatMap((healedUs) => {
+      const cut = cutOff(timeline, node, healedUs - 1)
+      return cut === undefined ? [] : [{ ...cut, healedUs }]
+    })
   // Links heal one by one, and only the first heal of a partition sees all of it.
   return ends.find(({ sinceUs }) => sinceUs >= (ends.at(-1)?.sinceUs ?? 0))
 }
@@ -66,16 +41,16 @@ export function healedCut(node: string, timeUs: number, events: readonly SystemE
 type Death = Extract<SystemEvent, { type: 'node-dead' }>
 
 /** The deaths of a period. Those of different nodes count as one if they had the same reason and were close in time. */
-export function deathsIn(events: readonly SystemEvent[], period: { fromUs: number; toUs: number }): Deaths[] {
+export function deathsIn({ dead, nodes }: Pick<Timeline, 'dead' | 'nodes'>, period: Period): Deaths[] {
   const groups: { first: Death; all: Death[] }[] = []
-  for (const event of events) {
-    if (event.type !== 'node-dead' || event.timeUs < period.fromUs || event.timeUs > period.toUs) continue
+  for (const event of dead) {
+    if (event.timeUs < period.fromUs || event.timeUs > period.toUs) continue
     const group = groups.findLast(({ first }) => first.how === event.how && event.timeUs - first.timeUs < togetherUs)
     if (group === undefined || group.all.some(({ node }) => node === event.node))
       groups.push({ first: event, all: [event] })
     else group.all.push(event)
   }
-  const size = startedNodes(events).size
+  const size = nodes.length
   return groups.map(({ first, all }) => {
     const counted = all.flatMap(({ lostBytes }) => lostBytes ?? [])
     const lostBytes = counted.reduce((sum, bytes) => sum + bytes, 0)
@@ -96,11 +71,11 @@ export function deathsIn(events: readonly SystemEvent[], period: { fromUs: numbe
 const togetherUs = 500_000
 
 /** Whether a node was down or paused at this time. */
-export function stoppedAt(node: string, timeUs: number, events: readonly SystemEvent[]): LastReport['stopped'] {
-  const found = statesOf(events, [], timeUs).find(
-    (each) => each.node === node && each.fromUs < timeUs && each.toUs >= timeUs,
-  )
-  return found && { state: found.state, sinceUs: found.fromUs }
+export function stoppedAt({ down, paused }: Timeline, node: string, timeUs: number): LastReport['stopped'] {
+  const found = ofNode([...paused, ...down], node)
+    .sort(byBeginning)
+    .findLast(({ fromUs, toUs }) => fromUs < timeUs && timeUs <= toUs)
+  return found && { state: found.type === 'node-dead' ? 'dead' : 'paused', sinceUs: found.fromUs }
 }
 
 /** The last reports of the members, at the end of a run. */
@@ -109,10 +84,11 @@ export function lastReports(
   endUs: number,
 ): LastReport[] {
   const { events, operations, statuses } = run
-  const removed = lastChanges(events, endUs).flatMap(({ node, what }) => (what === 'removed' ? node : []))
-  const members = [...startedNodes(events)].filter((node) => !removed.includes(node)).sort()
+  const timeline = timelineOf(events)
+  const removed = lastChanges(timeline, endUs).flatMap(({ node, what }) => (what === 'removed' ? node : []))
+  const members = timeline.nodes.filter((node) => !removed.includes(node)).sort()
   return members.map((node) => {
-    const stopped = stoppedAt(node, endUs, events)
+    const stopped = stoppedAt(timeline, node, endUs)
     const status = statuses.find((each) => each.node === node)
     const role = status === undefined ? lastRole(node, events) : undefined
     const last = operations.findLast((each) => each.completion && shownOperation(each).node === node)?.completion
@@ -147,8 +123,4 @@ function lastRole(node: string, events: readonly SystemEvent[]): LastReport['rol
   // A polled leader that steps down gives no term, so the event repeats the one in which it led.
   const isRepeated = role !== 'leader' && before?.role === 'leader' && before.term === term
   return { role, ...(term > 0 && !isAmbiguous && !isRepeated && { term }), timeUs }
-}
-
-function startedNodes(events: readonly SystemEvent[]): ReadonlySet<string> {
-  return new Set(events.flatMap((event) => (event.type === 'node-started' ? event.node : [])))
 }

@@ -3,16 +3,17 @@
 import type { Matched } from 'porcupine-ts/formats'
 import type { BrokenInvariant, NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
-import { lastChanges } from '../report/members.ts'
 import { upgradeOf } from '../report/versions.ts'
 import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
+import { lastChanges } from '../store/isolations.ts'
 import { type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Fact, Loss, Origin, OriginKind, Response } from '../store/origin.ts'
 import type { Anomaly } from '../store/outcome.ts'
 import type { Problem } from '../store/problems.ts'
 import { isAboutLiveness } from '../store/problems.ts'
-import { leadersAt, type Reign, reignsOf, twoLeaders } from '../store/reigns.ts'
+import { leadersAt, type Reign, twoLeaders } from '../store/reigns.ts'
 import { endOf } from '../store/statistics.ts'
+import { type Timeline, timelineOf } from '../store/timeline.ts'
 import { lastReports, withoutIdleCuts } from './nodes.ts'
 import {
   activeFault,
@@ -78,7 +79,7 @@ function factsOf({ type, anomaly, timesUs: [timeUs] }: Symptom, observed: Observ
   const crashed = death?.type === 'node-dead' ? death.node : undefined
   const upgrade = upgradeOf(events, timeUs)
   return [
-    memberChange({ node: crashed ?? invariant?.node ?? '', timeUs }, events),
+    memberChange({ node: crashed ?? invariant?.node ?? '', timeUs }, timelineOf(events)),
     upgrade && crashed !== undefined ? { type: 'versions', upgrade, atUs: timeUs, crashed } : undefined,
     withoutFaults(faults, timeUs),
   ]
@@ -171,7 +172,7 @@ function traceValue({ kind, example, all }: Sample, observed: Observed): Trace {
 
 function sceneUntil(responses: readonly Response[], { events: recorded, faults }: Observed): Scene {
   const events = withoutIdleCuts(recorded, faults)
-  return { events, faults, reigns: reignsOf(events), lastUs: Math.max(...responses.map(({ timeUs }) => timeUs)) }
+  return { ...timelineOf(events, faults), events, faults, lastUs: Math.max(...responses.map(({ timeUs }) => timeUs)) }
 }
 
 /** The late message, the change of members and the system's own fault near the response that the best fact blames, or else near the last one. */
@@ -181,7 +182,7 @@ function factsAround(best: Fact | undefined, responses: readonly Response[], sce
   const isExplainedLoss = best?.type === 'loss' && kindOf(best) !== undefined
   return [
     lateMessage(response, scene),
-    memberChange(response, scene.events),
+    memberChange(response, scene),
     isExplainedLoss ? undefined : ownFault(response, scene),
   ]
 }
@@ -323,12 +324,9 @@ function chosenOf(responses: readonly Response[], kind: string): readonly Respon
 }
 
 /** The removal of the node, or else its own last change or that of any node shortly before this time. */
-function memberChange(
-  { node, timeUs }: Pick<Response, 'node' | 'timeUs'>,
-  events: readonly SystemEvent[],
-): Fact | undefined {
+function memberChange({ node, timeUs }: Pick<Response, 'node' | 'timeUs'>, timeline: Timeline): Fact | undefined {
   // A member list that breaks a rule is recorded as a change too, and is not its own cause.
-  const changes = lastChanges(events, timeUs - 1)
+  const changes = lastChanges(timeline, timeUs - 1)
   const recent = changes.filter((each) => timeUs - each.timeUs <= changeNearUs)
   const change =
     changes.find((each) => each.node === node && each.what === 'removed') ??

@@ -2,15 +2,15 @@
 import type { HeldMessage } from '../../cluster/system/hold.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
-import { hasTerms } from '../report/lane-states.ts'
+import { cutOff } from '../store/isolations.ts'
 import type { Election, Fact, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
-import { electionsOf, leadersAt, type Reign, shareTerm } from '../store/reigns.ts'
-import { cutOff, deathsIn, healedCut, nearUs, stoppedAt } from './nodes.ts'
+import { electionsOf, hasTerms, leadersAt, shareTerm } from '../store/reigns.ts'
+import { ofNode, type Timeline } from '../store/timeline.ts'
+import { deathsIn, healedCut, nearUs, stoppedAt } from './nodes.ts'
 
-export interface Scene {
+export interface Scene extends Timeline {
   readonly events: readonly SystemEvent[]
   readonly faults: readonly FaultEvidence[]
-  readonly reigns: readonly Reign[]
   /** When the failure was complete. Later events explain nothing. */
   readonly lastUs: number
 }
@@ -27,17 +27,18 @@ function lateElection({ node, timeUs }: Response, { events, reigns }: Scene): El
 }
 
 /** A node that was cut off, or a leader that another one had replaced, may not have known the newest writes. */
-export function outdated(response: Response, { events, reigns }: Scene): Fact | undefined {
+export function outdated(response: Response, scene: Scene): Fact | undefined {
+  const { events, reigns } = scene
   const { node, timeUs, isMissed } = response
-  const stopped = isMissed ? stoppedAt(node, timeUs, events) : undefined
+  const stopped = isMissed ? stoppedAt(scene, node, timeUs) : undefined
   if (stopped !== undefined) return { type: 'stopped', response, ...stopped }
   const { own, other } = leadersAt(reigns, response)
   // Neither of two leaders of one term has replaced the other.
   const isShared = own !== undefined && reigns.some((each) => each.fromUs < timeUs && shareTerm(each, own))
   const successor = own !== undefined && other !== undefined && shareTerm(own, other) ? undefined : other?.election
-  const open = cutOff(node, timeUs, events)
+  const open = cutOff(scene, node, timeUs)
   if (open === undefined && (successor === undefined || own === undefined)) return undefined
-  const cut = open ?? healedCut(node, timeUs, events)
+  const cut = open ?? healedCut(scene, node, timeUs)
   const isLeader = own !== undefined && !isShared && own.toUs > timeUs + lagOf(events)
   return { type: 'outdated', response, isLeader, ...(cut && { cut }), ...(successor && { successor }) }
 }
@@ -87,33 +88,30 @@ function beforeRead(response: Response, scene: Scene): NearEvent | undefined {
     .toSorted((a, b) => b.timeUs - a.timeUs)[0]
 }
 
-function afterWrite({ node, timeUs: fromUs }: Response, { events, lastUs }: Scene): NearEvent | undefined {
+function afterWrite({ node, timeUs: fromUs }: Response, scene: Scene): NearEvent | undefined {
+  const { events, lastUs } = scene
   const toUs = Math.min(fromUs + nearUs, lastUs)
   for (const event of events) {
     const { timeUs } = event
     if (timeUs < fromUs || timeUs > toUs) continue
-    const cut = event.type === 'link-cut' ? cutOff(node, timeUs, events) : undefined
+    const cut = event.type === 'link-cut' ? cutOff(scene, node, timeUs) : undefined
     if (cut !== undefined) return { type: 'cut', timeUs, cut }
     if (event.type === 'node-paused' && event.node === node) return { type: 'paused', timeUs }
     if (event.type !== 'node-dead' || event.node !== node) continue
-    const together = deathsIn(events, { fromUs, toUs: lastUs }).find(({ nodes }) => nodes.includes(node))
-    const [deaths] = together?.areAll ? [together] : deathsIn(events.filter(isOnly(event)), { fromUs, toUs })
+    const together = deathsIn(scene, { fromUs, toUs: lastUs }).find(({ nodes }) => nodes.includes(node))
+    const own = { ...scene, dead: ofNode(scene.dead, node) }
+    const [deaths] = together?.areAll ? [together] : deathsIn(own, { fromUs, toUs })
     return deaths && { type: 'died', timeUs, deaths }
   }
   return undefined
 }
 
-/** Keeps one death, and all events that are no deaths. */
-function isOnly(death: SystemEvent): (event: SystemEvent) => boolean {
-  return (event) => event === death || event.type !== 'node-dead'
-}
-
 /** What happened between the last operation that had a value and the first one that lacked it. */
 export function lossBetween({ had, lacked }: Pick<Loss, 'had' | 'lacked'>, scene: Scene): Loss {
-  const { events, faults, reigns } = scene
+  const { faults, reigns } = scene
   const late = lateElection(lacked, scene)
   const [fromUs, toUs] = [had.callUs, lacked.timeUs]
-  const deaths = deathsIn(events, { fromUs, toUs })
+  const deaths = deathsIn(scene, { fromUs, toUs })
   const hasKilled = ({ beganUs = 0, endedUs = toUs, resolved }: FaultEvidence): boolean =>
     deaths.some(
       ({ nodes, timeUs }) =>

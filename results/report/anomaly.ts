@@ -24,7 +24,7 @@ export function failurePicture(run: LoadedRun, endUs: number): Html | undefined 
   const steps = eventSteps(run, outcome, endUs)
   if (steps.length === 0) return undefined
   // A system that is stuck shows it long after the last fault.
-  const lastFaults = outcome.outcome === 'stuck' ? bandsOf(run.evidence, endUs).slice(-3) : []
+  const lastFaults = outcome.outcome === 'stuck' ? bandsOf(run, endUs).slice(-3) : []
   const focus = [...steps, ...lastFaults].map(({ toUs }) => toUs)
   const whole = withContext(run, { steps, focus, at: moment }, endUs)
   return whole.rows.length > 1 ? corePicture({ label: 'timeline of the failure', at: moment, ...whole }, []) : undefined

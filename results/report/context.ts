@@ -1,10 +1,10 @@
 /** Chooses the faults and leaders that the picture of a failure shows, and puts them in order with its operations. */
 import type { Row } from 'porcupine-ts/visualize'
-import { type Reign, reignsOf, shareTerm } from '../store/reigns.ts'
+import { hasTerms, type Reign, reignsOf, shareTerm } from '../store/reigns.ts'
 import type { LoadedRun } from '../store/run.ts'
+import { endedAt, type Period } from '../store/timeline.ts'
 import { type Band, bandsOf } from './data.ts'
 import { moment } from './figures.ts'
-import { hasTerms } from './lane-states.ts'
 
 /** An operation or event of the failure. */
 export interface Step {
@@ -46,10 +46,10 @@ export function withContext(
       .filter((each) => each.fromUs <= lastUs && (away(each) <= nearUs || isInPeriod(each)))
       .toSorted((a, b) => away(a) - away(b) || b.fromUs - a.fromUs)
       .slice(0, period === undefined ? rowsAtMost : rowsOfLoss)
-  const bands = bandsOf(evidence, endUs)
+  const bands = bandsOf({ events, evidence }, endUs)
   const effective = bands.filter(({ effect }) => effect !== undefined)
   const near = nearest(period === undefined ? bands : effective)
-  const leaders = nearest(reignsOf(events, endUs))
+  const leaders = nearest(endedAt(reignsOf(events), endUs))
   const successors = leaders.filter((leader) => leaders.some((other) => replaces(leader, other)))
   // The fault that led to an election may have ended long before the failure.
   const causes = successors.flatMap(
@@ -81,8 +81,6 @@ interface Scene extends Pick<Story, 'steps' | 'at'> {
   readonly endUs: number
   readonly hasTerms: boolean
 }
-
-type Period = Pick<Step, 'fromUs' | 'toUs'>
 
 function faultStep({ id, fault, target, effect, fromUs, toUs }: Band, { endUs, at }: Scene): Step {
   const facts = [`fault ${id}`, toUs > fromUs && until(toUs, endUs), effect === undefined && 'no effect observed']

@@ -9,7 +9,7 @@ import type { ShownOperation } from '../store/operations.ts'
 import { outcomeOf, shownOperation } from '../store/operations.ts'
 import { type Problem, problemsOf } from '../store/problems.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { leaderships } from '../store/statistics.ts'
+import { hasLink, spansAt, type Timeline, timelineOf } from '../store/timeline.ts'
 import { type NodeEvent, nodeEvents, type State, statesOf, withKnownTerms } from './lane-states.ts'
 import { type Logs, readLogs } from './logs.ts'
 import { type MemberHistory, memberHistory } from './members.ts'
@@ -84,6 +84,7 @@ export const opsAtMost = 200_000
 export function pageData(run: LoadedRun, endUs: number): PageData {
   const { outcome, operations } = run
   const events = withKnownTerms(run.events)
+  const timeline = timelineOf(events)
   const broke = brokeAt(outcome, events, endUs)
   // A process has only one op open at a time, so process and call time identify it.
   const isInCore = ({ invocation }: Matched): boolean =>
@@ -101,13 +102,13 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
     nodes: nodesOf(run),
     ops,
     core: shown.filter(isInCore).map(({ invocation }) => invocation.index),
-    bands: bandsOf(run.evidence, endUs),
+    bands: bandsOf(run, endUs),
     throughput: throughputOf(operations, endUs),
     marks: (outcome === undefined ? [] : problemsOf(outcome))
       .filter(({ timesUs }) => timesUs.length > 0)
       .map((problem) => ({ title: problemTitle(problem), count: problem.count, timesUs: problem.timesUs })),
-    states: statesOf(events, leaderships(events, endUs), endUs),
-    members: memberHistory(events, endUs),
+    states: statesOf(timeline, endUs),
+    members: memberHistory(timeline, endUs),
     versions: versionPeriods(events, endUs),
     events: nodeEvents(events).slice(0, eventsAtMost),
     logs: readLogs(run, broke.timeUs, broke.period?.toUs),
@@ -160,14 +161,34 @@ function nodesOf({ plan, events }: LoadedRun): string[] {
 }
 
 /** One band for each fault that began, in order of time. A fault that never ended lasts until `endUs`. */
-export function bandsOf(evidence: readonly FaultEvidence[], endUs: number): Band[] {
+export function bandsOf({ events, evidence }: Pick<LoadedRun, 'events' | 'evidence'>, endUs: number): Band[] {
+  const timeline = timelineOf(events)
   const begun = evidence
-    .flatMap(({ planned: { id, fault, target }, beganUs, endedUs = endUs, resolved, effect }) => {
+    .flatMap((each) => {
+      const { planned, beganUs, resolved, effect } = each
+      const { id, fault, target } = planned
       if (beganUs === undefined) return []
-      const band = { id, fault, fromUs: beganUs, toUs: endedUs, target: resolved?.text ?? target.pick }
+      const toUs = healedUs(each, evidence, timeline) ?? endUs
+      const band = { id, fault, fromUs: beganUs, toUs, target: resolved?.text ?? target.pick }
       return [effect === undefined ? band : { ...band, effect }]
     })
     .sort((a, b) => a.fromUs - b.fromUs)
   const names = [...new Set(begun.map(({ fault }) => fault))]
   return begun.map((band) => ({ ...band, tint: names.indexOf(band.fault) % 4 }))
+}
+
+/** Real links heal some time after their partition was told to end. Those that a later partition kept cut do not count. */
+function healedUs(fault: FaultEvidence, all: readonly FaultEvidence[], { cuts }: Timeline): number | undefined {
+  const { endedUs, planned } = fault
+  if (endedUs === undefined || planned.fault !== 'partition') return endedUs
+  const heirs = all.filter(
+    (other) =>
+      other.planned.fault === 'partition' &&
+      (other.beganUs ?? Infinity) <= endedUs &&
+      endedUs < (other.endedUs ?? Infinity),
+  )
+  const own = spansAt(cuts, endedUs).filter(
+    ({ link }) => hasLink(fault, link) && !heirs.some((heir) => hasLink(heir, link)),
+  )
+  return Math.max(endedUs, ...own.map(({ toUs }) => toUs).filter(Number.isFinite))
 }

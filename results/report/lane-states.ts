@@ -1,7 +1,8 @@
 /** The periods in which nodes were dead, paused or leaders, and their events in words. */
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import { describeEvent, describeRole, nodeOf } from '../store/describe-event.ts'
-import type { Leadership } from '../store/statistics.ts'
+import { hasTerms } from '../store/reigns.ts'
+import { byBeginning, endedAt, type Timeline } from '../store/timeline.ts'
 
 /** A period in which a node was dead, paused or the leader. It may have begun before the period that is drawn. */
 export interface State {
@@ -14,41 +15,30 @@ export interface State {
 }
 
 /** All states, in the order in which they began. A state that never ended lasts until `endUs`. */
-export function statesOf(events: readonly SystemEvent[], leaders: readonly Leadership[], endUs: number): State[] {
-  const states: State[] = leaders.map(({ term, ...leader }) => ({
-    ...leader,
-    state: 'leader',
-    text: describeRole('leader', term),
-  }))
-  const open = new Map<string, Omit<State, 'toUs'>>()
-  const close = (node: string, toUs: number): void => {
-    const state = open.get(node)
-    if (state !== undefined) states.push({ ...state, toUs })
-    open.delete(node)
-  }
-  for (const event of events) {
-    switch (event.type) {
-      case 'node-dead':
-      case 'node-paused': {
-        const { node, timeUs } = event
-        close(node, timeUs)
-        open.set(node, {
-          node,
-          state: event.type === 'node-dead' ? 'dead' : 'paused',
-          fromUs: timeUs,
-          text: describeEvent(event),
-        })
-        break
-      }
-      case 'node-ready':
-      case 'node-resumed':
-        close(event.node, event.timeUs)
-        break
-      default: // Other events do not change these states.
-    }
-  }
-  for (const node of [...open.keys()]) close(node, endUs)
-  return states.sort((a, b) => a.fromUs - b.fromUs)
+export function statesOf({ down, paused, reigns }: Timeline, endUs: number): State[] {
+  const leaders = reigns.map(
+    ({ node, term, fromUs, toUs }): State => ({
+      node,
+      state: 'leader',
+      fromUs,
+      toUs,
+      text: describeRole('leader', term),
+    }),
+  )
+  // A lane shows one state at a time, so a second death ends the first.
+  const lanes = Map.groupBy([...paused, ...down].sort(byBeginning), ({ node }) => node)
+  const stops = [...lanes].flatMap(([node, spans]) =>
+    spans.map(
+      (span, at): State => ({
+        node,
+        state: span.type === 'node-dead' ? 'dead' : 'paused',
+        fromUs: span.fromUs,
+        toUs: Math.min(span.toUs, spans[at + 1]?.fromUs ?? Infinity),
+        text: describeEvent(span),
+      }),
+    ),
+  )
+  return endedAt([...leaders, ...stops], endUs).sort(byBeginning)
 }
 
 export interface NodeEvent {
@@ -64,11 +54,6 @@ export function nodeEvents(events: readonly SystemEvent[]): NodeEvent[] {
     if (node === undefined || (event.type === 'trace' && event.event.type === 'progress')) return []
     return [{ timeUs: event.timeUs, node, text: describeEvent(event) }]
   })
-}
-
-/** Nodes that report candidates report their own terms. For other systems, a term may only count the leaders. */
-export function hasTerms(events: readonly SystemEvent[]): boolean {
-  return events.some((each) => each.type === 'trace' && each.event.type === 'role' && each.event.role === 'candidate')
 }
 
 /** The events with term 0, which is never shown, in place of terms that the system may not know. */

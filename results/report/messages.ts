@@ -1,9 +1,11 @@
 /** The panel with the messages between the nodes. It shows the moment of the failure, until the page's program takes over. */
 import type { SystemEvent } from '../../cluster/system/system.ts'
+import { isolationsOf } from '../store/isolations.ts'
 import type { Failure } from '../store/messages.ts'
 import { actorOf } from '../store/operations.ts'
 import type { Outcome } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
+import { endedAt, timelineOf } from '../store/timeline.ts'
 import { count, moment, plural } from './figures.ts'
 import { type Html, html } from './html.ts'
 import { nodeEvents, type State, withKnownTerms } from './lane-states.ts'
@@ -68,7 +70,7 @@ export function diagramOf(run: LoadedRun, around: Surroundings): Diagram | undef
     ],
     states: [
       ...states.toSorted((a, b) => Number(a.state === 'leader') - Number(b.state === 'leader')),
-      ...cutOffStates(run.events, around),
+      ...cutOffStates(run, around),
     ],
   }
 }
@@ -94,26 +96,13 @@ function eventMarks(events: readonly SystemEvent[]): Mark[] {
   return [...ofLinks, ...ofNodes].slice(0, eventsAtMost).map((event) => ({ kind: 'event', ...event }))
 }
 
-function cutOffStates(events: readonly SystemEvent[], { nodes, endUs }: Surroundings): LaneState[] {
-  const states: LaneState[] = []
-  const cut = new Set<string>()
-  const sinceUs = new Map<string, number>()
-  const update = (node: string, isCutOff: boolean, timeUs: number): void => {
-    const fromUs = sinceUs.get(node)
-    if (isCutOff) return void sinceUs.set(node, fromUs ?? timeUs)
-    if (fromUs !== undefined) states.push({ node, state: 'cut-off', fromUs, toUs: timeUs, text: 'reaches no majority' })
-    sinceUs.delete(node)
-  }
-  for (const event of events) {
-    if (event.type !== 'link-cut' && event.type !== 'link-healed') continue
-    cut[event.type === 'link-cut' ? 'add' : 'delete'](`${event.link.from} ${event.link.to}`)
-    for (const node of nodes) {
-      const reached = nodes.filter((other) => !cut.has(`${node} ${other}`) && !cut.has(`${other} ${node}`))
-      update(node, reached.length <= nodes.length / 2, event.timeUs)
-    }
-  }
-  for (const node of nodes) update(node, false, endUs)
-  return states
+function cutOffStates({ events, evidence }: LoadedRun, { nodes, endUs }: Surroundings): LaneState[] {
+  const timeline = { ...timelineOf(events, evidence), nodes }
+  return nodes.flatMap((node) =>
+    endedAt(isolationsOf(timeline, node), endUs).map(
+      ({ fromUs, toUs }): LaneState => ({ node, state: 'cut-off', fromUs, toUs, text: 'reaches no majority' }),
+    ),
+  )
 }
 
 /** Marks for the calls and responses of the anomaly's ops. The ops have the same numbers as elsewhere on the page. */

@@ -3,7 +3,8 @@ import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { NodeId, SystemEvent } from '../../cluster/system/system.ts'
 import { isAcknowledgedWrite } from '../../nemesis/schedule.ts'
 import { isTransaction } from '../store/operations.ts'
-import { type Leadership, leaderships } from '../store/statistics.ts'
+import type { Reign } from '../store/reigns.ts'
+import { joined, ofNode, slicesOf, type Timeline, timelineOf } from '../store/timeline.ts'
 
 /** The situations in the order of their table, with their titles. */
 export const situationTitles = {
@@ -41,16 +42,17 @@ export interface Recording {
 
 /** `lateUs` is how long after a change of a node's role its event may have been recorded. */
 export function countSituations({ events, history }: Recording, lateUs = 0): Record<GeneralSituation, number> {
-  const groups = leadershipsByGroup(events)
+  const timeline = timelineOf(events)
+  const groups = reignsByGroup(timeline)
   const reported = events.flatMap((event) => (event.type === 'trace' ? event.event.type : []))
-  const deaths = events.filter((event) => event.type === 'node-dead')
+  const deaths = timeline.dead
   const deposed = groups.flatMap((group) => deposedSpans(group, lateUs))
   const isToDeposed = ({ type, node, timeUs }: HistoryEvent): boolean =>
     type === 'invoke' && deposed.some((span) => span.node === node && span.fromUs < timeUs && timeUs < span.toUs)
   return {
     'leader-change': groups.reduce((sum, group) => sum + leaderChanges(group), 0),
     'deposed-leader': history.filter(isToDeposed).length,
-    'lagging-restart': laggingRestarts({ events, history }),
+    'lagging-restart': laggingRestarts(timeline, history),
     'snapshot-taken': reported.filter((type) => type === 'snapshot-taken').length,
     'snapshot-installed': reported.filter((type) => type === 'snapshot-installed').length,
     'unsynced-power-cut': deaths.filter(({ lostBytes = 0, hadUnsyncedData }) => lostBytes > 0 || hadUnsyncedData)
@@ -66,28 +68,22 @@ interface Span {
 }
 
 /** Lines of a log name no group. So in a system with groups, a leader counts only if a poll has named its group. */
-function leadershipsByGroup(events: readonly SystemEvent[]): Leadership[][] {
-  const groupOf = new Map<NodeId, string>()
-  for (const each of events)
-    if (each.type === 'trace' && each.event.type === 'role' && each.event.group !== undefined)
-      groupOf.set(each.node, each.event.group)
-  const all = leaderships(events, Number.POSITIVE_INFINITY).filter(
-    ({ node }) => groupOf.size === 0 || groupOf.has(node),
-  )
-  return [...Map.groupBy(all, ({ node }) => groupOf.get(node)).values()]
+function reignsByGroup({ reigns }: Timeline): Reign[][] {
+  const named = reigns.filter(({ shard }) => shard !== undefined)
+  return [...Map.groupBy(named.length > 0 ? named : reigns, ({ shard }) => shard).values()]
 }
 
 /** The terms decide. If they are equal, or one is unknown (0), the times do. */
-function isNewer(one: Leadership, other: Leadership): boolean {
+function isNewer(one: Reign, other: Reign): boolean {
   return one.term === 0 || other.term === 0 || one.term === other.term
     ? one.fromUs > other.fromUs
     : one.term > other.term
 }
 
 /** Elections while the cluster starts do not count, nor does a leader that is elected again. */
-function leaderChanges(group: readonly Leadership[]): number {
+function leaderChanges(group: readonly Reign[]): number {
   let changes = 0
-  let newest: Leadership | undefined
+  let newest: Reign | undefined
   for (const each of group) {
     if (newest !== undefined && !isNewer(each, newest)) continue
     if (newest !== undefined && newest.node !== each.node && each.fromUs >= 0) changes++
@@ -97,7 +93,7 @@ function leaderChanges(group: readonly Leadership[]): number {
 }
 
 /** The times in which a node had a successor, but had neither stepped down nor died. */
-function deposedSpans(group: readonly Leadership[], lateUs: number): Span[] {
+function deposedSpans(group: readonly Reign[], lateUs: number): Span[] {
   return group.flatMap((own) => {
     const successor = group.find((other) => other.node !== own.node && isNewer(other, own))
     if (successor === undefined) return []
@@ -107,9 +103,9 @@ function deposedSpans(group: readonly Leadership[], lateUs: number): Span[] {
 }
 
 /** A node lags if another one has received and acknowledged a write while it was dead, paused or isolated. */
-function laggingRestarts({ events, history }: Recording): number {
+function laggingRestarts(timeline: Timeline, history: readonly HistoryEvent[]): number {
   const writes = acknowledgedWrites(history)
-  return absencesUntilRestart(events).filter(({ node, fromUs, toUs }) =>
+  return absencesUntilRestart(timeline).filter(({ node, fromUs, toUs }) =>
     writes.some((write) => write.node !== node && write.fromUs > fromUs && write.toUs < toUs),
   ).length
 }
@@ -133,29 +129,19 @@ function changesNothing(event: HistoryEvent): boolean {
 }
 
 /** For each restart, the time before it in which the node could receive nothing from its peers. */
-function absencesUntilRestart(events: readonly SystemEvent[]): Span[] {
-  const nodes = new Set(events.flatMap((event) => ('node' in event ? event.node : [])))
-  for (const event of events) if (event.type === 'link-cut') nodes.add(event.link.from).add(event.link.to)
-  nodes.delete('clients')
+function absencesUntilRestart(timeline: Timeline): Span[] {
+  const cuts = timeline.cuts.filter(({ link }) => link.from !== 'clients' && link.to !== 'clients')
+  const nodes = new Set([...timeline.nodes, ...cuts.flatMap(({ link }) => [link.from, link.to])])
   return [...nodes].flatMap((node) => {
-    const absences: Span[] = []
-    const cutFrom = new Set<NodeId>()
-    let state: 'running' | 'paused' | 'dead' = 'running'
-    let sinceUs: number | undefined
-    for (const event of events) {
-      if (('link' in event ? event.link.to : 'node' in event && event.node) !== node) continue
-      if (event.type === 'node-started' && state === 'dead' && sinceUs !== undefined) {
-        absences.push({ node, fromUs: sinceUs, toUs: event.timeUs })
-        sinceUs = undefined
-      }
-      if (event.type === 'link-cut' && nodes.has(event.link.from)) cutFrom.add(event.link.from)
-      else if (event.type === 'link-healed') cutFrom.delete(event.link.from)
-      else if (event.type === 'node-dead') state = 'dead'
-      else if (event.type === 'node-paused' && state === 'running') state = 'paused'
-      else if (event.type === 'node-started' || (event.type === 'node-resumed' && state === 'paused')) state = 'running'
-      const isAbsent = state !== 'running' || (cutFrom.size > 0 && cutFrom.size === nodes.size - 1)
-      sinceUs = isAbsent ? (sinceUs ?? event.timeUs) : undefined
-    }
-    return absences
+    const dead = ofNode(timeline.dead, node)
+    const deaf = slicesOf(cuts.filter(({ link }) => link.to === node)).filter(
+      ({ active }) => active.length > 0 && new Set(active.map(({ link }) => link.from)).size === nodes.size - 1,
+    )
+    const absences = joined([...dead, ...ofNode(timeline.paused, node), ...deaf])
+    const restartsUs = [...new Set(dead.flatMap(({ end }) => (end?.type === 'node-started' ? end.timeUs : [])))]
+    return restartsUs.map((toUs, at) => {
+      const sinceUs = absences.findLast(({ fromUs }) => fromUs <= toUs)?.fromUs ?? toUs
+      return { node, fromUs: Math.max(sinceUs, restartsUs[at - 1] ?? -Infinity), toUs }
+    })
   })
 }

@@ -1,7 +1,13 @@
 /** The elections of a run, and who led at a given time. */
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { Election } from './origin.ts'
-import { type Leadership, leaderships } from './statistics.ts'
+
+interface Leadership {
+  readonly node: string
+  readonly term: number
+  readonly fromUs: number
+  readonly toUs: number
+}
 
 /** A period of leadership. After a restart in the same term, a new period has the election of the earlier one. */
 export interface Reign extends Leadership {
@@ -10,14 +16,15 @@ export interface Reign extends Leadership {
 }
 
 /** All periods of leadership, in the order of their beginnings. */
-export function reignsOf(events: readonly SystemEvent[], endUs = Number.POSITIVE_INFINITY): Reign[] {
+export function reignsOf(events: readonly SystemEvent[]): Reign[] {
   const roles = events.flatMap((each) =>
     each.type === 'trace' && each.event.type === 'role' ? [{ node: each.node, ...each.event }] : [],
   )
-  const shards = new Map(roles.map(({ node, group }) => [node, group]))
+  // Lines of a log name no shard.
+  const shards = new Map(roles.filter(({ group }) => group !== undefined).map(({ node, group }) => [node, group]))
   const ambiguous = new Set(roles.flatMap(({ node, term, isAmbiguous }) => (isAmbiguous ? `${node} ${term}` : [])))
   const reigns: Reign[] = []
-  for (const leadership of leaderships(events, endUs)) {
+  for (const leadership of leaderships(events)) {
     const { node, term, fromUs } = leadership
     const shard = shards.get(node)
     const previous = reigns.findLast((each) => each.shard === shard)
@@ -68,4 +75,35 @@ export function leadersAt(
     .toSorted((a, b) => b.term - a.term || b.election.timeUs - a.election.timeUs)
   const [newest] = current
   return { own: current.find((each) => each.node === node), other: newest?.node === node ? undefined : newest }
+}
+
+/** Nodes that report candidates report their own terms. For other systems, a term may only count the leaders. */
+export function hasTerms(events: readonly SystemEvent[]): boolean {
+  return events.some((each) => each.type === 'trace' && each.event.type === 'role' && each.event.role === 'candidate')
+}
+
+/**
+ * The periods in which nodes believed they led. Two may overlap, as a deposed leader learns of its successor late. The
+ * term is 0 while the system does not know it.
+ */
+function leaderships(events: readonly SystemEvent[]): Leadership[] {
+  const found: Leadership[] = []
+  const leading = new Map<string, { term: number; fromUs: number }>()
+  const close = (node: string, toUs: number) => {
+    const open = leading.get(node)
+    if (open !== undefined) found.push({ node, term: open.term, fromUs: open.fromUs, toUs })
+    leading.delete(node)
+  }
+  for (const event of events) {
+    if (event.type === 'node-dead') close(event.node, event.timeUs)
+    if (event.type !== 'trace' || event.event.type !== 'role') continue
+    const { role, term } = event.event
+    const open = leading.get(event.node)
+    const isSame = role === 'leader' && open !== undefined && (term === 0 || open.term === 0)
+    if (!isSame) close(event.node, event.timeUs)
+    if (role === 'leader')
+      leading.set(event.node, isSame ? { ...open, term: term || open.term } : { term, fromUs: event.timeUs })
+  }
+  for (const node of [...leading.keys()]) close(node, Infinity)
+  return found.sort((a, b) => a.fromUs - b.fromUs || a.term - b.term)
 }

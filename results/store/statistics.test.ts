@@ -1,14 +1,12 @@
 import { lostAppends } from 'porcupine-ts'
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
-import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { matchedOperations } from './operations.ts'
 import {
   countsOf,
   type Gap,
   latencies,
-  leaderships,
   longestUnavailability,
   probeSuccessOf,
   quantile,
@@ -109,28 +107,6 @@ describe('recovery', () => {
       { id: 'f1', fault: 'pause', endedUs: 50 },
     ])
   })
-})
-
-test('a leadership ends when the node changes its role, dies, or the run ends, and two may overlap', () => {
-  const role = (timeUs: number, node: string, name: 'leader' | 'follower', term: number): SystemEvent => ({
-    timeUs,
-    type: 'trace',
-    node,
-    event: { type: 'role', role: name, term },
-  })
-  const events: SystemEvent[] = [
-    role(10, 'n1', 'leader', 1),
-    role(30, 'n2', 'leader', 2),
-    role(40, 'n1', 'follower', 2),
-    { timeUs: 50, type: 'node-dead', node: 'n2', wanted: true, how: 'SIGKILL' },
-    { timeUs: 55, type: 'node-dead', node: 'n3', wanted: true, how: 'SIGKILL' },
-    role(60, 'n3', 'leader', 3),
-  ]
-  expect(leaderships(events, 90)).toEqual([
-    { node: 'n1', term: 1, fromUs: 10, toUs: 40 },
-    { node: 'n2', term: 2, fromUs: 30, toUs: 50 },
-    { node: 'n3', term: 3, fromUs: 60, toUs: 90 },
-  ])
 })
 
 describe('lost appends', () => {

@@ -1,6 +1,5 @@
-/** Statistics of a run: latency, throughput, unavailability and recovery, as pure functions of its ops and events. */
+/** Statistics of a run: latency, throughput, unavailability and recovery, as pure functions of its ops. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
-import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan.ts'
 import { isTransaction, outcomeOf } from './operations.ts'
 
@@ -28,13 +27,6 @@ export interface FaultRecovery {
 }
 
 /** A period in which a node believed it led. */
-export interface Leadership {
-  readonly node: string
-  readonly term: number
-  readonly fromUs: number
-  readonly toUs: number
-}
-
 export interface Counts {
   readonly ok: number
   readonly fail: number
@@ -176,32 +168,6 @@ export function recoveries(operations: readonly Matched[], evidence: readonly Fa
       return [nextOkUs === undefined ? recovery : { ...recovery, nextOkUs }]
     })
     .sort((a, b) => a.endedUs - b.endedUs)
-}
-
-/**
- * The periods in which nodes believed they led. Two may overlap, as a deposed leader learns of its successor late. The
- * term is 0 while the system does not know it.
- */
-export function leaderships(events: readonly SystemEvent[], endUs: number): Leadership[] {
-  const found: Leadership[] = []
-  const leading = new Map<string, { term: number; fromUs: number }>()
-  const close = (node: string, toUs: number) => {
-    const open = leading.get(node)
-    if (open !== undefined) found.push({ node, term: open.term, fromUs: open.fromUs, toUs })
-    leading.delete(node)
-  }
-  for (const event of events) {
-    if (event.type === 'node-dead') close(event.node, event.timeUs)
-    if (event.type !== 'trace' || event.event.type !== 'role') continue
-    const { role, term } = event.event
-    const open = leading.get(event.node)
-    const isSame = role === 'leader' && open !== undefined && (term === 0 || open.term === 0)
-    if (!isSame) close(event.node, event.timeUs)
-    if (role === 'leader')
-      leading.set(event.node, isSame ? { ...open, term: term || open.term } : { term, fromUs: event.timeUs })
-  }
-  for (const node of [...leading.keys()]) close(node, endUs)
-  return found.sort((a, b) => a.fromUs - b.fromUs || a.term - b.term)
 }
 
 /** The time at which the last op ended or was invoked; 0 without ops. */

@@ -4,8 +4,9 @@ import { majorityOf } from '../../../cluster/audit/elections.ts'
 import type { Candidacy, MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
 import type { SystemEvent } from '../../../cluster/system/system.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan.ts'
-import { type Reign, reignsOf } from '../../../results/store/reigns.ts'
-import { overlap, type Period, type Phase, peersOf, timelineOf } from '../../../results/store/timeline.ts'
+import { type Phase, peersOf, phasesOf } from '../../../results/store/phases.ts'
+import type { Reign } from '../../../results/store/reigns.ts'
+import { overlap, type Period, timelineOf } from '../../../results/store/timeline.ts'
 import type { SessionResult } from '../../session/result.ts'
 
 export interface LivenessRun extends Pick<SessionResult, 'events' | 'evidence' | 'shortened'> {
@@ -33,7 +34,7 @@ export interface Scene extends LivenessRun {
   readonly isFailoverMeasured: boolean
 }
 
-/** The timeline shows all that these faults do. Any other fault, also a future one, is an excuse for the system. */
+/** The phases show all that these faults do. Any other fault, also a future one, is an excuse for the system. */
 const plainFaults = ['partition', 'kill', 'pause', 'power', 'crash-point']
 /** A faster failover has not waited for a timeout. */
 const shortestFailoverUs = 100_000
@@ -41,14 +42,15 @@ const shortestFailoverUs = 100_000
 export function sceneOf(run: LivenessRun): Scene {
   const { changes, events, evidence, messages, plan, shortened } = run
   const toUs = Math.min(shortened?.timeUs ?? plan.durationMs * 1000, events.find(hasLastingEffect)?.timeUs ?? Infinity)
-  const phases = timelineOf(nodeNames(plan.system), events, { fromUs: 0, toUs })
+  const timeline = timelineOf(events)
+  const phases = phasesOf(timeline, nodeNames(plan.system), { fromUs: 0, toUs })
   const disturbances = evidence.flatMap(({ beganUs, endedUs = Infinity, isOwn, planned }) =>
     beganUs === undefined || (plainFaults.includes(planned.fault) && !isOwn) ? [] : { fromUs: beganUs, toUs: endedUs },
   )
   const writes = changes.flatMap(({ invocation, completion }) =>
     completion?.type === 'ok' ? { fromUs: invocation.timeUs, toUs: completion.timeUs } : [],
   )
-  const facts = { phases, writes, reigns: reignsOf(events), majority: majorityOf(plan.system.nodes) }
+  const facts = { phases, writes, reigns: timeline.reigns, majority: majorityOf(plan.system.nodes) }
   const failovers = failoversIn(facts).filter(({ fromUs, toUs }) => toUs - fromUs >= shortestFailoverUs)
   return {
     ...run,

@@ -7,15 +7,8 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { majorityOf } from '../../../cluster/audit/elections.ts'
 import type { NodeId } from '../../../cluster/system/system.ts'
-import {
-  areAllConnected,
-  areConnected,
-  overlap,
-  type Period,
-  type Phase,
-  peersOf,
-  reaches,
-} from '../../../results/store/timeline.ts'
+import { areAllConnected, areConnected, type Phase, peersOf, reaches } from '../../../results/store/phases.ts'
+import { overlap, type Period } from '../../../results/store/timeline.ts'
 import type { Scene } from './scene.ts'
 
 export interface Stall extends Period {

@@ -13,6 +13,7 @@ import { LeaderTracker } from '../../../cluster/system/events.ts'
 import { isMember, type MemberList } from '../../../cluster/system/members.ts'
 import type { NodeId, SystemEvent } from '../../../cluster/system/system.ts'
 import { moment } from '../../../results/report/figures.ts'
+import { spansAt, type Timeline, timelineOf } from '../../../results/store/timeline.ts'
 import type { Suspicion } from './suspicion.ts'
 
 type ListEvent = Extract<SystemEvent, { type: 'member-list' }>
@@ -37,7 +38,7 @@ const catchUpUs = 3_000_000
 export function memberSuspicions(events: readonly SystemEvent[]): Suspicion[] {
   if (!events.some(({ type }) => type === 'member-list')) return []
   const all: Contradiction[] = []
-  const [leaders, calm] = [new LeaderTracker(), new CalmTime()]
+  const [leaders, calm] = [new LeaderTracker(), new CalmTime(timelineOf(events))]
   for (const event of events) {
     leaders.observe(event)
     calm.observe(event)
@@ -94,28 +95,27 @@ function shown({ members, node }: MemberList, timeUs: number): string {
 class CalmTime {
   totalUs = 0
   #lastUs: number | undefined
-  readonly #cuts = new Set<string>()
-  readonly #down = new Set<NodeId>()
-  readonly #paused = new Set<NodeId>()
-  readonly #disks = new Set<NodeId>()
+  readonly #timeline: Timeline
   readonly #outside = new Set<NodeId>()
 
+  constructor(timeline: Timeline) {
+    this.#timeline = timeline
+  }
+
   observe(event: SystemEvent): void {
-    const hindered = [...this.#down, ...this.#paused, ...this.#disks].filter((node) => !this.#outside.has(node))
-    if (this.#cuts.size === 0 && hindered.length === 0) this.totalUs += event.timeUs - (this.#lastUs ?? event.timeUs)
-    this.#lastUs = event.timeUs
-    const { type } = event
-    if (type === 'link-cut' || type === 'link-healed')
-      toggle(this.#cuts, `${event.link.from} ${event.link.to}`, type === 'link-cut')
-    if (type === 'message-held' || type === 'messages-released')
-      toggle(this.#cuts, `hold ${event.id}`, type === 'message-held')
-    if (type === 'node-dead' || type === 'node-ready') toggle(this.#down, event.node, type === 'node-dead')
-    if (type === 'node-paused' || type === 'node-resumed' || type === 'node-dead')
-      toggle(this.#paused, event.node, type === 'node-paused')
-    if (type === 'disk-broken' || type === 'disk-healed') toggle(this.#disks, event.node, type === 'disk-broken')
+    const { timeUs, type } = event
+    if (type === 'trace') return
+    if (this.#lastUs !== undefined && this.#isCalmAt(this.#lastUs)) this.totalUs += timeUs - this.#lastUs
+    this.#lastUs = timeUs
     if (type === 'member') toggle(this.#outside, event.node, !isMember(event.state))
     // The member in question cannot help the others to catch up, and may never become ready.
     if (type === 'member-list') toggle(this.#outside, event.member.node, event.finding !== 'corrected')
+  }
+
+  #isCalmAt(timeUs: number): boolean {
+    const { cuts, disks, down, holds, paused } = this.#timeline
+    const active = spansAt([...cuts, ...holds, ...down, ...paused, ...disks], timeUs)
+    return active.every((span) => 'node' in span && this.#outside.has(span.node))
   }
 }
 

@@ -1,0 +1,59 @@
+/** When a node reached no majority of the members. */
+import { isMember, type MemberState } from '../../cluster/system/members.ts'
+import type { NodeId } from '../../cluster/system/system.ts'
+import type { Cut, MemberChange } from './origin.ts'
+import { joined, type LinkPeriod, type Period, slicesOf, spansAt, type Timeline } from './timeline.ts'
+
+export interface Isolation extends Period {
+  /** Its parts, in each of which the node lacked the same links. */
+  readonly parts: readonly (Period & Cut)[]
+}
+
+/** The periods in which partitions or holds left no majority on the side of a node. */
+export function isolationsOf(timeline: Timeline, node: NodeId): Isolation[] {
+  const own = [...timeline.cuts, ...timeline.blocked].filter(({ link }) => link.from === node || link.to === node)
+  return joined(
+    slicesOf(own).flatMap(({ active, ...period }) => {
+      const cut = cutBy(active, node, timeline)
+      return cut === undefined ? [] : { ...period, ...cut }
+    }),
+  )
+}
+
+/** The partition of a node at this time, if it left no majority on its side. Holds do not count. */
+export function cutOff(timeline: Timeline, node: NodeId, timeUs: number): Cut | undefined {
+  return cutBy(spansAt(timeline.cuts, timeUs), node, timeline)
+}
+
+/** The members are those at the first cut. A removal that an isolated leader has confirmed since does not isolate the others. */
+function cutBy(links: readonly LinkPeriod[], node: NodeId, timeline: Timeline): Cut | undefined {
+  const cuts = new Map<NodeId, number>()
+  for (const { link, fromUs } of links) {
+    const peer = link.from === node ? link.to : link.to === node ? link.from : undefined
+    if (peer !== undefined && timeline.nodes.includes(peer) && !cuts.has(peer)) cuts.set(peer, fromUs)
+  }
+  const outside = lastChanges(timeline, Math.min(...cuts.values())).filter(
+    (change) => change.what === 'removed' && change.node !== node,
+  )
+  for (const each of outside) cuts.delete(each.node)
+  const members = timeline.nodes.length - outside.length
+  if (cuts.size === 0 || members - cuts.size > members / 2) return undefined
+  return { peers: [...cuts.keys()].sort(), isIsolated: cuts.size === members - 1, sinceUs: Math.max(...cuts.values()) }
+}
+
+/** The newest change of each node until `untilUs`, oldest first. Refused requests changed nothing and do not count. */
+export function lastChanges({ members }: Timeline, untilUs: number): MemberChange[] {
+  const states = new Map<string, MemberState>()
+  const done = new Map<string, MemberChange>()
+  const requested = new Map<string, MemberChange>()
+  for (const { node, state, timeUs } of members) {
+    if (timeUs > untilUs) continue
+    const wasMember = isMember(states.get(node))
+    states.set(node, state)
+    requested.delete(node)
+    if (state === 'leaving') requested.set(node, { node, timeUs, what: 'leaving' })
+    if (wasMember === isMember(state)) continue
+    done.set(node, { node, timeUs, what: wasMember ? 'removed' : 'added' })
+  }
+  return [...new Map([...done, ...requested]).values()].sort((a, b) => a.timeUs - b.timeUs)
+}
