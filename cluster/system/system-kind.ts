@@ -9,6 +9,8 @@ import type { NodeId } from './system.ts'
 
 export interface SystemKind {
   readonly summary: string
+  /** The repository with the code of a built-in system: faultline's, or that of the current directory. Default: neither. */
+  readonly source?: 'faultline' | 'project'
   /** At least one, by the `Mode` of its runs. */
   readonly runtimes: { readonly real?: RealRuntime; readonly sim?: SimulatedRuntime }
   readonly nodes: { readonly default: number; readonly min: number; readonly max: number }

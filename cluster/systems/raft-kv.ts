@@ -132,6 +132,7 @@ function builtInSystem({ program, links, unsupported, search, ...kind }: BuiltIn
     ...kind,
     operations: ['read', 'write', 'delete', 'append', 'cas', 'txn'],
     isBlackBox: false,
+    source: 'faultline',
     reports: allReports,
     usualFaults: ['partition', 'kill', 'pause', 'power', 'weather', 'clock', 'disk', 'crash-point'],
     usualWorkloads: ['register', 'append'],

@@ -2,17 +2,22 @@
 import { existsSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { UsageError } from '../../cluster/base/usage.ts'
+import { readIssues } from '../../results/findings/issues-file.ts'
 import { readFindings } from '../../results/findings/store.ts'
 import { lockDirectory } from '../../results/store/disk.ts'
 import { campaignsRootOf } from '../../results/store/run.ts'
 import { createRoot, createUniqueDirectory } from '../../results/store/store.ts'
+import { defaults } from '../plan/options.ts'
+import { systemNamed } from '../plan/parts.ts'
 import { distribute } from '../queue/distribute.ts'
 import { openQueue, type Queue } from '../queue/queue.ts'
+import { revisionOf } from '../run/revision.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
 import type { CampaignOptions } from './campaign.ts'
 
 interface PlaceOptions {
   readonly root: string
+  readonly system?: string
   readonly name?: string
   /** The directory of an earlier campaign that is continued. */
   readonly resume?: string
@@ -20,14 +25,15 @@ interface PlaceOptions {
   readonly jobs?: number
 }
 
-type Place = Pick<CampaignOptions, 'dir' | 'root' | 'signal' | 'doRuns' | 'jobs'>
+type Place = Pick<CampaignOptions, 'dir' | 'root' | 'signal' | 'doRuns' | 'jobs' | 'issues' | 'revision'>
 
 /** Calls `run` with the locked directory of a campaign, and with the workers of its database if there is one. */
 export async function inCampaign(
-  { root, name, resume, database, jobs }: PlaceOptions,
+  { root, system = defaults.system, name, resume, database, jobs }: PlaceOptions,
   run: (place: Place) => Promise<number>,
 ): Promise<number> {
   campaignDirectory(root, name) // Reports an invalid name before anything is created.
+  const issues = readIssues()
   createRoot(root)
   readFindings(root)
   const dir = resume ?? createCampaignDirectory(root, name)
@@ -42,8 +48,9 @@ export async function inCampaign(
   }
   const { signal } = interruptSignal()
   const workers = queue === undefined ? {} : { doRuns: distribute.bind(undefined, queue) }
+  const revision = () => revisionOf(system, systemNamed(system), root)
   try {
-    return await run({ dir, root, signal, jobs: jobs ?? 'auto', ...workers })
+    return await run({ dir, root, signal, issues, revision, jobs: jobs ?? 'auto', ...workers })
   } finally {
     await queue?.close()
     unlock()

@@ -272,7 +272,9 @@ export class Campaign {
     ]
     const isCutShort = !isOver || this.#options.signal.aborted
     try {
-      return this.results.write({ isCutShort, codes })
+      const summary = this.results.write({ isCutShort, codes })
+      if (isOver) this.results.recordPass(summary)
+      return summary
     } catch (error) {
       this.#report(error)
       return this.results.summary({ isCutShort, codes: [...codes, outcomes.harness.exitCode] })

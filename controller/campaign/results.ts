@@ -2,18 +2,20 @@
 
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { withOutcome } from '../../results/findings/causes.ts'
 import { type CampaignRun, type Finding, isPlanned } from '../../results/findings/finding.ts'
 import { type CampaignRuns, findingsOf } from '../../results/findings/findings.ts'
 import { failuresIn, findingOf } from '../../results/findings/grouping.ts'
-import { unexplainedIn } from '../../results/findings/known-issues.ts'
+import { type ListedIssues, unexplainedIn } from '../../results/findings/known-issues.ts'
+import { type PassedCampaign, readPasses, recordPass } from '../../results/findings/revisions.ts'
 import { rowOf } from '../../results/findings/rows.ts'
-import { formerSignatureOf } from '../../results/findings/signatures.ts'
+import { formerSignatureOf, systemWord } from '../../results/findings/signatures.ts'
 import { missingRows } from '../../results/situations/coverage.ts'
 import { readWithoutHistory } from '../../results/store/load.ts'
 import { exitCodeOf, isFailure, type OutcomeName, outcomes, worstOf } from '../../results/store/outcome.ts'
-import { versionText } from '../../results/store/run.ts'
+import { type Revision, versionText } from '../../results/store/run.ts'
 import { BlindSpotTally } from '../../results/summaries/blind-spots.ts'
 import { HintTally } from '../../results/summaries/hints.ts'
 import {
@@ -39,6 +41,9 @@ export interface ResultsOptions {
   readonly system: string
   /** Returns the findings of earlier campaigns, with the events of this one. */
   readonly known: () => readonly Finding[]
+  readonly issues?: ListedIssues
+  /** Returns the present revision of the store. */
+  readonly revision?: () => Revision | undefined
   readonly modes: readonly Mode[]
   /** Otherwise the campaign ends with the first failure, and does not look for all known findings. */
   readonly keepGoing?: boolean
@@ -54,9 +59,11 @@ export interface SummaryOptions {
 }
 
 export class CampaignResults implements Results {
-  readonly #origin: CampaignOrigin
+  readonly #origin: CampaignOrigin & { readonly startedAt: string }
   /** What an earlier process has done of this campaign. */
   readonly #before: CampaignSummary | undefined
+  readonly #passes: readonly PassedCampaign[]
+  #revision: Revision | undefined
   readonly name: string
   readonly earlier: readonly Finding[]
   readonly hints = new HintTally()
@@ -93,6 +100,8 @@ export class CampaignResults implements Results {
     this.#before = readCampaign(options.dir)
     const { startedAt: first = startedAt } = this.#before ?? {}
     this.#origin = { startedAt: first, version: versionText(versions), command }
+    this.#passes = readPasses(options.root)
+    this.#revision = this.#before ? this.#before.revision : options.revision?.()
   }
 
   /** Begins the next part of the campaign. */
@@ -181,7 +190,15 @@ export class CampaignResults implements Results {
   }
 
   soFar(): CampaignRuns {
-    return { name: this.name, runs: this.runs(), finished: this.finished }
+    return {
+      name: this.name,
+      startedAt: this.#origin.startedAt,
+      runs: this.runs(),
+      finished: this.finished,
+      ...(this.#revision && { revision: this.#revision }),
+      passes: this.#passes,
+      issues: this.#options.issues,
+    }
   }
 
   findings(): Finding[] {
@@ -198,7 +215,18 @@ export class CampaignResults implements Results {
 
   /** Writes the summaries. Throws a `StoreError` if they cannot be written. */
   write(options: SummaryOptions): CampaignSummary {
+    // After an edit or a checkout, the results are no longer those of one commit.
+    if (this.#revision?.dirty === false && !isDeepStrictEqual(this.#options.revision?.(), this.#revision))
+      this.#revision = { ...this.#revision, dirty: true }
     return writeCampaignSummaries(this.#options.dir, this.#facts(options))
+  }
+
+  /** Lets later findings name this campaign, if it has passed. Throws a `StoreError`. */
+  recordPass({ passed, revision, runs, outcomes: { valid } }: CampaignSummary): void {
+    if (!passed || !revision || !valid) return
+    const { root, system } = this.#options
+    const workloads = [...new Set(runs.flatMap(({ outcome, workload = [] }) => (outcome === 'valid' ? workload : [])))]
+    recordPass(root, { campaign: this.name, revision, runs: valid, system: systemWord(system), workloads })
   }
 
   /** The summary, without writing it. */
@@ -232,6 +260,7 @@ export class CampaignResults implements Results {
     return {
       name: this.name,
       ...this.#origin,
+      ...(this.#revision && { revision: this.#revision }),
       endedAt: new Date().toISOString(),
       ...(mode === undefined || other !== undefined ? {} : { mode }),
       exitCode: worstOf([

@@ -76,9 +76,9 @@ async function campaign(options: CampaignCommandOptions): Promise<number> {
   const definition = resume === undefined ? campaignFrom(options) : definitionIn(resume)
   const forMs = options.for ?? definition.open?.forMs
   const planned = realRuns(definition)
-  return inCampaign(options, async (place) => {
+  const { system, bug, systemOptions } = planned
+  return inCampaign({ ...options, system }, async (place) => {
     if (resume === undefined) writeDefinition(place.dir, definition)
-    const { system, bug, systemOptions } = planned
     const running = new Campaign({ ...place, system, bug, systemOptions, modes: ['real'] })
     await running.run(planned, { forMs: forMs && timeLeft(forMs) })
     return running.end(`--resume ${place.dir}`)

@@ -15,6 +15,7 @@ import { createDirectory, type DirectoryOptions, type RunDirectory } from './dir
 import { describeEnvironment } from './environment.ts'
 import type { HistorySize } from './history-limits.ts'
 import { Nodes } from './nodes.ts'
+import { revisionOf } from './revision.ts'
 import { auditOf, RunWire, warnIfUnrecorded } from './wire.ts'
 
 export interface RunOptions extends DirectoryOptions {
@@ -68,10 +69,12 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     isGiven: options.mayTouch === true,
     mayAsk: !options.isLibrary,
   })
+  const revision = revisionOf(plan.system.name, kind, options.root)
   const environment = {
     ...describeEnvironment('real', options.repeat),
     ...(options.isLibrary && { command: 'a program that called run' }),
     ...(systemVersion === undefined ? {} : { systemVersion }),
+    ...(revision && { revision }),
     ...(kind.protocol && { protocol: kind.protocol }),
     ...(runtime.network && { network: runtime.network(faultsOf(plan).map(({ fault }) => fault)) }),
   }

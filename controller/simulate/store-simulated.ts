@@ -13,6 +13,7 @@ import { writeReport } from '../../results/summaries/of-run.ts'
 import { partsOf } from '../plan/parts.ts'
 import { createDirectory, createHistory, type DirectoryOptions } from '../run/directory.ts'
 import { describeEnvironment } from '../run/environment.ts'
+import { revisionOf } from '../run/revision.ts'
 import { runSimulated, type SimulatedRun } from './simulate.ts'
 
 export async function storeSimulated(
@@ -21,15 +22,18 @@ export async function storeSimulated(
   options: DirectoryOptions & Pick<Environment, 'repeatsPlanFile'>,
 ): Promise<{ dir: string; text: string }> {
   const { repeat, repeatsPlanFile = repeat === undefined } = options
+  const { system, workload } = partsOf(plan)
+  const revision = revisionOf(plan.system.name, system, options.root)
   const environment = {
     ...describeEnvironment('sim', repeat),
+    ...(revision && { revision }),
     repeatsPlanFile,
     ...(run.frozen && { hasFailedFast: true }),
     ...(run.logs && { fingerprint: run.digest }),
   }
   const stored = createDirectory(plan, environment, options)
   if (run.logs) writeLogs(join(stored.dir, 'logs'), run.logs)
-  const history = createHistory(stored, plan, partsOf(plan).workload)
+  const history = createHistory(stored, plan, workload)
   for (const event of run.history) history.add(event)
   history.close()
   const events = stored.eventsWriter()

@@ -82,7 +82,7 @@ test('findings of one cause that an older version has stored apart are read as o
     { campaign: 'sun', hits: 4, groups: { append: 1, register: 3 }, outcomes: { illegal: 1, invariant: 3 } },
     { campaign: 'mon', hits: 4, status: 'known' },
   ])
-  expect(statusText(rowOf(read[0]!, ''))).toBe('known, issue 12, 34, first seen in sat')
+  expect(statusText(rowOf(read[0]!, ''))).toBe('seen again, known issue 12, 34, first seen in sat')
   expect(campaign('tue', weak, strong).runs.map((run) => isExplained(run, read))).toEqual([true, true])
 })
 

@@ -4,6 +4,7 @@ import type { RunSituations } from '../situations/of-run.ts'
 import type { Tally } from '../situations/tally.ts'
 import type { BranchFacts, Experiment } from '../store/experiments.ts'
 import type { OutcomeName } from '../store/outcome.ts'
+import type { Revision } from '../store/run.ts'
 import type { Trait } from '../store/traits.ts'
 import type { RunFailure } from './failures.ts'
 
@@ -57,8 +58,8 @@ export interface KnownIssue {
 }
 
 /**
- * `not seen`: no run of the campaign had it. `gone`: also, its reproducer passed often enough to rule out its earlier
- * failure rate. `back`: it was gone before.
+ * `known`: an earlier campaign saw it too, whether it has an issue or not. `not seen`: no run of the campaign had it.
+ * `gone`: also, its reproducer passed often enough to rule out its earlier failure rate. `back`: it was gone before.
  */
 export type FindingStatus = 'new' | 'back' | 'known' | 'not seen' | 'gone'
 
@@ -67,6 +68,8 @@ export interface Sighting {
   readonly campaign: string
   /** A command such as `shrink` or `verify` has stored the sighting. `campaign` then names that command, and has no directory. */
   readonly isFromCommand?: boolean
+  /** When the campaign began, in ISO 8601. Only sightings with hits have it, and not those of older versions. */
+  readonly startedAt?: string
   readonly status: FindingStatus
   /** Number of runs that failed with this cause, of all runs. */
   readonly hits: number
@@ -92,6 +95,20 @@ export interface Sighting {
   readonly common?: string
   /** The bugs and causes of these runs, in words. Absent if an older version has stored the sighting. */
   readonly traits?: readonly string[]
+  /** The revision of the store in these runs. */
+  readonly revision?: Revision
+  /** Only a sighting that is `new` or `back` has it. */
+  readonly lastPassed?: Pass
+  /** The issue that the user's file listed for the finding during this campaign. Read it with `issueOf`. */
+  readonly listedIssue?: KnownIssue
+}
+
+/** A campaign that passed. */
+export interface Pass {
+  readonly campaign: string
+  readonly revision: Revision
+  /** Number of its valid runs. */
+  readonly runs: number
 }
 
 /** The run that shows a finding best. */

@@ -5,14 +5,19 @@ import type { RunFailure } from './failures.ts'
 import { figuresOf } from './figures.ts'
 import type { CampaignRun, Example, Finding, FindingStatus, Rate, Sighting } from './finding.ts'
 import { type Group, groupsOf, isOwn, joinedCauses } from './grouping.ts'
+import { type ListedIssues, listedIssueOf } from './known-issues.ts'
+import { lastPassOf, type PassedCampaign } from './revisions.ts'
 import { anomalyWord, failureNamed, signatureOf, systemWord } from './signatures.ts'
 
 /** The runs of a campaign so far. */
-export interface CampaignRuns extends Pick<Sighting, 'isFromCommand'> {
+export interface CampaignRuns extends Pick<Sighting, 'isFromCommand' | 'startedAt' | 'revision'> {
   readonly name: string
   /** All runs that failed, and perhaps others. */
   readonly runs: readonly CampaignRun[]
   readonly finished: number
+  /** The earlier campaigns that passed. */
+  readonly passes?: readonly PassedCampaign[]
+  readonly issues?: ListedIssues | undefined
 }
 
 export interface EndedCampaign extends CampaignRuns {
@@ -69,19 +74,24 @@ export function isProvisional({ isByCause, issue, sightings }: Finding, campaign
 }
 
 function seenFinding(group: Group, stored: Finding | undefined, campaign: CampaignRuns): Finding | undefined {
-  const { name, finished, isFromCommand } = campaign
+  const { name, finished, isFromCommand, startedAt, revision, passes = [], issues } = campaign
   const hits = group.members.length
   const found = continued(stored, namedAfterWorst(group, stored), { campaign: name, hits })
   if (found === undefined) return undefined
   const before = statusOf(withoutCampaign(upToCampaign(found, name), name))
-  return withSighting(found, {
+  const seen: Sighting = {
     campaign: name,
     ...(isFromCommand && { isFromCommand }),
+    ...(startedAt && { startedAt }),
     status: before === undefined ? 'new' : before === 'gone' ? 'back' : 'known',
     hits,
     runs: finished,
     ...figuresOf(group.members, found),
-  })
+    ...(revision && { revision }),
+  }
+  const lastPassed = seen.status === 'known' ? undefined : lastPassOf(found, seen, passes)
+  const listedIssue = issues && listedIssueOf(found, seen, issues)
+  return withSighting(found, { ...seen, ...(lastPassed && { lastPassed }), ...(listedIssue && { listedIssue }) })
 }
 
 type Named = Pick<Finding, 'signature' | 'outcome' | 'example'>

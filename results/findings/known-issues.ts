@@ -1,8 +1,32 @@
+/** Decides which failures a known issue excuses. It comes from `issue --known`, or from the user's file. */
+import { causeOf } from './causes.ts'
 import type { RunFailure } from './failures.ts'
 import { type Figures, figuresOf } from './figures.ts'
 import type { CampaignRun, Finding, KnownIssue, Sighting } from './finding.ts'
 import { failuresIn, findingOf, isOwn, joinedCauses } from './grouping.ts'
 import { workloadInGroup } from './older-releases.ts'
+
+/** The issues in the user's file, by the `causeOf` their findings. */
+export type ListedIssues = ReadonlyMap<string, string>
+
+/**
+ * A line of the file excuses its cause with all workloads and traits. Each joined cause needs its own line. A line that
+ * was forgotten after the fix must not hide a regression, so an issue from before the finding was gone does not count.
+ */
+export function listedIssueOf(finding: Finding, seen: Sighting, issues: ListedIssues): KnownIssue | undefined {
+  const { signature, sightings } = finding
+  const name = issues.get(causeOf(signature))
+  const untilFix = sightings.slice(0, sightings.findLastIndex(({ status }) => status === 'gone') + 1)
+  if (name === undefined || untilFix.some(({ listedIssue }) => listedIssue?.name === name)) return undefined
+  const joined = Object.keys(seen.joined ?? {}).filter((cause) => issues.has(cause))
+  return { name, workloads: workloadsOf([seen]), joined }
+}
+
+/** The issue of a finding in its last campaign. */
+export function issueOf({ issue, sightings }: Finding): KnownIssue | undefined {
+  const listed = sightings.at(-1)?.listedIssue
+  return listed ? { ...listed, joined: [listed.joined ?? [], issue?.joined ?? []].flat() } : issue
+}
 
 /** The issue for all that has been seen of a finding. */
 export function knownIssue(name: string, sightings: readonly Sighting[]): KnownIssue {
@@ -36,10 +60,11 @@ export function isExplained(run: CampaignRun, findings: readonly Finding[]): boo
 /** The failures of a run that no known issue explains. */
 export function unexplainedIn(run: CampaignRun, findings: readonly Finding[]): RunFailure[] {
   return [...Map.groupBy(failuresIn(run), (failure) => findingOf(failure, findings))].flatMap(([finding, failures]) => {
-    if (finding?.issue === undefined) return failures
+    const issue = finding && issueOf(finding)
+    if (finding === undefined || issue === undefined) return failures
     const [first, ...others] = failures.toSorted((a, b) => Number(isOwn(b, finding)) - Number(isOwn(a, finding)))
     const figures = figuresOf(first ? [{ run, failures: [first, ...others] }] : [], finding)
-    return unexplainedBy(finding.issue, figures).length === 0 ? [] : failures
+    return unexplainedBy(issue, figures).length === 0 ? [] : failures
   })
 }
 

@@ -9,10 +9,11 @@ import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { shownTrait } from './figures.ts'
 import type { Confirmation, Finding, FindingStatus, Rate, RunSize, Sighting } from './finding.ts'
-import { unexplainedBy } from './known-issues.ts'
+import { issueOf, unexplainedBy } from './known-issues.ts'
+import { type RevisionRange, rangeOf } from './revisions.ts'
 
 /** A finding as its last campaign saw it. */
-export interface FindingRow extends Sighting {
+export interface FindingRow extends Sighting, RevisionRange {
   readonly signature: string
   readonly outcome: OutcomeName
   /** The first campaign that saw it. */
@@ -41,10 +42,9 @@ export function isOpen({ hits, issue, unexplained = [] }: FindingRow): boolean {
   return hits > 0 && (issue === undefined || unexplained.length > 0)
 }
 
-export function rowOf(
-  { signature, outcome, sightings, example, issue, confirmation }: Finding,
-  root: string,
-): FindingRow {
+export function rowOf(finding: Finding, root: string): FindingRow {
+  const { signature, outcome, sightings, example, confirmation } = finding
+  const issue = issueOf(finding)
   const [first, last] = [sightings[0], sightings.at(-1)]
   if (first === undefined || last === undefined) throw new Error(`no campaign saw ${signature}`)
   const { title, cause, repeat, run, rate, isShrunk } = example
@@ -55,6 +55,7 @@ export function rowOf(
     outcome,
     ...last,
     since: first.campaign,
+    ...rangeOf(sightings),
     title: titleOf({ outcome, cause, ...(title && { title }) }),
     cause,
     ...(repeat === undefined ? {} : { repeat }),
@@ -97,16 +98,20 @@ export function detailsOf(row: Titled): string {
   return row.cause.startsWith(start) ? row.cause.slice(start.length) : row.cause
 }
 
-/** `new`, `known, first seen in 20260131T142503`, `known, issue 123`. */
-export function statusText(row: FindingRow): string {
-  const { status, campaign, since } = row
-  return `${status}${issueText(row)}${since === campaign ? '' : `, first seen in ${since}`}`
+/** The stored status `known` would read as if a known issue excused the finding. */
+export function statusWord(status: FindingStatus): string {
+  return status === 'known' ? 'seen again' : status
 }
 
-function issueText({ issue, unexplained = [] }: FindingRow): string {
+/** `new`, `seen again, first seen in 20260131T142503`, `seen again, known issue 123`. */
+export function statusText(row: FindingRow): string {
+  const { status, campaign, since } = row
+  return `${statusWord(status)}${issueText(row)}${since === campaign ? '' : `, first seen in ${since}`}`
+}
+
+export function issueText({ issue, unexplained = [] }: FindingRow): string {
   if (issue === undefined) return ''
-  const name = /^\d+(, \d+)*$/.test(issue) ? `issue ${issue}` : issue
-  return `, ${name}${unexplained.length === 0 ? '' : `, which does not explain it in ${unexplained.map(shownTrait).join(', ')}`}`
+  return `, known issue ${issue}${unexplained.length === 0 ? '' : `, which does not explain it in ${unexplained.map(shownTrait).join(', ')}`}`
 }
 
 /** `31 of 600 runs, first in seed 7: register (20), append (11); bug commit-old-term (31)`. */

@@ -6,7 +6,7 @@ import { effectsText } from '../../nemesis/node-faults.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'
 import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
-import type { LoadedRun } from '../store/run.ts'
+import { type LoadedRun, revisionText } from '../store/run.ts'
 import { countsOf, longestUnavailability, probeSuccessOf, recoveries } from '../store/statistics.ts'
 import { hintLines, violationLines } from './audit.ts'
 import { experimentsHeading, reproducerLines } from './experiments.ts'
@@ -139,6 +139,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
     ],
     ...(environment.network === undefined ? [] : [['network', environment.network] satisfies [string, string]]),
   ]
+  if (environment.revision) facts.push(['revision', revisionText(environment.revision)])
   if (hasNotBegun(outcome)) return facts
   facts.push([
     'ops',

@@ -44,12 +44,14 @@ export interface Environment {
   readonly platform: string
   /** The version of the system under test, as its program prints it. Absent for this project's own nodes. */
   readonly systemVersion?: string
+  /** The revision of the tested store. Absent if it is unknown. */
+  readonly revision?: Revision
   /** How the nodes were connected. Absent if the system has only one way. */
   readonly network?: string
   /** The protocol that the system promises. With it, an interrupted run is judged without loading the definition. */
   readonly protocol?: Protocol
   /** Git state of the clone that faultline runs from, or that its package was made in. Absent if it is unknown. */
-  readonly git?: { readonly commit: string; readonly dirty: boolean }
+  readonly git?: Revision
   /** The command line as typed. */
   readonly command: string
   /** The command that runs the same plan again. */
@@ -60,6 +62,22 @@ export interface Environment {
   readonly hasFailedFast?: boolean
   /** A hash of all bytes that simulated programs sent, with their times. */
   readonly fingerprint?: string
+}
+
+/** The state of a git repository. */
+export interface Revision {
+  readonly commit: string
+  /** Whether it had uncommitted changes. */
+  readonly dirty: boolean
+}
+
+/** `1f0c2ab9d4 with changes`. */
+export function revisionText(revision: Revision): string {
+  return `${shortCommit(revision)}${revision.dirty ? ' with changes' : ''}`
+}
+
+export function shortCommit({ commit }: Revision): string {
+  return commit.slice(0, 10)
 }
 
 /** The version with its commit. */

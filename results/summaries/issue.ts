@@ -24,7 +24,7 @@ import { coreLanes } from '../report/text.ts'
 import { brokeAt, failureOf } from '../store/messages.ts'
 import { actorOf, type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
-import { installText, type LoadedRun, files as runFiles } from '../store/run.ts'
+import { installText, type LoadedRun, revisionText, files as runFiles } from '../store/run.ts'
 import { escapeMarkdown, inlineCode } from './markdown.ts'
 
 /** Log lines from this long before the failure until this long after it are quoted, at most so many of each node. */
@@ -204,6 +204,7 @@ function settingsOf({ plan, environment }: LoadedRun, specs: Readonly<Record<str
         ]),
     [
       `- ${escapeMarkdown(`${system.name}${version}${bug}`)}, ${plural(system.nodes, 'node')} ${system.names ? 'of a cluster that was already running' : 'on one machine'}`,
+      ...(environment.revision ? [`- revision ${escapeMarkdown(revisionText(environment.revision))}`] : []),
       ...(others.length === 0 ? [] : [`- ${others.map(shown).join(', ')}`]),
       `- ${plural(clients, 'client')} on Node.js ${environment.node}, ${environment.platform}; workload ${workload.name}`,
     ].join('\n'),

@@ -4,6 +4,7 @@ import { lstatSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, sep } from 'node:path'
 import type { CampaignRun } from '../findings/finding.ts'
 import { translatedCampaignRun, translatedFindingRow } from '../findings/older-releases.ts'
+import { revisionsText } from '../findings/revisions.ts'
 import {
   confirmationText,
   detailsOf,
@@ -23,7 +24,7 @@ import type { Coverage } from '../situations/coverage.ts'
 import type { SituationRow } from '../situations/rows.ts'
 import { missingText, tableHeads, tableRows } from '../situations/table.ts'
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
-import { files } from '../store/run.ts'
+import { files, type Revision, revisionText } from '../store/run.ts'
 import { defaultRoot, writeAtomically } from '../store/store.ts'
 import { type BlindSpotRow, blindSpotLines, blindSpotMarkdown } from './blind-spots.ts'
 import { type HintRow, hintsHeading, hintText } from './hints.ts'
@@ -46,6 +47,8 @@ export interface CampaignOrigin {
   /** The version of faultline, with its commit. */
   readonly version?: string
   readonly command?: string
+  /** The revision of the tested store at the start. It is also `dirty` if the store changed during the campaign. */
+  readonly revision?: Revision
 }
 
 export interface CampaignSummary extends CampaignOrigin {
@@ -113,9 +116,11 @@ export function timeText(time = ''): string {
 }
 
 /** `2026-01-31 14:25 to 2026-01-31 22:25 (UTC), by faultline 0.1.0, commit …: npx faultline nightly`. */
-export function originText({ startedAt, endedAt, version = 'an older version', command = '' }: CampaignOrigin): string {
+export function originText(origin: CampaignOrigin): string {
+  const { startedAt, endedAt, version = 'an older version', command = '', revision } = origin
   if (startedAt === undefined) return ''
-  return `${timeText(startedAt)} to ${timeText(endedAt)} (UTC), by faultline ${version}: ${command}`
+  const store = revision ? `, with the store at ${revisionText(revision)}` : ''
+  return `${timeText(startedAt)} to ${timeText(endedAt)} (UTC)${store}, by faultline ${version}: ${command}`
 }
 
 export function notSimulatedText(why: string): string {
@@ -258,6 +263,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
         '',
         `**${escapeMarkdown(titleOf(row))}.** ${escapeMarkdown(detailsOf(row).replaceAll('\n', ' '))}`,
         ...(row.symptoms === undefined ? [] : ['', `Symptoms: ${escapeMarkdown(symptomsText(row))}.`]),
+        ...(row.firstRevision ? ['', escapeMarkdown(asSentence(revisionsText(row)))] : []),
       ]),
     ...nextCommands(findings, root, artifacts),
     ...(tested.length === 0 ? [] : ['', ...table(tableHeads, tested)]),

@@ -12,7 +12,7 @@ import { reportText } from '../report/text.ts'
 import { upgradeOf } from '../report/versions.ts'
 import type { Upgrade } from '../store/origin.ts'
 import { type Durations, lookOf, type OutcomeName, outcomes, type Traffic } from '../store/outcome.ts'
-import { files, installText, type LoadedRun } from '../store/run.ts'
+import { files, installText, type LoadedRun, type Revision } from '../store/run.ts'
 import {
   type Counts,
   countsOf,
@@ -122,7 +122,13 @@ export interface RunSummary {
   readonly invariant?: BrokenInvariant
   readonly mode: string
   /** `version`: as the program of a third-party system prints it, with the versions of its client packages. */
-  readonly system: { readonly name: string; readonly nodes: number; readonly bug?: string; readonly version?: string }
+  readonly system: {
+    readonly name: string
+    readonly nodes: number
+    readonly bug?: string
+    readonly version?: string
+    readonly revision?: Revision
+  }
   readonly workload: string
   readonly clients: number
   readonly seed: string
@@ -171,7 +177,7 @@ export function summaryOf(
   const { title, example, output } = headlineOf(run.outcome)
   const problems = listedProblems(run.outcome)
   const { bug } = plan.system
-  const { git, systemVersion: version } = environment
+  const { git, revision, systemVersion: version } = environment
   return {
     'faultline-summary': summaryVersion,
     name,
@@ -199,6 +205,7 @@ export function summaryOf(
       nodes: plan.system.nodes,
       ...(bug === undefined ? {} : { bug }),
       ...(version === undefined ? {} : { version }),
+      ...(revision && { revision }),
     },
     workload: plan.workload.name,
     clients: plan.clients,

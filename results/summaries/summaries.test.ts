@@ -179,7 +179,7 @@ describe('the summaries of a campaign', () => {
         '',
         '| status | finding | seen in | reproducer |',
         '| --- | --- | --- | --- |',
-        '| known, first seen in eve | ✕ **Stale read** (etcd/illegal/stale-read) | 1 of 3 runs, first in append none 1: append none (1) | [0 faults, 3 operations](r/2/report.html) |',
+        '| seen again, first seen in eve | ✕ **Stale read** (etcd/illegal/stale-read) | 1 of 3 runs, first in append none 1: append none (1) | [0 faults, 3 operations](r/2/report.html) |',
         '| gone, first seen in eve | **No recovery** (etcd/stuck) | 0 of 3 runs | [0 faults, 3 operations](r/2/report.html) |',
         '',
         '**Stale read.** stale',

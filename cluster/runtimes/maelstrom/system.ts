@@ -70,6 +70,7 @@ export function maelstromSystem(definition: MaelstromDefinition): SystemKind {
   }
   return {
     summary,
+    source: 'project',
     runtimes: { real: maelstromRuntime(definition, specs), sim: simulatedRuntime(definition) },
     nodes: { default: nodes, min: 1, max: maxNodes },
     options: specs,

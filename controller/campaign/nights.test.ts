@@ -1,0 +1,96 @@
+/** What one campaign hands on to the next: revisions that passed, and the known issues of a file. */
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { readIssues } from '../../results/findings/issues-file.ts'
+import { changesCommand, revisionsText } from '../../results/findings/revisions.ts'
+import { statusText } from '../../results/findings/rows.ts'
+import { readFindings, record } from '../../results/findings/store.ts'
+import { freshRoot } from '../../results/store/list/runs.fixture.ts'
+import { CampaignResults } from './results.ts'
+
+let root = ''
+let nights = 0
+beforeEach(() => {
+  root = freshRoot()
+  nights = 0
+})
+afterEach(() => rmSync(root, { recursive: true }))
+
+const stale = 'store/illegal/stale-read'
+
+function issuesOf(text: string) {
+  writeFileSync(join(root, 'issues.yaml'), text)
+  return readIssues(join(root, 'issues.yaml'))
+}
+
+/** `commits` has the commit at the start, and perhaps another one at the end. */
+function night({ commits = ['aa'], fails = '', issues = '', workload = 'register', system = 'store' }) {
+  const dir = join(root, `night-${++nights}`)
+  mkdirSync(dir)
+  let asked = 0
+  const revision = () => ({ commit: commits[asked++ % commits.length]!, dirty: false })
+  const known = () => readFindings(root)
+  const results = new CampaignResults({ dir, root, system, known, revision, modes: ['sim'], issues: issuesOf(issues) })
+  const run = { mode: 'sim', group: workload, workload, cause: '', seconds: 1 } as const
+  results.add({ ...run, id: '1', outcome: 'valid' })
+  if (fails) results.add({ ...run, id: '2', outcome: 'illegal', signature: fails })
+  const summary = results.write({ isCutShort: false })
+  record(root, { type: 'failed', campaign: results.soFar() })
+  results.recordPass(summary)
+  return { exitCode: summary.exitCode, row: summary.findings!.at(0)! }
+}
+
+test('a finding keeps the last revision that passed with its system and workload', () => {
+  night({ commits: ['aa'] })
+  appendFileSync(join(root, 'passed.jsonl'), '{"camp')
+  night({ commits: ['bb'] })
+  night({ commits: ['cc'], workload: 'bank' })
+  night({ commits: ['cc'], system: 'other' })
+  night({ commits: ['cc'], fails: 'store/illegal/double-apply' })
+  for (const commit of ['dd', 'ee']) {
+    const { row } = night({ commits: [commit], fails: stale })
+    expect(revisionsText(row)).toBe('first failed at dd; last passed at bb (night-2, 1 run)')
+    expect([row.revision?.commit, changesCommand(row)]).toEqual([commit, 'git log --oneline bb..dd'])
+  }
+})
+
+test.each([
+  [['aa'], 'first failed at aa, which had passed before (night-1, 1 run)'],
+  [['aa', 'bb'], 'first failed at aa with changes; last passed at aa (night-1, 1 run)'],
+])('a failure at %j after a pass at aa blames no commit', (commits, text) => {
+  night({})
+  const { row } = night({ commits, fails: stale })
+  expect([revisionsText(row), changesCommand(row)]).toEqual([text, undefined])
+})
+
+test('a line excuses only its finding, without any earlier campaign, and until it is removed', () => {
+  const issues = `${stale}: 012 # old leaders\r\n`
+  const { exitCode, row } = night({ fails: stale, issues })
+  expect([exitCode, statusText(row)]).toEqual([0, 'new, known issue 012'])
+  expect(night({ fails: stale, issues, workload: 'bank' }).exitCode).toBe(0)
+  expect(night({ fails: 'store/illegal/double-apply', issues }).exitCode).toBe(1)
+  expect(night({ fails: stale }).exitCode).toBe(1)
+})
+
+test('a line that was forgotten after the fix hides no regression', () => {
+  const issues = `${stale}: 12`
+  night({ fails: stale, issues })
+  record(root, { type: 'fixed', signature: stale, by: { campaign: 'verify', runs: 0 } })
+  const { exitCode, row } = night({ fails: stale, issues })
+  expect([exitCode, row.status, row.lastPassed]).toEqual([1, 'back', undefined])
+  expect(night({ fails: stale, issues }).exitCode).toBe(1)
+  expect(night({ fails: stale, issues: `${stale}: 13` }).exitCode).toBe(0)
+})
+
+test.each([
+  [`${stale}: #12`, 'begins a comment'],
+  [`${stale}: none`, 'remove its line'],
+  [`${stale}: [1]`, 'is not a number'],
+  [`- ${stale}`, 'a list'],
+  [`${stale}: 1\n${stale}: 2`, 'unique at line 2'],
+  ['stale-read: 1', 'not the name of a finding'],
+  ['store/illegal/*: 1', 'not the name of a finding'],
+])('the file %j is refused', (text, reason) => {
+  expect(() => issuesOf(text)).toThrow(reason)
+})
