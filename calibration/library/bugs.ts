@@ -6,7 +6,7 @@ interface Bug {
   readonly source: string
 }
 
-export type BugName = keyof typeof bugs
+export type BugName = keyof typeof allBugs
 
 export const bugs = {
   'old-snapshot-installed': {
@@ -110,3 +110,49 @@ export const bugs = {
     source: 'etcd-io/etcd#8499',
   },
 } as const satisfies Record<string, Bug>
+
+/** A second set, which the benchmark runs with `--further`. */
+export const furtherBugs = {
+  'empty-log-has-term-zero': {
+    mistake: 'a voter whose log is fully compacted takes 0 as its last term',
+    source: 'eBay/NuRaft#668',
+  },
+  'vote-of-old-term-counts': {
+    mistake: 'a candidate counts a vote from its previous election',
+    source: 'andreev-io/little-raft#44',
+  },
+  'restore-keeps-deleted-keys': {
+    mistake: 'a received snapshot is merged into the old state',
+    source: 'jgroups-extras/jgroups-raft#301',
+  },
+  'chunk-without-start': {
+    mistake: 'a restarted follower accepts a snapshot from its middle',
+    source: 'apache/ratis#1145, logcabin/logcabin#174 (combined)',
+  },
+  'append-after-torn-tail': {
+    mistake: 'recovery leaves a torn record in the file, and the next replay stops there',
+    source: 'pmcfadin/cqlite#1390, amelielabs/amelie#17 (logs of stores, not of Raft libraries)',
+  },
+  'received-snapshot-unsynced': {
+    mistake: 'the log is compacted although the received snapshot is not synced',
+    source: 'nats-io/nats-server#8425',
+  },
+  'read-joins-pending-index': {
+    mistake: 'a read on a follower shares the pending request for a read index',
+    source: 'tikv/tikv#7995',
+  },
+  'lease-ignored-by-voter': {
+    mistake: 'a follower votes while its leader holds a lease',
+    source: 'sofastack/sofa-jraft#25',
+  },
+  'window-leaks-at-snapshot': {
+    mistake: 'requests in flight when a snapshot begins never free their slots',
+    source: 'etcd-io/raft#54',
+  },
+  'unwritten-entries-acknowledged': {
+    mistake: 'a follower keeps entries in memory after a failed write, and acknowledges their repetition',
+    source: 'cloud-software-foundation/c5#263, camunda/camunda#30354 (combined)',
+  },
+} as const satisfies Record<string, Bug>
+
+export const allBugs = { ...bugs, ...furtherBugs }

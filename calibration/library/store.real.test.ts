@@ -4,13 +4,13 @@ import { execaNode } from 'execa'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/simulate/simulate.ts'
-import { bugs } from './bugs.ts'
+import { allBugs } from './bugs.ts'
 
 const flags = '--nodes 3 --time 5 --clients 3 --faults kill:leader --fault-length 1 --set snapshotEvery=10'
 
 test('the store implements every bug of the table', () => {
   const sources = globSync(join(import.meta.dirname, 'store/*.ts')).map((file) => readFileSync(file, 'utf8'))
-  expect(Object.keys(bugs).filter((bug) => !sources.some((text) => text.includes(`hasBug('${bug}')`)))).toEqual([])
+  expect(Object.keys(allBugs).filter((bug) => !sources.some((text) => text.includes(`hasBug('${bug}')`)))).toEqual([])
 })
 
 test('the correct store survives the loss of its leader', { tags: ['slow'] }, async () => {

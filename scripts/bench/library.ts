@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { Command, Option } from 'commander'
 import { execaNode } from 'execa'
-import { bugs } from '../../calibration/library/bugs.ts'
+import { allBugs, bugs, furtherBugs } from '../../calibration/library/bugs.ts'
 import { compileCache } from '../../cluster/processes/children.ts'
 import { firstSeed, seedAfter } from '../../controller/plan/seed.ts'
 import { wholeNumber } from './contenders.ts'
@@ -14,6 +14,7 @@ interface Options {
   readonly system: string
   readonly firstSeeds: string
   readonly limit?: number
+  readonly further: boolean
   readonly real: boolean
   readonly jobs: number
   readonly correct?: number
@@ -27,10 +28,11 @@ const correctModes = [[], ['reads=lease'], ['relay=true'], ['reads=lease', 'rela
 
 const program = new Command('npm run bench:library --')
   .description('Runs a blind campaign for each bug and first seed, until the store fails or the time is up.')
-  .argument('[bugs...]', 'values of the option `bug` (default: all in calibration/library/bugs.ts)')
+  .argument('[bugs...]', 'values of the option `bug` (default: the first set in calibration/library/bugs.ts)')
   .option('--system <file>', 'a definition with the option `bug`', ownSystem)
   .option('--first-seeds <seeds>', 'comma-separated first seeds', firstSeed)
   .option('--limit <s>', 'CPU seconds of each campaign (default: 60; with --real, 300 s of wall time)', wholeNumber)
+  .option('--further', 'take the second set of bugs', false)
   .option('--real', 'run real processes', false)
   .option('--jobs <n>', 'runs at once', wholeNumber, 1)
   .addOption(
@@ -46,12 +48,12 @@ const seeds = options.firstSeeds.split(',')
 const isOwnSystem = relative(ownSystem, options.system) === ''
 const unit = options.real ? 's' : 'CPU s'
 
-const unknown = program.args.find((name) => isOwnSystem && !Object.hasOwn(bugs, name))
+const unknown = program.args.find((name) => isOwnSystem && !Object.hasOwn(allBugs, name))
 if (unknown !== undefined) program.error(`${unknown} is not a bug in calibration/library/bugs.ts`)
 if (options.correct !== undefined && program.args.length > 0) program.error('--correct cannot be combined with bugs')
 
 if (options.correct !== undefined) for (const seed of seeds) await runCorrect(seed, options.correct)
-else await findBugs(program.args.length > 0 ? program.args : Object.keys(bugs))
+else await findBugs(program.args.length > 0 ? program.args : Object.keys(options.further ? furtherBugs : bugs))
 
 async function findBugs(names: readonly string[]): Promise<void> {
   const limitS = options.limit ?? (options.real ? 300 : 60)

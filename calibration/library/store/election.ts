@@ -2,7 +2,7 @@
 import { call } from './http.ts'
 import type { VoteReply, VoteRequest } from './messages.ts'
 import { electionMs, hasBug, majority, me, now, peers } from './settings.ts'
-import { lastIndex, lastTerm, saveVote, term, vote } from './storage.ts'
+import { lastIndex, lastTerm, log, saveVote, term, vote } from './storage.ts'
 
 export interface Leadership {
   begin(): void
@@ -17,6 +17,7 @@ let heardAtMs = now()
 let timer: NodeJS.Timeout | undefined
 /** Increases whenever the pending requests for votes become obsolete. */
 let ballot = 0
+let latestElection: { readonly ballot: number; countVote(voter: string): void } | undefined
 
 export function startElections(listener: Leadership): void {
   leadership = listener
@@ -63,11 +64,13 @@ export function onVote(request: VoteRequest): VoteReply {
 
 /** Leases rely on this: a node does not vote soon after it has heard from a leader, or after its start. */
 function hasLiveLeader(): boolean {
+  if (hasBug('lease-ignored-by-voter')) return role === 'leader'
   return (role === 'leader' || now() - heardAtMs < electionMs) && !hasBug('no-pre-vote')
 }
 
 function isUpToDate({ lastLogTerm, lastLogIndex }: VoteRequest): boolean {
-  return lastLogTerm > lastTerm() || (lastLogTerm === lastTerm() && lastLogIndex >= lastIndex())
+  const ownTerm = hasBug('empty-log-has-term-zero') && log.length === 0 ? 0 : lastTerm()
+  return lastLogTerm > ownTerm || (lastLogTerm === ownTerm && lastLogIndex >= lastIndex())
 }
 
 function resetTimer(): void {
@@ -84,18 +87,26 @@ function campaign(route: '/pre-vote' | '/vote'): void {
     role = 'candidate'
   }
   const ownBallot = ++ballot
-  let votes = 0
-  const countVote = (): void => {
-    if (++votes !== majority) return
+  const voters = new Set<string>()
+  const countVote = (voter: string): void => {
+    if (voters.has(voter) || voters.add(voter).size !== majority) return
     if (route === '/vote') lead()
     else campaign('/vote')
   }
-  countVote()
+  if (route === '/vote') latestElection = { ballot, countVote }
+  countVote(me)
   for (const peer of peers.keys()) {
     void call(peer, route, request).then((reply) => {
       if (reply === undefined) return
       if (!reply.voteGranted && reply.term > term) follow(reply.term)
-      if (reply.voteGranted && ballot === ownBallot) countVote()
+      if (reply.voteGranted && ballot === ownBallot) countVote(peer)
+      else if (
+        hasBug('vote-of-old-term-counts') &&
+        reply.voteGranted &&
+        route === '/vote' &&
+        latestElection?.ballot === ballot
+      )
+        latestElection.countVote(peer)
     })
   }
 }

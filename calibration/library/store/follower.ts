@@ -30,8 +30,13 @@ export function onAppend(request: AppendRequest): AppendReply {
   const firstNew = entries.find((entry) => entry.index > base.index && termAt(entry.index) !== entry.term)
   if (firstNew !== undefined) {
     const added = entries.slice(entries.indexOf(firstNew))
-    writeEntries(added)
     log.splice(offsetOf(firstNew.index), Infinity, ...added)
+    try {
+      writeEntries(added)
+    } catch (error) {
+      if (!hasBug('unwritten-entries-acknowledged')) throw error
+      return { term, success: false, conflictIndex: firstNew.index }
+    }
   }
   commitUpTo(Math.min(leaderCommit, prevLogIndex + entries.length))
   return { term, success: true }
@@ -41,6 +46,7 @@ export function onSnapshot(request: SnapshotRequest): SnapshotReply {
   if (!acceptLeader(request)) return { term, success: false }
   const name = `${request.term}/${request.lastIncludedIndex}`
   if (request.offset === 0) incoming = { name, items: [], nextOffset: 0 }
+  if (hasBug('chunk-without-start')) incoming ??= { name, items: [], nextOffset: request.offset }
   if (incoming?.name !== name || incoming.nextOffset !== request.offset) return { term, success: false }
   incoming.items.push(...request.data)
   incoming.nextOffset++

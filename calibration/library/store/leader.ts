@@ -38,6 +38,8 @@ interface Progress {
   replied: Moment
   isInSnapshot: boolean
   lostChunks: number
+  /** The number of snapshots that were begun. */
+  transfers: number
 }
 
 const maxInFlight = 8
@@ -67,6 +69,7 @@ export const leadership: Leadership = {
       replied: never,
       isInSnapshot: false,
       lostChunks: 0,
+      transfers: 0,
     }))
     propose({})
   },
@@ -167,10 +170,11 @@ async function replicate(follower: Progress): Promise<void> {
   if (follower.inFlight >= maxInFlight) return
   const request = nextAppend(follower)
   const [sent, sentRound] = [moment(), round]
+  const { transfers } = follower
   follower.inFlight++
   follower.askedAtMs = sent.ms
   const reply = await call(follower.peer, '/append', request)
-  follower.inFlight--
+  if (transfers === follower.transfers || !hasBug('window-leaks-at-snapshot')) follower.inFlight--
   if (reply === undefined) return
   if (reply.term > term) return follow(reply.term)
   const counts = request.term === term || (hasBug('reply-of-old-term-counts') && reply.success)
@@ -210,6 +214,7 @@ async function sendSnapshot(follower: Progress): Promise<void> {
   const head = { term, leaderId: me, lastIncludedIndex: index, lastIncludedTerm: snapshot.term }
   const size = Math.ceil(items.length / chunksPerSnapshot)
   follower.isInSnapshot = true
+  follower.transfers++
   for (let offset = 0; offset < chunksPerSnapshot; ) {
     const data = items.slice(offset * size, (offset + 1) * size)
     const done = offset === chunksPerSnapshot - 1

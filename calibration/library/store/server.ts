@@ -33,13 +33,21 @@ serve({
 
 /** Followers serve reads too, with an index from the leader. */
 async function read({ key }: Read, respond: Respond): Promise<void> {
-  const index =
-    role === 'leader' || leader === null
-      ? await readIndex()
-      : (await call(leader, '/read-index', {}, readIndexTimeoutMs))?.readIndex
+  const index = role === 'leader' || leader === null ? await readIndex() : (await askForIndex(leader))?.readIndex
   if (index === undefined) return respond(409, { leader: leader === me ? null : leader })
   if (applied < index && !hasBug('read-before-apply')) await whenApplied(index)
   respond(200, { value: data.get(key) ?? null })
+}
+
+let pendingIndex: Promise<{ readonly readIndex?: number } | undefined> | undefined
+
+function askForIndex(peer: string): NonNullable<typeof pendingIndex> {
+  const ask = () => call(peer, '/read-index', {}, readIndexTimeoutMs)
+  if (!hasBug('read-joins-pending-index')) return ask()
+  pendingIndex ??= ask().finally(() => {
+    pendingIndex = undefined
+  })
+  return pendingIndex
 }
 
 function write(command: Write, respond: Respond): void {

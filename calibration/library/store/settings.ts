@@ -1,5 +1,5 @@
 /** The arguments of a node, each as `name=value`, and its timeouts. */
-import { type BugName, bugs } from '../bugs.ts'
+import { allBugs, type BugName } from '../bugs.ts'
 
 export const me = argument('id')
 export const directory = argument('dir')
@@ -17,7 +17,7 @@ export const peers = new Map(
 export const majority = Math.floor((peers.size + 1) / 2) + 1
 
 const bug = argument('bug')
-if (bug !== 'none' && !Object.hasOwn(bugs, bug)) throw new Error(`${bug} is not a bug in bugs.ts`)
+if (bug !== 'none' && !Object.hasOwn(allBugs, bug)) throw new Error(`${bug} is not a bug in bugs.ts`)
 
 export const hasBug = (name: BugName): boolean => bug === name
 export const usesLease = argument('reads') === 'lease' || bug.startsWith('lease-')

@@ -29,7 +29,7 @@ export function whenApplied(index: number): Promise<void> {
 }
 
 export function restore({ index, items }: Pick<Snapshot, 'index' | 'items'>): void {
-  data.clear()
+  if (!hasBug('restore-keeps-deleted-keys')) data.clear()
   sessions.clear()
   for (const [table, key, value] of items) {
     if (table === 'data') data.set(key, value)

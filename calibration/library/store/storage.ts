@@ -33,7 +33,11 @@ export function recover(): void {
   if (hasBug('restart-refuses-short-log') && lastIndex() < snapshot.index)
     throw new Error(`the log ends at ${lastIndex()}, before the snapshot at ${snapshot.index}`)
   if (snapshot.index > base.index) compactLog(snapshot)
-  else rewriteLog()
+  else if (hasBug('append-after-torn-tail') && fs.existsSync(pathOf('log'))) {
+    logFile = fs.openSync(pathOf('log'), 'a')
+    fs.fsyncSync(logFile)
+    syncDirectory()
+  } else rewriteLog()
 }
 
 export function saveVote(newTerm: number, newVote: string | null): void {
@@ -84,7 +88,13 @@ function replayLog(): void {
   if (hasBug('torn-tail-fatal') && torn) JSON.parse(torn)
   base = JSON.parse(rows[0] ?? '')
   for (const row of rows.slice(1)) {
-    const entry: Entry = JSON.parse(row)
+    let entry: Entry
+    try {
+      entry = JSON.parse(row)
+    } catch (error) {
+      if (hasBug('append-after-torn-tail')) break
+      throw error
+    }
     if (hasBug('replay-keeps-old-suffix')) log[offsetOf(entry.index)] = entry
     else log.splice(offsetOf(entry.index), Infinity, entry)
   }
@@ -112,7 +122,7 @@ function replaceFile(name: string, text: string): void {
 function writeFile(name: string, text: string): void {
   const file = fs.openSync(pathOf(name), 'w')
   fs.writeSync(file, text)
-  fs.fsyncSync(file)
+  if (!(hasBug('received-snapshot-unsynced') && name === 'snapshot.new')) fs.fsyncSync(file)
   fs.closeSync(file)
 }
 
