@@ -8,7 +8,9 @@ import type { LogError, Outcome } from '../../results/store/outcome.ts'
 
 /** A level or the name of an exception, but no part of a name such as `on-error`, and no field such as `error=`. */
 const errorMark = /(?<![\w/-])(\w*(error|exception)|fatal|panic(ked)?|critical|severe|assertion)(?![\w/=-]|\.\w|":)/i
-const lowLevel = /^.{0,60}?\b(trace|debug|info|warn(ing)?)\b/i
+const lowLevel = /^.{0,60}?\b(trace|debug|info|notice|warn(ing)?)\b/i
+/** The short levels of glog, etcd 3.4, zerolog and NATS. */
+const shortLowLevel = /^[IW]\d{4} |^[^a-z]{0,40}[ [](TRC|DBG|INF|WRN|[DINW])[ \]]/
 /** These errors only report the fault itself. */
 const ofFaults =
   /\bE(CONN\w+|PIPE|TIMEDOUT|\w+UNREACH|IO|NOSPC|OF)\b|connection (refused|reset|closed)|closed network|broken pipe|hang up|fetch failed|\btimed? ?out|deadline|unreachable|unavailable|AbortError|was aborted|no space left|input\/output/i
@@ -53,7 +55,8 @@ export function* simulatedLines(logs: Readonly<Record<string, string>> = {}): Ge
 function errorIn(line: string): string | undefined {
   const text = line.includes('\u001b') ? stripVTControlCharacters(line) : line
   const at = text.slice(0, maxLength).search(errorMark)
-  if (at < 0 || lowLevel.test(text.slice(0, at)) || noMessage.test(text) || ofFaults.test(text)) return undefined
+  if (at < 0 || lowLevel.test(text.slice(0, at)) || shortLowLevel.test(text.slice(0, at))) return undefined
+  if (noMessage.test(text) || ofFaults.test(text)) return undefined
   return readable(text.trim(), maxLength)
 }
 
