@@ -156,3 +156,10 @@ test('a simulation of one run plays all named faults', { tags: ['slow'] }, async
   const { coverage, exitCode } = results.summary({ isCutShort: false })
   expect([exitCode, coverage?.rows.filter(({ isRequired, times }) => isRequired && times > 0).length]).toEqual([0, 3])
 })
+
+test('a scenario does not count if the message that it waits for was never sent', () => {
+  const [plan] = plansOfCommand(['simulate', '--seed', 'v2-plain-1', '--scenario', 'after-snapshot'])
+  const counted = (idle?: string) => resultOf({ plan } as PlannedRun, idle).tally?.scenarios['after-snapshot']
+  expect(counted()).toMatchObject({ effects: 4 })
+  expect(counted('hold')).toMatchObject({ effects: 0, why: 'the message that it waits for was not sent' })
+})

@@ -1,6 +1,7 @@
 /** Counts the workloads, faults and scenarios that really ran. One run and a whole campaign have the same counts. */
 import { parseFaultId, scenarioOf } from '../../nemesis/fault-id.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
+import type { PlannedScenario } from '../../nemesis/scenario.ts'
 import type { Outcome } from '../store/outcome.ts'
 
 export interface Tally {
@@ -97,16 +98,25 @@ function faultCount(evidence: FaultEvidence, { outcome, plan }: CountedRun): Nam
   return [name, oneTry(effect !== undefined, refuted ?? unconfirmed ?? skipped)]
 }
 
-/** A scenario took effect if it got to its last fault, and one of its faults took effect. */
+/** A scenario took effect if it got to its last fault, one of its faults took effect, and an awaited message came. */
 function scenarioCounts({ evidence, plan }: CountedRun): Named[] {
   const plays = Map.groupBy(evidence, ({ planned }) => parseFaultId(planned.id).play)
   const list = plan.scenarios?.list ?? []
   return [...plays].flatMap(([play, faults]): Named[] => {
     const scenario = scenarioOf(list, play)
     if (scenario === undefined) return []
-    const isComplete = faults.length === scenario.steps.filter(({ step }) => step === 'begin').length
-    const hasEffect = faults.some(({ effect }) => effect !== undefined)
-    const why = isComplete ? 'its faults had no effect' : 'a failover did not happen in time, or the main phase ended'
-    return [[scenario.name, oneTry(isComplete && hasEffect, why)]]
+    const why = whyIneffective(scenario, faults)
+    return [[scenario.name, oneTry(why === undefined, why)]]
   })
+}
+
+/** `faults` are those of one play, in the order of their steps. */
+function whyIneffective({ steps }: PlannedScenario, faults: readonly FaultEvidence[]): string | undefined {
+  const labels = steps.flatMap((step) => (step.step === 'begin' ? step.as : []))
+  if (faults.length !== labels.length) return 'a failover did not happen in time, or the main phase ended'
+  const effective = labels.filter((_, at) => faults[at]?.effect !== undefined)
+  if (effective.length === 0) return 'its faults had no effect'
+  const awaited = steps.flatMap((step) => (step.step === 'held' ? step.fault : []))
+  const isMissing = awaited.length > 0 && !awaited.some((label) => effective.includes(label))
+  return isMissing ? 'the message that it waits for was not sent' : undefined
 }
