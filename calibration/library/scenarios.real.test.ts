@@ -9,6 +9,8 @@ const flags = '--seed v2-plain-1 --clients 3 --with rate=10 --set snapshotEvery=
 test.for([
   ['late-ack', 'read-counts-old-heartbeat', '--nodes 3 --time 4', 'illegal'],
   ['rewind', 'lease-on-wall-clock', '--nodes 3 --time 6 --set reads=lease', 'illegal'],
+  ['usurper', 'lease-ignored-by-voter', '--nodes 3 --time 8 --set reads=lease', 'illegal'],
+  ['late-vote', 'vote-of-old-term-counts', '--nodes 3 --time 4', 'invariant'],
   ['second-term', 'reply-of-old-term-counts', '--nodes 5 --time 6', 'invariant'],
   ['between-votes', 'vote-and-term-apart', '--nodes 5 --time 14', 'invariant'],
 ])('%s finds %s, and the correct store passes', { tags: ['slow'] }, async ([scenario, bug, more, failure]) => {

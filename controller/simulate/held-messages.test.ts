@@ -5,6 +5,7 @@ import { planProblem } from '../../nemesis/plan-schema.ts'
 import { lateScenarios } from '../../nemesis/scenarios/late-scenarios.ts'
 import { drawScenarios, minNodesOf, scenarioNamed } from '../../nemesis/scenarios/scenarios.ts'
 import { strikeScenarios } from '../../nemesis/scenarios/strike-scenarios.ts'
+import { voteScenarios } from '../../nemesis/scenarios/vote-scenarios.ts'
 import { stepsOf } from '../../results/report/steps.ts'
 import { withoutKind } from '../plan/fewer-faults.ts'
 import type { PlanOptions } from '../plan/options.ts'
@@ -46,7 +47,7 @@ test.for([
   expect(evidence.filter(({ effect }) => effect).map(({ planned }) => planned.target.pick)).toContain(message)
 })
 
-test.each(Object.keys({ ...strikeScenarios, ...lateScenarios }))(
+test.each(Object.keys({ ...strikeScenarios, ...voteScenarios, ...lateScenarios }))(
   '%s is a valid plan, also without its holds',
   (name) => {
     const plan = planWith(name, {})

@@ -41,13 +41,18 @@ export const diskScenarios: Readonly<Record<string, Scenario>> = {
     minNodes: 1,
     keepsLinks: true,
     write(s) {
-      const node = s.choose(s.random.pick(['leader', 'leader', 'follower']), 1)
+      const node = s.choose(s.random.pick(['leader', 'follower']), 1)
+      // Further writes would soon bring a compaction, which repairs the files.
+      const isQuiet = s.random.chance(0.5)
+      if (isQuiet) s.silence()
       const fault = s.hit(s.random.pick(['disk:full', 'disk:error']), node)
       s.wait(0.05, 0.05)
-      s.write(node, 2)
+      const leader = s.choose('leader', 1)
+      s.write(leader, 2)
       s.wait(0.1, 0.5)
       s.end(fault)
-      s.writes(10, [], 1)
+      if (isQuiet) s.write(leader, 2)
+      s.writes(10, [], isQuiet ? 0.3 : 1)
       s.blink(s.hit('kill', node))
     },
   },

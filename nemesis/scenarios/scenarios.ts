@@ -15,6 +15,7 @@ import { lateScenarios } from './late-scenarios.ts'
 import { leaderScenarios } from './leader-scenarios.ts'
 import { allows, type DrawScenariosOptions, type Scenario, Script } from './script.ts'
 import { strikeScenarios } from './strike-scenarios.ts'
+import { voteScenarios } from './vote-scenarios.ts'
 
 /** A long run repeats its scenarios. */
 const mostScenarios = 100
@@ -230,6 +231,7 @@ export const allScenarios: Readonly<Record<string, Scenario>> = {
   ...diskScenarios,
   ...followerScenarios,
   ...strikeScenarios,
+  ...voteScenarios,
   ...lateScenarios,
   ...leaderScenarios,
 }

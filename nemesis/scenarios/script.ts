@@ -91,6 +91,11 @@ export class Script {
     return this.random.pick(['partition', 'partition', ...['kill', 'pause'].filter((name) => this.has(name + target))])
   }
 
+  /** A fault that ends a node's process. */
+  anyDeath(): string {
+    return this.has('power') && this.random.chance(0.3) ? 'power' : 'kill'
+  }
+
   choose(role: 'leader' | 'follower', count: number, outside: readonly Label[] = []): Label {
     const as = `${role}${this.steps.filter((step) => step.step === 'choose' && step.role === role).length + 1}`
     this.steps.push({ step: 'choose', as, role, count, outside, draw: this.random.uint32() })

@@ -22,7 +22,8 @@ export const strikeScenarios: Readonly<Record<string, Scenario>> = {
         s.election([node])
       }
       const hold = s.hold('onward', 'installed', node)
-      s.end(cut)
+      if (s.random.chance(0.3)) interruptTransfer(s, { node, cut })
+      else s.end(cut)
       strike(s, node, hold)
     },
   },
@@ -82,62 +83,12 @@ export const strikeScenarios: Readonly<Record<string, Scenario>> = {
       strike(s, node, hold)
     },
   },
-
-  /** A node restarts right after its vote. */
-  'after-vote': {
-    needs,
-    minNodes: 5,
-    keepsLinks: true,
-    write: (s) => askTwice(s, (voter) => s.hit(anyDeath(s), voter)),
-  },
-
-  /** A node dies at one of the disk steps with which it replaces its vote, when its candidate tries the next term. */
-  'between-votes': {
-    needs: [...needs, 'disk-step:kill'],
-    minNodes: 5,
-    keepsLinks: true,
-    write: (s) =>
-      askTwice(s, (voter, candidate) => {
-        const death = s.dieAtStep(voter, s.random.between(2, 8))
-        s.pass('vote', candidate, voter)
-        return death
-      }),
-  },
-}
-
-/** Only one node hears a candidate, and votes for it. After the fault of `kill`, the others ask it in the same term. */
-function askTwice(s: Script, kill: (voter: Label, candidate: Label) => string): void {
-  s.silence()
-  s.wait(0.2, 0.2)
-  const voter = s.choose('leader', 1)
-  const first = s.choose('follower', 1, [voter])
-  const rivals = s.choose('follower', s.nodes, [voter, first])
-  s.hold('each', 'candidacy', voter)
-  const waiting = s.hold('each', 'candidacy', rivals)
-  s.hold('each', 'vote', first, rivals)
-  // The voter's refusal would tell the rivals of the term.
-  s.hold('each', 'pre-vote', rivals, voter)
-  const vote = s.hold('each', 'voted', voter, first)
-  // A node that has just started may refuse to vote.
-  const early = s.hold('each', 'candidacy', first)
-  s.blink(s.hit('kill', voter))
-  s.wait(0.7, 0.7)
-  s.end(early)
-  s.held(vote)
-  const death = kill(voter, first)
-  s.wait(0.1, 0.1)
-  s.hit('partition', first)
-  s.end(death)
-  s.wait(0.7, 0.9)
-  s.end(waiting)
-  s.resume()
-  s.election([voter, first])
 }
 
 /** Restarts the node, keeps it alone until its requests for votes reveal its state, makes it lead, or several of these. */
 function strike(s: Script, node: Label, hold: string): void {
   s.held(hold)
-  if (s.random.chance(0.9)) s.blink(s.hit(anyDeath(s), node))
+  if (s.random.chance(0.9)) s.blink(s.hit(s.anyDeath(), node))
   if (s.random.chance(0.75)) s.wait(1.3, 1.5)
   s.end(hold)
   s.wait(0.3, 1.5)
@@ -145,8 +96,13 @@ function strike(s: Script, node: Label, hold: string): void {
   if (s.random.chance(0.5)) s.crown(node)
 }
 
-function anyDeath(s: Script): string {
-  return s.has('power') && s.random.chance(0.3) ? 'power' : 'kill'
+/** Ends the cut, and restarts the node before the last chunk of its snapshot arrives. */
+function interruptTransfer(s: Script, { node, cut }: Isolated): void {
+  const chunk = s.hold('onward', 'snapshot', s.choose('leader', 1, [node]), node)
+  s.end(cut)
+  s.held(chunk)
+  s.blink(s.hit('kill', node))
+  s.end(chunk)
 }
 
 interface Isolated {
