@@ -12,6 +12,7 @@ import { isExplained } from '../../results/findings/known-issues.ts'
 import { type FindingRow, findingsText, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'
+import { SiteWriter } from '../../results/site/write.ts'
 import { missingText, type Tested, tableLines } from '../../results/situations/table.ts'
 import { reasonOf, StoreError } from '../../results/store/disk.ts'
 import { removeRun } from '../../results/store/list/prune.ts'
@@ -62,6 +63,7 @@ export class Campaign {
   readonly #problems = new Set<string>()
   readonly #responses: ResponseTests
   readonly #hintExamples: HintExamples
+  readonly #site: SiteWriter
   #crash: unknown
   #writtenMs = 0
   #failed = 0
@@ -73,6 +75,7 @@ export class Campaign {
     this.results.canary = options.canary
     this.#hintExamples = new HintExamples(this.results.hints, options.root)
     this.#responses = new ResponseTests(options.signal)
+    this.#site = new SiteWriter(options)
     this.#queue = new WorkQueue(
       {
         results: this.results,
@@ -84,7 +87,8 @@ export class Campaign {
       options,
     )
     // Also checks early that the summaries can be written. A continued campaign already has them, and needs what they say.
-    if (!existsSync(join(options.dir, summaryFiles.json))) this.results.write({ isCutShort: true })
+    if (!existsSync(join(options.dir, summaryFiles.json)))
+      this.#site.write(this.results.write({ isCutShort: true }), findings.all, 'unfinished')
   }
 
   /** Does a part of the campaign. An error ends this part only; `end` reports it. */
@@ -167,7 +171,10 @@ export class Campaign {
           broken = run.outcome === 'harness' ? broken + 1 : 0
           isOver ||= broken >= mostBrokenRuns && !Number.isFinite(planned.count)
           isOver ||= !keepGoing && isFailure(run.outcome) && !isExplained(run, this.results.findings())
-          if (text !== undefined && isFailure(run.outcome)) await this.#queue.save()
+          if (text !== undefined && isFailure(run.outcome)) {
+            await this.#queue.save()
+            this.#write() // A campaign that is killed now still shows the reproducer.
+          }
           // With a time limit, the examples cannot wait until the end.
           if (run.hints && Number.isFinite(budget.leftMs)) await this.#hintExamples.store(this.#options.signal)
         },
@@ -262,7 +269,7 @@ export class Campaign {
     }
   }
 
-  /** Writes the summaries. An error is only reported, so that a full disk does not hide the results. */
+  /** Writes the summaries and the site. An error is only reported, so that a full disk does not hide the results. */
   #write({ isOver = false } = {}): CampaignSummary {
     this.#writtenMs = performance.now()
     const codes = [
@@ -273,6 +280,7 @@ export class Campaign {
     const isCutShort = !isOver || this.#options.signal.aborted
     try {
       const summary = this.results.write({ isCutShort, codes })
+      this.#site.write(summary, this.results.findings(), !isOver ? 'unfinished' : isCutShort ? 'interrupted' : 'ended')
       if (isOver) this.results.recordPass(summary)
       return summary
     } catch (error) {

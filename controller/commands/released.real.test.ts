@@ -397,6 +397,17 @@ describe.each([
       expect(text).toMatch(/\n\nevent: over\ndata: {}\n\n$/)
     })
 
+    test('no dead link among the pages of campaigns and findings', async () => {
+      const paths = new Set(['/', '/campaigns/'])
+      for (const path of paths) {
+        const response = await get(path)
+        expect([path, response.status]).toEqual([path, 200])
+        for (const [, href = ''] of (await response.text()).matchAll(/<a href="([^"]+(?:\/|\.html)|\/findings[^"]+)"/g))
+          paths.add(new URL(href, response.url).pathname)
+      }
+      expect([...paths].join()).toMatch(/\/findings\/.*\/site\/finding-/)
+    })
+
     test.each([
       ['/', 'text/html', valid],
       ['/campaigns/', 'text/html', campaign],

@@ -44,7 +44,7 @@ export function resolveRunOrFinding(root: string, given: string): Resolved {
 }
 
 /** The run with the failure of this finding as its headline. A run can have several failures. */
-export function headedBy(finding: Finding, run: LoadedRun): LoadedRun {
+export function headedBy(finding: Pick<Finding, 'signature' | 'isByCause'>, run: LoadedRun): LoadedRun {
   const { outcome, plan } = run
   const focused = outcome && focusedOn(plan.system.name, outcome, (failure) => isOwn(failure, finding))
   if (focused === undefined || focused === outcome) return run

@@ -33,6 +33,15 @@ export function readFindings(root: string): readonly Finding[] {
   })
 }
 
+/** For lists and pages of runs and campaigns, which open even if the file of the findings is damaged. */
+export function readFindingsIfWhole(root: string): readonly Finding[] {
+  try {
+    return readFindings(root)
+  } catch {
+    return []
+  }
+}
+
 /**
  * Applies events to the stored findings, and returns the result. The file is read under the lock, so the events of other
  * processes are kept. Throws a `StoreError` if it cannot be written.

@@ -4,7 +4,7 @@ import { storeFindings } from '../findings/findings.fixture.ts'
 import { findingsOf } from '../findings/findings.ts'
 import { freshRoot, makeDirectory } from '../store/list/runs.fixture.ts'
 import { campaignSummary } from '../summaries/of-campaign.ts'
-import { campaignPage, campaignsPage } from './campaigns.ts'
+import { campaignsPage, servedCampaignPage } from './campaigns.ts'
 import { findingsPanel } from './findings.ts'
 
 const whole = campaignSummary({ name: 'whole', exitCode: 0, planned: 1, onlyCounted: 1, runs: [] })
@@ -23,8 +23,17 @@ test.each([
   makeDirectory(campaigns, 'damaged', { 'summary.json': JSON.stringify(summary) })
   const runs = [{ id: '1', group: 'a', outcome: 'stuck', cause: '', seconds: 1, signature: 'x/stuck' } as const]
   storeFindings(campaigns, findingsOf({ name: 'damaged', modes: ['real'], system: 'x', runs, finished: 1 }, []))
-  expect(findingsPanel(campaigns, campaigns)).toBeDefined()
+  const served = { root: campaigns, campaigns }
+  expect(findingsPanel(served)).toBeDefined()
   expect(campaignsPage(campaigns)).toContain('2 campaigns')
-  expect(campaignPage(campaigns, 'whole', campaigns)).toContain('✓ passed')
-  expect(campaignPage(campaigns, 'damaged', campaigns)).toContain('no readable summary')
+  expect(servedCampaignPage(served, 'whole')).toContain('✓ passed')
+  expect(servedCampaignPage(served, 'damaged')).toContain('no readable summary')
+})
+
+test('the newest campaign comes first, regardless of its name', () => {
+  const campaigns = freshRoot()
+  onTestFinished(() => rmSync(campaigns, { recursive: true }))
+  for (const [day, name] of ['b', 'c', 'a'].entries())
+    makeDirectory(campaigns, name, { 'summary.json': JSON.stringify({ ...whole, startedAt: `2026-01-1${day}` }) })
+  expect(campaignsPage(campaigns)).toMatch(/>a<.*>c<.*>b</s)
 })

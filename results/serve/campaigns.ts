@@ -1,17 +1,20 @@
 /** The pages of the campaigns: their list, and one page for each. */
 
-import { existsSync, lstatSync, readdirSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
-import { confirmationText, exampleText, seenText, statusText, symptomsText, titleOf } from '../findings/rows.ts'
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { statusWord } from '../findings/rows.ts'
+import { readFindingsIfWhole } from '../findings/store.ts'
 import { count, plural } from '../report/figures.ts'
 import { type Html, html, type Part } from '../report/html.ts'
-import { missingText, type Tested, tableHeads, tableRows } from '../situations/table.ts'
+import { campaignPage } from '../site/campaign-page.ts'
+import { findingFile } from '../site/files.ts'
+import { badge, linked, tableOf } from '../site/frame.ts'
+import { shownFindings } from '../site/shown.ts'
 import { isLocked } from '../store/disk.ts'
-import { blindSpotLines } from '../summaries/blind-spots.ts'
-import { hintText } from '../summaries/hints.ts'
-import { type CampaignSummary, notSimulatedText, originText, readCampaign, timeText } from '../summaries/of-campaign.ts'
+import { type CampaignSummary, readCampaign, timeText } from '../summaries/of-campaign.ts'
 import { summaryFiles } from '../summaries/of-run.ts'
-import { badge, framed, runLink, tableOf } from './frame.ts'
+import { servedFindingPage } from './findings.ts'
+import { framed, type Served, servedLinks } from './frame.ts'
 
 interface Campaign {
   /** Name of the campaign's directory. */
@@ -21,9 +24,7 @@ interface Campaign {
   readonly summary: CampaignSummary | undefined
 }
 
-const runsAtMost = 100
-
-/** By default, campaigns are named after their start time, so the newest comes first. */
+/** The newest comes first. The oldest summaries have no time, but a campaign's default name is its time. */
 export function campaignsPage(campaigns: string): string {
   const entries = existsSync(campaigns) ? readdirSync(campaigns, { withFileTypes: true }) : []
   const names = entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : []))
@@ -31,6 +32,7 @@ export function campaignsPage(campaigns: string): string {
     .sort()
     .reverse()
     .map((name) => campaignIn(campaigns, name))
+    .sort((a, b) => (b.summary?.startedAt ?? '').localeCompare(a.summary?.startedAt ?? ''))
   const title = plural(all.length, 'campaign')
   const body = html`<section class="panel"><h1>${title}</h1>
 ${
@@ -42,13 +44,44 @@ ${
       )
 }
 </section>`
-  return framed(title, body, all[0]?.isRunning)
+  return framed(
+    title,
+    body,
+    all.some(({ isRunning }) => isRunning),
+  )
 }
 
-export function campaignPage(campaigns: string, name: string, root: string): string {
-  const campaign = campaignIn(campaigns, name)
-  const body = rendered(campaign, (each) => panels(each, campaigns, root))
-  return framed(`campaign ${name}`, body, campaign.isRunning)
+/** The pages of a campaign's site are made anew, so they also exist for older releases, and link to all stored runs. */
+export function servedCampaignPage(served: Served, name: string): string {
+  const { root, campaigns } = served
+  return rendered(campaignIn(campaigns, name), (campaign) => {
+    const { summary, isRunning } = campaign
+    if (summary === undefined)
+      return framed(
+        name,
+        html`<section class="panel"><h1>Campaign ${name}: ${resultOf(campaign)}</h1></section>`,
+        isRunning,
+      )
+    const findings = shownFindings(summary, readFindingsIfWhole(root))
+    const links = { ...servedLinks(served), finding: findingFile }
+    const { title, body } = campaignPage({ summary, findings, state: isRunning ? 'running' : 'ended' }, { root, links })
+    const files = Object.values(summaryFiles).map((file) =>
+      linked(`/campaigns/${encodeURIComponent(name)}/${file}`, file),
+    )
+    return framed(title, html`${body}<p class="chips spaced">${files}</p>`, isRunning)
+  })
+}
+
+/** A finding as this campaign saw it. Returns `undefined` if its site has no such file. */
+export function campaignFindingPage(
+  served: Served,
+  { name, file }: { name: string; file: string },
+): string | undefined {
+  return rendered(campaignIn(served.campaigns, name), ({ summary }) => {
+    const findings = summary ? shownFindings(summary, readFindingsIfWhole(served.root)) : []
+    const finding = findings.find(({ row }) => findingFile(row.signature) === file)
+    return finding && servedFindingPage(served, finding, linked('..', `campaign ${name}`))
+  })
 }
 
 /** A summary with damaged fields is shown like one that cannot be read. */
@@ -75,7 +108,7 @@ function cellsOf(campaign: Campaign): Part[] {
   const link = html`<a href="/campaigns/${encodeURIComponent(name)}/">${name}</a>`
   if (summary === undefined) return [link, resultOf(campaign)]
   const { planned, finished, seconds, outcomes, findings = [], startedAt } = summary
-  const statuses = [...Map.groupBy(findings, ({ status }) => status)]
+  const statuses = [...Map.groupBy(findings, ({ status }) => statusWord(status))]
   return [
     link,
     resultOf(campaign),
@@ -93,66 +126,4 @@ function resultOf({ isRunning, summary }: Campaign): Html {
   if (isRunning) return badge('running')
   if (summary === undefined) return html`no readable summary`
   return summary.passed ? html`<b class="good">✓ passed</b>` : html`<b class="bad">✕ failed</b>`
-}
-
-/** What a campaign found, and its runs that prove little. The valid ones are in the list of runs. */
-function panels(campaign: Campaign, campaigns: string, root: string): Html {
-  const { name, summary } = campaign
-  const { canary, mistake, notSimulated, findings = [], runs = [], planned = 0, finished = 0 } = summary ?? {}
-  /** Links to a run if it is one of those that are served. */
-  const linkTo = (dir: string | undefined, text: string): Part => {
-    const path = resolve(campaigns, name, dir ?? '')
-    return dirname(path) === resolve(root) && lstatSync(path, { throwIfNoEntry: false })?.isDirectory()
-      ? runLink(basename(path), '', text)
-      : text
-  }
-  const others = runs.filter(({ outcome, signature }) => outcome !== 'valid' && signature === undefined)
-  return html`<section class="panel">
-<h1>Campaign ${cellsOf(campaign)[0]}: ${resultOf(campaign)}</h1>
-<p>${plural(finished, 'run')} of ${count(planned)} finished. ${canary && `${canary.isCaught ? '✓' : '✕'} Canary: ${canary.text}`}</p>
-${mistake && html`<pre>${mistake}</pre>`}
-${notSimulated && html`<p>${notSimulatedText(notSimulated)}</p>`}
-${blindSpotLines(summary?.blindSpots).map((line) => html`<p>${line}</p>`)}
-${summary?.hints?.map((row) => html`<p>Hint ${hintText(row)} (${linkTo(row.dir, row.id)})</p>`)}
-${summary && html`<p class="hint">${originText(summary)}</p><p class="chips">${Object.values(summaryFiles).map((file) => html`<a href="/campaigns/${encodeURIComponent(name)}/${file}">${file}</a>`)}</p>`}
-${
-  findings.length === 0
-    ? html`<p>No findings.</p>`
-    : tableOf(
-        ['status', 'outcome', 'finding', 'seen in', 'reproducer'],
-        findings.map((row) => [
-          statusText(row),
-          row.hits > 0 ? badge(row.outcome) : undefined,
-          row.signature,
-          seenText(row),
-          html`<b>${titleOf(row)}</b><br>${row.symptoms && html`symptoms: ${symptomsText(row)}<br>`}${linkTo(row.dir, exampleText(row) || 'report')} <code>${row.repeat}</code>${row.confirmation && html`<br>${confirmationText(row.confirmation)}`}`,
-        ]),
-      )
-}
-</section>
-${testedPanel(summary ?? {})}
-${
-  others.length === 0
-    ? undefined
-    : html`<section class="panel"><h2>${plural(others.length, 'run')} without a result</h2>${tableOf(
-        ['run', 'outcome', 'reason'],
-        others
-          .slice(0, runsAtMost)
-          .map((run) => [
-            linkTo(run.dir, run.id),
-            badge(run.outcome),
-            html`<span title="${run.cause}">${titleOf(run)}</span><br><code>${run.repeat}</code>`,
-          ]),
-      )}</section>`
-}`
-}
-
-function testedPanel(tested: Tested): Html | undefined {
-  const withCode = (text: string): Html =>
-    html`${text.split('`').map((part, at) => (at % 2 === 1 ? html`<code>${part}</code>` : part))}`
-  const rows = tableRows(tested).map((row) => row.map(withCode))
-  if (rows.length === 0) return undefined
-  const missing = missingText(tested)
-  const warning = missing === undefined ? undefined : html`<p>✕ ${missing}</p>`
-  return html`<section class="panel"><h2>Coverage</h2>${warning}${tableOf(tableHeads, rows)}</section>`
 }

@@ -1,84 +1,90 @@
-/** What the web interface opens on: the findings of all campaigns that someone has to look at. */
+/** The findings of all campaigns as they stand now: the list that the web interface opens on, and the page of each. */
 import { join } from 'node:path'
-import type { Finding, Sighting } from '../findings/finding.ts'
-import { byImportance } from '../findings/findings.ts'
-import {
-  confirmationText,
-  exampleText,
-  type FindingRow,
-  rowOf,
-  seenText,
-  statusText,
-  symptomsText,
-  titleOf,
-} from '../findings/rows.ts'
-import { readFindings } from '../findings/store.ts'
-import { count, plural } from '../report/figures.ts'
-import { type Html, html } from '../report/html.ts'
-import { files } from '../store/run.ts'
-import { issueCommand, readCampaign, timeText } from '../summaries/of-campaign.ts'
-import { badge, runLink, tableOf } from './frame.ts'
-
-const nightsAtMost = 14
+import { findingTitle } from '../findings/advice.ts'
+import type { Finding } from '../findings/finding.ts'
+import { byImportance, findingCalled } from '../findings/findings.ts'
+import { rowOf } from '../findings/rows.ts'
+import { readFindings, readFindingsIfWhole } from '../findings/store.ts'
+import { plural } from '../report/figures.ts'
+import { type Html, html, type Part } from '../report/html.ts'
+import { findingCard } from '../site/finding-cards.ts'
+import { findingPage } from '../site/finding-page.ts'
+import { standalone } from '../site/frame.ts'
+import type { ReportLink } from '../site/report-links.ts'
+import { hasDirectory, lastSeen, newFirst, readExcerpt, runsOf, type ShownFinding } from '../site/shown.ts'
+import { readRow } from '../store/list/run-list.ts'
+import { type CampaignSummary, readCampaign } from '../summaries/of-campaign.ts'
+import { navigation, type Served, servedLinks } from './frame.ts'
 
 /** Findings that are gone, or that a known issue explains, are folded. `undefined` if no campaign found anything. */
-export function findingsPanel(root: string, campaigns: string): Html | undefined {
-  const findings = readFindings(root).map((finding) => ({ finding, row: rowOf(finding, root) }))
+export function findingsPanel(served: Served): Html | undefined {
+  const { root } = served
+  const summaryOf = summariesIn(served)
+  const timeOf = (finding: ShownFinding): string => lastSeen(finding)?.startedAt ?? ''
+  const findings = readFindings(root)
+    .toSorted(byImportance)
+    .map((finding) => shownNow(finding, root, summaryOf))
+    .sort((a, b) => timeOf(b).localeCompare(timeOf(a)) || newFirst(a.row, b.row))
   if (findings.length === 0) return undefined
-  const isOpen = ({ issue, unexplained = [], status }: FindingRow): boolean =>
+  const isUnsolved = ({ row: { issue, unexplained = [], status } }: ShownFinding): boolean =>
     status !== 'gone' && (issue === undefined || unexplained.length > 0)
-  const dateOf = datesOf(campaigns)
-  const lastSeen = ({ finding }: (typeof findings)[number]): string => dateOf(seen(finding).at(-1))
-  const sorted = findings.toSorted(
-    (a, b) => lastSeen(b).localeCompare(lastSeen(a)) || byImportance(a.finding, b.finding),
-  )
-  const [open, others] = [sorted.filter(({ row }) => isOpen(row)), sorted.filter(({ row }) => !isOpen(row))]
-  const table = (some: typeof findings): Html =>
-    tableOf(
-      ['finding', 'last campaigns', 'seen', 'reproducer'],
-      some.map(({ finding, row }) => cellsOf(finding, row, root, dateOf)),
-    )
-  return html`<section class="panel"><h1>${open.length === 0 ? 'No open findings' : plural(open.length, 'open finding')}</h1>
-${open.length === 0 ? undefined : table(open)}
-${others.length === 0 ? undefined : html`<details><summary>${plural(others.length, 'finding')} gone, or explained by a known issue</summary>${table(others)}</details>`}
-</section>`
+  const [open, others] = [findings.filter(isUnsolved), findings.filter((finding) => !isUnsolved(finding))]
+  const place = { root, links: servedLinks(served) }
+  return html`<h1 class="spaced">${open.length === 0 ? 'No open findings' : plural(open.length, 'open finding')}</h1>
+${open.map((finding) => findingCard(finding, place))}
+${others.length === 0 ? undefined : html`<details><summary>${plural(others.length, 'finding')} gone, or explained by a known issue</summary>${others.map((finding) => findingCard(finding, place, { isBrief: true }))}</details>`}`
 }
 
-function cellsOf(finding: Finding, row: FindingRow, root: string, dateOf: ReturnType<typeof datesOf>) {
-  const { signature, sightings, example } = finding
-  const [first, last] = [seen(finding)[0], seen(finding).at(-1)]
-  const nights = sightings.slice(-nightsAtMost).map((night) => {
-    const text = `${night.campaign}: ${night.hits > 0 ? seenText({ ...row, ...night }) : night.status}`
-    const [look, sign] = night.hits > 0 ? ['bad', '✕'] : night.status === 'gone' ? ['good', '✓'] : ['none', '·']
-    const href = night.isFromCommand
-      ? `/runs/${encodeURIComponent(example.run ?? '')}/${files.page}`
-      : `/campaigns/${encodeURIComponent(night.campaign)}/`
-    return html`<a class="${look}" href="${href}" title="${text}" aria-label="${text}">${sign}</a>`
-  })
-  const { run } = example
+/** Takes the same names as the commands do. Returns `undefined` if there is no such finding. */
+export function currentFindingPage(served: Served, name: string): string | undefined {
+  const finding = findingCalled(readFindings(served.root), name)
+  if (finding === undefined) return undefined
+  const summaryOf = summariesIn(served)
+  const shown = shownNow(finding, served.root, summaryOf)
+  const summary = summaryOf(lastSeen(shown)?.campaign ?? '')
+  return servedFindingPage(served, { ...shown, runs: summary ? runsOf(finding.signature, summary) : [] })
+}
+
+export function servedFindingPage(served: Served, finding: ShownFinding, back?: Part): string {
+  const { root } = served
+  const page = findingPage(finding, readExcerpt(finding, root), { root, links: servedLinks(served) })
+  const runs = html`<a href="/?q=${encodeURIComponent(finding.row.signature)}">stored runs of this finding</a>`
+  return standalone(page, [navigation, back, runs])
+}
+
+/** The links at the top of a served report. */
+export function reportLinks(served: Served, run: string): ReportLink[] {
+  const { root } = served
+  const all = readFindingsIfWhole(root)
+  const { findings: names = [] } = readRow(root, run, all)
   return [
-    html`<b>${signature}</b>${row.status === 'gone' ? undefined : html`<br>${badge(row.outcome)}`}`,
-    html`<span class="nights">${nights}</span><br>${statusText({ ...row, since: row.campaign })}`,
-    html`<time>first ${dateOf(first)}<br>last ${dateOf(last)}${last && html`<br>in ${count(last.hits)} of ${plural(last.runs, 'run')}`}</time>`,
-    html`<b>${titleOf(row)}</b><br>${last?.symptoms && html`symptoms: ${symptomsText(last)}<br>`}${run && html`${runLink(run, files.page, 'report')}, `}${exampleText(row)}<br>${row.confirmation && html`${confirmationText(row.confirmation)}<br>`}<code>${issueCommand(signature, root)}</code>`,
+    { href: '/', text: 'findings and runs' },
+    ...all
+      .filter(({ signature, example }) => example.run === run || names.includes(signature))
+      .map((finding) => ({
+        href: servedLinks(served).finding(finding.signature),
+        text: `Finding: ${findingTitle(rowOf(finding, root))}`,
+      })),
   ]
 }
 
-function seen({ sightings }: Finding): Sighting[] {
-  return sightings.filter(({ hits }) => hits > 0)
+type SummaryOf = (campaign: string) => CampaignSummary | undefined
+
+/** Older releases stored the time of a sighting only in the summary of its campaign. */
+function shownNow(finding: Finding, root: string, summaryOf: SummaryOf): ShownFinding {
+  const dated = [finding.sightings[0], lastSeen(finding)]
+  const sightings = finding.sightings.map((each) => {
+    const startedAt = each.startedAt ?? (dated.includes(each) ? summaryOf(each.campaign)?.startedAt : undefined)
+    return startedAt === undefined ? each : { ...each, startedAt }
+  })
+  return { row: rowOf(finding, root), isByCause: finding.isByCause === true, sightings, runs: [] }
 }
 
-/**
- * Returns a function for the day and time of a campaign, or its name if it was run by an older version or has been
- * removed. Each summary is read once, as that of a night is large.
- */
-function datesOf(campaigns: string): (sighting: Sighting | undefined) => string {
-  const dates = new Map<string, string>()
-  return (sighting) => {
-    if (sighting === undefined) return ''
-    const { campaign } = sighting
-    const date = dates.get(campaign) ?? (timeText(readCampaign(join(campaigns, campaign))?.startedAt) || campaign)
-    dates.set(campaign, date)
-    return date
+/** Reads each summary once, because that of a nightly campaign is large. */
+function summariesIn({ campaigns }: Served): SummaryOf {
+  const read = new Map<string, CampaignSummary | undefined>()
+  return (name) => {
+    if (!read.has(name) && hasDirectory(campaigns, name)) read.set(name, readCampaign(join(campaigns, name)))
+    return read.get(name)
   }
 }

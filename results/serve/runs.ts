@@ -2,9 +2,10 @@
 import { join } from 'node:path'
 import { count, plural } from '../report/figures.ts'
 import { type Html, html, type Part } from '../report/html.ts'
+import { badge, type Status, tableOf } from '../site/frame.ts'
 import { isLocked } from '../store/disk.ts'
 import { columns, listed, type RunFilter, type RunRow, type SortName, sorts } from '../store/list/run-list.ts'
-import { badge, framed, runLink, type Status, tableOf } from './frame.ts'
+import { framed, runLink } from './frame.ts'
 
 const pageSize = 100
 
@@ -37,7 +38,7 @@ export function listPage(root: string, all: readonly RunRow[], query: URLSearchP
   const body = html`${first}<section class="panel">
 <h1>${plural(total, 'run')}</h1>
 <p class="chips">${outcomeLinks(all, query)}</p>
-<form class="search" action="/"><input type="search" name="q" value="${query.get('q') ?? ''}" placeholder="outcome, workload, fault, system, bug, seed …" aria-label="search">
+<form class="search" action="/"><input type="search" name="q" value="${query.get('q') ?? ''}" placeholder="finding, outcome, workload, fault, system, bug, seed …" aria-label="search">
 ${kept.map(([name, value]) => html`<input type="hidden" name="${name}" value="${value}">`)}<button>Search</button></form>
 ${total === 0 ? html`<p>No run matches. <code>npx faultline run</code> starts one.</p>` : table(root, rows, query)}
 ${last <= 1 ? undefined : html`<p class="chips">${pageLink(page - 1, 'previous')} page ${page} of ${last} ${pageLink(page + 1, 'next')}</p>`}
@@ -82,7 +83,7 @@ function table(root: string, rows: readonly RunRow[], query: URLSearchParams): H
       ? undefined
       : html`<input type="checkbox" name="run" value="${row.name}" aria-label="compare ${row.name}">`,
   ])
-  return html`<form action="/compare">${tableOf([...heads, '', html`<button>Compare two</button>`], lines)}</form>`
+  return html`<form action="/compare"><p class="compare"><button>Compare two</button></p>${tableOf([...heads, '', ''], lines)}</form>`
 }
 
 function statusOf(root: string, { name, state, outcome }: RunRow): Status {

@@ -4,28 +4,27 @@
  * links, and these files cannot run scripts in the origin of the web interface.
  */
 import { spawn } from 'node:child_process'
-import { createReadStream, existsSync, readdirSync } from 'node:fs'
+import { createReadStream, existsSync, readdirSync, readFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { type AddressInfo, isIP } from 'node:net'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { pipeline, type Readable } from 'node:stream'
-import { style } from '../report/style.ts'
+import { siteFiles } from '../site/files.ts'
+import { standalonePolicy } from '../site/frame.ts'
+import { withLinks } from '../site/report-links.ts'
+import { icon, siteStyle } from '../site/style.ts'
 import { listed, readRow, readRows, runsJson } from '../store/list/run-list.ts'
 import { DamagedRunError, readRun } from '../store/load.ts'
 import { files } from '../store/run.ts'
 import { summaryFiles, summaryOf } from '../summaries/of-run.ts'
-import { campaignPage, campaignsPage } from './campaigns.ts'
+import { campaignFindingPage, campaignsPage, servedCampaignPage } from './campaigns.ts'
 import { type Compared, comparePage } from './compare.ts'
-import { findingsPanel } from './findings.ts'
-import { icon, moreStyle, problemPage } from './frame.ts'
+import { currentFindingPage, findingsPanel, reportLinks } from './findings.ts'
+import { problemPage, type Served } from './frame.ts'
 import { sendLive } from './live.ts'
 import { filterOf, listPage } from './runs.ts'
 
-export interface ServeOptions {
-  /** Directory of all runs. */
-  readonly root: string
-  /** Directory of all campaigns. */
-  readonly campaigns: string
+export interface ServeOptions extends Served {
   readonly host: string
   /** The port to listen on; 0 takes a free one. */
   readonly port: number
@@ -94,7 +93,7 @@ function answer({ headers, method = '', url = '' }: IncomingMessage, response: S
       return send(
         response,
         'text/html',
-        listPage(root, readRows(root), query, url === '/' ? findingsPanel(root, campaigns) : undefined),
+        listPage(root, readRows(root), query, url === '/' ? findingsPanel(options) : undefined),
       )
     case '/compare':
       return sendComparison(response, root, query.getAll('run'))
@@ -105,10 +104,12 @@ function answer({ headers, method = '', url = '' }: IncomingMessage, response: S
     case '/campaigns/':
       return send(response, 'text/html', campaignsPage(campaigns))
     case '/assets/style.css':
-      return send(response, 'text/css', style + moreStyle)
+      return send(response, 'text/css', siteStyle)
     case '/assets/icon.svg':
       return send(response, 'image/svg+xml', icon)
   }
+  const [, finding] = /^\/findings\/(.+)/.exec(path) ?? []
+  if (finding !== undefined) return sendFinding(response, currentFindingPage(options, decodeURIComponent(finding)))
   const [, kind, encoded = '', rest] = /^\/(runs|campaigns)\/([^/]+)(?:\/(.*))?$/.exec(path) ?? []
   const [name, file] = [decodeURIComponent(encoded), decodeURIComponent(rest ?? '')]
   const parent = kind === 'runs' ? root : campaigns
@@ -117,12 +118,16 @@ function answer({ headers, method = '', url = '' }: IncomingMessage, response: S
   if (kind === 'runs' && file === 'live') return sendLive(join(root, name), response, onProblem)
   if (rest === undefined) return redirect(response, `/${kind}/${encoded}/`)
   const dir = join(parent, name)
+  if (file === files.page && shown.includes(file)) return sendReport(response, dir, options)
   if (shown.includes(file)) return sendFile(response, dir, file, onProblem)
   if (file === 'archive.tar.gz') return sendArchive(response, parent, name, onProblem)
+  if (kind === 'campaigns' && ['', siteFiles.index].includes(file))
+    return send(response, 'text/html', servedCampaignPage(options, name))
+  if (kind === 'campaigns' && file.startsWith(`${siteFiles.folder}/`))
+    return sendFinding(response, campaignFindingPage(options, { name, file }))
   if (file !== '') return sendProblem(response, 404, 'There is no such file, or it is only in the archive.')
-  if (kind === 'campaigns') return send(response, 'text/html', campaignPage(campaigns, name, root))
   options.judgeInterrupted?.(dir)
-  if (shownFiles(root, name).includes(files.page)) return sendFile(response, dir, files.page, onProblem)
+  if (shownFiles(root, name).includes(files.page)) return sendReport(response, dir, options)
   return send(response, 'text/html', listPage(root, [readRow(root, name)], query))
 }
 
@@ -199,13 +204,28 @@ function redirect(response: ServerResponse, to: string): void {
   response.writeHead(308, { location: to }).end()
 }
 
+/** The picture of a failure has inline styles, which the policy of the other pages forbids. */
+function sendFinding(response: ServerResponse, page: string | undefined): void {
+  if (page === undefined) return sendProblem(response, 404, 'There is no such finding.')
+  response.setHeader(
+    'content-security-policy',
+    `${standalonePolicy}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`,
+  )
+  send(response, 'text/html', page)
+}
+
+function sendReport(response: ServerResponse, dir: string, served: Served): void {
+  const report = withLinks(readFileSync(join(dir, files.page), 'utf8'), reportLinks(served, basename(dir)))
+  response.setHeader('content-security-policy', reportPolicy)
+  send(response, 'text/html', report)
+}
+
 type OnProblem = ServeOptions['onProblem']
 
 function sendFile(response: ServerResponse, dir: string, file: string, onProblem: OnProblem): void {
-  const isReport = file === files.page
-  const type = isReport ? 'text/html' : /^\w+\.json$/.test(file) ? 'application/json' : 'text/plain'
+  const type = /^\w+\.json$/.test(file) ? 'application/json' : 'text/plain'
   response.setHeader('content-type', `${type}; charset=utf-8`)
-  response.setHeader('content-security-policy', isReport ? reportPolicy : filePolicy)
+  response.setHeader('content-security-policy', filePolicy)
   stream(createReadStream(join(dir, file)), response, onProblem)
 }
 

@@ -1,6 +1,6 @@
 /** Writes what people, programs and build servers read of a run. */
 
-import { readFileSync } from 'node:fs'
+import { lstatSync, readFileSync } from 'node:fs'
 import { join, parse } from 'node:path'
 import { type LostAppends, lostAppends } from 'porcupine-ts'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
@@ -10,6 +10,7 @@ import { reportHtml } from '../report/page.ts'
 import { type ListedProblem, listedProblems, problemLines } from '../report/problems.ts'
 import { reportText } from '../report/text.ts'
 import { upgradeOf } from '../report/versions.ts'
+import { withLinksKept } from '../site/report-links.ts'
 import type { Upgrade } from '../store/origin.ts'
 import { type Durations, lookOf, type OutcomeName, outcomes, type Traffic } from '../store/outcome.ts'
 import { files, installText, type LoadedRun, type Revision } from '../store/run.ts'
@@ -41,7 +42,9 @@ export function writeReport(dir: string, run = readRun(dir)): string {
   writeAtomically(dir, summaryFiles.junit, runJunit(summary))
   writeAtomically(dir, summaryFiles.markdown, runMarkdown(summary, text))
   writeAtomically(dir, files.text, text)
-  writeAtomically(dir, files.page, reportHtml(run))
+  const page = join(dir, files.page)
+  const replaced = lstatSync(page, { throwIfNoEntry: false })?.isFile() ? readFileSync(page, 'utf8') : ''
+  writeAtomically(dir, files.page, withLinksKept({ report: reportHtml(run), replaced }))
   return text
 }
 

@@ -6,6 +6,10 @@
 import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { faultsOf } from '../../../nemesis/plan.ts'
+import { failuresOf } from '../../findings/failures.ts'
+import type { Finding } from '../../findings/finding.ts'
+import { findingOf } from '../../findings/grouping.ts'
+import { readFindingsIfWhole } from '../../findings/store.ts'
 import { count, duration } from '../../report/figures.ts'
 import { headlineOf } from '../../report/headline.ts'
 import { reasonOf } from '../disk.ts'
@@ -71,7 +75,8 @@ export interface Listing {
 /** Reads the rows of all runs, also of those whose files were removed to save space. */
 export function readRows(root: string): RunRow[] {
   const names = existsSync(root) ? readdirSync(root) : []
-  const rows = names.flatMap((name) => findRow(root, name) ?? [])
+  const known = readFindingsIfWhole(root)
+  const rows = names.flatMap((name) => findRow(root, name, known) ?? [])
   const stored = new Set(rows.map(({ name }) => name))
   return [...rows, ...removedRows(root).filter(({ name }) => !stored.has(name))]
 }
@@ -150,9 +155,8 @@ function matcher({ outcomes = [], workload, system, bug, fault, mode, since, tex
 
 function searchText(row: RunRow): string {
   const { name, state, outcome, title, cause, class: kind, mode, system, bug, workload, faults, seed, startedAt } = row
-  return searchable(
-    [name, state, outcome, title, cause, kind, mode, system, bug, workload, ...faults, seed, startedAt].join('\n'),
-  )
+  const texts = [name, state, outcome, title, cause, kind, mode, system, bug, workload, ...faults, seed, startedAt]
+  return searchable([...texts, ...(row.findings ?? [])].join('\n'))
 }
 
 /** Normalizes a text for comparison: Unicode form NFKC, lower case. */
@@ -188,6 +192,8 @@ export interface RunRow {
   readonly cause: string
   /** Class of the anomaly, for example `stale read`. */
   readonly class?: string
+  /** The findings of a failed run. A failure that has no stored finding has the name that one would get. */
+  readonly findings?: readonly string[]
   readonly mode?: string
   readonly system?: string
   readonly nodes?: number
@@ -214,25 +220,25 @@ export interface RunRow {
 const runFiles = [files.plan, files.environment, files.outcome, files.page, files.history, files.evidence] as const
 
 /** Reads the row of a run; `undefined` if there is no run of this name. */
-export function findRow(root: string, name: string): RunRow | undefined {
+export function findRow(root: string, name: string, known: readonly Finding[] = []): RunRow | undefined {
   const isVisible = name !== '' && !name.startsWith('.') && !name.includes('/')
   const dir = join(root, name)
   if (!isVisible || lstatSync(dir, { throwIfNoEntry: false })?.isDirectory() !== true) return undefined
   if (name === latest && originalOfLatest(root) !== undefined) return undefined
   try {
     const isRun = runFiles.some((file) => lstatSync(join(dir, file), { throwIfNoEntry: false }) !== undefined)
-    return isRun ? readRow(root, name) : undefined
+    return isRun ? readRow(root, name, known) : undefined
   } catch (error) {
     return damagedRow(dir, error, false) // The directory may belong to another user.
   }
 }
 
 /** Reads the row of a run that exists. Any error makes it `damaged`, so that one run cannot hide all others. */
-export function readRow(root: string, name: string): RunRow {
+export function readRow(root: string, name: string, known: readonly Finding[] = []): RunRow {
   const dir = join(root, name)
   const hasReport = lstatSync(join(dir, files.page), { throwIfNoEntry: false })?.isFile() === true
   try {
-    return checked(rowOf(dir, hasReport))
+    return checked(rowOf(dir, hasReport, known))
   } catch (error) {
     return damagedRow(dir, error, hasReport)
   }
@@ -244,10 +250,12 @@ function damagedRow(dir: string, error: unknown, hasReport: boolean): RunRow {
   return { name, state: 'damaged', cause: problem.replace(`${dir}/`, '').replace(dir, name), faults: [], hasReport }
 }
 
-function rowOf(dir: string, hasReport: boolean): RunRow {
+function rowOf(dir: string, hasReport: boolean, known: readonly Finding[]): RunRow {
   const { plan, environment, outcome } = readSmallFiles(dir)
   const { system, workload, clients, seed, durationMs } = plan
   const { anomaly, counts, faults } = outcome ?? {}
+  const failures = outcome ? failuresOf(system.name, outcome) : []
+  const findings = new Set(failures.map((failure) => (findingOf(failure, known) ?? failure).signature))
   return {
     name: basename(dir),
     state: outcome === undefined ? 'open' : 'judged',
@@ -255,6 +263,7 @@ function rowOf(dir: string, hasReport: boolean): RunRow {
     cause: (outcome?.asStored ?? outcome)?.cause ?? 'no outcome yet',
     ...(outcome === undefined ? {} : { outcome: outcome.outcome }),
     ...(anomaly?.class === undefined ? {} : { class: anomaly.class }),
+    ...(findings.size > 0 && { findings: [...findings] }),
     mode: environment.mode,
     system: system.name,
     nodes: system.nodes,

@@ -1,0 +1,120 @@
+/** The page of a finding: what broke and why, what to run, since when and how often it occurs, and its runs. */
+import { findingTitle, type NextStep, nextSteps } from '../findings/advice.ts'
+import type { CampaignRun } from '../findings/finding.ts'
+import { changesCommand, revisionsText } from '../findings/revisions.ts'
+import { detailsOf, type FindingRow, isOpen, issueText, statusWord, symptomsText, titleOf } from '../findings/rows.ts'
+import { experimentsHeading } from '../report/experiments.ts'
+import { count, plural, shortened } from '../report/figures.ts'
+import { type Html, html } from '../report/html.ts'
+import { commandOn } from '../report/shell.ts'
+import { revisionText } from '../store/run.ts'
+import { timeText } from '../summaries/of-campaign.ts'
+import { frequencyText, reproducerText, sightingsAtMost, sinceText, statusBadge, toneOf } from './finding-cards.ts'
+import { badge, commandBox, definitions, type Links, linked, type Page, type Place, tableOf } from './frame.ts'
+import { type Excerpt, lastSeen, runName, type ShownFinding } from './shown.ts'
+
+const runsAtMost = 20
+
+export function findingPage(finding: ShownFinding, excerpt: Excerpt | undefined, { root, links }: Place): Page {
+  const { row } = finding
+  const title = findingTitle(row)
+  const body = html`<section class="panel verdict tone-${toneOf(row)}">
+<p>${statusBadge(row)} <span class="class">${row.signature}${issueText(row)}</span></p>
+<h1>${title}</h1>
+${story(row, excerpt)}
+${facts(finding, links)}
+${nextSteps(row, root).map(step)}
+</section>
+${excerpt && reproducerPanel(excerpt, links.report(runName(row)))}
+<div class="columns">${historyPanel(finding, links)}<section class="panel"><h2>Other commands</h2>${otherSteps(row, root).map(step)}</section></div>
+${runsPanel(finding, links)}`
+  return { title, body }
+}
+
+function story(row: FindingRow, excerpt: Excerpt | undefined): Html {
+  const [first = '', ...lines] = detailsOf(row).split('\n')
+  const { example, output, cause } = excerpt ?? { example: first, output: lines, cause: '' }
+  return html`<p class="lead">${example}</p>
+${output.length === 0 ? undefined : html`<pre class="output">${output.map((line) => html`${line}\n`)}</pre>`}
+${cause && html`<p class="lead"><b>Cause.</b> ${cause}</p>`}`
+}
+
+function facts(finding: ShownFinding, links: Links): Html {
+  const { row } = finding
+  const { common, retest, status } = row
+  const last = lastSeen(finding) ?? row
+  return definitions({
+    seen: html`in ${frequencyText(last)} of ${last.campaign}, ${sinceText(finding, links)}`,
+    revision: revisionsText(row),
+    retest:
+      retest && status !== 'gone'
+        ? `${count(retest.passes)} of the ${count(retest.needed)} passes that are needed`
+        : '',
+    symptoms: symptomsText(last),
+    'in common': common,
+    workloads: (last.workloads ?? Object.keys(last.groups)).join(', '),
+    'planted bugs': Object.keys(last.bugs).join(', '),
+    reproducer: reproducerText(row, links),
+  })
+}
+
+function step({ command, purpose }: NextStep): Html {
+  return html`<p class="step">${purpose}:</p>${commandBox(command)}`
+}
+
+function otherSteps(row: FindingRow, root: string): NextStep[] {
+  const issue = commandOn('issue', row.signature, root)
+  const next = nextSteps(row, root).map(({ command }) => command)
+  return [
+    { command: changesCommand(row), purpose: 'List the commits since it last passed' },
+    { command: row.dir && commandOn('replay', row.signature, root), purpose: 'See it fail again' },
+    { command: issue, purpose: 'Print a bug report' },
+    { command: isOpen(row) && `${issue} --known 123`, purpose: 'Let campaigns pass, because issue 123 tracks it' },
+  ].flatMap(({ command, purpose }) => (command && !next.includes(command) ? { command, purpose } : []))
+}
+
+function reproducerPanel({ title, picture, experiments }: Excerpt, report: string | undefined): Html {
+  return html`<section class="panel"><h2>The reproducer</h2>
+<p class="note">${title}.${report && html` <a href="${report}">Open its report</a> for the state of the nodes and the whole history.`}</p>
+${picture}
+${experiments.length === 0 ? undefined : html`<h3>${experimentsHeading}</h3><ul>${experiments.map((line) => html`<li>${line}</li>`)}</ul>`}
+</section>`
+}
+
+function historyPanel({ sightings }: ShownFinding, links: Links): Html {
+  const rows = sightings
+    .slice(-sightingsAtMost)
+    .reverse()
+    .map((each) => [
+      linked(links.campaign(each.campaign), each.campaign),
+      timeText(each.startedAt),
+      each.revision && revisionText(each.revision),
+      statusWord(each.status),
+      frequencyText(each),
+    ])
+  const more = sightings.length - rows.length
+  return html`<section class="panel"><h2>History</h2>${tableOf(['campaign', 'started', 'revision', 'status', 'failed'], rows)}
+${more === 0 ? undefined : html`<p class="note">Not listed: ${plural(more, 'earlier campaign')}.</p>`}</section>`
+}
+
+function runsPanel({ runs, sightings }: ShownFinding, links: Links): Html | undefined {
+  const last = lastSeen({ sightings })
+  if (last === undefined || runs.length === 0) return undefined
+  return html`<section class="panel"><h2>${plural(last.hits, 'run')} in ${last.campaign}</h2>${runsTable(runs, links)}</section>`
+}
+
+/** Runs with a report come first. Each row unfolds to the run's headline and the command that repeats it. */
+export function runsTable(runs: readonly CampaignRun[], links: Links): Html {
+  const rows = runs
+    .map((run) => ({ run, report: links.report(runName(run)) }))
+    .sort((a, b) => Number(a.report === undefined) - Number(b.report === undefined))
+    .slice(0, runsAtMost)
+    .map(({ run, report }) => [
+      linked(report, run.id),
+      run.mode && { sim: 'simulated', real: 'real' }[run.mode],
+      badge(run.outcome),
+      html`<details><summary>${titleOf(run)}</summary><p>${shortened(detailsOf(run).replaceAll('\n', ' '), 1000)}</p>${run.repeat && commandBox(run.repeat)}</details>`,
+    ])
+  return html`<div class="runs">${tableOf(['run', 'mode', 'outcome', ''], rows)}</div>
+${runs.length === rows.length ? undefined : html`<p class="note">These are the first ${runsAtMost}. The campaign's <code>summary.json</code> lists more.</p>`}`
+}

@@ -1,0 +1,189 @@
+/**
+ * Writes the static site of a campaign: `index.html`, a page for each finding, and copies of the most useful reports. No
+ * link leaves the site, so it stays whole when it is uploaded alone, and when runs are pruned.
+ */
+import { lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, type Stats } from 'node:fs'
+import { basename, dirname, join, relative } from 'node:path'
+import { findingTitle } from '../findings/advice.ts'
+import type { Finding } from '../findings/finding.ts'
+import { isOpen } from '../findings/rows.ts'
+import { StoreError, wrapStoreError } from '../store/disk.ts'
+import { files } from '../store/run.ts'
+import { writeAtomically } from '../store/store.ts'
+import { linkTarget } from '../summaries/markdown.ts'
+import type { CampaignSummary } from '../summaries/of-campaign.ts'
+import { type CampaignState, campaignPage } from './campaign-page.ts'
+import { findingFile, reportFile, siteFiles } from './files.ts'
+import { findingPage } from './finding-page.ts'
+import { type Links, linked, standalone } from './frame.ts'
+import { type ReportLink, withLinks, withoutFileLinks } from './report-links.ts'
+import {
+  type Excerpt,
+  hasDirectory,
+  readExcerpt,
+  runName,
+  runsWithoutResult,
+  type ShownFinding,
+  shownFindings,
+} from './shown.ts'
+
+interface SiteOptions {
+  /** The directory of the campaign, and that of all runs. */
+  readonly dir: string
+  readonly root: string
+  /** The limit for all copies of reports together. The other pages have a limited number of rows, and are small. */
+  readonly maxReportBytes?: number
+}
+
+/** The runs of each finding that are copied beside its reproducer and its confirmation. */
+const furtherRuns = 2
+
+/** A campaign writes its site after each real run, so reports are read only when they or their links have changed. */
+export class SiteWriter {
+  readonly #dir: string
+  readonly #root: string
+  readonly #maxReportBytes: number
+  /** For each report that was written, the state of its source and its links at that time. */
+  readonly #written = new Map<string, string>()
+  /** The stored runs whose reports link to this site. */
+  readonly #linkedRuns = new Set<string>()
+  readonly #excerpts = new Map<string, Excerpt | undefined>()
+
+  constructor({ dir, root, maxReportBytes = 20e6 }: SiteOptions) {
+    this.#maxReportBytes = maxReportBytes
+    this.#dir = dir
+    this.#root = root
+  }
+
+  /** The index is written after its pages, and old pages are removed last, in case of a kill. Throws a `StoreError`. */
+  write(summary: CampaignSummary, stored: readonly Finding[], state: CampaignState): void {
+    const root = this.#root
+    const findings = shownFindings(summary, stored)
+    const folder = join(this.#dir, siteFiles.folder)
+    wrapStoreError(folder, () => mkdirSync(folder, { recursive: true }))
+    const members = findings.flatMap((finding) => namesOfRuns(finding).map((run) => ({ run, row: finding.row })))
+    const byRun = Map.groupBy(members, ({ run }) => run)
+    const linksOf = (run: string, from: string): ReportLink[] => [
+      { href: this.#href(from, siteFiles.index), text: `Campaign ${summary.name}` },
+      ...(byRun.get(run) ?? []).map(({ row }) => ({
+        href: this.#href(from, findingFile(row.signature)),
+        text: `Finding: ${findingTitle(row)}`,
+      })),
+    ]
+    const copied = this.#chooseReports(summary, findings).filter((run) => this.#copy(run, linksOf(run, folder)))
+    const linksFrom = (from: string): Links => ({
+      finding: (signature) => this.#href(from, findingFile(signature)),
+      report: (run) => (copied.includes(run) ? this.#href(from, reportFile(run)) : undefined),
+      campaign: (name) => (name === summary.name ? this.#href(from, siteFiles.index) : undefined),
+    })
+    const back = linked(this.#href(folder, siteFiles.index), `Campaign ${summary.name}`)
+    for (const finding of findings) {
+      const page = findingPage(finding, this.#excerptOf(finding), { root, links: linksFrom(folder) })
+      writeAtomically(folder, basename(findingFile(finding.row.signature)), standalone(page, back))
+    }
+    const index = campaignPage({ summary, findings, state }, { root, links: linksFrom(this.#dir) })
+    writeAtomically(this.#dir, siteFiles.index, standalone(index, undefined))
+    for (const run of [...byRun.keys(), ...summary.runs.map(runName)]) this.#linkedRuns.add(run)
+    for (const run of this.#linkedRuns) this.#link(run, linksOf(run, join(root, run)))
+    this.#removeAllBut([...copied.map(reportFile), ...findings.map(({ row }) => findingFile(row.signature))])
+  }
+
+  #href(from: string, file: string): string {
+    return linkTarget(relative(from, join(this.#dir, file)))
+  }
+
+  /** The runs whose reports fit into the limit, the most useful first. */
+  #chooseReports(summary: CampaignSummary, findings: readonly ShownFinding[]): string[] {
+    const sizeOf = (run: string): number => statOf(this.#sourceOf(run))?.size ?? 0
+    const few = (runs: ShownFinding['runs']): string[] => runs.map(runName).filter(sizeOf).slice(0, furtherRuns)
+    const open = findings.filter(({ row }) => isOpen(row))
+    const wanted = new Set([
+      ...[...open, ...findings].map(({ row }) => runName(row)),
+      ...open.flatMap(({ row }) => row.confirmation?.run ?? []),
+      ...open.flatMap(({ runs }) => few(runs)),
+      ...(summary.hints ?? []).map(runName),
+      ...few(runsWithoutResult(summary)),
+    ])
+    let leftBytes = this.#maxReportBytes
+    return [...wanted].filter((run) => {
+      const bytes = sizeOf(run)
+      if (bytes === 0 || bytes > leftBytes) return false
+      leftBytes -= bytes
+      return true
+    })
+  }
+
+  /** The path of a stored run's report. */
+  #originalOf(run: string): string | undefined {
+    return hasDirectory(this.#root, run) ? join(this.#root, run, files.page) : undefined
+  }
+
+  /** The copy outlives a run that is pruned. */
+  #sourceOf(run: string): string | undefined {
+    return run === '' ? undefined : (this.#originalOf(run) ?? join(this.#dir, reportFile(run)))
+  }
+
+  #copy(run: string, links: readonly ReportLink[]): boolean {
+    return this.#writeReport({ source: this.#sourceOf(run), target: join(this.#dir, reportFile(run)) }, links)
+  }
+
+  #link(run: string, links: readonly ReportLink[]): void {
+    const path = this.#originalOf(run)
+    try {
+      if (path === undefined) this.#linkedRuns.delete(run)
+      else this.#writeReport({ source: path, target: path }, links)
+    } catch (error) {
+      // Another process may prune or link the same run. Its report is complete without the links.
+      if (!(error instanceof StoreError)) throw error
+    }
+  }
+
+  /** Returns false if the source cannot be read. */
+  #writeReport(
+    { source, target }: { source: string | undefined; target: string },
+    links: readonly ReportLink[],
+  ): boolean {
+    if (source === undefined || statOf(source) === undefined) return false
+    const stateNow = (): string => JSON.stringify([statOf(source)?.mtimeMs, statOf(target)?.size, links])
+    if (this.#written.get(target) === stateNow()) return true
+    let report: string
+    try {
+      report = readFileSync(source, 'utf8')
+    } catch {
+      return false
+    }
+    const page = withLinks(source === target ? report : withoutFileLinks(report), links)
+    writeAtomically(dirname(target), basename(target), page)
+    this.#written.set(target, stateNow())
+    return true
+  }
+
+  #excerptOf(finding: ShownFinding): Excerpt | undefined {
+    const { row } = finding
+    const key = JSON.stringify([row.signature, row.dir, row.rate])
+    if (!this.#excerpts.has(key)) this.#excerpts.set(key, readExcerpt(finding, this.#root))
+    return this.#excerpts.get(key)
+  }
+
+  #removeAllBut(kept: readonly string[]): void {
+    const folder = join(this.#dir, siteFiles.folder)
+    wrapStoreError(folder, () => {
+      for (const file of readdirSync(folder))
+        if (file.endsWith('.html') && !kept.includes(`${siteFiles.folder}/${file}`)) rmSync(join(folder, file))
+    })
+  }
+}
+
+function namesOfRuns({ row, runs }: ShownFinding): string[] {
+  return [...new Set([runName(row), row.confirmation?.run ?? '', ...runs.map(runName)])].filter((name) => name !== '')
+}
+
+/** Returns `undefined` unless the path is a regular file that can be reached. */
+function statOf(path: string | undefined): Stats | undefined {
+  try {
+    const found = path === undefined ? undefined : lstatSync(path, { throwIfNoEntry: false })
+    return found?.isFile() ? found : undefined
+  } catch {
+    return undefined
+  }
+}
