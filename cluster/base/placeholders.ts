@@ -126,7 +126,7 @@ export function withoutFilters(path: string): string {
 }
 
 /** Also reads the spellings of JSONPath and jq, `$.kvs[0].value` and `.value`, unless `value` has a field of that name. */
-function stepsOf(path: string, value: unknown): string[] {
+export function stepsOf(path: string, value: unknown): string[] {
   if (path === '') return []
   const steps = path.replace(/\[(\d+)\]/g, '.$1').split(/\.(?![^{]*\})/)
   const [root = ''] = steps

@@ -7,6 +7,7 @@ import { DefinitionError } from '../base/definition-error.ts'
 import { extract, fill, fillJson, withoutFilters } from '../base/placeholders.ts'
 import { isObject, object, record } from '../base/schema.ts'
 import type { Received } from '../system/operation.ts'
+import { errorFields, grpcStatuses } from './grpc/statuses.ts'
 
 export type ConditionFields = v.InferOutput<typeof condition>
 export type ConditionsFields = v.InferOutput<typeof conditions>
@@ -42,7 +43,8 @@ export function conditionsOf(field: string, given: ConditionsFields | undefined)
   return [given ?? []].flat().map((fields) => {
     const entries = Object.entries(fields).map(([path, expected]) => {
       const [find, fits] = [finderOf(field, path), testOf(`${field}.${path}`, expected)]
-      return (response: Received, context: object) => fits(find(response, context), context)
+      const root = rootOf(path)
+      return (response: Received, context: object) => canHave(response, root) && fits(find(response, context), context)
     })
     return {
       hasStatus: '$status' in fields,
@@ -65,10 +67,25 @@ export function patternOf(field: string, text: string, flags?: string): RegExp {
   }
 }
 
+/**
+ * A response of gRPC has all fields of its type, and an error has none of them. A condition on another field is about
+ * other responses. Otherwise `{ leader: { not: '' } }` would take `DEADLINE_EXCEEDED` for a refusal.
+ */
+function canHave({ body, status }: Received, root: string): boolean {
+  return typeof status !== 'string' || root === '' || root === '$status' || root in Object(body)
+}
+
+function rootOf(path: string): string {
+  return plainPath(path).replace(/[.[].*/, '')
+}
+
 function finderOf(field: string, path: string): (response: Received, context: object) => unknown {
   if (path === '$status') return ({ status }) => status
   const inBody = pathInBody(path)
-  if (inBody.startsWith('$')) throw new DefinitionError(`${field} has '${path}'; expected $status, $body or a path`)
+  if (inBody.startsWith('$') && !errorFields.includes(rootOf(path)))
+    throw new DefinitionError(
+      `${field} has '${path}'; expected $status, $body or a path, or $message or $metadata for gRPC`,
+    )
   // YAML reads `{ error: /a, b/ }` as the two fields `error` and `b/`.
   if (/\/i?$/.test(path))
     throw new DefinitionError(`${field} has '${path}'; put a regular expression with a comma in quotes: '/a, b/'`)
@@ -91,8 +108,10 @@ function testOf(field: string, expected: unknown): (found: unknown, context: obj
   }
   const [, source, flags] = /^\/(.+)\/([gimsu]{0,3})$/s.exec(String(expected)) ?? []
   if (source === undefined) {
-    if (field.endsWith('.$status') && !/^\d+$/.test(String(expected)))
-      throw new DefinitionError(`${field} is '${expected}'; expected a number, or a pattern such as /^2/`)
+    if (field.endsWith('.$status') && !/^\d+$/.test(String(expected)) && !grpcStatuses.includes(String(expected)))
+      throw new DefinitionError(
+        `${field} is '${expected}'; expected a number, a gRPC status such as NOT_FOUND, or a pattern such as /^2/`,
+      )
     return (found, context) => textOf(found) === textOf(fillJson(expected, context))
   }
   if (flags !== '' && flags !== 'i') throw new DefinitionError(`${field} has the flags '${flags}'; expected only i`)

@@ -1,7 +1,5 @@
 /** An HTTP client for definitions: one connection, one request at a time, JSON both ways, and no repetitions. */
 import assert from 'node:assert'
-import { isIP } from 'node:net'
-import { checkServerIdentity } from 'node:tls'
 import type { Client } from 'undici'
 import { DefinitionError } from '../base/definition-error.ts'
 import { undici } from '../base/lazy-packages.ts'
@@ -10,6 +8,7 @@ import { masked } from '../base/secrets.ts'
 import { lineSplitter } from '../processes/program-output.ts'
 import type { Received } from '../system/operation.ts'
 import { noteResponse } from './raw-responses.ts'
+import { tlsOptions } from './tls.ts'
 
 export interface HttpOptions {
   /** Statuses that prove that a request did not and will not take effect, such as 409. Default: none. */
@@ -59,9 +58,6 @@ export const maxResponseSize = 64 * 1024 * 1024
 const maskedLength = 65_536
 /** A node that does not respond to a health check in this time is asked again. */
 const healthCheckMs = 1000
-
-/** The host of the node behind each proxy of the tester, by the proxy's address. A certificate names the node. */
-export const proxiedHosts = new Map<string, string>()
 
 /** The error of all closed clients. Node.js would otherwise format a stack trace for each connection. */
 let destroyed: Error | undefined
@@ -135,8 +131,8 @@ export function exchangeHttp(client: HttpClient, request: HttpRequest): Promise<
   return own.exchange(request)
 }
 
-export function isSuccess(status = 0): boolean {
-  return status >= 200 && status <= 299
+export function isSuccess(status: Received['status']): boolean {
+  return typeof status === 'number' && status >= 200 && status <= 299
 }
 
 /** The beginning of a response without secrets, for an error message. */
@@ -197,19 +193,14 @@ export async function requireSuccess(
   }
 }
 
-function clientOf(address: string, { ca, servername }: HttpOptions): Client {
+function clientOf(address: string, options: HttpOptions): Client {
   const url = new URL(/^https?:\/\//.test(address) ? address : `http://${address}`)
-  const name = servername ?? proxiedHosts.get(url.host) ?? url.hostname.replace(/^\[|\]$/g, '')
   // No time limits here: the tester has its own, and then closes the connection.
   return new (undici().Client)(url, {
     headersTimeout: 0,
     bodyTimeout: 0,
     connectTimeout: 2000,
     maxResponseSize,
-    connect: {
-      ...(ca === undefined ? {} : { ca: Buffer.from(ca) }),
-      ...(isIP(name) === 0 ? { servername: name } : {}),
-      checkServerIdentity: (_host, certificate) => checkServerIdentity(name, certificate),
-    },
+    connect: tlsOptions(url, options),
   })
 }

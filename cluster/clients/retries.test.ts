@@ -1,6 +1,8 @@
 import { once } from 'node:events'
 import * as http2 from 'node:http2'
 import type { AddressInfo } from 'node:net'
+import { promisify } from 'node:util'
+import grpc from '@grpc/grpc-js'
 import { expect, onTestFinished, test } from 'vitest'
 import type { SystemDefinition } from '../definitions/definition.ts'
 import { definedNodes } from '../definitions/nodes.ts'
@@ -11,6 +13,11 @@ const workload: WorkloadSpec = {
   name: 'writes',
   operations: { write: {} },
   scratch: (key) => ({ changes: [{ f: 'write', key, value: 1 }] }),
+}
+
+function refusalOf(definition: SystemDefinition, api: number): Promise<unknown> {
+  const node = definedNodes({ definition, directory: '/', ports: { n1: { api } }, shared: {}, options: {} })[0]!
+  return refuseRetries({ definition, workload }, node).catch((error: Error) => error.message)
 }
 
 async function attempts<Result>(left: number, attempt: () => Promise<Result>): Promise<Result> {
@@ -42,7 +49,41 @@ test.each([
     connect: ({ address }) => address,
     operations: { write: (address: unknown, key: string) => attempts(times, () => write(address, key)) },
   }
-  const ports = { n1: { api: (server.address() as AddressInfo).port } }
-  const node = definedNodes({ definition, directory: '/', ports, shared: {}, options: {} })[0]!
-  expect(await refuseRetries({ definition, workload }, node).catch((error: Error) => error.message)).toEqual(message)
+  expect(await refusalOf(definition, (server.address() as AddressInfo).port)).toEqual(message)
+})
+
+const retryPolicy = {
+  maxAttempts: 2,
+  initialBackoff: '0.01s',
+  maxBackoff: '0.01s',
+  backoffMultiplier: 1,
+  retryableStatusCodes: ['UNAVAILABLE'],
+}
+
+test.each([
+  ['without', {}, undefined],
+  ['with', { retryPolicy }, expect.stringContaining('the client sent a write 2 times')],
+])('grpc-js %s a retry policy is judged by its requests too', async (_with, policy, message) => {
+  const server = new grpc.Server()
+  const echo: grpc.handleUnaryCall<string, string> = ({ request }, done) => done(null, request)
+  const encode = (text: string): Buffer => Buffer.from(text)
+  server.register('/Kv/Put', echo, encode, String, 'unary')
+  const api = await promisify(server.bindAsync).call(server, '127.0.0.1:0', grpc.ServerCredentials.createInsecure())
+  onTestFinished(() => server.forceShutdown())
+  const config = JSON.stringify({ methodConfig: [{ name: [{ service: 'Kv' }], ...policy }] })
+  const options = { 'grpc.service_config': config, 'grpc.enable_http_proxy': 0 }
+  const definition: SystemDefinition = {
+    ports: { api: 'clients' },
+    start: () => [],
+    connect: ({ address }) => new grpc.Client(address, grpc.credentials.createInsecure(), options),
+    operations: {
+      write: (client: unknown, key: string) =>
+        new Promise((resolve, reject) =>
+          (client as grpc.Client).makeUnaryRequest('/Kv/Put', encode, String, key, (error) =>
+            error ? reject(error) : resolve(null),
+          ),
+        ),
+    },
+  }
+  expect(await refusalOf(definition, api)).toEqual(message)
 })

@@ -8,8 +8,8 @@ import { realClock } from '../processes/clock.ts'
 import type { Reply } from '../system/operation.ts'
 import { scratchRequests } from '../system/workload-spec.ts'
 import { ClientConnection, type ClientConnectionOptions } from './client-connection.ts'
-import { proxiedHosts } from './http.ts'
 import { operationNames } from './signatures.ts'
+import { proxiedHosts } from './tls.ts'
 
 /** Time in which a client would repeat a request. */
 const repeatMs = 1500

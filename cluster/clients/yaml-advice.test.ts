@@ -47,3 +47,12 @@ test.each<[unknown, boolean]>([
 ])('%j looks like a refusal: %s', (body, expected) => {
   expect(looksRefused({ body })).toBe(expected)
 })
+
+test('an empty string of gRPC counts as unset, and its errors are told by their message', () => {
+  const hint = (leader: string) => ({ status: 'OK', body: { leader } })
+  const error = { status: 'UNAVAILABLE', body: { $message: 'not leader', $metadata: {} } }
+  expect([looksRefused(hint('')), looksRefused(hint('n2'))]).toEqual([false, true])
+  expect(successCondition([hint('')], [hint('n2')])).toBe("{ leader: '' }")
+  expect(refusalCondition([hint('n2')], [hint('')])).toBe("{ leader: { not: '' } }")
+  expect(refusalCondition([error], [hint('')])).toBe("{ $message: 'not leader' }")
+})

@@ -8,18 +8,18 @@ type Scalar = string | number | boolean | null
 type Fields = ReadonlyMap<string, Scalar>
 
 export const otherProtocolAdvice =
-  'For gRPC and other protocols than HTTP/1.1, write a `client` program (docs/definitions.md#a-client-in-any-language)'
+  'For gRPC, add `proto: FILE.proto`, and replace `request` by `grpc: SERVICE/METHOD` (docs/definitions.md#grpc). For other protocols, write a `client` program (docs/definitions.md#a-client-in-any-language)'
 
 /** The names of the fields in which APIs say how a request has ended, in the order in which they suit a success. */
 const tellingNames = [
   /^\$status$/,
   /^(swapped|succeeded|success|ok|applied|committed|found|exists)$/i,
   /^(status|code|type|result|outcome|\$body)$/i,
-  /^(err|reason|message|msg|redirect)/i,
+  /^(err|reason|\$?message|msg|redirect)/i,
 ]
 
 /** A condition on one field, such as `{ index: { not: null } }`. */
-type Candidate = readonly [path: string, expected: Scalar | { readonly not: null }]
+type Candidate = readonly [path: string, expected: Scalar | { readonly not: null | '' }]
 
 const successFlag = /^(succeeded|success|ok|committed)$/i
 const refusalWords =
@@ -42,7 +42,8 @@ export function looksRefused(response: Received | undefined): boolean {
 
 /** A response with nothing but the leader and its term sends the client elsewhere. */
 function onlyNamesLeader(fields: readonly (readonly [path: string, value: Scalar])[]): boolean {
-  const content = fields.filter(([path]) => !/^\$status$|term$/i.test(path))
+  const isGrpc = fields.some(([path, value]) => path === '$status' && value === 'OK') // Its unset fields have defaults.
+  const content = fields.filter(([path, value]) => !/^\$status$|term$/i.test(path) && !(isGrpc && !value))
   return content.length > 0 && content.every(([path, value]) => /leader|primary|master/i.test(path) && value !== true)
 }
 
@@ -59,7 +60,9 @@ export function successCondition(
     ...tellingDifferences(own, other)
       .toSorted((a, b) => Number(own.has(b)) - Number(own.has(a)))
       .map((path) => candidateOf(path, own.get(path))),
-    ...(isTelling ? [] : [...addedFields(own, other), ...addedFields(other, own).map(([path]) => candidateOf(path))]),
+    ...(isTelling
+      ? []
+      : [...addedFields(own, other), ...addedFields(other, own).map(([path]) => candidateOf(path, own.get(path)))]),
   ])
 }
 
@@ -96,7 +99,7 @@ function firstFitting(
   const fitting = candidates(fieldsOf(wanted[0]), fieldsOf(others[0])).find(([path, expected]) => {
     // Keys of the test do not occur in a run, and a definition gives braces and slashes a meaning.
     const isOddValue = typeof expected === 'string' && /\{|^\/(?!\^[\w ]+\/$)/.test(expected)
-    if (!/^(\$status|\$body|[\w.-]+)$/.test(path) || path.includes('faultline') || isOddValue) return false
+    if (!/^(\$status|\$body|\$message|[\w.-]+)$/.test(path) || path.includes('faultline') || isOddValue) return false
     const conditions = conditionsOf('ok', { [path]: expected })
     const holds = (response: Received): boolean => conditions.every((each) => each.holds(response, {}))
     return wanted.every(holds) && !others.some(holds)
@@ -121,11 +124,12 @@ export function conditionOn(response: Received, value: unknown, expected?: strin
 export function absentCondition(response: Received): string | undefined {
   const { status = 0 } = response
   const [message] = [...fieldsOf(response)].flatMap(([path, value]) => {
+    if (path === '$status') return []
     const [words] = /not.?found|no.such.key|n[o']t.exist/i.exec(String(value)) ?? []
     return words === undefined ? [] : `${path}: "/${words}/"`
   })
-  if (message === undefined) return status === 404 ? '{ $status: 404 }' : undefined
-  return status === 0 || status === 200 ? `{ ${message} }` : `{ $status: ${status}, ${message} }`
+  if (message === undefined) return status === 404 || status === 'NOT_FOUND' ? `{ $status: ${status} }` : undefined
+  return [0, 200, 'OK'].includes(status) ? `{ ${message} }` : `{ $status: ${status}, ${message} }`
 }
 
 /** The path to the first field of the body that has this value. It is `$body` if the value is the whole body. */
@@ -147,9 +151,12 @@ function tellingDifferences(own: Fields, others: Fields): string[] {
 }
 
 function addedFields(own: Fields, others: Fields): Candidate[] {
-  return [...own]
-    .filter(([path, value]) => value !== null && (others.get(path) ?? null) === null)
-    .map(([path]) => [path, { not: null }])
+  return [...own].flatMap(([path, value]): Candidate[] => {
+    const other = others.get(path) ?? null
+    // With gRPC, an unset string is empty.
+    const isUnset = other === null || (other === '' && others.get('$status') === 'OK')
+    return isUnset && value !== null && value !== other ? [[path, { not: other }]] : []
+  })
 }
 
 function fieldsOf({ body, status }: Received): Fields {
@@ -180,5 +187,5 @@ function conditionText(path: string, value?: Scalar): string {
 
 function textOf([path, expected]: Candidate): string {
   if (typeof expected === 'string') return `{ ${path}: '${expected.replaceAll("'", "''")}' }`
-  return `{ ${path}: ${isObject(expected) ? '{ not: null }' : expected} }`
+  return `{ ${path}: ${isObject(expected) ? `{ not: ${expected.not === null ? 'null' : "''"} }` : expected} }`
 }

@@ -1,42 +1,36 @@
-/** Faults that are described by commands or HTTP requests, as in YAML. Each step runs once for each node that is hit. */
+/** Faults that are described by commands or requests, as in YAML. Each step runs once for each node that is hit. */
 import { dirname } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
-import { extract, fill, fillJson, parsed } from '../base/placeholders.ts'
-import type { HttpClient } from '../clients/http.ts'
-import { commandFor, words } from '../definitions/command-words.ts'
+import { extract, parsed } from '../base/placeholders.ts'
+import { commandFor } from '../definitions/command-words.ts'
 import type { DefinedNode } from '../system/defined-node.ts'
 import { AttemptFailed, type FaultCode, type FaultContext } from '../system/fault-code.ts'
 
-/** A command, or a request such as `POST /compact`. Both may contain the placeholders of a node. */
-export type Step = { readonly command: string } | { readonly request: string; readonly body?: unknown }
+/** A command with the placeholders of a node, or a request that its client sends. */
+export type Step<Client> = { readonly command: string } | { readonly send: (client: Client) => Promise<unknown> }
 
 /** Finds the evidence in the output of a command, or in the body of a response. */
-export interface EvidenceRule {
+export interface EvidenceRule<Client = never> {
   /** Runs after `begin`, and gives the output. Default: `begin` itself gives it. */
-  readonly step?: Step | undefined
+  readonly step?: Step<Client> | undefined
   /** The path to a value in output that is JSON: `header.revision`. */
   readonly value?: string | undefined
   /** The output, or that value, must match. The match is the evidence. */
   readonly pattern?: RegExp | undefined
 }
 
-export interface Steps extends Pick<FaultCode, 'file'> {
-  readonly begin: Step
-  readonly end?: Step | undefined
-  readonly evidence: EvidenceRule
+export interface Steps<Client> extends Pick<FaultCode, 'file'> {
+  readonly begin: Step<Client>
+  readonly end?: Step<Client> | undefined
+  readonly evidence: EvidenceRule<Client>
   /** Time limit of each step. */
   readonly timeoutMs: number
 }
 
-/** Only definitions in YAML have requests, and their clients have this form. */
-interface Client {
-  readonly http: HttpClient
-}
-
-export function codeOfSteps(steps: Steps): FaultCode<Client> {
+export function codeOfSteps<Client>(steps: Steps<Client>): FaultCode<Client> {
   const { begin, end, evidence, file, timeoutMs } = steps
-  const hasRequests = [begin, end, evidence.step].some((step) => step !== undefined && 'request' in step)
-  const commandOf = (step: Step | undefined) => (step && 'command' in step ? step.command : undefined)
+  const hasRequests = [begin, end, evidence.step].some((step) => step !== undefined && 'send' in step)
+  const commandOf = (step: Step<Client> | undefined) => (step && 'command' in step ? step.command : undefined)
   return {
     file,
     timeoutMs: 3 * timeoutMs, // Each of at most two steps reaches its own limit first.
@@ -75,12 +69,13 @@ async function atEach(
 }
 
 /** Returns the output of a command, or the body of a response. */
-async function perform(step: Step, node: DefinedNode, context: FaultContext<Client>, steps: Steps): Promise<string> {
-  if ('request' in step) {
-    const [method = '', path = ''] = words(step.request).map((word) => fill(word, node))
-    const body = step.body === undefined ? undefined : fillJson(step.body, node)
-    return textOf(await context.withClient(node, ({ http }) => http.call(method, path, body), steps.timeoutMs))
-  }
+async function perform<Client>(
+  step: Step<Client>,
+  node: DefinedNode,
+  context: FaultContext<Client>,
+  steps: Steps<Client>,
+): Promise<string> {
+  if ('send' in step) return textOf(await context.withClient(node, step.send, steps.timeoutMs))
   const { runCommand } = await import('../runtimes/already-running/run-command.ts') // It loads execa.
   context.signal.throwIfAborted()
   const command = commandFor(step.command, node)

@@ -90,8 +90,8 @@ export interface Response {
 
 /** A response of a node, before a definition interprets it. */
 export interface Received {
-  /** The HTTP status, or the exit code of a command. A line over TCP has none. */
-  readonly status?: number
+  /** The HTTP status, the name of a gRPC status, or the exit code of a command. A line over TCP has none. */
+  readonly status?: number | string
   /** Parsed if it is JSON, otherwise a string. */
   readonly body: unknown
 }

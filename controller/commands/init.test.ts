@@ -1,9 +1,10 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
 import { systemNamed } from '../plan/parts.ts'
 import { initCommand } from './init.ts'
+import { grpcRequests } from './init-grpc.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'faultline-init-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
@@ -17,6 +18,15 @@ test.each(['my-store.yaml'])('%s can be loaded, and is never overwritten', async
   const before = readFileSync(file, 'utf8')
   await expect(initCommand().parseAsync([file], { from: 'user' })).rejects.toThrow('which already exists')
   expect(readFileSync(file, 'utf8')).toBe(before)
+})
+
+test('the requests of a .proto file are guessed, and can be loaded', () => {
+  const requests = grpcRequests(join(import.meta.dirname, '../../cluster/clients/grpc/fixtures/kv.proto'))
+  expect(requests).toContain("Kv/Get\n    body: { key: '{key}' }\n    value: value|unjson\n")
+  expect(requests).toContain("Kv/Put\n    body: { key: '{key}', value: '{value}' }\n    ok: { success: true }\n")
+  const file = join(directory, 'kv.yaml')
+  writeFileSync(file, `ports: { api: both }\nstart: store\n${requests}`)
+  expect(systemNamed(file).operations).toEqual(['read', 'write'])
 })
 
 async function schemaNamedIn(file: string): Promise<string> {

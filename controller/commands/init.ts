@@ -1,17 +1,25 @@
 /** `faultline init`: writes a commented system definition to start from. */
 import { existsSync, writeFileSync } from 'node:fs'
-import { dirname, extname, isAbsolute, join, relative, resolve } from 'node:path'
+import { basename, dirname, extname, isAbsolute, join, relative, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Command } from 'commander'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { quoted } from '../../results/report/shell.ts'
+import { asUsage } from '../plan/parts.ts'
+import { grpcRequests } from './init-grpc.ts'
 
 export function initCommand(): Command {
   return new Command('init')
     .description('Create a commented system definition from a template.')
-    .argument('[file]', 'file to create: .ts, .js, .yaml or .yml', 'my-store.ts')
-    .action((file: string) => {
-      const template = templates[extname(file)]
+    .argument(
+      '[file]',
+      'file to create: .ts, .js, .yaml or .yml. For gRPC, name your NAME.proto to create NAME.yaml',
+      'my-store.ts',
+    )
+    .action((given: string) => {
+      const isProto = extname(given) === '.proto'
+      const file = isProto ? `${basename(given, '.proto')}.yaml` : given
+      const template = isProto ? yamlWith(asUsage(given, () => grpcRequests(given))) : templates[extname(file)]
       if (template === undefined || existsSync(file)) {
         throw new UsageError({
           given: template === undefined ? `the file ${file}` : `${file}, which already exists`,
@@ -19,7 +27,10 @@ export function initCommand(): Command {
           type: 'npx faultline init my-other-store.ts',
         })
       }
-      writeFileSync(file, template === yaml ? `# yaml-language-server: $schema=${schemaFor(file)}\n${yaml}` : template)
+      writeFileSync(
+        file,
+        template !== code ? `# yaml-language-server: $schema=${schemaFor(file)}\n${template}` : template,
+      )
       const path = quoted(isAbsolute(file) ? file : `./${file}`)
       console.log(`Created ${file}. Adapt it to your system, then run:\n  npx faultline check-system ${path}`)
     })
@@ -89,7 +100,7 @@ export default defineSystem({
 })
 `
 
-const yaml = `# How faultline starts your system, and how its clients read and write.
+const yamlWith = (requests: string): string => `# How faultline starts your system, and how its clients read and write.
 # Try it: npx faultline check-system ./my-store.yaml
 nodes: 3
 
@@ -108,7 +119,19 @@ start: my-store --name {id} --port {port.http} --peers {others.shown.http}
 # If your program reads a configuration file, this writes one into the node's directory:
 # files: { node.json: '{"name": "{id}", "listen": "{listen.http}"}' }
 
-# The readiness check. By default, a node is ready when all its ports accept connections.
+${requests}
+# If your nodes run Raft, each run can check its rules on their messages, and name the one that breaks.
+# check-system says whether the messages look like Raft.
+# protocol: raft
+
+# For TLS and tokens; see docs/secrets.md. The value of an environment variable is never stored.
+# url: 'https://{address}'
+# ca: ca.pem
+# servername: my-store.test
+# headers: { Authorization: 'Bearer {env.MY_TOKEN}' }
+`
+
+const yaml = yamlWith(`# The readiness check. By default, a node is ready when all its ports accept connections.
 ready: { http: http, path: /health }
 
 # Omit the operations that your system lacks. Your own workload can use operations with other names.
@@ -117,6 +140,7 @@ ready: { http: http, path: /health }
 # Instead of a request, \`line: { op: get, key: '{key}' }\` sends a line of JSON over TCP, and
 # \`command: my-client --server {listen.http} get {key}\` runs a command. To use a client library of any language, see
 # "A client in any language" in docs/definitions.md.
+# For gRPC, run: npx faultline init FILE.proto
 operations:
   read:
     request: GET /kv/{key}
@@ -145,16 +169,6 @@ surelyFailed: [409, { error: /not the leader/ }]
 
 # Lets faults aim at the leader.
 # leads: { request: GET /status, when: { role: LEADER } }
-
-# If your nodes run Raft, each run can check its rules on their messages, and name the one that breaks.
-# check-system says whether the messages look like Raft.
-# protocol: raft
-
-# For TLS and tokens; see docs/secrets.md. The value of an environment variable is never stored.
-# url: 'https://{address}'
-# ca: ca.pem
-# servername: my-store.test
-# headers: { Authorization: 'Bearer {env.MY_TOKEN}' }
-`
+`)
 
 const templates: Readonly<Record<string, string>> = { '.ts': code, '.js': code, '.yaml': yaml, '.yml': yaml }

@@ -274,7 +274,7 @@ function unclearRefusal(write: Observed, all: readonly Observed[]): Finding {
   const { status = 0 } = write.response?.last ?? {}
   const refusal = refusalCondition(responsesOf([write]), responsesOf(all.filter(hasEffect)))
   const advice =
-    status >= 300 && status < 400
+    typeof status === 'number' && status >= 300 && status < 400
       ? yamlAdvice('the definition', 'follow: true')
       : refusal && `If the store sends this response only when a request had no effect, add ${refusal} to surelyFailed`
   const what = `${write.request.f} through ${write.node} had no effect, but counts as indeterminate, which weakens a run`

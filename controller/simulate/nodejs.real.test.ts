@@ -116,10 +116,11 @@ test('a definition in YAML names a file that decodes its messages, and an except
 })
 
 test.each([
-  ['none', 'valid'],
-  ['cached-reads', 'illegal'],
-])('a store with gRPC and the bug %s is %s, and repeats', { tags: ['slow'] }, async (bug, expected) => {
-  const options = { ...short, system: join(stores, 'grpc.ts'), isSimulated: true, durationMs: 5000 }
+  ['grpc.ts', 'none', 'valid'],
+  ['grpc.yaml', 'none', 'valid'],
+  ['grpc.yaml', 'cached-reads', 'illegal'],
+])('the gRPC store of %s with the bug %s is %s, and repeats', { tags: ['slow'] }, async (file, bug, expected) => {
+  const options = { ...short, system: join(stores, file), isSimulated: true, durationMs: 5000 }
   const plan = planOf({ ...options, faults: ['partition'], systemOptions: { bug } })
   expect((await runSimulated(plan, { repeats: 'always' })).outcome.outcome).toBe(expected)
 })

@@ -1,5 +1,6 @@
 /** The client of a definition in YAML: its connections, and the ids that its requests can carry. */
 import type { ClientProgram } from '../../clients/client-program.ts'
+import { GrpcConnection } from '../../clients/grpc/connection.ts'
 import { type HttpClient, http } from '../../clients/http.ts'
 import type { RequestIds } from '../../system/operation.ts'
 import type { DefinedNode } from '../definition.ts'
@@ -10,7 +11,7 @@ export interface ClientOptions {
   /** The directory of the definition. */
   readonly directory: string
   readonly program: ClientProgram
-  /** The statuses in `surelyFailed`, for streams and the requests of faults. */
+  /** The statuses in `surelyFailed`, for streams and faults in code. */
   readonly surelyFailed: readonly number[]
   /** Whether the nodes may remember the ids of earlier runs. */
   readonly isAlreadyRunning: boolean
@@ -29,6 +30,7 @@ export class Client {
   readonly #options: ClientOptions
   readonly #closing = new AbortController()
   readonly #connections = new Map<string, HttpClient>()
+  readonly #grpcConnections = new Map<string, GrpcConnection>()
   #session: { readonly clientId: number; readonly serial: number } | undefined
 
   constructor(node: DefinedNode, options: ClientOptions) {
@@ -46,6 +48,7 @@ export class Client {
     return this.#options.directory
   }
 
+  /** For the user's faults in code. */
   get http(): HttpClient {
     return this.httpAt(this.node, this.node.address)
   }
@@ -57,6 +60,16 @@ export class Client {
       this.#connections.get(address) ??
       http(access.origin({ id: node.id, address }), { ...access.options(node), surelyFailed })
     this.#connections.set(address, connection)
+    return connection
+  }
+
+  grpcAt(node: DefinedNode, address: string): GrpcConnection {
+    this.signal.throwIfAborted()
+    const { access } = this.#options
+    const connection =
+      this.#grpcConnections.get(address) ??
+      new GrpcConnection(access.origin({ id: node.id, address }), access.options(node))
+    this.#grpcConnections.set(address, connection)
     return connection
   }
 
@@ -78,6 +91,7 @@ export class Client {
   close(): void {
     this.#closing.abort(closed)
     for (const connection of this.#connections.values()) connection.close()
+    for (const connection of this.#grpcConnections.values()) connection.close()
     this.program.close()
   }
 

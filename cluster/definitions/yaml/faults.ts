@@ -12,7 +12,8 @@ const text = (description: string) => described(description, v.optional(v.string
 const stepFields = {
   command: text('A command. It runs without a shell, in the directory of this file.'),
   request: text('The method and path of an HTTP request to the node: POST /compact.'),
-  body: described('The body of the request, sent as JSON.', v.optional(v.unknown())),
+  grpc: text('The service and method of a gRPC request to the node: Admin/Compact.'),
+  body: described('The body of the request, sent as JSON or as the message of gRPC.', v.optional(v.unknown())),
 }
 
 const step = v.union([v.string(), object(stepFields)], 'a command, or an object with request and body')
@@ -46,17 +47,27 @@ export const faultsField = described(
   v.nullish(record(fault)),
 )
 
+/** Returns the function that sends a request. `field` is its path in the definition. */
+type SenderOf<Client> = (
+  field: string,
+  request: Exclude<v.InferOutput<typeof step>, string>,
+) => (client: Client) => Promise<unknown>
+
 /** `file` is that of the definition. Throws a `DefinitionError` that names the wrong field. */
-export function faultsIn(faults: NonNullable<v.InferOutput<typeof faultsField>>, file: string): Fault[] {
+export function faultsIn<Client>(
+  faults: NonNullable<v.InferOutput<typeof faultsField>>,
+  file: string,
+  senderOf: SenderOf<Client>,
+): Fault[] {
   return Object.entries(faults).map(([name, { begin, end, evidence = {}, timeoutMs = defaultTimeoutMs, ...named }]) => {
     const { pattern, value, ...source } = evidence
     const code = codeOfSteps({
       file,
       timeoutMs,
-      begin: stepOf(`faults.${name}.begin`, begin),
-      end: end === undefined ? undefined : stepOf(`faults.${name}.end`, end),
+      begin: stepOf(`faults.${name}.begin`, begin, senderOf),
+      end: end === undefined ? undefined : stepOf(`faults.${name}.end`, end, senderOf),
       evidence: {
-        step: Object.keys(source).length === 0 ? undefined : stepOf(`faults.${name}.evidence`, source),
+        step: Object.keys(source).length === 0 ? undefined : stepOf(`faults.${name}.evidence`, source, senderOf),
         value,
         pattern: pattern === undefined ? undefined : patternOf(`faults.${name}.evidence.pattern`, pattern),
       },
@@ -65,14 +76,15 @@ export function faultsIn(faults: NonNullable<v.InferOutput<typeof faultsField>>,
   })
 }
 
-function stepOf(field: string, given: v.InferOutput<typeof step>): Step {
-  const { body, command, request } = typeof given === 'string' ? { command: given } : given
+function stepOf<Client>(field: string, given: v.InferOutput<typeof step>, senderOf: SenderOf<Client>): Step<Client> {
+  const { body, command, grpc, request } = typeof given === 'string' ? { command: given } : given
   const isRequest = (words: string): boolean => /^[A-Z]+ +\//.test(words.trim())
-  if (request !== undefined && command === undefined) {
-    if (isRequest(request)) return { request, body }
+  if (grpc !== undefined && (command ?? request) === undefined) return { send: senderOf(field, { grpc, body }) }
+  if (request !== undefined && (command ?? grpc) === undefined) {
+    if (isRequest(request)) return { send: senderOf(field, { request, body }) }
     throw new DefinitionError(`${field}.request is '${request}'; expected a method and a path: POST /compact`)
   }
-  if (!command?.trim() || request !== undefined || body !== undefined)
+  if (!command?.trim() || (request ?? grpc) !== undefined || body !== undefined)
     throw new DefinitionError(`${field} needs either a command, or a request with an optional body`)
   if (isRequest(command)) throw new DefinitionError(`${field} is a command; did you mean { request: '${command}' }?`)
   return { command }

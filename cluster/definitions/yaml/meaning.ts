@@ -8,9 +8,9 @@ import type { Received } from '../../system/operation.ts'
 import type { FailureFields, OperationFields } from './schema.ts'
 
 export interface Answer extends Received {
-  /** It has a status from 200 to 299 or the exit code 0, or it is a line. */
+  /** It has a status from 200 to 299, the status `OK` or the exit code 0, or it is a line. */
   readonly isSuccess: boolean
-  /** It is the status 404 for a GET request that may be about an absent key. */
+  /** It is the status 404 or `NOT_FOUND`, for a request that may be about an absent key. */
   readonly isNotFound?: boolean
 }
 
@@ -25,10 +25,10 @@ export function meaningOf(
   shared: FailureFields,
 ): (answer: Answer, context: object) => Meaning {
   const failures = [fields.surelyFailed ?? shared ?? []].flat()
-  const statuses = failures.filter((each) => typeof each === 'number')
+  const statuses = statusesIn(failures)
   const refusals = conditionsOf(
     fields.surelyFailed ? `${field}.surelyFailed` : 'surelyFailed',
-    failures.filter((each) => typeof each !== 'number'),
+    failures.filter((each) => typeof each === 'object'),
   )
   const ok = conditionsOf(`${field}.ok`, fields.ok)
   const absent = conditionsOf(`${field}.absent`, fields.absent)
@@ -65,6 +65,10 @@ export function meaningOf(
       return { type: 'unknown', remark: `it has no ${fields.value}, and does not match ${field}.absent` }
     return { type: 'result', value }
   }
+}
+
+export function statusesIn(failures: FailureFields): (number | string)[] {
+  return [failures ?? []].flat().filter((each) => typeof each !== 'object')
 }
 
 /** The body of an error may look like a result, so a condition covers an error only if it names the status. */

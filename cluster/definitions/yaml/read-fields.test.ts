@@ -16,7 +16,7 @@ test.each([
   ['{ request:\u00a0PUT / }', 'line 4 has a no-break or invisible space (U+00A0)'],
   ['\n    request:\u00a0PUT /\n    body: 1', 'line 5 has a no-break'],
   ['\n    request: PUT /\n    value: data\u00a0', 'line 6 has a no-break'],
-  ['{ grpc: Kv/Put }', 'write a `client` program'],
+  ['{ grpc: Kv/Put, proto: kv.proto }', 'move it to the top level'],
 ])('%j is refused with its cause', (write, message) => {
   expect(() => read(write)).toThrow(message)
 })

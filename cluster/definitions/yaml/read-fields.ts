@@ -8,7 +8,6 @@ import { isObject, problemOf, unknownFields } from '../../base/schema.ts'
 import { isSecretName, maskedDefinition, withoutPasswords } from '../../base/secrets.ts'
 import { warn } from '../../base/warnings.ts'
 import { oddSpace, parseYaml } from '../../base/yaml-text.ts'
-import { otherProtocolAdvice } from '../../clients/yaml-advice.ts'
 
 export function parseText(text: string, check?: (document: Document) => void): unknown {
   try {
@@ -60,8 +59,8 @@ export function readFields<Schema extends v.GenericSchema>(schema: Schema, text:
   const [unknown] = unknownFields(schema, value, 'the definition')
   if (unknown !== undefined) {
     const { field, known, owner, similar } = unknown
-    if (/^(g?rpc|proto)$/i.test(field) && owner.startsWith('operations.'))
-      throw new DefinitionError(`${owner} has no field '${field}'. ${otherProtocolAdvice}`)
+    if (field === 'proto' && owner.startsWith('operations.'))
+      throw new DefinitionError(`${owner} has no field 'proto'; move it to the top level of the definition`)
     throw new DefinitionError(`${owner} has no field '${field}'; did you mean '${similar}'? Known: ${known.join(', ')}`)
   }
   // `--set` may replace the default of an option, and the other two fields are only shown.

@@ -1,57 +1,16 @@
-import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer, type IncomingHttpHeaders } from 'node:http'
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+import { createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { ClientConnection } from '../../clients/client-connection.ts'
-import { workload } from '../../fixtures/workload.ts'
-import { realClock } from '../../processes/clock.ts'
-import type { Delivery, Reply, Request, RequestIds } from '../../system/operation.ts'
-import { definedNodes } from '../nodes.ts'
-import { templateDefinition } from './template.ts'
+import type { Reply, Request } from '../../system/operation.ts'
+import { clientOf, listening } from './client.fixture.ts'
 
 const read = { f: 'read', key: 'k' }
 const write = { f: 'write', key: 'k', value: 5 }
 const cas = { f: 'cas', key: 'k', value: [5, 6] }
-
-async function listening(server: Server): Promise<number> {
-  const sockets: Socket[] = []
-  server.on('connection', (socket) => sockets.push(socket.on('error', () => undefined)))
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  onTestFinished(() => {
-    server.close()
-    for (const socket of sockets) socket.destroy()
-  })
-  return (server.address() as AddressInfo).port // True for every server that listens on TCP.
-}
-
-/** Connects to the first of the nodes that listen on these ports. */
-function clientOf(fields: string, ports: readonly number[], directory?: string) {
-  const definition = templateDefinition(`ports: { api: both }\nstart: store\n${fields}`, directory)
-  const byNode = Object.fromEntries(ports.map((api, at) => [`n${at + 1}`, { api }]))
-  const node = definedNodes({ definition, directory: '/', ports: byNode, shared: {}, options: {} })[0]!
-  const ids: (RequestIds | undefined)[] = []
-  const connect = () => {
-    const connection = new ClientConnection({ definition, workload, node, clock: realClock(), onMistake: () => {} })
-    onTestFinished(() => connection.close())
-    return (request: Request, timeoutMs = 30_000, delivery?: Delivery) =>
-      new Promise<Reply>((done) =>
-        connection.call(
-          request,
-          timeoutMs,
-          (reply, response) => {
-            ids.push(response?.ids)
-            done(reply)
-          },
-          delivery,
-        ),
-      )
-  }
-  return { call: connect(), connect, definition, ids, node }
-}
 
 type Response = readonly [status: number, body: unknown, location?: string]
 

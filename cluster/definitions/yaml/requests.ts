@@ -1,21 +1,22 @@
 /** Turns the requests of a definition in YAML into functions. They send the request, and return its result or throw. */
 import { DefinitionError } from '../../base/definition-error.ts'
 import { contextOf, extract } from '../../base/placeholders.ts'
+import type { Methods } from '../../base/proto-files.ts'
 import { conditionsOf } from '../../clients/conditions.ts'
 import { presentOperation } from '../../clients/raw-responses.ts'
 import { operationsFor } from '../../clients/signatures.ts'
 import type { Request } from '../../system/operation.ts'
 import { type AnyOperations, type DefinedNode, type Leadership, SurelyFailed } from '../definition.ts'
 import type { Client } from './client.ts'
-import { holdsFor, type Meaning, meaningOf } from './meaning.ts'
-import type { ClientFields, FailureFields, OperationFields, Sender } from './schema.ts'
+import { holdsFor, type Meaning, meaningOf, statusesIn } from './meaning.ts'
+import type { ClientFields, OperationFields, Sender } from './schema.ts'
 import { type Arguments, type Call, type Exchange, transportOf } from './transports.ts'
 
 /** `args` are encoded in a URL, and the placeholders of `nodes` are not. */
 type Send = (client: Client, args: Arguments, nodes?: object) => Promise<unknown>
 
 /** The fields of a definition that apply to several requests. */
-type Shared = Partial<Pick<ClientFields, 'surelyFailed' | 'follow'>>
+type Shared = Partial<Pick<ClientFields, 'surelyFailed' | 'follow'>> & { readonly methods: Methods }
 
 /** 303 is missing, because it says that the request was executed. */
 const redirects = [301, 302, 307, 308]
@@ -31,8 +32,8 @@ export function operationsOf(
 }
 
 /** `field` is the path to `fields` in the definition. */
-export function senderOf(field: string, fields: OperationFields, { follow, surelyFailed }: Shared = {}): Send {
-  const transport = transportOf(field, fields)
+export function senderOf(field: string, fields: OperationFields, { follow, methods, surelyFailed }: Shared): Send {
+  const transport = transportOf(field, fields, methods)
   const meaningFor = meaningOf(field, fields, surelyFailed)
   const hints = conditionsOf('follow', typeof follow === 'object' ? follow : undefined)
   const callsOf = callerOf(fields)
@@ -66,16 +67,21 @@ export function senderOf(field: string, fields: OperationFields, { follow, surel
 }
 
 /** A question about the node itself, which never goes to another node. The trial checks the type of the result. */
-export function questionOf<Result>(field: string, fields: Sender): (client: Client) => Promise<Result> {
-  const send = senderOf(field, fields)
+export function questionOf<Result>(
+  field: string,
+  fields: Sender,
+  methods: Methods,
+): (client: Client) => Promise<Result> {
+  const send = senderOf(field, fields, { methods })
   return (client) => send(client, {}) as Promise<Result>
 }
 
 /** The role and the term come from one response, so that they belong together. */
-export function leadsOf({ term: termPath, when, ...fields }: NonNullable<ClientFields['leads']>) {
+export function leadsOf(fields: NonNullable<ClientFields['leads']>, methods: Methods) {
+  const { term: termPath, when } = fields
   if (when !== undefined && fields.value !== undefined)
     throw new DefinitionError('leads has both value and when; expected one of them')
-  const transport = transportOf('leads', fields)
+  const transport = transportOf('leads', fields, methods)
   const meaningFor = meaningOf('leads', { ...fields, value: '' }, [])
   const conditions = conditionsOf('leads.when', when)
   const callsOf = callerOf(fields)
@@ -95,10 +101,6 @@ export function leadsOf({ term: termPath, when, ...fields }: NonNullable<ClientF
   }
 }
 
-export function statusesIn(failures: FailureFields): number[] {
-  return [failures ?? []].flat().filter((each) => typeof each === 'number')
-}
-
 function operationOf(name: string, fields: OperationFields, shared: Shared): Send {
   const field = `operations.${name}`
   const misplaced = (['mismatch', 'fromAbsent'] as const).find((each) => each in fields && name !== 'cas')
@@ -116,22 +118,26 @@ function operationOf(name: string, fields: OperationFields, shared: Shared): Sen
   }
 }
 
-function streamOf(field: string, fields: OperationFields, { surelyFailed }: Shared): Send {
-  const { stream } = transportOf(field, fields)
+function streamOf(field: string, fields: OperationFields, { methods, surelyFailed }: Shared): Send {
+  const { stream } = transportOf(field, fields, methods)
   if (stream === undefined || fields.ok || fields.absent || fields.surelyFailed)
-    throw new DefinitionError(`${field} is a stream; expected only request, body, command and value`)
+    throw new DefinitionError(`${field} is a stream; expected only request, grpc, body, command and value`)
   const callsOf = callerOf(fields)
   return async (client, args) => {
     const call = callsOf(client, args)(client.node)
-    return batchesIn(await stream(call, statusesIn(surelyFailed)), fields.value ?? '', call.context)
+    return batchesIn(await stream(call, statusesIn(surelyFailed)), fields, call.context)
   }
 }
 
-/** Skips the lines that have nothing at the path, such as heartbeats. */
-async function* batchesIn(lines: AsyncIterable<unknown>, path: string, context: object): AsyncIterable<unknown> {
+/** Skips the lines that have nothing at the path, such as heartbeats. In a message of gRPC, such a field is `null`. */
+async function* batchesIn(
+  lines: AsyncIterable<unknown>,
+  { grpc, value = '' }: Sender,
+  context: object,
+): AsyncIterable<unknown> {
   for await (const line of lines) {
-    const batch = extract(line, path, context)
-    if (batch !== undefined) yield batch
+    const batch = extract(line, value, context)
+    if (batch !== undefined && (batch !== null || grpc === undefined)) yield batch
   }
 }
 

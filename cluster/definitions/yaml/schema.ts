@@ -5,6 +5,7 @@
 import * as v from 'valibot'
 import { described, object, record, scalar, wholeAbove0 } from '../../base/schema.ts'
 import { condition, conditions } from '../../clients/conditions.ts'
+import { grpcStatuses } from '../../clients/grpc/statuses.ts'
 import type { LogEventName } from '../definition.ts'
 import {
   addresses,
@@ -67,15 +68,30 @@ function conditional(description: string) {
 }
 
 export const failures = v.union(
-  [condition, v.array(v.union([v.number(), condition], 'a number, or a condition such as { error: not_leader }'))],
-  'a list of numbers and conditions, or one condition',
+  [
+    condition,
+    v.array(
+      v.union(
+        [v.number(), v.picklist(grpcStatuses.slice(1)), condition],
+        'a number, a gRPC status such as FAILED_PRECONDITION, or a condition such as { error: not_leader }',
+      ),
+    ),
+  ],
+  'a list of statuses and conditions, or one condition',
 )
 
 const senderFields = {
   request: text('The method and path of an HTTP request to the node: GET /kv/{key}.'),
-  body: described("The body of the request, sent as JSON: { value: '{value}' }.", v.optional(v.unknown())),
+  grpc: text('The service and method of a gRPC request to the node: Kv/Get. It needs proto.'),
+  body: described(
+    "The body of the request, sent as JSON or as the message of gRPC: { value: '{value}' }.",
+    v.optional(v.unknown()),
+  ),
   text: text('The body of the request, sent as plain text: SET {key} {value}.'),
-  headers: described("More headers of this request: { Idempotency-Key: '{requestId}' }.", v.optional(record(scalar))),
+  headers: described(
+    "More headers or gRPC metadata of this request: { Idempotency-Key: '{requestId}' }.",
+    v.optional(record(scalar)),
+  ),
   line: described(
     "A line to send over TCP instead of a request. An object is sent as JSON: { op: get, key: '{key}' }.",
     v.optional(v.union([v.string(), v.array(v.unknown()), record(v.unknown())], 'a string, a list or an object')),
@@ -86,12 +102,13 @@ const senderFields = {
     'The path to the result in the response, with filters: item.content|unjson. Default: the whole response.',
   ),
   ok: conditional(
-    'The condition for a success: { success: true }. Default: a status from 200 to 299, or the exit code 0.',
+    'The condition for a success: { success: true }. Default: a status from 200 to 299, OK for gRPC, or the exit code 0.',
   ),
 }
 const senderForms: Form<keyof typeof senderFields>[] = [
   ['request', 'body?', 'headers?', 'port?'],
   ['request', 'text', 'headers?', 'port?'],
+  ['grpc', 'body?', 'headers?', 'port?'],
   ['line', 'port?'],
   ['command'],
 ]
@@ -103,7 +120,7 @@ const operation = combined(
     ...senderFields,
     surelyFailed: described('Replaces the surelyFailed of the definition for this operation.', v.optional(failures)),
     absent: conditional(
-      "The condition for an absent key: { value: '' }. Default: no value, or the status 404 for GET.",
+      "The condition for an absent key: { value: '' }. Default: no value, or the status 404 for GET, or NOT_FOUND for a read with gRPC.",
     ),
     mismatch: conditional('For cas: the condition that the key did not hold {from}, as in { error: mismatch }.'),
     fromAbsent: described(
@@ -111,7 +128,7 @@ const operation = combined(
       v.optional(v.boolean()),
     ),
     stream: described(
-      'Whether each line of the response is one batch of a stream. Lines without value are skipped. Default: false.',
+      'Whether each line or gRPC message of the response is one batch of a stream. Lines without value are skipped. Default: false.',
       v.optional(v.boolean()),
     ),
   },
@@ -181,7 +198,7 @@ const logEvents = object({
 
 const messages = object({
   proto: described(
-    'The .proto files of the gRPC services between the nodes, relative to this file.',
+    'The .proto files of the gRPC services between the nodes, relative to this file. Default: proto.',
     v.optional(protoFiles),
   ),
   decode: text('A JavaScript or TypeScript file whose default export decodes another format, relative to this file.'),
@@ -249,6 +266,10 @@ const clientFields = {
     'The request or command of each operation, with {key} and {value}. With client: the names of the operations.',
     operations,
   ),
+  proto: described(
+    'The .proto files of the gRPC requests, relative to this file. Default: messages.proto.',
+    v.optional(protoFiles),
+  ),
   client: text(
     'A program that executes the operations. It gets the address of a node, and exchanges JSON lines on standard input and output.',
   ),
@@ -259,7 +280,7 @@ const clientFields = {
   faults: faultsField,
   defaults: described('The default settings of runs. check-system recommends them.', v.optional(defaults)),
   surelyFailed: described(
-    'The HTTP statuses, exit codes and conditions that prove that an operation had no effect: [409, { error: not_leader }].',
+    'The HTTP or gRPC statuses, exit codes and conditions that prove that an operation had no effect: [409, { error: not_leader }].',
     v.nullish(failures),
   ),
   follow: described(
@@ -325,7 +346,7 @@ export const systemFile = object({
     v.optional(v.boolean()),
   ),
   recordMessages: described(
-    'Whether the messages between real processes are recorded. Default: with protocol: raft or messages.',
+    'Whether the messages between real processes are recorded. Default: with protocol: raft, messages or proto.',
     v.optional(v.boolean()),
   ),
   hosts: described('Whether each node may get its own host, in namespaces. Default: true.', v.nullish(v.boolean())),

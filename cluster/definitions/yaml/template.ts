@@ -1,5 +1,5 @@
 /**
- * Definitions as YAML or JSON, for systems that speak HTTP or lines over TCP, or have a command-line client. Their strings may contain
+ * Definitions as YAML or JSON, for systems that speak HTTP, gRPC or lines over TCP, or have a command-line client. Their strings may contain
  * placeholders (`placeholders.ts`).
  */
 
@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { extract, fill, fillEnvironment } from '../../base/placeholders.ts'
+import type { Methods } from '../../base/proto-files.ts'
 import { isObject } from '../../base/schema.ts'
 import type { RunSettings, Variations } from '../../base/settings.ts'
 import { program } from '../../clients/client-program.ts'
@@ -30,11 +31,12 @@ import type {
 import { loadModule } from '../modules.ts'
 import { Client } from './client.ts'
 import { faultsIn } from './faults.ts'
+import { checkSharedConditions, methodsOf } from './grpc-methods.ts'
 import { type HttpAccess, httpAccess } from './http-access.ts'
 import { isolationField } from './isolation.ts'
-import { holdsFor } from './meaning.ts'
+import { holdsFor, statusesIn } from './meaning.ts'
 import { parseText, readFields } from './read-fields.ts'
-import { leadsOf, operationsOf, questionOf, senderOf, statusesIn } from './requests.ts'
+import { leadsOf, operationsOf, questionOf, senderOf } from './requests.ts'
 import {
   type ClientFields,
   type MaelstromFields,
@@ -82,8 +84,10 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     ...(fields.parallel && { parallel: true }),
     ...(ready && { ready: readyOf(ready, ports, httpAccess(fields, directory)) }),
     ...clientFields(fields, directory, file),
-    ...(fields.messages && { messages: formatsOf(fields.messages, directory) }),
-    ...(members && { members: membersOf(members, fields) }),
+    ...((fields.messages || fields.proto) && {
+      messages: formatsOf({ proto: fields.proto, ...fields.messages }, directory),
+    }),
+    ...(members && { members: membersOf(members, fields, methodsOf(fields, directory)) }),
     ...(logEvents && { logEvents: mapValues(logEvents, (text = '', name) => patternOf(`logEvents.${name}`, text)) }),
   }
   return definition as SystemDefinition // Only the functions of this definition use its clients.
@@ -107,33 +111,37 @@ export function clientFields(
   if (client.length > 0 && fields.follow)
     throw new DefinitionError('follow needs requests; a client must follow by itself')
   const access = httpAccess(fields, directory)
+  const methods = methodsOf(fields, directory)
+  checkSharedConditions(fields, methods)
   return {
     connect: (node) =>
       new Client(node, {
         access,
         directory,
         program: program([...client.map((word) => fill(word, node)), node.address], directory),
-        surelyFailed: statusesIn(fields.surelyFailed),
+        surelyFailed: statusesIn(fields.surelyFailed).filter((each) => typeof each === 'number'),
         isAlreadyRunning: !('start' in fields),
       }),
     close: (client) => client.close(),
     operations: Array.isArray(operations)
       ? operationsFor(operations, ({ program }: Client, request) => program.call(request))
-      : operationsOf(operations, fields),
+      : operationsOf(operations, { ...fields, methods }),
     // YAML has no `undefined`.
     ...((workload ?? fields.defaults) !== undefined && {
       defaults: { ...(fields.defaults as RunSettings), ...(workload !== undefined && { workload }) },
     }),
     ...(workloads && { workloads: workloads.map((path) => resolve(directory, path)) }),
-    ...(fields.faults && { faults: faultsIn(fields.faults, file) }),
+    ...(fields.faults && {
+      faults: faultsIn(fields.faults, file, (field, request) => questionOf(field, request, methods)),
+    }),
     ...(retries && { retries }),
     ...(protocol && { protocol }),
     ...(fields.promises && { promises: fields.promises }),
     ...(fields.audit !== undefined && { audit: fields.audit as AuditSettings | false }),
-    ...(leads && { leads: leadsOf(leads) }),
-    ...(group && { group: questionOf<Group>('group', group) }),
+    ...(leads && { leads: leadsOf(leads, methods) }),
+    ...(group && { group: questionOf<Group>('group', group, methods) }),
     ...(servesClients && { servesClients: isAmong(servesClients) }),
-    ...(applied && { applied: questionOf<number>('applied', applied) }),
+    ...(applied && { applied: questionOf<number>('applied', applied, methods) }),
     ...(version !== undefined && { version: versionOf(version) }),
     ...isolationField(fields),
   }
@@ -213,10 +221,10 @@ function isAmong(names: readonly string[]): (node: DefinedNode) => boolean {
   }
 }
 
-function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields): Members<Client> {
-  const list = questionOf<unknown>('members.list', fields.list)
-  const beforeList = fields.beforeList && questionOf<unknown>('members.beforeList', fields.beforeList)
-  const change = (name: string, request: Sender) => senderOf(`members.${name}`, request, { surelyFailed })
+function membersOf(fields: MembersFields, { lists, surelyFailed }: SystemFields, methods: Methods): Members<Client> {
+  const list = questionOf<unknown>('members.list', fields.list, methods)
+  const beforeList = fields.beforeList && questionOf<unknown>('members.beforeList', fields.beforeList, methods)
+  const change = (name: string, request: Sender) => senderOf(`members.${name}`, request, { methods, surelyFailed })
   const [add, remove] = [change('add', fields.add), change('remove', fields.remove)]
   const { node = '', id = node, isLearner } = fields.list
   const promote = fields.promote && change('promote', fields.promote)

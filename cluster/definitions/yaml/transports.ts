@@ -1,17 +1,21 @@
-/** Sends a request of a definition in YAML to one node: over HTTP, as a line over TCP, or by a command. */
+/** Sends a request of a definition in YAML to one node: over HTTP or gRPC, as a line over TCP, or by a command. */
 import { existsSync, statSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { execa } from '../../base/lazy-packages.ts'
 import { contextOf, fill, fillJson, parsed } from '../../base/placeholders.ts'
+import type { Method, Methods } from '../../base/proto-files.ts'
 import { masked } from '../../base/secrets.ts'
+import { GrpcError } from '../../clients/grpc/connection.ts'
+import { decodeMessage, encodeMessage } from '../../clients/grpc/messages.ts'
 import { exchangeHttp, httpLines, isSuccess, parsedLines, quotedBody } from '../../clients/http.ts'
 import { exchangeLine } from '../../clients/line.ts'
 import { noteResponse } from '../../clients/raw-responses.ts'
-import type { Json } from '../../system/operation.ts'
+import type { Json, Received } from '../../system/operation.ts'
 import { words } from '../command-words.ts'
 import { type DefinedNode, SurelyFailed } from '../definition.ts'
 import type { Client } from './client.ts'
+import { checkedMethod } from './grpc-methods.ts'
 import { headersOf } from './http-access.ts'
 import type { Answer } from './meaning.ts'
 import type { Sender } from './schema.ts'
@@ -37,15 +41,16 @@ export interface Exchange extends Answer {
 
 export interface Transport {
   send(call: Call): Promise<Exchange>
-  /** Returns the lines of the response as they arrive. Absent if the request cannot be a stream. */
-  stream?(call: Call, surelyFailed: readonly number[]): Promise<AsyncIterable<unknown>>
+  /** Returns the lines or messages of the response as they arrive. Absent if the request cannot be a stream. */
+  stream?(call: Call, surelyFailed: readonly (number | string)[]): Promise<AsyncIterable<unknown>>
 }
 
 /** The status 404 never acknowledges these operations, even if they are sent with GET. */
 const changes = ['write', 'cas', 'append', 'add', 'enqueue'].map((name) => `operations.${name}`)
 
-/** `field` is the path to `fields` in the definition. The schema has checked that they have one of the three forms. */
-export function transportOf(field: string, fields: Sender): Transport {
+/** `field` is the path to `fields` in the definition. The schema has checked that they have one of the four forms. */
+export function transportOf(field: string, fields: Sender, methods: Methods): Transport {
+  if (fields.grpc !== undefined) return grpcTransport(field, fields, checkedMethod(field, fields, methods))
   if (fields.command !== undefined) return commandTransport(words(fields.command))
   return fields.request === undefined ? lineTransport(field, fields) : httpTransport(field, fields)
 }
@@ -85,6 +90,56 @@ function httpTransport(field: string, fields: Sender): Transport {
       }
     },
     ...(text === undefined && fields.headers === undefined && { stream }),
+  }
+}
+
+function grpcTransport(field: string, fields: Sender, method: Method): Transport {
+  const headers = headersOf(fields.headers ?? {})
+  const start = ({ client, context, node }: Call): AsyncIterable<Buffer> =>
+    client.grpcAt(node, addressOf(field, fields, node)).call({
+      path: method.path,
+      message: encodeMessage(`${field}.body`, method.request, fillJson(fields.body, context)),
+      metadata: headers(context),
+      staysOpen: method.hasRequestStream && method.hasResponseStream,
+    })
+  const receive = async (call: Call): Promise<Received> => {
+    let message: Buffer | undefined
+    try {
+      for await (const each of start(call)) {
+        if (message) throw new Error('the response has several messages')
+        message = each
+      }
+    } catch (error) {
+      if (!(error instanceof GrpcError)) throw error
+      return { status: error.status, body: { $message: error.message, $metadata: error.metadata } }
+    }
+    if (message === undefined) throw new Error('the response has the status OK, but no message')
+    return { status: 'OK', body: decodeMessage(method.response, message) }
+  }
+  const decoded = async function* (messages: AsyncIterable<Buffer>, surelyFailed: readonly unknown[]) {
+    try {
+      for await (const message of messages) yield decodeMessage(method.response, message)
+    } catch (error) {
+      if (!(error instanceof GrpcError)) throw error
+      const why = `status ${error.status}: ${quotedBody(error.message)}`
+      throw surelyFailed.includes(error.status) ? new SurelyFailed(why) : new Error(why)
+    }
+  }
+  return {
+    async send(call) {
+      const received = await receive(call)
+      const { status } = received
+      const text = JSON.stringify(received.body)
+      noteResponse(`status ${status} ${text}`, addressOf(field, fields, call.node), received)
+      return {
+        ...received,
+        isSuccess: status === 'OK',
+        // The libraries of gRPC never use this status themselves, so it does not stand for a wrong method.
+        isNotFound: status === 'NOT_FOUND' && field === 'operations.read',
+        describe: () => `status ${status}: ${quotedBody(text)}`,
+      }
+    },
+    stream: async (call, surelyFailed) => decoded(start(call), surelyFailed),
   }
 }
 

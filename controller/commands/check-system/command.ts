@@ -34,6 +34,7 @@ import { askEach, quoteRoles, tellBaseline } from './baseline.ts'
 import { failoverLimitMs, fittingPace, measureFailover, recommend, restartMsIn } from './failover.ts'
 import { tryCommands } from './fault-commands.ts'
 import { cutLinks, isRuledOut, restart, tryFaults } from './faults.ts'
+import { grpcAdvice } from './grpc.ts'
 import { tryMembers } from './members.ts'
 import { judgeMessages } from './messages.ts'
 import { trySimulation } from './simulation.ts'
@@ -94,6 +95,8 @@ async function checkSystem(name: string, options: SetupOptions & { readonly yes:
     if (error) {
       const hasStarted = error instanceof TrialError || error instanceof DefinitionError
       say(false, hasStarted ? error.message : `the system did not start: ${error.message}`)
+      const advice = await grpcAdvice(name, system.access?.nodes[0])
+      if (advice) say(false, advice)
       return outcomes.harness.exitCode
     }
     const tookMs = performance.now() - startMs

@@ -35,6 +35,7 @@ test('gRPC without its schema gets the line that names it', () => {
   const detail = 'they use gRPC, and the definition has no `messages.proto`'
   s.audit.gap({ from: 'n1', to: 'n2', timeUs: 5e9, why: 'undecodable', detail })
   s.send('n1', 'n2', undefined, { path: '/Raft/Vote' })
+  expect(judgeMessages(s.audit, {})).toEqual([{ works: false, text: expect.stringMatching(/use gRPC.* proto: FILE/) }])
   expect(judgeMessages(s.audit, { protocol: 'raft' })).toEqual([
     { works: false, text: expect.stringMatching(/^the audit .* any rule, .*`messages: \{ proto: FILE.proto \}`$/) },
   ])

@@ -13,6 +13,9 @@ export interface Verdict {
   readonly text: string
 }
 
+const lackingProto =
+  'the nodes use gRPC between them, and the definition lacks the .proto file of that service. To decode their messages, add `messages: { proto: FILE.proto }`'
+
 export function judgeMessages(audit: MessageAudit, kind: Pick<SystemKind, 'protocol' | 'audit'>): Verdict[] {
   // This command has no main phase, so all its times lie before the start, and none is printed.
   const result = audit.result(Number.POSITIVE_INFINITY)
@@ -20,6 +23,8 @@ export function judgeMessages(audit: MessageAudit, kind: Pick<SystemKind, 'proto
   const kinds = audit.reader.summary().toSorted((a, b) => messageKinds.indexOf(a.kind) - messageKinds.indexOf(b.kind))
   const has = (wanted: string): boolean => kinds.some((each) => each.kind === wanted)
   if (kind.protocol === undefined) {
+    const gap = result.switchedOff.find(({ why }) => why.includes('messages.proto'))
+    if (gap) return [{ works: false, text: lackingProto }]
     const text =
       'the messages between the nodes look like Raft. Add `protocol: raft` to the definition, and each run checks its rules'
     return has('vote') && has('append') ? [{ works: true, text }] : []

@@ -67,3 +67,8 @@ test.concurrent('no value of the trial or the probes returns in the run', { tags
   const ran = await faultline('value-as-id', stores[2]?.first ?? '', 'run', ...writes, ...run)
   expect(ran.stdout).toMatch(valid)
 })
+
+test.concurrent('a store with gRPC is valid on real processes', { tags: ['slow'] }, async () => {
+  const ran = await launch(['run', '--nodes', '2', ...run, join(primary, '../grpc.yaml')], { cwd: root })
+  expect(ran.stdout).toMatch(valid)
+})

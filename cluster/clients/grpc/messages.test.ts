@@ -1,0 +1,49 @@
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { methodsIn } from '../../base/proto-files.ts'
+import { decodeMessage, encodeMessage } from './messages.ts'
+
+const methods = methodsIn('proto', [join(import.meta.dirname, 'fixtures/kv.proto')])
+const member = methods.get('/test.v1.Admin/Change')!.request
+const unset = {
+  id: 0,
+  role: 'FOLLOWER',
+  term: 0,
+  weight: null,
+  peers: [],
+  notes: {},
+  shares: {},
+  name: null,
+  is_local: null,
+}
+const maxId = '18446744073709551615'
+
+test.each([
+  [{ weight: null }, '', {}],
+  [{ id: maxId }, '08ffffffffffffffffff01', {}],
+  [{ role: 'LEADER', term: -2 }, '10011803', {}],
+  [{ role: 1, term: '1' }, '10011802', { role: 'LEADER', term: 1 }],
+  [{ weight: 0, is_local: false }, '20004800', {}],
+  [{ peers: [{ id: 7 }] }, '2a020807', { peers: [{ ...unset, id: 7 }] }],
+  [{ notes: { [maxId]: 'é' } }, '320f08ffffffffffffffffff011202c3a9', {}],
+  [{ shares: { false: 2 } }, '3a0b0800110000000000000040', {}],
+  [{ name: [5] }, '42035b355d', { name: '[5]' }],
+])('%j is sent as %s, and read with all its fields', (body, hex, changed) => {
+  expect(Buffer.from(encodeMessage('body', member, body)).toString('hex')).toBe(hex)
+  expect(decodeMessage(member, Buffer.from(hex, 'hex'))).toEqual({ ...unset, ...body, ...changed })
+})
+
+test.each([
+  [{ isLocal: true }, "body: Member has no field 'isLocal'; did you mean 'is_local'?"],
+  [{ peers: [{ id: -1 }] }, 'body.peers.0.id is -1; expected an integer that fits uint64'],
+  [{ weight: 2 ** 31 }, 'an integer that fits int32'],
+  [{ weight: 'k1' }, 'an integer that fits int32'],
+  [{ id: 2 ** 60 }, 'expected quotes'],
+  [{ role: 'leader' }, 'expected one of FOLLOWER, LEADER'],
+  [{ is_local: 'no' }, 'expected true or false'],
+  [{ peers: {} }, 'expected a list'],
+  [{ name: 'a', is_local: true }, 'the oneof place allows one'],
+  ['a', 'expected an object with the fields of Member'],
+])('%j is refused', (body, message) => {
+  expect(() => encodeMessage('body', member, body)).toThrow(message)
+})
