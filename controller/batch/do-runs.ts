@@ -24,6 +24,8 @@ export interface RunsOptions extends RealOptions {
   readonly onFinished: (finished: FinishedRun) => unknown
 }
 
+export type DoRuns = (options: RunsOptions) => Promise<void>
+
 /** Thrown if the simulation or the checker crashed, which is a bug in faultline. */
 export class RunError extends Error {
   override readonly name = 'RunError'

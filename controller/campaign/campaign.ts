@@ -9,26 +9,27 @@ import pc from 'picocolors'
 import { UsageError } from '../../cluster/base/usage.ts'
 import { type CampaignRun, isPlanned } from '../../results/findings/finding.ts'
 import { isExplained } from '../../results/findings/known-issues.ts'
-import { type FindingRow, findingsText, isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
+import { runsOf } from '../../results/findings/reproducers.ts'
+import { isOpen, rowOf, statusText } from '../../results/findings/rows.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'
 import { SiteWriter } from '../../results/site/write.ts'
-import { missingText, type Tested, tableLines } from '../../results/situations/table.ts'
 import { reasonOf, StoreError } from '../../results/store/disk.ts'
 import { removeRun } from '../../results/store/list/prune.ts'
 import { readRow } from '../../results/store/list/run-list.ts'
 import { isFailure, outcomes } from '../../results/store/outcome.ts'
-import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
-import { type HintRow, hintsHeading, hintText } from '../../results/summaries/hints.ts'
 import { type CampaignSummary, type Canary, notSimulatedText } from '../../results/summaries/of-campaign.ts'
 import { summaryFiles } from '../../results/summaries/of-run.ts'
-import { doRuns, type RunsOptions } from '../batch/do-runs.ts'
+import { type DoRuns, doRuns, doRunsHere } from '../batch/do-runs.ts'
 import type { FinishedRun } from '../batch/finished-run.ts'
 import type { PlannedRuns } from '../batch/planned-runs.ts'
+import { clustersAtOnce } from '../batch/real-runs.ts'
 import { longestTimerMs, nowOf } from '../batch/try-plans.ts'
 import { NotSimulated } from '../plan/parts.ts'
 import { isIsolated } from '../simulate/simulate.ts'
-import { annotate, showProgress, wrapped } from '../terminal/display.ts'
+import { annotate, showProgress } from '../terminal/display.ts'
+import { DiskLimit } from './disk-limit.ts'
+import { endingText } from './ending.ts'
 import { ResponseTests } from './first-anomaly.ts'
 import { HintExamples } from './hint-examples.ts'
 import { CampaignResults, type ResultsOptions } from './results.ts'
@@ -38,9 +39,11 @@ import { type QueueOptions, WorkQueue } from './work/queue.ts'
 
 export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, QueueOptions {
   /** Does the runs. Default: this machine. */
-  readonly doRuns?: (options: RunsOptions) => Promise<void>
+  readonly doRuns?: DoRuns
   /** Otherwise valid runs only leave their line in the list of runs, except one for each hint. */
   readonly keepsValid?: boolean
+  /** Limits the size of all runs and campaigns. Default: no limit. */
+  readonly maxBytes?: number
   readonly canary?: Canary
 }
 
@@ -64,6 +67,7 @@ export class Campaign {
   readonly #responses: ResponseTests
   readonly #hintExamples: HintExamples
   readonly #site: SiteWriter
+  readonly #disk: DiskLimit | undefined
   #crash: unknown
   #writtenMs = 0
   #failed = 0
@@ -71,20 +75,25 @@ export class Campaign {
   constructor(options: CampaignOptions) {
     this.#options = options
     const findings = new CampaignFindings(options.root, (error) => this.#report(error))
-    this.results = new CampaignResults({ ...options, known: () => findings.all })
+    const { root, dir, maxBytes, system, jobs, doTries = doRunsHere } = options
+    const needed = (): string[] => [...runsOf([...findings.all, ...this.results.earlier]), ...this.#neededRuns()]
+    const runsAtOnce = (): number => clustersAtOnce(system, jobs)
+    this.#disk = maxBytes === undefined ? undefined : new DiskLimit({ root, dir, maxBytes, needed, runsAtOnce })
+    this.results = new CampaignResults({ ...options, maxListed: this.#disk?.maxListed, known: () => findings.all })
     this.results.canary = options.canary
     this.#hintExamples = new HintExamples(this.results.hints, options.root)
     this.#responses = new ResponseTests(options.signal)
-    this.#site = new SiteWriter(options)
+    this.#site = new SiteWriter({ dir, root, maxReportBytes: this.#disk?.siteBytes })
     this.#queue = new WorkQueue(
       {
         results: this.results,
         findings,
         addRun: (finished) => this.#add(finished),
         addProblem: (text) => this.#problems.add(text),
+        onIdle: () => this.makeRoom(),
         onError: (error) => this.fail(error),
       },
-      options,
+      { ...options, doTries: this.#withinLimit(doTries, { isTry: true }) },
     )
     // Also checks early that the summaries can be written. A continued campaign already has them, and needs what they say.
     if (!existsSync(join(options.dir, summaryFiles.json)))
@@ -138,7 +147,7 @@ export class Campaign {
     let isOver = false
     const hasTime = (): boolean => !signal.aborted && budget.hasTimeForRun(pending)
     try {
-      await (this.#options.doRuns ?? doRuns)({
+      await this.#withinLimit(this.#options.doRuns ?? doRuns, { isTry: false })({
         mode,
         root,
         signal,
@@ -189,6 +198,20 @@ export class Campaign {
     }
   }
 
+  /** Removes old results if the limit calls for that. No run may be in progress. */
+  async makeRoom(): Promise<void> {
+    await this.#disk?.whileIdle().catch((error: unknown) => this.fail(error))
+  }
+
+  #withinLimit(run: DoRuns, kind: { readonly isTry: boolean }): DoRuns {
+    return this.#disk?.around(run, kind) ?? run
+  }
+
+  #neededRuns(): string[] {
+    const examples = this.results.hints.rows().flatMap(({ dir }) => dir ?? [])
+    return [...this.#queue.failedRuns.dirs(), ...examples].map((dir) => basename(dir))
+  }
+
   /** Keeps an error for `end`, so that the results of earlier runs are still reported. */
   fail(error: unknown): void {
     if (error instanceof StoreError) this.#report(error)
@@ -206,7 +229,7 @@ export class Campaign {
   giveUpSimulation(why: string): void {
     if (this.results.notSimulated !== undefined) return
     this.results.notSimulated = why
-    printNotSimulated(why)
+    console.log(pc.yellow(notSimulatedText(why).split('\n').map(visible).join('\n')))
   }
 
   /** Returns the line to print: one for each real run, and one for the first simulated failure of each kind. */
@@ -237,20 +260,25 @@ export class Campaign {
     const { root, signal, dir } = this.#options
     const { left } = this.results
     // A refused command would be refused again.
-    if (next !== undefined && left > 0 && !(this.#crash instanceof UsageError) && !this.#responses.mistake) {
-      const rest = signal.aborted ? 'interrupted' : 'later seeds were not run'
-      console.log(`${Number.isFinite(left) ? `${count(left)} more were not run` : rest}; continue with ${next}`)
-    }
+    const mayContinue =
+      next !== undefined && left > 0 && !(this.#crash instanceof UsageError) && !this.#responses.mistake
+    const rest = signal.aborted ? 'interrupted' : 'later seeds were not run'
+    const unfinished = Number.isFinite(left) ? `${count(left)} more were not run` : rest
     const summary = this.#write({ isOver: true })
-    const counts = Object.entries(summary.outcomes).map(([outcome, times]) => `${times} ${outcome}`)
-    console.log(`${plural(summary.finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}`)
-    if (summary.notSimulated !== undefined) printNotSimulated(summary.notSimulated)
-    printTested(summary)
-    for (const line of blindSpotLines(summary.blindSpots)) console.log(pc.yellow(visible(line)))
-    printHints(this.results.hints.rows())
-    printFindings(this.results.findings().map((finding) => rowOf(finding, root)))
+    const findings = this.results.findings().map((finding) => rowOf(finding, root))
+    for (const row of findings.filter(({ hits }) => hits > 0))
+      annotate(isOpen(row) ? 'error' : 'notice', row.signature, `${statusText(row)}: ${row.cause}`)
     for (const problem of this.#problems) console.log(pc.red(problem))
     if (this.#responses.mistake) console.log(pc.yellow(this.#responses.mistake.text))
+    const ending = {
+      summary: { ...summary, findings },
+      dir,
+      root,
+      continuation: mayContinue ? `${unfinished}; continue with ${next}` : undefined,
+      problems: this.#problems.size,
+      diskWarning: this.#disk?.warning(),
+    }
+    console.log(endingText(ending))
     if (this.#crash !== undefined) throw this.#crash
     return summary.exitCode
   }
@@ -292,35 +320,3 @@ export class Campaign {
 
 /** The exit code of the command line for a crash of faultline. */
 const crashExitCode = 255
-
-function printNotSimulated(why: string): void {
-  console.log(pc.yellow(notSimulatedText(why).split('\n').map(visible).join('\n')))
-}
-
-function printTested(tested: Tested): void {
-  const lines = tableLines(tested)
-  if (lines.length > 0) console.log(wrapped(['tested', ...lines].map(visible).join('\n')))
-  const missing = missingText(tested)
-  if (missing !== undefined) console.log(pc.yellow(visible(`The campaign has not passed: ${missing}`)))
-}
-
-function printHints(rows: readonly HintRow[]): void {
-  if (rows.length > 0) console.log(pc.yellow(hintsHeading))
-  for (const row of rows)
-    console.log(`${wrapped(`  ${visible(hintText(row))}`)}\n    ${row.dir ?? row.repeat ?? row.id}`)
-}
-
-/** The open findings come last. Of the others, one line each is enough. */
-function printFindings(rows: readonly FindingRow[]): void {
-  const shown = rows.map((row) => ({
-    row,
-    lines: findingsText([row])
-      .split('\n')
-      .map((line) => wrapped(line)),
-  }))
-  for (const { row, lines } of shown) if (!isOpen(row)) console.log(pc.dim(lines[0] ?? ''))
-  for (const { row, lines } of shown)
-    if (isOpen(row)) console.log(['', pc.red(lines[0] ?? ''), ...lines.slice(1)].join('\n'))
-  for (const row of rows.filter(({ hits }) => hits > 0))
-    annotate(isOpen(row) ? 'error' : 'notice', row.signature, `${statusText(row)}: ${row.cause}`)
-}

@@ -49,6 +49,8 @@ export interface ResultsOptions {
   readonly keepGoing?: boolean
   /** Only valid runs with the first so many seeds are listed, to limit the size of the files. */
   readonly validListed?: number
+  /** The most simulated runs of any outcome in `summary.json`. Default: no limit. */
+  readonly maxListed?: number | undefined
 }
 
 export interface SummaryOptions {
@@ -218,7 +220,7 @@ export class CampaignResults implements Results {
     // After an edit or a checkout, the results are no longer those of one commit.
     if (this.#revision?.dirty === false && !isDeepStrictEqual(this.#options.revision?.(), this.#revision))
       this.#revision = { ...this.#revision, dirty: true }
-    return writeCampaignSummaries(this.#options.dir, this.#facts(options))
+    return writeCampaignSummaries(this.#options.dir, this.#facts(options), this.#options.maxListed)
   }
 
   /** Lets later findings name this campaign, if it has passed. Throws a `StoreError`. */

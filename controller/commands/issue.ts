@@ -9,6 +9,7 @@ import { findingNamed } from '../../results/findings/causes.ts'
 import { failuresOf, type RunFailure } from '../../results/findings/failures.ts'
 import type { Finding } from '../../results/findings/finding.ts'
 import { findingOf } from '../../results/findings/grouping.ts'
+import { issuesFile } from '../../results/findings/issues-file.ts'
 import { workloadsOf } from '../../results/findings/known-issues.ts'
 import { headedBy, resolveRunOrFinding, runOrFinding } from '../../results/findings/resolve.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
@@ -25,7 +26,7 @@ export function issueCommand(): Command {
     .argument('<finding>', runOrFinding)
     .option(
       '--known <issue>',
-      'mark the finding as known under this issue number or URL, so that it no longer fails campaigns; none removes the mark',
+      'mark the finding as a known issue with this number or URL, so that it no longer fails campaigns; none removes the mark',
     )
     .addOption(
       new Option('--delete', 'forget the finding, such as one that a wrong definition caused; its runs stay')
@@ -65,10 +66,11 @@ function remember(root: string, { signature, sightings }: Finding, known: string
   const name = known.trim() === 'none' ? undefined : known.trim()
   if (name === '') throw new UsageError({ given: "--known ''", expected: 'an issue, or none', type: '--known 123' })
   record(root, { type: 'filed', signature, issue: name })
+  const unless = sightings.at(-1)?.listedIssue ? `, unless ${issuesFile} still lists it` : ''
   console.log(
     name === undefined
-      ? `${signature} is open again. The next campaign that sees it fails.`
-      : `${signature} is known as ${name}, and no longer fails a campaign. It does so again if it comes back after it was gone, or appears with another cause, another known bug, or a workload other than ${workloadsOf(sightings).join(', ')}.`,
+      ? `${signature} is open again. The next campaign that sees it fails${unless}.`
+      : `${signature} has the known issue ${name}, and no longer fails a campaign. It does so again if it comes back after it was gone, or appears with another cause, another known bug, or a workload other than ${workloadsOf(sightings).join(', ')}.`,
   )
 }
 

@@ -34,7 +34,7 @@ import {
   timeLeft,
   workloadsOption,
 } from './options.ts'
-import { limitOption, prunedText, pruneRoot } from './prune.ts'
+import { limitOption } from './prune.ts'
 
 interface NightlyOptions extends Omit<CampaignOptions, 'firstSeed' | 'faults'> {
   readonly for: number
@@ -58,7 +58,7 @@ export function nightlyCommand(): Command {
     .option('--name <name>', 'name of the campaign directory, in campaigns/ next to --root (default: the current time)')
     .option('--bug <name>', 'enable a known bug (default: none)')
     .addOption(workloadsOption())
-    .addOption(limitOption())
+    .addOption(limitOption('stored runs and campaigns'))
     .addOption(jobsOption(', and of threads that simulate'))
   return addSetup(addDatabase(addChanges(command, 'in some of the runs'))).action(async (options: NightlyOptions) => {
     process.exitCode = await nightly(options)
@@ -80,8 +80,18 @@ async function nightly(options: NightlyOptions): Promise<number> {
     const obstacle = seeds && sim?.isolation && (await obstacleTo(seeds))
     const isSimulated = seeds !== undefined && obstacle === undefined
     const modes: Mode[] = isSimulated ? ['sim', 'real'] : ['real']
-    const night = new Campaign({ ...place, system, bug, systemOptions, modes, keepsValid: false, canary: untried })
+    const night = new Campaign({
+      ...place,
+      system,
+      bug,
+      systemOptions,
+      modes,
+      keepsValid: false,
+      maxBytes: limit,
+      canary: untried,
+    })
     if (obstacle !== undefined) night.giveUpSimulation(obstacle)
+    await night.makeRoom()
     const tried: Canary[] = []
     for (const mode of modes) tried.push(await tryCanaries(system, { mode, root, signal }))
     night.results.canary = {
@@ -97,7 +107,6 @@ async function nightly(options: NightlyOptions): Promise<number> {
         writeDefinition(dir, { ...definition, isNightly: true })
         await night.run(real, { forMs: leftMs() })
       }
-      console.log(prunedText(pruneRoot(root, limit)))
     } catch (error) {
       night.fail(error)
     }

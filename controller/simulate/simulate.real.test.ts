@@ -80,7 +80,7 @@ describe('a campaign with a known bug', { tags: ['slow'] }, () => {
   test('stops at the first failure, prints its seed and cause, and stores it', { tags: ['slow'] }, async () => {
     const { code, out } = await campaign
     expect(code).toBe(1)
-    expect(out).toMatch(/^ {2}Stale read on key k\d+\n {2}.+\. Afterwards c\d .+\. .*n\d.* had been .+\.$/m)
+    expect(out).toMatch(/^ {2}Stale read from a deposed leader\n {2}.+\. Afterwards c\d .+\. .*n\d.* had been .+\.$/m)
     const [, runs = '', seed = ''] = first.exec(out) ?? []
     expect(Number(runs)).toBe(Number(seed) - 6) // No run began after it.
     expect(readdirSync(join(cwd, root)).sort()).toEqual([expect.stringMatching(/^\d/), 'findings.json', 'latest'])
@@ -124,7 +124,7 @@ describe('a campaign with a known bug', { tags: ['slow'] }, () => {
       const { code, out } = await typed(...args, ...more, '--name', name)
       return [
         code,
-        out.match(/^(?:new|known|back|gone|not seen) +raft-kv\/.*$/gm)?.map((line) => line.replace(/,.*/, '')),
+        out.match(/^(?:new|seen again|back|gone|not seen) +raft-kv\/.*$/gm)?.map((line) => line.replace(/,.*/, '')),
       ]
     }
     const bug = ['--bug', 'leader-local-read']

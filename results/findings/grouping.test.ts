@@ -8,7 +8,7 @@ import type { CampaignRun, Finding } from './finding.ts'
 import { findingCalled, findingsOf, withSighting } from './findings.ts'
 import { isExplained, knownIssue } from './known-issues.ts'
 import { apply } from './life-cycle.ts'
-import { findingsText, isOpen, rowOf } from './rows.ts'
+import { isOpen, rowOf, symptomsText } from './rows.ts'
 import { reproduces, shows, soughtOf } from './wanted.ts'
 
 const example = illegalRun().outcome!
@@ -203,9 +203,7 @@ test.each<[string, Runs, Record<string, number>]>([
 
 test('a finding lists its symptoms, and each name that it replaces resolves', () => {
   const findings = campaign('a', [[lost, stale, twoLeaders], [lost, twoLeaders], [lost]])
-  expect(findingsText([rowOf(findings[0]!, '')])).toContain(
-    '\n  symptoms    lost acknowledged write (3), stale read (1)',
-  )
+  expect(symptomsText(rowOf(findings[0]!, ''))).toBe('lost acknowledged write (3), stale read (1)')
   for (const name of ['x/invariant/election-safety', 'x/illegal/missing-write', 'x/illegal/stale-read'])
     expect(findingCalled(findings, name)).toBe(findings[0])
   expect(findingCalled(findings, 'x/illegal/double-apply')).toBeUndefined()

@@ -1,5 +1,5 @@
 /** Compares the reproducers of a finding. */
-import type { Example, Rate } from './finding.ts'
+import type { Example, Finding, Rate } from './finding.ts'
 
 /** A reproducer that fails less often needs dozens of passes to prove a fix. */
 const least = { hits: 2, share: 0.2 }
@@ -61,4 +61,9 @@ export function isBetter(example: Example, stored: Example): boolean {
 function costOf({ experiments, rate, secondsPerFailure }: Example): number | undefined {
   if (secondsPerFailure === undefined || !rate?.hits) return undefined
   return ((experiments?.length ? 1 : slack) * secondsPerFailure * rate.hits) / (rate.hits - 0.75)
+}
+
+/** The names of the stored runs that findings need: their reproducers, and the real runs that confirm them. */
+export function runsOf(findings: readonly Finding[]): string[] {
+  return findings.flatMap(({ example, confirmation }) => [example.run ?? [], confirmation?.run ?? []].flat())
 }

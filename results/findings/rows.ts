@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import type { Plan } from '../../nemesis/plan.ts'
 import { count, plural } from '../report/figures.ts'
 import { outcomeTitles } from '../report/headline.ts'
-import { visible } from '../report/html.ts'
 import { DamagedRunError, readSmallFiles } from '../store/load.ts'
 import type { Outcome, OutcomeName } from '../store/outcome.ts'
 import { shownTrait } from './figures.ts'
@@ -155,29 +154,4 @@ export function confirmationText({ isConfirmed, run, tries, problem }: Confirmat
   return problem === undefined
     ? 'not tested on real processes yet'
     : `not tested on real processes, because of ${problem}`
-}
-
-const statusWidth = Math.max(
-  ...(['new', 'back', 'known', 'not seen', 'gone'] satisfies FindingStatus[]).map((word) => word.length),
-)
-
-/** The table for a terminal. It is empty without findings. */
-export function findingsText(rows: readonly FindingRow[]): string {
-  return rows
-    .map((row) =>
-      [
-        `${row.status.padEnd(statusWidth)}  ${row.signature}${issueText(row)}  ${seenText(row)}`,
-        `  ${titleOf(row)}`,
-        ...detailsOf(row)
-          .split('\n')
-          .map((line) => `  ${line}`),
-        ...(row.symptoms === undefined ? [] : [`  symptoms    ${symptomsText(row)}`]),
-        ...(row.dir === undefined ? [] : [`  reproducer  ${row.dir}: ${exampleText(row)}`]),
-        ...(row.confirmation === undefined ? [] : [`  simulated   ${confirmationText(row.confirmation)}`]),
-        ...(row.repeat === undefined ? [] : [`  repeat      ${row.repeat}`]),
-      ]
-        .map(visible)
-        .join('\n'),
-    )
-    .join('\n\n')
 }

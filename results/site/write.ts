@@ -32,9 +32,10 @@ interface SiteOptions {
   readonly dir: string
   readonly root: string
   /** The limit for all copies of reports together. The other pages have a limited number of rows, and are small. */
-  readonly maxReportBytes?: number
+  readonly maxReportBytes?: number | undefined
 }
 
+export const defaultReportBytes = 20e6
 /** The runs of each finding that are copied beside its reproducer and its confirmation. */
 const furtherRuns = 2
 
@@ -49,7 +50,7 @@ export class SiteWriter {
   readonly #linkedRuns = new Set<string>()
   readonly #excerpts = new Map<string, Excerpt | undefined>()
 
-  constructor({ dir, root, maxReportBytes = 20e6 }: SiteOptions) {
+  constructor({ dir, root, maxReportBytes = defaultReportBytes }: SiteOptions) {
     this.#maxReportBytes = maxReportBytes
     this.#dir = dir
     this.#root = root

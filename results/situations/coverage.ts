@@ -23,6 +23,8 @@ export interface Offer {
 export interface CoverageRow extends Pick<Offer, 'kind' | 'name' | 'isRequired' | 'isBeyondDefaults'> {
   /** How often it took effect. A workload counts once for each run that has a verdict. */
   readonly times: number
+  /** The campaign does not draw it, so more time would not help. */
+  readonly isLeftOut?: true
   /** Why it never did, and what would help. Backticks enclose code. */
   readonly advice?: string
 }
@@ -84,6 +86,7 @@ function rowOf(offer: Offer, count: Count): CoverageRow {
     ...{ kind, name, times: count.effects },
     ...(isRequired && !count.isNeedless && { isRequired }),
     ...(isBeyondDefaults && count.effects > 0 && { isBeyondDefaults }),
+    ...(offer.leftOut !== undefined && count.tries === 0 && { isLeftOut: true }),
     ...(count.effects === 0 && { advice: adviceFor(offer, count) }),
   }
 }

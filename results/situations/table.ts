@@ -1,5 +1,5 @@
-/** The table of what a campaign has tested. The terminal, `summary.md` and the web interface show the same rows. */
-import { count } from '../report/figures.ts'
+/** The table of what a campaign has tested. `summary.md` and the pages show it whole, and the terminal in brief. */
+import { count, plural } from '../report/figures.ts'
 import { isOfRaft, situationTitles } from './count.ts'
 import { type Coverage, type CoverageRow, missingRows } from './coverage.ts'
 import type { SituationRow } from './rows.ts'
@@ -21,12 +21,7 @@ const beyondDefaults =
 /** What took effect comes first, in one row for each kind. The others follow, in one row for each reason. */
 export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
   const { rows = [] } = coverage ?? {}
-  const isRaft = situations.some(({ name }) => isOfRaft(name))
-  const titled = situations.map((row) => ({
-    ...row,
-    name: situationTitles[row.name],
-    isOnChecklist: isRaft && (isOfRaft(row.name) || row.name === 'snapshot-installed'),
-  }))
+  const titled = titledRows(situations)
   const beyond = rows.filter(({ isBeyondDefaults }) => isBeyondDefaults)
   const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind)
   return [
@@ -54,12 +49,40 @@ export function tableRows({ coverage, situations = [] }: Tested): TableRow[] {
   ]
 }
 
-/** The table for a terminal. A reason has its own line. */
-export function tableLines(tested: Tested): string[] {
-  const width = 'operations'.length
-  return tableRows(tested).flatMap(([what, text]) =>
-    what.length <= width ? `  ${what.padEnd(width)}  ${text}` : [`  ${what}`, `    ${text}`],
-  )
+/** The table in at most seven rows, without reasons. The first row sums it up. */
+export function briefRows({ coverage, situations = [] }: Tested): TableRow[] {
+  if (coverage === undefined) return []
+  const { rows, operations, diskSteps } = coverage
+  const titled = titledRows(situations)
+  const ofKind = (kind: CoverageRow['kind']): CoverageRow[] => rows.filter((row) => row.kind === kind && row.times > 0)
+  const faults = ofKind('fault').reduce((sum, { times }) => sum + times, 0)
+  const totals = [
+    plural(operations, 'operation'),
+    plural(ofKind('workload').length, 'workload'),
+    `${plural(faults, 'fault')} of ${plural(ofKind('fault').length, 'kind')}`,
+    plural(ofKind('scenario').length, 'scenario'),
+  ]
+  const cases = checklist(
+    titled.filter(({ isOnChecklist }) => isOnChecklist),
+    diskSteps,
+  ).map(([, line]) => line)
+  const byMark = [...Map.groupBy(cases, (line) => line[0]).values()]
+  const others = titled.filter(({ isOnChecklist }) => !isOnChecklist)
+  const named = (what: string, items: readonly Item[]): TableRow[] =>
+    items.length === 0 ? [] : [[what, `${items.length}: ${namesOf(items)}`]]
+  return [
+    ['tested', totals.join(', ')],
+    ...reached('situations', others),
+    ...byMark.map((lines, at): TableRow => [at === 0 ? 'checklist' : '', lines.join('  ')]),
+    ...named(
+      'not reached',
+      rows.filter(({ times, isLeftOut }) => times === 0 && !isLeftOut),
+    ),
+    ...named(
+      'left out',
+      rows.filter(({ isLeftOut }) => isLeftOut),
+    ),
+  ]
 }
 
 /** Why a campaign has not passed; `undefined` if all that the user has named took effect. */
@@ -73,6 +96,15 @@ interface Item {
   readonly name: string
   readonly times?: number
   readonly advice?: string
+}
+
+function titledRows(situations: readonly SituationRow[]): (Item & { readonly isOnChecklist: boolean })[] {
+  const isRaft = situations.some(({ name }) => isOfRaft(name))
+  return situations.map((row) => ({
+    ...row,
+    name: situationTitles[row.name],
+    isOnChecklist: isRaft && (isOfRaft(row.name) || row.name === 'snapshot-installed'),
+  }))
 }
 
 function reached(what: string, items: readonly Item[], more = ''): TableRow[] {

@@ -2,7 +2,9 @@
 
 import { lstatSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, sep } from 'node:path'
+import { findingTitle, nextSteps } from '../findings/advice.ts'
 import type { CampaignRun } from '../findings/finding.ts'
+import { issuesFile } from '../findings/issues-file.ts'
 import { translatedCampaignRun, translatedFindingRow } from '../findings/older-releases.ts'
 import { revisionsText } from '../findings/revisions.ts'
 import {
@@ -20,6 +22,7 @@ import { count, plural } from '../report/figures.ts'
 import { asSentence } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
 import { commandOn } from '../report/shell.ts'
+import { siteFiles } from '../site/files.ts'
 import type { Coverage } from '../situations/coverage.ts'
 import type { SituationRow } from '../situations/rows.ts'
 import { missingText, tableHeads, tableRows } from '../situations/table.ts'
@@ -84,6 +87,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly runs: readonly CampaignRun[]
   /** Number of further `valid` runs that are not listed in `runs`. */
   readonly onlyCounted?: number
+  /** Number of further simulated runs, of any outcome, that `--limit` left no room for. `outcomes` counts them. */
+  readonly unlisted?: number
   /** Ids of planned runs that never started, at most 1,000. */
   readonly notRun?: readonly string[]
 }
@@ -128,7 +133,11 @@ export function notSimulatedText(why: string): string {
 }
 
 /** Writes the three files into `dir`, with the paths of runs relative to it. Throws a `StoreError` if that fails. */
-export function writeCampaignSummaries(dir: string, facts: CampaignFacts): CampaignSummary {
+export function writeCampaignSummaries(
+  dir: string,
+  facts: CampaignFacts,
+  maxListed = Number.POSITIVE_INFINITY,
+): CampaignSummary {
   const { findings = [] } = facts
   const summary = campaignSummary({
     ...facts,
@@ -136,10 +145,18 @@ export function writeCampaignSummaries(dir: string, facts: CampaignFacts): Campa
     ...(facts.hints && { hints: facts.hints.map((row) => relativeTo(dir, row)) }),
     runs: facts.runs.map((run) => relativeTo(dir, run)),
   })
-  writeAtomically(dir, summaryFiles.json, `${JSON.stringify(summary, undefined, 2)}\n`)
+  writeAtomically(dir, summaryFiles.json, `${JSON.stringify(withFewerRuns(summary, maxListed), undefined, 2)}\n`)
   writeAtomically(dir, summaryFiles.junit, campaignJunit(summary))
   writeAtomically(dir, summaryFiles.markdown, campaignMarkdown(summary, rootOf(findings), artifactsPage()))
   return summary
+}
+
+/** Real and stored runs all stay. Of the others, failed ones come first. */
+function withFewerRuns(summary: CampaignSummary, maxListed: number): CampaignSummary {
+  const simulated = summary.runs.filter(({ mode, dir }) => mode === 'sim' && dir === undefined)
+  const omitted = new Set(simulated.sort((a, b) => Number(!a.signature) - Number(!b.signature)).slice(maxListed))
+  if (omitted.size === 0) return summary
+  return { ...summary, runs: summary.runs.filter((run) => !omitted.has(run)), unlisted: omitted.size }
 }
 
 /** On GitHub, the page where the artifacts of this build are. Its summaries cannot link to files. */
@@ -172,7 +189,7 @@ export function campaignJunit(summary: CampaignSummary): string {
     name: row.signature,
     group: 'faultline.findings',
     outcome: isOpen(row) ? row.outcome : row.status === 'gone' ? ('valid' as const) : ('not-run' as const),
-    title: row.hits > 0 ? titleOf(row) : `seen in ${seenText(row)}`,
+    title: row.hits > 0 ? findingTitle(row) : `seen in ${seenText(row)}`,
     details: [
       ...detailsOf(row).split('\n'),
       `${statusText(row)}: ${seenText(row)}`,
@@ -242,7 +259,9 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
   })
   return `${[
     `# ${passed ? '✓' : '✕'} ${escapeMarkdown(name)}: ${count(finished)} of ${plural(planned, 'run')}, ${finished === 0 ? 'no run finished' : tallyText(tallyOf(runs, onlyCounted))}`,
-    ...(summary.startedAt === undefined ? [] : ['', escapeMarkdown(originText(summary))]),
+    ...(summary.startedAt === undefined
+      ? []
+      : ['', escapeMarkdown(originText(summary)), '', pageLink(name, artifacts)]),
     ...(planned === finished ? [] : ['', `${plural(planned - finished, 'planned run')} without a result.`]),
     ...(missing === undefined ? [] : ['', `✕ ${escapeMarkdown(missing)}`]),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
@@ -261,7 +280,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       .filter(isOpen)
       .flatMap((row) => [
         '',
-        `**${escapeMarkdown(titleOf(row))}.** ${escapeMarkdown(detailsOf(row).replaceAll('\n', ' '))}`,
+        `**${escapeMarkdown(findingTitle(row))}.** ${escapeMarkdown(detailsOf(row).replaceAll('\n', ' '))}`,
         ...(row.symptoms === undefined ? [] : ['', `Symptoms: ${escapeMarkdown(symptomsText(row))}.`]),
         ...(row.firstRevision ? ['', escapeMarkdown(asSentence(revisionsText(row)))] : []),
       ]),
@@ -290,12 +309,19 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
   ].join('\n')}\n`
 }
 
+function pageLink(name: string, artifacts?: string): string {
+  if (artifacts === undefined) return `[Open the page of this campaign](${siteFiles.index})`
+  return `Download [the artifact](${artifacts}), and open \`campaigns/${name}/${siteFiles.index}\`.`
+}
+
 /** What to type next for each finding that someone has to look at. All paths are relative to where the campaign was run. */
 function nextCommands(findings: readonly FindingRow[], root: string, artifacts?: string): string[] {
-  const commands = findings.filter(isOpen).flatMap(({ signature, repeat, dir }) => {
+  const commands = findings.filter(isOpen).flatMap((row) => {
+    const { signature, repeat, dir } = row
     if (dir === undefined) return []
     const report = `# ${signature}: the report is ${join(root, basename(dir), files.page)}`
-    return ['', report, ...(repeat === undefined ? [] : [repeat]), issueCommand(signature, root)]
+    const steps = nextSteps(row, root).map(({ command }) => command)
+    return ['', report, ...(repeat === undefined ? [] : [repeat]), ...steps, issueCommand(signature, root)]
   })
   if (commands.length === 0) return []
   const unpacked =
@@ -304,13 +330,13 @@ function nextCommands(findings: readonly FindingRow[], root: string, artifacts?:
       : ` On another machine, first unpack [the artifact](${artifacts}) in \`${dirname(root)}\`.`
   return [
     '',
-    `To repeat a finding, and to print it as the text of an issue, run these commands.${unpacked}`,
+    `These commands repeat a finding, verify its fix, and print it as the text of an issue.${unpacked}`,
     '',
     '```sh',
     ...commands.slice(1).map(visible),
     '```',
     '',
-    'If issue 123 explains a finding, add `--known 123` to its last command. Campaigns then no longer fail because of it.',
+    `If issue 123 explains a finding, add the line \`FINDING: 123\` to \`${issuesFile}\`. Campaigns then no longer fail because of it.`,
   ]
 }
 
@@ -339,7 +365,7 @@ function findingCells(row: FindingRow, artifacts?: string): string[] {
     dir === undefined ? '' : `[${exampleText(row) || 'report'}](${artifacts ?? linkTarget(report)})${place}`
   return [
     escapeMarkdown(statusText(row)),
-    `${isOpen(row) ? `${outcomes[outcome].sign} ` : ''}**${escapeMarkdown(titleOf(row))}** (${escapeMarkdown(signature)})`,
+    `${isOpen(row) ? `${outcomes[outcome].sign} ` : ''}**${escapeMarkdown(findingTitle(row))}** (${escapeMarkdown(signature)})`,
     escapeMarkdown(seenText(row)),
     [example, ...(row.confirmation ? [escapeMarkdown(confirmationText(row.confirmation))] : [])].join('; '),
   ]

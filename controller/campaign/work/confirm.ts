@@ -1,5 +1,6 @@
 /** Tries the findings of a simulation on real processes. A miss proves nothing, so it changes no status or exit code. */
 
+import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import type { Plan } from '../../../nemesis/plan.ts'
@@ -49,10 +50,12 @@ function isUnconfirmed(finding: Finding, { mode, modes }: Part): boolean {
 
 function realRunOf({ signature }: Finding, { results }: Part): CampaignRun | undefined {
   const findings = results.findings()
-  return results
+  const runs = results
     .runs()
     .filter(({ mode }) => mode === 'real')
-    .find((run) => failuresIn(run).some((failure) => findingOf(failure, findings)?.signature === signature))
+    .filter((run) => failuresIn(run).some((failure) => findingOf(failure, findings)?.signature === signature))
+  // The limit of the disk may have removed the first ones.
+  return runs.find(({ dir }) => dir !== undefined && existsSync(dir)) ?? runs[0]
 }
 
 /** The result of this campaign alone. */

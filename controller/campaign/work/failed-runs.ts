@@ -1,5 +1,6 @@
 /** The failed runs of a campaign from which its findings get their reproducers. */
 import { basename } from 'node:path'
+import { faultsOf } from '../../../nemesis/plan.ts'
 import type { RunFailure } from '../../../results/findings/failures.ts'
 import type { Example, Finding } from '../../../results/findings/finding.ts'
 import { exampleIn } from '../../../results/findings/findings.ts'
@@ -16,6 +17,8 @@ export class FailedRuns {
   /** For each kind of failure, its first run, and its shortest simulated one. */
   readonly #first = new Map<string, FailedRun>()
   readonly #shortest = new Map<string, FailedRun>()
+  /** Its stored real run with the fewest faults. */
+  readonly #simplest = new Map<string, FinishedRun>()
 
   /** Returns whether the run is the first with one of its signatures. */
   add(finished: FinishedRun): boolean {
@@ -27,8 +30,15 @@ export class FailedRuns {
       const shortestSeconds = this.#shortest.get(kind)?.run.seconds ?? Number.POSITIVE_INFINITY
       if (!this.#first.has(kind)) this.#first.set(kind, { ...finished, failure })
       if (mode === 'sim' && seconds < shortestSeconds) this.#shortest.set(kind, { ...finished, failure })
+      const simplest = this.#simplest.get(kind)
+      if (mode === 'real' && (!simplest || isSimpler(finished, simplest))) this.#simplest.set(kind, finished)
     }
     return failures.some(({ signature }) => !seen.includes(signature))
+  }
+
+  /** The directories of the runs that may still become a reproducer, start a search or confirm a finding. */
+  dirs(): string[] {
+    return [...this.#first.values(), ...this.#simplest.values()].flatMap(({ run }) => run.dir ?? [])
   }
 
   firstOf(finding: Finding): FailedRun | undefined {
@@ -41,6 +51,12 @@ export class FailedRuns {
       .filter(({ failure }) => isNamedAfter(failure, finding))
       .sort((a, b) => a.run.seconds - b.run.seconds)[0]
   }
+}
+
+/** The order in which `shrink` chooses its start: by faults, and then by seed. */
+function isSimpler(one: FinishedRun, other: FinishedRun): boolean {
+  const placeOf = ({ run }: FinishedRun): number => run.seedNumber ?? Number.MAX_VALUE
+  return (faultsOf(one.plan).length - faultsOf(other.plan).length || placeOf(one) - placeOf(other)) < 0
 }
 
 /** Makes a run a reproducer as it is. A simulated run is repeated to get its files. Throws a `StoreError`. */

@@ -42,6 +42,8 @@ interface Host {
   /** Returns the line to print. */
   addRun(finished: FinishedRun): string | undefined
   addProblem(text: string): void
+  /** Called before each task and after the last, while no try is in progress. */
+  onIdle?(): Promise<void>
   /** Takes an error after which the other tasks can go on. */
   onError(error: StoreError | NotSimulated): void
 }
@@ -81,6 +83,7 @@ export class WorkQueue {
   async work(budget: Budget): Promise<void> {
     for (;;) {
       await this.save()
+      await this.#host.onIdle?.()
       const [item] = this.#due(this.#partOf(budget))
       if (item === undefined) break
       await this.#do(item, budget).catch((error: unknown) => this.#tolerate(error))

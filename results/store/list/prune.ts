@@ -1,10 +1,12 @@
 /** Keeps a directory of runs below a size. Each removed run leaves its line in the list of runs. */
-import { appendFileSync, existsSync, lstatSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { appendFileSync, existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { readFindingsIfWhole } from '../../findings/store.ts'
 import { wrapStoreError } from '../disk.ts'
 import { outcomes } from '../outcome.ts'
 import { removedRuns } from '../run.ts'
-import { listed, type RunRow, readRows } from './run-list.ts'
+import { findRow, listed, type RunRow } from './run-list.ts'
+import { bytesOf } from './space.ts'
 
 export interface PruneOptions {
   readonly maxBytes: number
@@ -14,8 +16,13 @@ export interface PruneOptions {
   readonly isDryRun: boolean
 }
 
+export interface SizedRun {
+  readonly row: RunRow
+  readonly bytes: number
+}
+
 export interface Pruned {
-  readonly removed: readonly { readonly row: RunRow; readonly bytes: number }[]
+  readonly removed: readonly SizedRun[]
   /** Size of all runs before and after. */
   readonly beforeBytes: number
   readonly afterBytes: number
@@ -28,11 +35,15 @@ const halfRemoved = '.removed-'
  * Removes runs until the others fit: those that passed first, then those that prove little, then failures; the oldest
  * first. The newest failure of each kind stays, as do all runs without an outcome, which may still be running.
  */
-export function prune(root: string, { maxBytes, keep, isDryRun }: PruneOptions): Pruned {
-  const rows = listed(readRows(root)).rows.filter(({ isRemoved }) => isRemoved !== true)
-  const sizes = new Map(rows.map(({ name }) => [name, bytesOf(join(root, name))]))
+export function prune(
+  root: string,
+  { maxBytes, keep, isDryRun }: PruneOptions,
+  runs: readonly SizedRun[] = sizedRuns(root),
+): Pruned {
+  const { rows } = listed(runs.map(({ row }) => row))
+  const sizes = new Map(runs.map(({ row, bytes }) => [row.name, bytes]))
   const beforeBytes = [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0)
-  const removed: { row: RunRow; bytes: number }[] = []
+  const removed: SizedRun[] = []
   let afterBytes = beforeBytes
   for (const row of removable(rows, keep)) {
     if (afterBytes <= maxBytes) break
@@ -45,6 +56,17 @@ export function prune(root: string, { maxBytes, keep, isDryRun }: PruneOptions):
     for (const { row } of removed) removeRun(root, row)
   }
   return { removed, beforeBytes, afterBytes }
+}
+
+/** The stored runs. Those in `unchanged` are not read again. */
+export function sizedRuns(root: string, unchanged: readonly SizedRun[] = []): SizedRun[] {
+  const measured = new Map(unchanged.map((run) => [run.row.name, run]))
+  const findings = readFindingsIfWhole(root)
+  const measure = (name: string): SizedRun | undefined => {
+    const row = findRow(root, name, findings)
+    return row && { row, bytes: bytesOf(join(root, name)) }
+  }
+  return (existsSync(root) ? readdirSync(root) : []).flatMap((name) => measured.get(name) ?? measure(name) ?? [])
 }
 
 /** `rows` begins with the newest run. */
@@ -77,15 +99,4 @@ export function removeRun(root: string, row: RunRow): void {
 function removeHalfRemoved(root: string): void {
   const names = existsSync(root) ? readdirSync(root).filter((name) => name.startsWith(halfRemoved)) : []
   for (const name of names) wrapStoreError(root, () => rmSync(join(root, name), { recursive: true, force: true }))
-}
-
-/** The space that the files below a path take on disk. What has just been removed or cannot be read counts as 0. */
-function bytesOf(path: string): number {
-  try {
-    const found = lstatSync(path)
-    if (!found.isDirectory()) return found.isFile() ? found.blocks * 512 : 0
-    return readdirSync(path).reduce((sum, name) => sum + bytesOf(join(path, name)), 0)
-  } catch {
-    return 0
-  }
 }

@@ -1,0 +1,182 @@
+/** The last lines that a campaign prints. They fit on one screen, and the page has everything that they leave out. */
+import { join } from 'node:path'
+import pc from 'picocolors'
+import { findingTitle, nextSteps } from '../../results/findings/advice.ts'
+import { revisionsText } from '../../results/findings/revisions.ts'
+import {
+  confirmationText,
+  detailsOf,
+  exampleText,
+  type FindingRow,
+  isOpen,
+  issueText,
+  seenText,
+  statusWord,
+  symptomsText,
+} from '../../results/findings/rows.ts'
+import { count, plural, shortened } from '../../results/report/figures.ts'
+import { visible } from '../../results/report/html.ts'
+import { siteFiles } from '../../results/site/files.ts'
+import { briefRows, missingText } from '../../results/situations/table.ts'
+import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
+import { hintText } from '../../results/summaries/hints.ts'
+import type { CampaignSummary } from '../../results/summaries/of-campaign.ts'
+import { wrapped } from '../terminal/display.ts'
+
+export interface Ending {
+  /** Its paths start in the current directory. */
+  readonly summary: CampaignSummary
+  readonly dir: string
+  readonly root: string
+  /** Says how to continue a campaign that has runs left. */
+  readonly continuation?: string | undefined
+  /** The number of problems outside of the runs. They are printed in full before these lines. */
+  readonly problems: number
+  readonly diskWarning?: string | undefined
+}
+
+interface Line {
+  readonly text: string
+  readonly colour?: (text: string) => string
+}
+
+const maxLines = 25
+const maxHints = 3
+const maxClosed = 3
+/** The width to which lists are shortened in a log. */
+const logColumns = 160
+/** The longest description of a failure. */
+const detailsLength = 400
+
+/** Lines that the terminal wraps count as several. Commands, paths and the names of findings are never shortened. */
+export function endingText(ending: Ending, columns = process.stdout.columns || Number.POSITIVE_INFINITY): string {
+  const { summary, root } = ending
+  const { findings = [] } = summary
+  const open = findings.filter(isOpen).sort((a, b) => Number(a.status === 'known') - Number(b.status === 'known'))
+  const closed = findings.filter((row) => !isOpen(row))
+  const layout = new Layout(columns, findings)
+  const head = [...resultLines(ending, layout), ...testedLines(summary, layout, open.length > 0)]
+  const foot = [
+    { text: '' },
+    { text: labelled('page', join(ending.dir, siteFiles.index)) },
+    ...commandLines(open[0], root),
+  ]
+  const room = maxLines - layout.heightOf([...head, ...foot])
+  const shown = [...open, ...closed.slice(0, maxClosed)]
+  const bodyWith = (listed: number, detailed: number): Line[] => [
+    ...(findings.length > 0 ? [{ text: '' }] : []),
+    ...shown
+      .slice(0, listed)
+      .flatMap((row, at) => [layout.heading(row), ...(at < detailed ? detailLines(row, layout) : [])]),
+    ...omittedLines([...open, ...closed].slice(listed)),
+  ]
+  // Naming each finding matters more than describing one.
+  const listed = mostThatFit(shown.length, (each) => layout.heightOf(bodyWith(each, 0)) <= room)
+  const detailed = mostThatFit(open.length, (each) => layout.heightOf(bodyWith(listed, each)) <= room)
+  return [...head, ...bodyWith(listed, detailed), ...foot]
+    .map(({ text, colour = String }) => colour(visible(text)))
+    .join('\n')
+}
+
+function mostThatFit(total: number, fits: (count: number) => boolean): number {
+  let most = Math.min(total, maxLines)
+  while (most > 0 && !fits(most)) most--
+  return most
+}
+
+class Layout {
+  readonly #columns: number
+  readonly #statusWidth: number
+
+  constructor(columns: number, findings: readonly FindingRow[]) {
+    this.#columns = columns
+    this.#statusWidth = Math.max('not seen'.length, ...findings.map(({ status }) => statusWord(status).length))
+  }
+
+  heightOf(lines: readonly Line[]): number {
+    return lines.reduce((sum, { text }) => sum + Math.max(1, Math.ceil(visible(text).length / this.#columns)), 0)
+  }
+
+  oneLine(text: string, minLength = 0): string {
+    return shortened(visible(text.replaceAll('\n', ' ')), Math.max(minLength, Math.min(this.#columns, logColumns)))
+  }
+
+  paragraph(text: string): Line[] {
+    return wrapped(text, this.#columns)
+      .split('\n')
+      .map((line) => ({ text: line }))
+  }
+
+  heading(row: FindingRow): Line {
+    const name = `${statusWord(row.status).padEnd(this.#statusWidth)}  ${row.signature}`
+    const text = this.oneLine(`${name}${issueText(row)}  ${seenText(row)}`, `${name} …`.length)
+    return { text, colour: isOpen(row) ? pc.red : pc.dim }
+  }
+}
+
+/** The counts of the outcomes, and each reason for the exit code that is no finding. */
+function resultLines({ summary, dir, continuation, problems, diskWarning }: Ending, layout: Layout): Line[] {
+  const { finished, outcomes, canary, notSimulated, mistake } = summary
+  const counts = Object.entries(outcomes).map(([outcome, times]) => `${times} ${outcome}`)
+  const missing = missingText(summary)
+  const warnings = [
+    mistake && 'The definition seems to misread a response, as described above.',
+    missing && `The campaign has not passed: ${missing}`,
+    canary?.isCaught === false && `canary: ${canary.text}`,
+    notSimulated && `The system cannot be simulated: ${notSimulated}`,
+    diskWarning,
+    problems > 0 && `${plural(problems, 'problem')} of the tester, as listed above`,
+  ]
+  return [
+    ...(continuation === undefined ? [] : [{ text: continuation }]),
+    { text: `${plural(finished, 'run')}: ${counts.join(', ') || 'none finished'}; summaries in ${dir}` },
+    ...warnings.flatMap((text) => (text ? { text: layout.oneLine(text), colour: pc.yellow } : [])),
+  ]
+}
+
+/** A pass is worth only as much as it has tested. Beside open findings, one line is enough. */
+function testedLines(summary: CampaignSummary, layout: Layout, hasOpen: boolean): Line[] {
+  const { hints = [], blindSpots } = summary
+  const rows = briefRows(summary).map(([label, text]) => ({ text: layout.oneLine(labelled(label, text)) }))
+  if (hasOpen) return rows.slice(0, 1)
+  const notes = [
+    ...firstOf('not audited', blindSpotLines(blindSpots), 1),
+    ...firstOf('hints', hints.map(hintText), maxHints),
+  ]
+  return [...rows, ...notes.map((text) => ({ text: layout.oneLine(text), colour: pc.yellow }))]
+}
+
+function firstOf(label: string, texts: readonly string[], most: number): string[] {
+  const more = texts.length > most ? [`and ${texts.length - most} more on the page`] : []
+  return [...texts.slice(0, most), ...more].map((text, at) => labelled(at === 0 ? label : '', text))
+}
+
+function detailLines(row: FindingRow, layout: Layout): Line[] {
+  const facts = Object.entries({
+    symptoms: symptomsText(row),
+    revision: revisionsText(row),
+    simulated: row.confirmation && confirmationText(row.confirmation),
+    reproducer: row.dir && `${row.dir}: ${exampleText(row)}`,
+    repeat: row.repeat,
+  })
+  return [
+    findingTitle(row),
+    shortened(detailsOf(row).replaceAll('\n', ' '), detailsLength),
+    ...facts.flatMap(([label, text]) => (text ? labelled(label, text) : [])),
+  ].flatMap((text) => layout.paragraph(`  ${text}`))
+}
+
+function omittedLines(rows: readonly FindingRow[]): Line[] {
+  const open = count(rows.filter(isOpen).length)
+  return rows.length === 0 ? [] : [{ text: `and ${plural(rows.length, 'more finding')} on the page (${open} open)` }]
+}
+
+function commandLines(first: FindingRow | undefined, root: string): Line[] {
+  if (first === undefined) return []
+  const steps = nextSteps(first, root).flatMap(({ command, purpose }) => [`${purpose}:`, `  ${command}`])
+  return steps.map((text) => ({ text }))
+}
+
+function labelled(label: string, text: string): string {
+  return `${label.padEnd('reproducer '.length)} ${text}`
+}
