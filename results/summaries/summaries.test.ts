@@ -120,7 +120,8 @@ describe('the summaries of a campaign', () => {
   }
   const { first: _first, ...unseen } = {
     ...finding,
-    signature: 'etcd/stuck', outcome: 'stuck',
+    signature: 'etcd/stuck',
+    outcome: 'stuck' as const,
     title: 'No recovery',
     status: 'gone' as const,
     hits: 0,
@@ -225,7 +226,7 @@ describe('the summaries of a campaign', () => {
     const texts = (row: FindingRow) => {
       const summary = campaignSummary({ ...facts, findings: [row] })
       return [
-        campaignMarkdown(summary).includes('To repeat'),
+        campaignMarkdown(summary).includes('These commands'),
         campaignJunit(summary).includes('<skipped message="Stale read"'),
       ]
     }
