@@ -237,6 +237,17 @@ describe('a known issue', () => {
     expect([isExplained(runOf([stale]), [filed(finding!)]), isOpen(rowOf(filed(finding!), ''))]).toEqual([true, false])
   })
 
+  test('in a file explains a joined cause only if that has its own line', () => {
+    const runs = [[lost], [lost], [stale]].map(runOf)
+    const explainedWith = (...causes: string[]) => {
+      const issues = new Map(causes.map((cause) => [`x/illegal/${cause}`, '1']))
+      const findings = findingsOf({ name: 'a', modes: ['sim'], system: 'x', runs, finished: 3, issues }, [])
+      return runs.map((run) => isExplained(run, findings))
+    }
+    expect(explainedWith('missing-write')).toEqual([true, true, false])
+    expect(explainedWith('missing-write', 'stale-read-from-deposed-leader')).toEqual([true, true, true])
+  })
+
   test('does not explain another anomaly that always occurs beside it', () => {
     const findings = campaign('b', [[lost], [lost, twice]], campaign('a', [[lost]]).map(filed))
     expect(hitsOf(findings)).toEqual({ 'illegal/missing-write': 2 })

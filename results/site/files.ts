@@ -3,9 +3,10 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { word } from '../findings/signatures.ts'
+import { campaignIndex } from '../store/run.ts'
 import { writeAtomically } from '../store/store.ts'
 
-export const siteFiles = { index: 'index.html', folder: 'site' } as const
+export const siteFiles = { index: campaignIndex, folder: 'site' } as const
 
 const reportPrefix = 'run-'
 

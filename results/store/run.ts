@@ -101,6 +101,9 @@ export function campaignsRootOf(root: string): string {
   return join(root, '..', 'campaigns')
 }
 
+/** The first page of a campaign's site, in the directory of the campaign. */
+export const campaignIndex = 'index.html'
+
 /** File with one line for each run that was removed to save space. */
 export const removedRuns = 'runs.jsonl'
 

@@ -22,12 +22,11 @@ import { count, plural } from '../report/figures.ts'
 import { asSentence } from '../report/headline.ts'
 import { visible } from '../report/html.ts'
 import { commandOn } from '../report/shell.ts'
-import { siteFiles } from '../site/files.ts'
 import type { Coverage } from '../situations/coverage.ts'
 import type { SituationRow } from '../situations/rows.ts'
 import { missingText, tableHeads, tableRows } from '../situations/table.ts'
 import { type OutcomeName, outcomes } from '../store/outcome.ts'
-import { files, type Revision, revisionText } from '../store/run.ts'
+import { campaignIndex, files, type Revision, revisionText } from '../store/run.ts'
 import { defaultRoot, writeAtomically } from '../store/store.ts'
 import { type BlindSpotRow, blindSpotLines, blindSpotMarkdown } from './blind-spots.ts'
 import { type HintRow, hintsHeading, hintText } from './hints.ts'
@@ -310,8 +309,8 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
 }
 
 function pageLink(name: string, artifacts?: string): string {
-  if (artifacts === undefined) return `[Open the page of this campaign](${siteFiles.index})`
-  return `Download [the artifact](${artifacts}), and open \`campaigns/${name}/${siteFiles.index}\`.`
+  if (artifacts === undefined) return `[Open the page of this campaign](${campaignIndex})`
+  return `Download [the artifact](${artifacts}), and open \`campaigns/${name}/${campaignIndex}\`.`
 }
 
 /** What to type next for each finding that someone has to look at. All paths are relative to where the campaign was run. */
