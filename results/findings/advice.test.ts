@@ -22,6 +22,8 @@ test.each([
 
 test.each([
   [{ dir: 'run', isShrunk: false }, ['shrink', 'verify']],
+  [{ dir: 'run' }, ['shrink', 'verify']],
+  [{ dir: 'run', rate: { hits: 1, tries: 2 } }, ['verify']],
   [{ dir: 'run', isShrunk: true }, ['verify']],
   [{ dir: 'run', isShrunk: false, status: 'not seen' }, ['verify']],
   [{ dir: 'run', status: 'gone' }, ['save']],

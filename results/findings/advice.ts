@@ -41,19 +41,21 @@ export interface NextStep {
   readonly purpose: string
 }
 
-interface Standing extends Named, Pick<Example, 'isShrunk' | 'repeat'> {
+interface Standing extends Named, Pick<Example, 'isShrunk' | 'rate' | 'repeat'> {
   readonly status: FindingStatus
   /** The directory of the reproducer. */
   readonly dir?: string
 }
 
 /** The commands that lead to a proved fix, in order. There are none if the finding has no run to repeat. */
-export function nextSteps({ signature, outcome, status, dir, isShrunk, repeat }: Standing, root: string): NextStep[] {
+export function nextSteps(finding: Standing, root: string): NextStep[] {
+  // Older releases did not store `isShrunk`, but measured a rate only after a search.
+  const { signature, outcome, status, dir, repeat, rate, isShrunk = rate !== undefined } = finding
   const on = (command: string): string => commandOn(command, signature, root)
   if (dir === undefined) return repeat === undefined ? [] : [{ command: repeat, purpose: 'Repeat the failed run' }]
   if (status === 'gone') return [{ command: `${on('save')} regression.yaml`, purpose: 'Keep it as a regression test' }]
   if (outcomes[outcome].exitCode !== 1) return [{ command: on('replay'), purpose: 'Repeat the failed run' }]
   if (status === 'not seen') return [{ command: on('verify'), purpose: 'Find out whether it is fixed' }]
   const verify = { command: on('verify'), purpose: 'After your fix, prove that it is gone' }
-  return isShrunk === false ? [{ command: on('shrink'), purpose: 'Reduce it to a few faults' }, verify] : [verify]
+  return isShrunk ? [verify] : [{ command: on('shrink'), purpose: 'Reduce it to a few faults' }, verify]
 }

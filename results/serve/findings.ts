@@ -7,7 +7,7 @@ import { rowOf } from '../findings/rows.ts'
 import { readFindings, readFindingsIfWhole } from '../findings/store.ts'
 import { plural } from '../report/figures.ts'
 import { type Html, html, type Part } from '../report/html.ts'
-import { findingCard } from '../site/finding-cards.ts'
+import { briefCard, findingCard } from '../site/finding-cards.ts'
 import { findingPage } from '../site/finding-page.ts'
 import { standalone } from '../site/frame.ts'
 import type { ReportLink } from '../site/report-links.ts'
@@ -32,7 +32,7 @@ export function findingsPanel(served: Served): Html | undefined {
   const place = { root, links: servedLinks(served) }
   return html`<h1 class="spaced">${open.length === 0 ? 'No open findings' : plural(open.length, 'open finding')}</h1>
 ${open.map((finding) => findingCard(finding, place))}
-${others.length === 0 ? undefined : html`<details><summary>${plural(others.length, 'finding')} gone, or explained by a known issue</summary>${others.map((finding) => findingCard(finding, place, { isBrief: true }))}</details>`}`
+${others.length === 0 ? undefined : html`<details><summary>${plural(others.length, 'finding')} gone, or explained by a known issue</summary>${others.map((finding) => briefCard(finding, place.links))}</details>`}`
 }
 
 /** Takes the same names as the commands do. Returns `undefined` if there is no such finding. */

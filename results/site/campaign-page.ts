@@ -9,9 +9,9 @@ import { revisionText } from '../store/run.ts'
 import { blindSpotLines } from '../summaries/blind-spots.ts'
 import { hintText } from '../summaries/hints.ts'
 import { type CampaignSummary, notSimulatedText, timeText } from '../summaries/of-campaign.ts'
-import { findingCard } from './finding-cards.ts'
+import { briefCard, findingCard } from './finding-cards.ts'
 import { runsTable } from './finding-page.ts'
-import { definitions, type Links, linked, type Page, type Place, tableOf } from './frame.ts'
+import { commandsNote, definitions, type Links, linked, type Page, type Place, tableOf } from './frame.ts'
 import { runName, runsWithoutResult, type ShownFinding } from './shown.ts'
 
 /** `unfinished`: the campaign was running when a static page was written, and may have been killed since. */
@@ -43,11 +43,12 @@ ${notices(campaign).map((notice) => html`<p class="notice">${notice.split('\n').
 </section>
 ${open.map((finding) => findingCard(finding, place))}
 ${others.length === 0 ? undefined : html`<h2 class="group">Findings that do not fail this campaign</h2>`}
-${others.map((finding) => findingCard(finding, place, { isBrief: true }))}
+${others.map((finding) => briefCard(finding, place.links))}
 ${hintsPanel(summary, place.links)}
 ${inconclusivePanel(summary, place.links)}
 ${coveragePanel(summary, open.length === 0)}
-${originPanel(summary)}`
+${originPanel(summary)}
+${open.length === 0 ? undefined : commandsNote(place.root)}`
   return { title: `${name}: ${headline}`, body }
 }
 
@@ -62,7 +63,7 @@ function resultOf({ passed, exitCode }: CampaignSummary, state: CampaignState): 
 function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly ShownFinding[]): string {
   if (open.length > 0) {
     const statuses = [...Map.groupBy(open, ({ row }) => statusWord(row.status))]
-    const parts = statuses.map(([status, { length }]) => (open.length === 1 ? status : `${count(length)} ${status}`))
+    const parts = statuses.map(([status, { length }]) => (statuses.length > 1 ? `${count(length)} ${status}` : length > 1 ? `all ${status}` : status))
     return `${plural(open.length, 'finding needs', 'findings need')} attention: ${parts.join(', ')}`
   }
   if (summary.finished === 0) return 'No run has finished'

@@ -16,27 +16,34 @@ import { type Html, html, type Part } from '../report/html.ts'
 import { lookOf } from '../store/outcome.ts'
 import { timeText } from '../summaries/of-campaign.ts'
 import { commandBox, definitions, type Links, linked, type Place } from './frame.ts'
-import { isNew, runName, type ShownFinding } from './shown.ts'
+import { isNew, lastSeen, runName, type ShownFinding } from './shown.ts'
 
 export const sightingsAtMost = 14
 
-/** The card of a finding that needs no attention leaves out its example and its command. */
-export function findingCard(finding: ShownFinding, { root, links }: Place, { isBrief = false } = {}): Html {
-  const { row, sightings } = finding
+export function findingCard(finding: ShownFinding, { root, links }: Place): Html {
+  const { row } = finding
   const [next] = nextSteps(row, root)
-  return html`<article class="panel finding tone-${toneOf(row)}">
-<header>${statusBadge(row)}<h3><a href="${links.finding(row.signature)}">${findingTitle(row)}</a></h3><span class="nights">${sightings.slice(-sightingsAtMost).map(mark)}</span></header>
-${
-  isBrief
-    ? html`<p class="note">${row.signature}: ${frequencyText(row)}${issueText(row)}</p>`
-    : html`<p class="story">${detailsOf(row).replaceAll('\n', ' ')}</p>
-${definitions({
-  seen: html`in ${frequencyText(row)}, ${sinceText(finding, links)}${issueText(row)}`,
-  revision: revisionsText(row),
-  reproducer: reproducerText(row, links),
-  ...(next ? { next: commandBox(next.command) } : { name: row.signature }),
-})}`
+  const facts = definitions({
+    seen: [seenSince(finding, links), issueText(row)],
+    revision: revisionsText(row),
+    reproducer: reproducerText(row, links),
+    next: next && [`${next.purpose}:`, commandBox(next.command)],
+  })
+  return card(finding, links, html`<p class="story">${detailsOf(row).replaceAll('\n', ' ')}</p>${facts}`)
 }
+
+/** The card of a finding that needs no attention. */
+export function briefCard(finding: ShownFinding, links: Links): Html {
+  const { row } = finding
+  return card(finding, links, html`<p class="note">${row.signature}: seen ${seenSince(finding, links)}${issueText(row)}</p>`)
+}
+
+function card({ row, sightings }: ShownFinding, links: Links, content: Html): Html {
+  const marks = sightings.slice(-sightingsAtMost).map(mark)
+  return html`<article class="panel finding tone-${toneOf(row)}">
+<header>${statusBadge(row)}<h3><a href="${links.finding(row.signature)}">${findingTitle(row)}</a></h3>
+${marks.length < 2 ? undefined : html`<span class="nights"><small>history</small>${marks}</span>`}</header>
+${content}
 </article>`
 }
 
@@ -52,14 +59,16 @@ export function statusBadge(row: FindingRow): Html {
 
 /** `3 of 40 runs`. */
 export function frequencyText({ hits, runs }: Sighting): string {
-  return runs === 0 ? 'only its reproducer ran' : `${count(hits)} of ${plural(runs, 'run')}`
+  return `${count(hits)} of ${plural(runs, 'run')}`
 }
 
-/** `first in night-1 (2026-01-31 22:00 UTC)`. */
-export function sinceText({ row, sightings }: ShownFinding, links: Links): Html {
+/** `in 3 of 40 runs of night-2, first in night-1 (2026-01-31 22:00 UTC)`. */
+export function seenSince(finding: ShownFinding, links: Links): Html {
+  const { row, sightings } = finding
+  const last = lastSeen(finding) ?? row
   const { startedAt } = sightings.find(({ campaign }) => campaign === row.since) ?? {}
-  const href = row.since === row.campaign ? undefined : links.campaign(row.since)
-  return html`first in ${linked(href, row.since)}${startedAt && ` (${timeText(startedAt)} UTC)`}`
+  const first = last.campaign === row.since ? 'for the first time' : ['first in ', linked(links.campaign(row.since), row.since)]
+  return html`in ${frequencyText(last)} of ${last.campaign}, ${first}${startedAt && ` (${timeText(startedAt)} UTC)`}`
 }
 
 export function reproducerText(row: FindingRow, links: Links): Part {
@@ -81,6 +90,6 @@ function confirmationLink({ run = '', ...unnamed }: Confirmation, links: Links):
 function mark(sighting: Sighting): Html {
   const { campaign, hits, status } = sighting
   const text = `${campaign}: ${hits > 0 ? frequencyText(sighting) : status}`
-  const [look, sign] = hits > 0 ? ['bad', '✕'] : status === 'gone' ? ['good', '✓'] : ['none', '·']
-  return html`<span class="${look}" role="img" title="${text}" aria-label="${text}">${sign}</span>`
+  const look = hits > 0 ? 'bad' : status === 'gone' ? 'good' : 'none'
+  return html`<span class="${look}" role="img" title="${text}" aria-label="${text}"></span>`
 }

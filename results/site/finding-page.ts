@@ -1,6 +1,7 @@
 /** The page of a finding: what broke and why, what to run, since when and how often it occurs, and its runs. */
 import { findingTitle, type NextStep, nextSteps } from '../findings/advice.ts'
 import type { CampaignRun } from '../findings/finding.ts'
+import { issuesFile } from '../findings/issues-file.ts'
 import { changesCommand, revisionsText } from '../findings/revisions.ts'
 import { detailsOf, type FindingRow, isOpen, issueText, statusWord, symptomsText, titleOf } from '../findings/rows.ts'
 import { experimentsHeading } from '../report/experiments.ts'
@@ -9,8 +10,8 @@ import { type Html, html } from '../report/html.ts'
 import { commandOn } from '../report/shell.ts'
 import { revisionText } from '../store/run.ts'
 import { timeText } from '../summaries/of-campaign.ts'
-import { frequencyText, reproducerText, sightingsAtMost, sinceText, statusBadge, toneOf } from './finding-cards.ts'
-import { badge, commandBox, definitions, type Links, linked, type Page, type Place, tableOf } from './frame.ts'
+import { frequencyText, reproducerText, seenSince, sightingsAtMost, statusBadge, toneOf } from './finding-cards.ts'
+import { badge, commandBox, commandsNote, definitions, type Links, linked, type Page, type Place, tableOf } from './frame.ts'
 import { type Excerpt, lastSeen, runName, type ShownFinding } from './shown.ts'
 
 const runsAtMost = 20
@@ -26,8 +27,10 @@ ${facts(finding, links)}
 ${nextSteps(row, root).map(step)}
 </section>
 ${excerpt && reproducerPanel(excerpt, links.report(runName(row)))}
-<div class="columns">${historyPanel(finding, links)}<section class="panel"><h2>Other commands</h2>${otherSteps(row, root).map(step)}</section></div>
-${runsPanel(finding, links)}`
+${historyPanel(finding, links)}
+${runsPanel(finding, links)}
+<section class="panel"><h2>Other steps</h2>${otherSteps(row, root).map(step)}</section>
+${commandsNote(root)}`
   return { title, body }
 }
 
@@ -44,7 +47,7 @@ function facts(finding: ShownFinding, links: Links): Html {
   const { common, retest, status } = row
   const last = lastSeen(finding) ?? row
   return definitions({
-    seen: html`in ${frequencyText(last)} of ${last.campaign}, ${sinceText(finding, links)}`,
+    seen: seenSince(finding, links),
     revision: revisionsText(row),
     retest:
       retest && status !== 'gone'
@@ -63,13 +66,12 @@ function step({ command, purpose }: NextStep): Html {
 }
 
 function otherSteps(row: FindingRow, root: string): NextStep[] {
-  const issue = commandOn('issue', row.signature, root)
   const next = nextSteps(row, root).map(({ command }) => command)
   return [
     { command: changesCommand(row), purpose: 'List the commits since it last passed' },
     { command: row.dir && commandOn('replay', row.signature, root), purpose: 'See it fail again' },
-    { command: issue, purpose: 'Print a bug report' },
-    { command: isOpen(row) && `${issue} --known 123`, purpose: 'Let campaigns pass, because issue 123 tracks it' },
+    { command: commandOn('issue', row.signature, root), purpose: 'Print a bug report' },
+    { command: isOpen(row) && `${row.signature}: 123`, purpose: `If issue 123 tracks it, let campaigns pass with this line in ${issuesFile}` },
   ].flatMap(({ command, purpose }) => (command && !next.includes(command) ? { command, purpose } : []))
 }
 
@@ -90,7 +92,7 @@ function historyPanel({ sightings }: ShownFinding, links: Links): Html {
       timeText(each.startedAt),
       each.revision && revisionText(each.revision),
       statusWord(each.status),
-      frequencyText(each),
+      each.runs === 0 ? undefined : frequencyText(each),
     ])
   const more = sightings.length - rows.length
   return html`<section class="panel"><h2>History</h2>${tableOf(['campaign', 'started', 'revision', 'status', 'failed'], rows)}

@@ -78,6 +78,11 @@ export function commandBox(command: string): Html {
   return html`<div class="repeat"><pre>${command}</pre><button type="button" hidden>Copy</button></div>`
 }
 
+/** Outside of a project that has faultline, npx would ask the registry for a package of that name. */
+export function commandsNote(root: string): Html {
+  return html`<p class="note spaced">Run the commands in your project, with faultline installed. They need the stored runs in <code>${root}</code>.</p>`
+}
+
 /** On a narrow screen, each row becomes a list, in which a cell has the name of its column. */
 export function tableOf(heads: readonly Part[], rows: readonly (readonly Part[])[]): Html {
   const names = heads.map((head, at) =>

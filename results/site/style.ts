@@ -30,11 +30,11 @@ td code { display: inline-block; font-size: 12.5px; overflow-wrap: anywhere }
 .finding h3 { flex: 1 1 260px; margin: 0; font-size: 17px } .finding h3 a:not(:hover) { text-decoration: none }
 .finding .badge { font-size: 12px; padding: 1px 10px } .badge.is-new { background: var(--tone); color: var(--card) }
 .finding .story { margin: 6px 0; display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 3; overflow: hidden }
-.finding dl { margin: 6px 0 0; gap: 2px 18px } .finding dt:has(+ dd .repeat) { padding-top: 9px } .finding .repeat { margin-top: 3px } .finding .repeat pre { padding-block: 5px }
+.finding dl { margin: 6px 0 0; gap: 2px 18px } .finding .repeat { margin-top: 3px } .finding .repeat pre { padding-block: 5px }
 .group { margin: 22px 0 0; font-size: 15px; color: var(--soft) }
-.nights { display: inline-flex; gap: 2px } .nights > * { width: 18px; border-radius: 4px; text-align: center; font-size: 12px; background: var(--line); color: var(--soft) }
-.nights .bad { background: var(--bad); color: var(--card) } .nights .good { background: var(--good); color: var(--card) }
-.columns { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 440px), 1fr)); gap: 0 16px }
+.nights { display: inline-flex; align-items: baseline; gap: 2px } .nights small { margin-right: 5px; color: var(--soft) }
+.nights span { width: 7px; height: 4px; border-radius: 2px; background: var(--soft) }
+.nights .bad { height: 15px; background: var(--bad) } .nights .good { height: 7px; border-radius: 50%; background: var(--good) }
 .step { margin: 8px 0 3px; font-size: 13.5px; color: var(--soft) }
 details.panel { padding-block: 12px; margin-top: 12px } details.panel > summary { color: var(--ink) }
 .spaced { margin: 18px 0 0 }
