@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { readFindings } from '../../results/findings/store.ts'
+import { pagesFrom } from '../../results/site/site.fixture.ts'
 import { StoreError } from '../../results/store/disk.ts'
 import { makeRun } from '../../results/store/list/runs.fixture.ts'
 import { DamagedRunError, listRuns, readRun } from '../../results/store/load.ts'
@@ -43,6 +44,11 @@ test('the first failure of each finding is on disk at once, and a known finding 
   const runs = join(root, 'runs')
   const exitCode = await campaign('one', () => {
     expect(readFindings(runs)).toMatchObject([{ sightings: [{ status: 'new' }], example: { run: listRuns(runs)[0] } }])
+    // A campaign that is killed now leaves its page, that of the finding, and the report.
+    const pages = [...pagesFrom(join(root, 'one', 'index.html')).values()]
+    expect(pages).toEqual(
+      ['or was killed', 'faultline verify', 'Finding: '].map((text) => expect.stringContaining(text)),
+    )
   })
   expect(exitCode).toBe(1)
   const [found] = readFindings(runs)

@@ -7,7 +7,7 @@ import { basename, dirname, join } from 'node:path'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { readFindings } from '../../results/findings/store.ts'
 import { removeReports } from '../../results/site/files.ts'
-import { defaultReportBytes } from '../../results/site/write.ts'
+import { defaultReportBytes, SiteWriter } from '../../results/site/write.ts'
 import { isLocked, wrapStoreError } from '../../results/store/disk.ts'
 import { prune, type SizedRun, sizedRuns } from '../../results/store/list/prune.ts'
 import { bytesOf, compressSparseFiles, sizeText } from '../../results/store/list/space.ts'
@@ -115,7 +115,7 @@ export class DiskLimit {
     const usedBytes = this.#usedBytes()
     const targetBytes = maxBytes - this.#reservedBytes()
     if (usedBytes <= targetBytes) return
-    shrinkCampaigns(dir, maxBytes * shares.campaigns)
+    shrinkCampaigns(this.#options, maxBytes * shares.campaigns)
     const needed = this.#needed()
     const keep = new Set(
       this.#runs.map(({ row }) => row.name).filter((name) => needed.has(name) || !this.#released.has(name)),
@@ -149,9 +149,9 @@ export class DiskLimit {
 }
 
 /** Earlier campaigns lose the reports of their sites. If that is not enough, the oldest nightly ones are removed. */
-function shrinkCampaigns(current: string, maxBytes: number): void {
+function shrinkCampaigns({ dir: current, root }: DiskOptions, maxBytes: number): void {
   let bytes = bytesOf(dirname(current)) - bytesOf(current)
-  for (const shrink of [removeReports, removeIfNightly])
+  for (const shrink of [removeReports, (dir: string) => removeIfNightly({ dir, root })])
     for (const campaign of bytes > maxBytes ? endedBeside(current) : []) {
       if (bytes <= maxBytes) return
       bytes -= bytesOf(campaign)
@@ -161,8 +161,11 @@ function shrinkCampaigns(current: string, maxBytes: number): void {
 }
 
 /** Other campaigns may still be resumed. */
-function removeIfNightly(campaign: string): void {
-  if (readCampaign(campaign)?.canary) wrapStoreError(campaign, () => rmSync(campaign, { recursive: true }))
+function removeIfNightly({ dir, root }: Pick<DiskOptions, 'dir' | 'root'>): void {
+  const summary = readCampaign(dir)
+  if (!summary?.canary) return
+  new SiteWriter({ dir, root }).unlink(summary)
+  wrapStoreError(dir, () => rmSync(dir, { recursive: true }))
 }
 
 /** The directories of the other campaigns that are not running, the oldest first. */

@@ -63,7 +63,9 @@ function resultOf({ passed, exitCode }: CampaignSummary, state: CampaignState): 
 function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly ShownFinding[]): string {
   if (open.length > 0) {
     const statuses = [...Map.groupBy(open, ({ row }) => statusWord(row.status))]
-    const parts = statuses.map(([status, { length }]) => (statuses.length > 1 ? `${count(length)} ${status}` : length > 1 ? `all ${status}` : status))
+    const parts = statuses.map(([status, { length }]) =>
+      statuses.length > 1 ? `${count(length)} ${status}` : length > 1 ? `all ${status}` : status,
+    )
     return `${plural(open.length, 'finding needs', 'findings need')} attention: ${parts.join(', ')}`
   }
   if (summary.finished === 0) return 'No run has finished'

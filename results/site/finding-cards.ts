@@ -35,7 +35,11 @@ export function findingCard(finding: ShownFinding, { root, links }: Place): Html
 /** The card of a finding that needs no attention. */
 export function briefCard(finding: ShownFinding, links: Links): Html {
   const { row } = finding
-  return card(finding, links, html`<p class="note">${row.signature}: seen ${seenSince(finding, links)}${issueText(row)}</p>`)
+  return card(
+    finding,
+    links,
+    html`<p class="note">${row.signature}: seen ${seenSince(finding, links)}${issueText(row)}</p>`,
+  )
 }
 
 function card({ row, sightings }: ShownFinding, links: Links, content: Html): Html {
@@ -67,7 +71,8 @@ export function seenSince(finding: ShownFinding, links: Links): Html {
   const { row, sightings } = finding
   const last = lastSeen(finding) ?? row
   const { startedAt } = sightings.find(({ campaign }) => campaign === row.since) ?? {}
-  const first = last.campaign === row.since ? 'for the first time' : ['first in ', linked(links.campaign(row.since), row.since)]
+  const first =
+    last.campaign === row.since ? 'for the first time' : ['first in ', linked(links.campaign(row.since), row.since)]
   return html`in ${frequencyText(last)} of ${last.campaign}, ${first}${startedAt && ` (${timeText(startedAt)} UTC)`}`
 }
 

@@ -11,7 +11,17 @@ import { commandOn } from '../report/shell.ts'
 import { revisionText } from '../store/run.ts'
 import { timeText } from '../summaries/of-campaign.ts'
 import { frequencyText, reproducerText, seenSince, sightingsAtMost, statusBadge, toneOf } from './finding-cards.ts'
-import { badge, commandBox, commandsNote, definitions, type Links, linked, type Page, type Place, tableOf } from './frame.ts'
+import {
+  badge,
+  commandBox,
+  commandsNote,
+  definitions,
+  type Links,
+  linked,
+  type Page,
+  type Place,
+  tableOf,
+} from './frame.ts'
 import { type Excerpt, lastSeen, runName, type ShownFinding } from './shown.ts'
 
 const runsAtMost = 20
@@ -71,7 +81,10 @@ function otherSteps(row: FindingRow, root: string): NextStep[] {
     { command: changesCommand(row), purpose: 'List the commits since it last passed' },
     { command: row.dir && commandOn('replay', row.signature, root), purpose: 'See it fail again' },
     { command: commandOn('issue', row.signature, root), purpose: 'Print a bug report' },
-    { command: isOpen(row) && `${row.signature}: 123`, purpose: `If issue 123 tracks it, let campaigns pass with this line in ${issuesFile}` },
+    {
+      command: isOpen(row) && `${row.signature}: 123`,
+      purpose: `If issue 123 tracks it, let campaigns pass with this line in ${issuesFile}`,
+    },
   ].flatMap(({ command, purpose }) => (command && !next.includes(command) ? { command, purpose } : []))
 }
 

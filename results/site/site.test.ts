@@ -117,6 +117,17 @@ test('a stored report links to its finding, also after that was joined to anothe
   expect(readdirSync(join(dir, 'site'))).toHaveLength(2)
 })
 
+test('a deleted campaign takes its links along, but not those of a later one', () => {
+  const [own, shared] = [reportOfSize('own', 0), reportOfSize('shared', 0)]
+  const findings = [row(stale, { dir: shared })]
+  const summary = summaryOf({ findings, runs: [failed(stale, own)] })
+  new SiteWriter({ dir, root }).write(summary, [], 'ended')
+  new SiteWriter({ dir: `${dir}-2`, root }).write(summaryOf({ findings }), [], 'ended')
+  new SiteWriter({ dir, root }).unlink(summary)
+  rmSync(dir, { recursive: true })
+  expect([own, shared].map((run) => pagesFrom(join(run, 'report.html')).size)).toEqual([1, 4])
+})
+
 test('reproducers get the limited space first, and their copies outlive them', () => {
   const findings = [400, 2000, 400].map((bytes, at) =>
     row(`x/illegal/${at}`, { dir: reportOfSize(`r${at}`, bytes * 10) }),

@@ -47,7 +47,7 @@ export class SiteWriter {
   /** For each report that was written, the state of its source and its links at that time. */
   readonly #written = new Map<string, string>()
   /** The stored runs whose reports link to this site. */
-  readonly #linkedRuns = new Set<string>()
+  #linkedRuns = new Set<string>()
   readonly #excerpts = new Map<string, Excerpt | undefined>()
 
   constructor({ dir, root, maxReportBytes = defaultReportBytes }: SiteOptions) {
@@ -84,9 +84,20 @@ export class SiteWriter {
     }
     const index = campaignPage({ summary, findings, state }, { root, links: linksFrom(this.#dir) })
     writeAtomically(this.#dir, siteFiles.index, standalone(index, undefined))
-    for (const run of [...byRun.keys(), ...summary.runs.map(runName)]) this.#linkedRuns.add(run)
-    for (const run of this.#linkedRuns) this.#link(run, linksOf(run, join(root, run)))
+    const own = runsIn(summary)
+    for (const run of this.#linkedRuns) if (!own.has(run)) this.#link(run, [])
+    for (const run of own) this.#link(run, linksOf(run, join(root, run)))
+    this.#linkedRuns = own
     this.#removeAllBut([...copied.map(reportFile), ...findings.map(({ row }) => findingFile(row.signature))])
+  }
+
+  /** Removes the links to this site from the stored reports, before the campaign is deleted. */
+  unlink(summary: CampaignSummary): void {
+    for (const run of runsIn(summary)) {
+      // A later campaign may have taken over a reproducer.
+      const link = `<a href="${this.#href(join(this.#root, run), siteFiles.index)}">`
+      if (textOf(this.#originalOf(run))?.includes(link)) this.#link(run, [])
+    }
   }
 
   #href(from: string, file: string): string {
@@ -131,8 +142,7 @@ export class SiteWriter {
   #link(run: string, links: readonly ReportLink[]): void {
     const path = this.#originalOf(run)
     try {
-      if (path === undefined) this.#linkedRuns.delete(run)
-      else this.#writeReport({ source: path, target: path }, links)
+      if (path !== undefined) this.#writeReport({ source: path, target: path }, links)
     } catch (error) {
       // Another process may prune or link the same run. Its report is complete without the links.
       if (!(error instanceof StoreError)) throw error
@@ -144,15 +154,10 @@ export class SiteWriter {
     { source, target }: { source: string | undefined; target: string },
     links: readonly ReportLink[],
   ): boolean {
-    if (source === undefined || statOf(source) === undefined) return false
     const stateNow = (): string => JSON.stringify([statOf(source)?.mtimeMs, statOf(target)?.size, links])
     if (this.#written.get(target) === stateNow()) return true
-    let report: string
-    try {
-      report = readFileSync(source, 'utf8')
-    } catch {
-      return false
-    }
+    const report = textOf(source)
+    if (report === undefined) return false
     const page = withLinks(source === target ? report : withoutFileLinks(report), links)
     writeAtomically(dirname(target), basename(target), page)
     this.#written.set(target, stateNow())
@@ -175,7 +180,11 @@ export class SiteWriter {
   }
 }
 
-function namesOfRuns({ row, runs }: ShownFinding): string[] {
+function runsIn({ findings = [], hints = [], runs }: CampaignSummary): Set<string> {
+  return new Set([...findings.flatMap((row) => namesOfRuns({ row, runs: [] })), ...[...hints, ...runs].map(runName)])
+}
+
+function namesOfRuns({ row, runs }: Pick<ShownFinding, 'row' | 'runs'>): string[] {
   return [...new Set([runName(row), row.confirmation?.run ?? '', ...runs.map(runName)])].filter((name) => name !== '')
 }
 
@@ -184,6 +193,14 @@ function statOf(path: string | undefined): Stats | undefined {
   try {
     const found = path === undefined ? undefined : lstatSync(path, { throwIfNoEntry: false })
     return found?.isFile() ? found : undefined
+  } catch {
+    return undefined
+  }
+}
+
+function textOf(path: string | undefined): string | undefined {
+  try {
+    return path !== undefined && statOf(path) ? readFileSync(path, 'utf8') : undefined
   } catch {
     return undefined
   }
