@@ -3,8 +3,8 @@
  * load this file; `../systems/raft-kv.ts` describes it to all others.
  */
 
-export { auditOf, auditTraces } from './audit/audit.ts'
-export type { TracedEvent } from './audit/events.ts'
+export { Audit, auditOf, auditTraces } from './audit/audit.ts'
+export type { TermRuns, TracedEvent } from './audit/events.ts'
 export { type LineReader, logEvent } from './audit/log-lines.ts'
 export { readTraceFiles, readTraces, TraceError } from './audit/trace.ts'
 export { childEntry, programs } from './node/programs.ts'

@@ -201,9 +201,10 @@ function validCause(plan: Plan, { counts }: Omit<Verdict, 'problem'>, result: Se
  * Adds the alarm of `--fail-fast` that ended the run. If
  * the whole history is valid after all, the alarm was a bug in the tester.
  */
-function withAlarm(judged: Outcome, { frozen }: SessionResult, kept: string): Outcome {
-  if (frozen === undefined) return judged
+function withAlarm(outcome: Outcome, { frozen }: SessionResult, kept: string): Outcome {
+  if (frozen === undefined) return outcome
   const { alarm, timeUs } = frozen
+  const judged = { ...outcome, frozenAtUs: timeUs }
   if ('rule' in alarm) {
     const note = `--fail-fast: a message broke the rule ${alarm.rule} at ${moment(alarm.time)}, and all nodes were frozen at ${moment(timeUs)}${kept}`
     return { ...judged, notes: [note, ...judged.notes] }

@@ -19,9 +19,10 @@ interface Props {
   readonly fromUs: number
   readonly toUs: number
   onPick(fromUs: number, toUs: number): void
+  onMark(timeUs: number): void
 }
 
-export function Chart({ data, fromUs, toUs, onPick }: Props) {
+export function Chart({ data, fromUs, toUs, onPick, onMark }: Props) {
   const place = useRef<HTMLDivElement>(null)
   const chart = useRef<uPlot>(undefined)
   const mark = useRef(() => {})
@@ -50,19 +51,23 @@ export function Chart({ data, fromUs, toUs, onPick }: Props) {
     }
   }, [data])
   useEffect(() => mark.current(), [fromUs, toUs])
+  const openMark = (timeUs: number) => {
+    onPick(timeUs - aroundMarkUs, timeUs + aroundMarkUs)
+    onMark(timeUs)
+  }
   return (
     <>
       <div class="chart" ref={place} role="img" aria-label="latency of each op, and successful ops per second" />
       <div class="marks" style={{ margin: `0 ${rightAxis}px 0 ${leftAxis}px` }}>
         {data.marks.map((marks) => (
-          <MarkRow key={marks.title} marks={marks} endUs={data.endUs} onPick={onPick} />
+          <MarkRow key={marks.title} marks={marks} endUs={data.endUs} onMark={openMark} />
         ))}
       </div>
     </>
   )
 }
 
-function MarkRow({ marks, endUs, onPick }: { marks: Marks; endUs: number; onPick: Props['onPick'] }) {
+function MarkRow({ marks, endUs, onMark }: { marks: Marks; endUs: number; onMark: Props['onMark'] }) {
   const { title, count: all, timesUs } = marks
   const sample = timesUs.length < all ? `${count(timesUs.length)} of ` : ''
   return (
@@ -79,7 +84,7 @@ function MarkRow({ marks, endUs, onPick }: { marks: Marks; endUs: number; onPick
             tabIndex={at === 0 ? 0 : -1}
             title={`${title} at ${moment(timeUs)}`}
             style={{ left: `${Math.min(Math.max(timeUs / endUs, 0), 1) * 100}%` }}
-            onClick={() => onPick(timeUs - aroundMarkUs, timeUs + aroundMarkUs)}
+            onClick={() => onMark(timeUs)}
           />
         ))}
       </div>

@@ -2,8 +2,10 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { Op, PageData } from '../report/data.ts'
 import { count, duration } from '../report/figures.ts'
+import { type Moment, timeFragment } from '../report/moments.ts'
 import { actorOf } from '../store/operations.ts'
 import { Chart } from './chart.tsx'
+import type { PanelProps } from './cursor.ts'
 
 /** With more bars the page would be slow. */
 const drawnAtMost = 2000
@@ -19,14 +21,15 @@ interface View {
   readonly toUs: number
 }
 
-export function Explorer({ data }: { data: PageData }) {
+export function Explorer({ data, moment, onChoose }: PanelProps) {
   const { ops, core, endUs } = data
-  const selected = useSelected(data)
+  const selected = moment.op
   const anomalous = useMemo(() => ops.filter(({ id }) => core.includes(id)), [data])
   const [text, setText] = useState('')
   const found = useMemo(() => matching(ops, text), [data, text])
+  const viewOf = ({ isOpening, timeUs }: Moment) => (isOpening ? firstView(data, anomalous) : viewAt(data, timeUs))
   const [chosen, choose] = useState(() => ({
-    ...(selected ? around([selected], endUs) : firstView(data, anomalous)),
+    ...(selected ? around([selected], endUs) : viewOf(moment)),
     text,
   }))
   // A new search keeps the chosen time, unless it finds ops only at other times.
@@ -53,6 +56,10 @@ export function Explorer({ data }: { data: PageData }) {
       for (const part of document.querySelectorAll('.op.selected, .details')) part.scrollIntoView({ block: 'nearest' })
     })
   }, [selected])
+  useEffect(() => {
+    const isInView = view.fromUs <= moment.timeUs && moment.timeUs <= view.toUs
+    if (!selected && !isInView && moment.panel !== 'explorer') choose({ ...viewOf(moment), text })
+  }, [moment])
   const width = view.toUs - view.fromUs
   const buttons: [string, string, number, number][] = [
     ['‹', 'earlier', view.fromUs - width / 2, view.toUs - width / 2],
@@ -64,7 +71,7 @@ export function Explorer({ data }: { data: PageData }) {
   if (ops.length === 0) return <p class="note">The history is empty. No client invoked an operation.</p>
   return (
     <>
-      <Chart data={data} {...view} onPick={show} />
+      <Chart data={data} {...view} onPick={show} onMark={(timeUs) => onChoose(timeFragment(timeUs), 'explorer')} />
       <div class="tools">
         <input
           type="search"
@@ -93,7 +100,7 @@ export function Explorer({ data }: { data: PageData }) {
           {inView.length > drawnAtMost && `, the first ${count(drawnAtMost)} are drawn`}
         </output>
       </div>
-      <Lanes data={data} ops={drawn} view={view} anomalous={anomalous} selected={selected} />
+      <Lanes data={data} ops={drawn} view={view} anomalous={anomalous} moment={moment} />
       <p class="note legend">
         <span class="op">ok</span> <span class="op fail">failed, no effect</span>{' '}
         <span class="op info">? indeterminate</span>{' '}
@@ -104,12 +111,18 @@ export function Explorer({ data }: { data: PageData }) {
 }
 
 /** The anomaly if it is short, or else the moment when the run went wrong. Without both, as much as can be drawn. */
-function firstView({ ops, broke, endUs }: PageData, anomalous: readonly Op[]): View {
+function firstView(data: PageData, anomalous: readonly Op[]): View {
+  const { ops, broke, endUs } = data
   const whole = around(anomalous, endUs)
   if (anomalous.length > 0 && opsIn(whole, ops).length <= readableAtMost) return whole
   if (anomalous.length === 0 && broke.timeUs >= endUs)
     return within(ops[0]?.callUs ?? 0, (ops[drawnAtMost]?.callUs ?? endUs + 1) - 1, endUs)
-  const last = ops.findLastIndex(({ callUs }) => callUs <= broke.timeUs)
+  return viewAt(data, broke.timeUs)
+}
+
+/** As many ops around a time as can be read. */
+function viewAt({ ops, endUs }: PageData, timeUs: number): View {
+  const last = ops.findLastIndex(({ callUs }) => callUs <= timeUs)
   return within(ops[last - readableAtMost / 2]?.callUs ?? 0, ops[last + readableAtMost / 2]?.callUs ?? endUs, endUs)
 }
 
@@ -130,18 +143,6 @@ function around(shown: readonly Op[], endUs: number): View {
   const toUs = shown.reduce((end, op) => Math.max(end, op.endUs), fromUs)
   const marginUs = Math.max(toUs - fromUs, leastMarginUs)
   return within(fromUs - marginUs, toUs + marginUs, endUs)
-}
-
-/** The op that the page's address names, such as `#op=12`. */
-export function useSelected({ ops }: PageData): Op | undefined {
-  const [hash, setHash] = useState(location.hash)
-  useEffect(() => {
-    const follow = () => setHash(location.hash)
-    addEventListener('hashchange', follow)
-    return () => removeEventListener('hashchange', follow)
-  }, [])
-  const id = /^#op=(\d+)/.exec(hash)?.[1]
-  return useMemo(() => ops.find((op) => String(op.id) === id), [ops, id])
 }
 
 /** The ops whose texts contain all these words, in any order. A name with a number matches whole: `k1` is not `k10`. */
@@ -166,11 +167,12 @@ interface LanesProps {
   readonly ops: readonly Op[]
   readonly view: View
   readonly anomalous: readonly Op[]
-  readonly selected: Op | undefined
+  readonly moment: Moment
 }
 
 /** Groups the ops by key, or by client if there is only one key. The key of the anomaly comes first. */
-function Lanes({ data, ops, view, anomalous, selected }: LanesProps) {
+function Lanes({ data, ops, view, anomalous, moment }: LanesProps) {
+  const selected = moment.op
   const hasKeys = useMemo(() => new Set(data.ops.map(({ key }) => key)).size > 1, [data])
   const groupOf = (op: Op) => (hasKeys ? (op.key ?? 'no key') : actorOf(op))
   const [first] = selected === undefined ? anomalous : [selected]
@@ -212,7 +214,7 @@ function Lanes({ data, ops, view, anomalous, selected }: LanesProps) {
     text: `${node}: ${text}`,
   }))
   return (
-    <div class="lanes">
+    <div class="lanes" style={{ '--moment': `${((moment.timeUs - view.fromUs) / (view.toUs - view.fromUs)) * 100}%` }}>
       <div class="ends">
         <span>{exact(view.fromUs)}</span>
         <span>{exact(view.toUs)}</span>

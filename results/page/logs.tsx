@@ -1,9 +1,8 @@
 /** The logs of all nodes as one list in order of time, with the faults and the chosen moment between their lines. */
-import { useMemo, useState } from 'preact/hooks'
-import type { PageData } from '../report/data.ts'
+import { useMemo, useRef, useState } from 'preact/hooks'
 import { count, plural } from '../report/figures.ts'
 import type { LogLine } from '../report/logs.ts'
-import { useMoment } from './moment.tsx'
+import type { PanelProps } from './cursor.ts'
 
 /** The lines that are shown at first, and those that a button adds. */
 const [linesBefore, linesAfter, linesMore] = [20, 8, 100]
@@ -20,9 +19,9 @@ interface Mark {
   readonly text: string
 }
 
-export function Logs({ data }: { data: PageData }) {
+export function Logs({ data, moment }: PanelProps) {
   const { files, lines } = data.logs
-  const { timeUs, what } = useMoment(data)
+  const { timeUs, what = 'the chosen moment' } = moment
   const [nodes, setNodes] = useState<readonly string[]>([])
   const [search, setSearch] = useState('')
   const found = useMemo(() => matching(lines, nodes, search), [lines, nodes, search])
@@ -32,7 +31,7 @@ export function Logs({ data }: { data: PageData }) {
       ? 'The run did not record when its workload began, so these are the last lines.'
       : `The log of ${node} has no timestamps, so these are its last lines.`,
   )
-  const later = timed.findIndex((line) => (line.timeUs ?? 0) > timeUs)
+  const later = timed.findIndex((line, at) => (line.timeUs ?? 0) > timeUs || (at > 0 && timed[at - 1] === moment.line))
   const marks = data.bands.flatMap(({ id, fault, target, fromUs, toUs }): Mark[] => [
     { timeUs: fromUs, kind: 'fault', text: `fault ${id} began: ${fault} ${target}` },
     ...(toUs > fromUs && toUs < data.endUs
@@ -42,9 +41,14 @@ export function Logs({ data }: { data: PageData }) {
   const toggle = (node: string) =>
     setNodes(nodes.includes(node) ? nodes.filter((each) => each !== node) : [...nodes, node])
   const tintOf = (node: string) => `node${files.findIndex((file) => file.node === node) % 5}`
-  const cut = files.filter(({ isCut }) => isCut)
-  // Another moment or filter starts with the first number of lines again.
-  const view = JSON.stringify([timeUs, nodes, search])
+  // Another filter, or a moment from another panel, starts with the first number of lines again.
+  const centreUs = useRef(timeUs)
+  if (moment.panel !== 'logs') centreUs.current = timeUs
+  const view = JSON.stringify([centreUs.current, nodes, search])
+  const drawLine = (line: LogLine) => {
+    const id = lines.indexOf(line)
+    return <Line key={id} id={id} line={line} tint={tintOf(line.node)} isChosen={line === moment.line} />
+  }
   return (
     <>
       <div class="tools">
@@ -81,28 +85,16 @@ export function Logs({ data }: { data: PageData }) {
           lines={timed}
           split={later < 0 ? timed.length : later}
           marks={marks}
-          moment={{ timeUs, kind: 'moment', text: what }}
-          tintOf={tintOf}
+          moment={moment.line && timed.includes(moment.line) ? undefined : { timeUs, kind: 'moment', text: what }}
+          drawLine={drawLine}
         />
       )}
       {[...untimed].map(([note, own]) => (
         <div key={`${view} ${note}`}>
           <p class="note">{note}</p>
-          <List lines={own} split={own.length} marks={[]} tintOf={tintOf} />
+          <List lines={own} split={own.length} marks={[]} drawLine={drawLine} />
         </div>
       ))}
-      {cut.length > 0 && (
-        <p class="note">
-          This page has only a part of long logs. All lines are in
-          {cut.map(({ node }) => (
-            <span key={node}>
-              {' '}
-              <a href={`logs/${encodeURIComponent(node)}.log`}>logs/{node}.log</a>
-            </span>
-          ))}
-          .
-        </p>
-      )}
     </>
   )
 }
@@ -122,11 +114,11 @@ interface ListProps {
   readonly split: number
   /** Shown if they fall between the lines that are shown. */
   readonly marks: readonly Mark[]
-  readonly moment?: Mark
-  tintOf(node: string): string
+  readonly moment?: Mark | undefined
+  drawLine(line: LogLine): preact.ComponentChild
 }
 
-function List({ lines, split, marks, moment, tintOf }: ListProps) {
+function List({ lines, split, marks, moment, drawLine }: ListProps) {
   const [from, setFrom] = useState(Math.max(0, split - linesBefore))
   const [to, setTo] = useState(Math.min(lines.length, split + linesAfter))
   const fromUs = lines[from - 1]?.timeUs ?? lines[from]?.timeUs ?? 0
@@ -144,12 +136,12 @@ function List({ lines, split, marks, moment, tintOf }: ListProps) {
       )}
       {rows.map((row, at) =>
         'kind' in row ? (
-          <div key={at} class={`mark ${row.kind}`}>
+          <div key={`mark ${at}`} class={`mark ${row.kind}`}>
             <time>{(row.timeUs / 1e6).toFixed(3)} s</time>
             <span>{row.text}</span>
           </div>
         ) : (
-          <Line key={at} line={row} tint={tintOf(row.node)} />
+          drawLine(row)
         ),
       )}
       {to < lines.length && (
@@ -161,13 +153,26 @@ function List({ lines, split, marks, moment, tintOf }: ListProps) {
   )
 }
 
+interface LineProps {
+  /** Its place among all lines of the page. */
+  readonly id: number
+  readonly line: LogLine
+  readonly tint: string
+  readonly isChosen: boolean
+}
+
 /** The line's own timestamp is dimmed, as the first column repeats it. In JSON, it is one field among others. */
-function Line({ line: { node, text, timeUs = 0, stamp, more = [] }, tint }: { line: LogLine; tint: string }) {
+function Line({ id, line: { node, text, timeUs, stamp, more = [] }, tint, isChosen }: LineProps) {
   const end = stamp === undefined || text.startsWith('{') || stamp.end > prefixAtMost ? 0 : stamp.end
   return (
-    <div class="line">
+    // biome-ignore lint/a11y: the link in the line takes the keys
+    <div class={isChosen ? 'line is-chosen' : 'line'} onClick={followLink}>
       <time title={stamp?.isCoarse ? 'The log has whole seconds. The line may be up to 1 s later.' : undefined}>
-        {stamp && (stamp.isCoarse ? `≈ ${(timeUs / 1e6).toFixed(1)} s` : `${(timeUs / 1e6).toFixed(3)} s`)}
+        {timeUs !== undefined && (
+          <a href={`#log=${id}`}>
+            {stamp ? (stamp.isCoarse ? `≈ ${(timeUs / 1e6).toFixed(1)} s` : `${(timeUs / 1e6).toFixed(3)} s`) : '·'}
+          </a>
+        )}
       </time>
       <b class={tint}>{node}</b>
       <span>
@@ -182,4 +187,10 @@ function Line({ line: { node, text, timeUs = 0, stamp, more = [] }, tint }: { li
       </span>
     </div>
   )
+}
+
+/** A click anywhere on a line chooses it, unless it selects text or unfolds a stack trace. */
+function followLink({ currentTarget, target }: MouseEvent & { currentTarget: Element }): void {
+  const isOnControl = target instanceof Element && target.closest('a, summary') !== null
+  if (!isOnControl && getSelection()?.isCollapsed) currentTarget.querySelector('a')?.click()
 }

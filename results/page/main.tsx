@@ -1,12 +1,14 @@
 /** The program of a report page: unpacks the run's data, and draws the messages, the nodes, the logs and the explorer into the page. */
 import { render } from 'preact'
 import type { PageData } from '../report/data.ts'
+import { followMoments } from './cursor.ts'
 import { Explorer } from './explorer.tsx'
 import { Logs } from './logs.tsx'
 import { Messages } from './messages.tsx'
-import { Moment } from './moment.tsx'
+import { ChosenTime, Nodes } from './nodes.tsx'
 import './page.css'
 import './messages.css'
+import './raft-logs.css'
 
 copyButtons()
 start().catch((error: unknown) => {
@@ -19,17 +21,22 @@ async function start(): Promise<void> {
   const text = document.getElementById('run')?.textContent
   if (!text) return
   const data = await unpackData(text)
-  if (data.diagram) mount('diagram', <Messages data={data} diagram={data.diagram} />)
-  mount('moment', <Moment data={data} />)
-  mount('logs', <Logs data={data} />)
-  mount('explorer', <Explorer data={data} />)
+  followMoments(data, (props) => {
+    if (data.diagram) draw('diagram', <Messages {...props} diagram={data.diagram} />)
+    draw('chosen-time', <ChosenTime {...props} />)
+    draw('moment', <Nodes {...props} />)
+    draw('logs', <Logs {...props} />)
+    draw('explorer', <Explorer {...props} />)
+  })
   document.documentElement.dataset.drawn = 'yes'
 }
 
-function mount(id: string, view: preact.ComponentChild): void {
+/** The first drawing replaces the markup for readers without scripts. */
+function draw(id: string, view: preact.ComponentChild): void {
   const place = document.getElementById(id)
   if (place === null) return
-  place.replaceChildren()
+  if (place.dataset.panel === undefined) place.replaceChildren()
+  place.dataset.panel = ''
   render(view, place)
 }
 

@@ -1,6 +1,5 @@
 /** The message diagram with its controls. Only the rows in view are drawn. */
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import type { PageData } from '../report/data.ts'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { moment, plural } from '../report/figures.ts'
 import { drawHead, drawRows, rowHeight } from '../report/message-drawing.ts'
 import {
@@ -8,7 +7,6 @@ import {
   type Filter,
   firstFilter,
   firstIndex,
-  isMainRow,
   type Message,
   messageOf,
   messageWithId,
@@ -17,6 +15,8 @@ import {
   rowsOf,
   sentBetween,
 } from '../report/message-rows.ts'
+import { type Moment, rowFragment } from '../report/moments.ts'
+import type { PanelProps } from './cursor.ts'
 import { MessageDetails, partnersOf } from './message-details.tsx'
 import { electionsOf, Timeline } from './message-timeline.tsx'
 
@@ -33,9 +33,12 @@ interface Choice {
   readonly place?: number
 }
 
-export function Messages({ data, diagram }: { data: PageData; diagram: Diagram }) {
+export function Messages({ data, diagram, moment: chosen, onChoose }: PanelProps & { diagram: Diagram }) {
   const [filter, setFilter] = useState(() => firstFilter(diagram))
-  const [choice, choose] = useState(() => linkedChoice(diagram, location.hash) ?? openingChoice(diagram))
+  const [choice, setChoice] = useState(() => choiceAt(diagram, chosen))
+  useLayoutEffect(() => {
+    if (chosen.panel !== 'diagram') setChoice(choiceAt(diagram, chosen))
+  }, [chosen])
   const filtered = useMemo(() => rowsOf(diagram, filter), [filter])
   const rows = useMemo(() => {
     const isHidden = choice.message && !filtered.some((row) => messageOf(row) === choice.message)
@@ -53,8 +56,14 @@ export function Messages({ data, diagram }: { data: PageData; diagram: Diagram }
   useLayoutEffect(() => {
     if (scroller.current) setTop(scrollToRow(scroller.current, at, choice.place))
   }, [rows, choice])
-  useEffect(() => followLinks(diagram, choose), [])
 
+  const choose = (next: Choice) => {
+    setChoice(next)
+    const row = next.row ?? rows[placeOf(rows, next)]
+    // The filter may have hidden a message until now.
+    if (next.message && !next.row) onChoose(`#message-${next.message.id}`, 'diagram')
+    else if (row) onChoose(rowFragment(row), 'diagram')
+  }
   const jump = (target: Choice | undefined) => target && choose({ ...target, place: 0.25 })
   const jumpAmong = (targets: readonly Choice[], direction: number) => {
     const places = targets.map((target) => placeOf(rows, target))
@@ -70,7 +79,7 @@ export function Messages({ data, diagram }: { data: PageData; diagram: Diagram }
     setFilter({ ...filter, ...changes })
     // The view stays where the user has scrolled it to.
     const isInView = at >= top && at < top + rowsInView
-    choose(isInView ? { ...choice, place: (at - top) / rowsInView } : { timeUs: rows[top]?.timeUs ?? 0, place: 0 })
+    setChoice(isInView ? { ...choice, place: (at - top) / rowsInView } : { timeUs: rows[top]?.timeUs ?? 0, place: 0 })
   }
   const keys: Record<string, () => unknown> = {
     ArrowUp: () => step(-1),
@@ -85,7 +94,7 @@ export function Messages({ data, diagram }: { data: PageData; diagram: Diagram }
     F: () => jumpAmong(faults, -1),
     h: () => change({ showsHeartbeats: !filter.showsHeartbeats }),
     r: () => open(partners[0]),
-    0: () => choose(openingChoice(diagram)),
+    0: () => onChoose(''),
     ...Object.fromEntries(diagram.quoted.map((id, place) => [place + 1, () => open(messageWithId(diagram, id))])),
   }
   const onKeyDown = (event: KeyboardEvent) => {
@@ -182,37 +191,18 @@ function choiceOfMessage(message: Message): Choice {
   return { timeUs: message.receivedUs ?? message.sentUs, message }
 }
 
-/** The last message of the proof, or else the moment itself. What led to it is above. */
-function openingChoice(diagram: Diagram): Choice {
-  const message = messageWithId(diagram, diagram.quoted.at(-1))
-  return { ...(message ? choiceOfMessage(message) : choiceOf(openingOf(diagram))), place: 0.75 }
-}
-
-/** For a message that was not stored, it is the next one that was. */
-function linkedChoice({ messages }: Diagram, hash: string): Choice | undefined {
-  const [, id] = /^#message-(\d+)$/.exec(hash) ?? []
-  const message = id === undefined ? undefined : messages[firstIndex(messages, (each) => each.id >= Number(id))]
-  return message && { ...choiceOfMessage(message), place: 0.5 }
-}
-
-/** Other parts of the page link to messages, whose rows may not be drawn. */
-function followLinks(diagram: Diagram, choose: (choice: Choice) => void): void {
-  const show = () => document.getElementById('messages')?.scrollIntoView()
-  if (linkedChoice(diagram, location.hash)) show()
-  document.addEventListener('click', (event) => {
-    const link = event.target instanceof Element ? event.target.closest('a') : null
-    const choice = link && linkedChoice(diagram, link.hash)
-    if (!choice) return
-    event.preventDefault()
-    choose(choice)
-    show()
-  })
+/** For a broken rule, it is the last message of the proof. What led to the moment is above. */
+function choiceAt(diagram: Diagram, { timeUs, message, rule, isOpening }: Moment): Choice {
+  if (message) return { timeUs, message, place: 0.5 }
+  const proof = messageWithId(diagram, rule?.messageIds.at(-1))
+  const mark = isOpening ? openingOf(diagram) : diagram.marks.findLast((each) => each.timeUs === timeUs)
+  return { ...(proof ? choiceOfMessage(proof) : mark ? choiceOf(mark) : { timeUs }), place: 0.75 }
 }
 
 function placeOf(rows: readonly Row[], { timeUs, row, message }: Choice): number {
   const from = firstIndex(rows, (each) => each.timeUs >= timeUs)
   const isChosen = (each: Row): boolean =>
-    message ? messageOf(each) === message && (row ? each.kind === row.kind : isMainRow(each)) : each === row
+    message ? messageOf(each) === message && (row === undefined || each.kind === row.kind) : each === row
   const offset = rows
     .slice(
       from,

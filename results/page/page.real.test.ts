@@ -1,13 +1,14 @@
 /** Reports in Chromium: a simulated run from the command line, and generated runs with up to 100,000 ops. */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { execa } from 'execa'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { reportHtml } from '../report/page.ts'
 import { bigRun } from '../store/big-run.fixture.ts'
+import { readRun } from '../store/load.ts'
 import { matchedOperations } from '../store/operations.ts'
 import { browserPath, launchBrowser, reportReady, watchedPage } from './browser.fixture.ts'
 
@@ -87,6 +88,38 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
       expect(await selected.getAttribute('id')).toBe('message-0')
     })
 
+    test('a message or an op moves all panels, and the URL keeps the moment', async () => {
+      await open(file)
+      const panels = () =>
+        Promise.all(['.flow-row.is-selected', '.raft', '.ends'].map((part) => page.locator(part).innerText()))
+      const opening = await panels()
+      await page.locator('.flow-scroller').press('Home')
+      await page.keyboard.press('e')
+      await page.waitForURL(/#message-\d+$/)
+      for (const [at, text] of opening.entries()) await expect.poll(async () => (await panels())[at]).not.toBe(text)
+      const election = (await panels()).slice(0, 2)
+      expect(election[1]).toContain('candidate')
+      await page.getByRole('link', { name: 'Faults' }).click()
+      await open(file, new URL(page.url()).hash)
+      expect((await panels()).slice(0, 2)).toEqual(election)
+      await page.locator('.tools .op-number').last().click()
+      await expect.poll(async () => (await panels())[0]).toMatch(/anomaly|op \d|served/)
+      expect(await page.locator('.raft .is-leader').count()).toBe(2)
+      await page.goBack()
+      await expect.poll(async () => (await panels()).slice(0, 2)).toEqual(election)
+      await page.getByRole('button', { name: 'Reset' }).click()
+      await expect.poll(panels).toEqual(opening)
+    })
+
+    test('a broken rule opens with its entry marked in each log', async () => {
+      const run = readRun(dirname(file))
+      const invariant = { name: 'log-matching', node: 'n2', timeUs: 500_000, term: 1, index: 1, sentence: 'it broke' }
+      await open(written('rule.html', reportHtml({ ...run, outcome: { ...run.outcome!, invariant } })))
+      expect(await page.locator('.rule.is-chosen').innerText()).toBe('At 0.500000 s, it broke.')
+      expect(await page.locator('.index.is-marked').innerText()).toBe('1')
+      expect(await page.locator('.raft .is-held.is-marked').count()).toBe(run.plan.system.nodes)
+    })
+
     test('shows outcome, core and proof, and links to the ops of the anomaly', async () => {
       await open(file)
       expect(await page.locator('#outcome').innerText()).toContain('ILLEGAL')
@@ -106,7 +139,7 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
       await expect.poll(times).toBe(around)
       expect(await page.locator('#moment').innerText()).toMatch(/when operation #\d+ ended/)
       const [row = ''] = await page.locator('#moment tbody tr', { hasText: 'leader' }).allInnerTexts()
-      expect(row).toMatch(/^n\d\tleader of term \d+\t/)
+      expect(row).toMatch(/^n\d\tleader of term \d+\nisolated\n/)
     })
 
     test('has an address for each op, which selects it in a new page and in an open one', async () => {
@@ -263,6 +296,10 @@ describe.skipIf(browserPath === undefined)(`a report in a browser${missing}`, { 
     expect((await nodes()).slice(-3)).toEqual(['n1', 'n2', 'n1'])
     await page.getByText('Show 13 earlier lines').click()
     await expect.poll(nodes).toHaveLength(33)
+    await page.locator('.log .line', { hasText: 'two' }).click()
+    await page.waitForURL(/#log=31$/)
+    expect(await page.locator('#moment').innerText()).toContain('At -0.800000 s, when n2 logged')
+    expect(await nodes()).toHaveLength(33)
     await page.setViewportSize({ width: 390, height: 800 })
     await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
     await page.setViewportSize({ width: 1280, height: 1000 })

@@ -2,14 +2,18 @@
 
 import { deflateRawSync } from 'node:zlib'
 import type { Matched } from 'porcupine-ts/formats'
+import type { BrokenInvariant } from '../../cluster/system/system.ts'
+import { systems } from '../../cluster/systems/index.ts'
 import { type FaultEvidence, nodeNames } from '../../nemesis/plan.ts'
+import { brokenRules, type RaftData, raftData } from '../raft/sources.ts'
 import { nodeOf } from '../store/describe-event.ts'
+import { isolationsOf } from '../store/isolations.ts'
 import { brokeAt, type Failure } from '../store/messages.ts'
 import type { ShownOperation } from '../store/operations.ts'
 import { outcomeOf, shownOperation } from '../store/operations.ts'
 import { type Problem, problemsOf } from '../store/problems.ts'
 import type { LoadedRun } from '../store/run.ts'
-import { hasLink, spansAt, type Timeline, timelineOf } from '../store/timeline.ts'
+import { endedAt, hasLink, spansAt, type Timeline, timelineOf } from '../store/timeline.ts'
 import { type NodeEvent, nodeEvents, type State, statesOf, withKnownTerms } from './lane-states.ts'
 import { type Logs, readLogs } from './logs.ts'
 import { type MemberHistory, memberHistory } from './members.ts'
@@ -30,14 +34,24 @@ export interface PageData {
   readonly throughput: Throughput
   readonly marks: readonly Marks[]
   readonly states: readonly State[]
+  /** The periods in which a node reached no majority. */
+  readonly isolations: readonly Omit<State, 'state'>[]
   readonly members: MemberHistory
   readonly versions: readonly VersionPeriod[]
   readonly events: readonly NodeEvent[]
   readonly logs: Logs
-  /** The moment that is shown while no op is selected. */
+  /** When the run first went wrong. */
   readonly broke: Failure
   /** Absent if the run has no messages. */
   readonly diagram?: Diagram
+  readonly rules: readonly BrokenRule[]
+  /** Absent if the messages do not show the state of Raft. */
+  readonly raft?: RaftData
+}
+
+export interface BrokenRule extends Pick<BrokenInvariant, 'name' | 'node' | 'timeUs' | 'index' | 'sentence'> {
+  /** The messages that prove it. */
+  readonly messageIds: readonly number[]
 }
 
 export interface Op extends ShownOperation {
@@ -83,8 +97,10 @@ export const opsAtMost = 200_000
 /** The data before it is packed. Reads the nodes' logs from `run.dir`; everything else comes from `run`. */
 export function pageData(run: LoadedRun, endUs: number): PageData {
   const { outcome, operations } = run
-  const events = withKnownTerms(run.events)
-  const timeline = timelineOf(events)
+  // The pauses of `--fail-fast` only preserve the state that the page is to show.
+  const frozenAtUs = outcome?.frozenAtUs ?? Number.POSITIVE_INFINITY
+  const events = withKnownTerms(run.events).filter(({ type, timeUs }) => type !== 'node-paused' || timeUs < frozenAtUs)
+  const timeline = { ...timelineOf(events, run.evidence), nodes: nodesOf(run) }
   const broke = brokeAt(outcome, events, endUs)
   // A process has only one op open at a time, so process and call time identify it.
   const isInCore = ({ invocation }: Matched): boolean =>
@@ -99,7 +115,7 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
   })
   const data = {
     endUs,
-    nodes: nodesOf(run),
+    nodes: timeline.nodes,
     ops,
     core: shown.filter(isInCore).map(({ invocation }) => invocation.index),
     bands: bandsOf(run, endUs),
@@ -108,14 +124,30 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
       .filter(({ timesUs }) => timesUs.length > 0)
       .map((problem) => ({ title: problemTitle(problem), count: problem.count, timesUs: problem.timesUs })),
     states: statesOf(timeline, endUs),
+    isolations: isolationStates(timeline, endUs),
     members: memberHistory(timeline, endUs),
     versions: versionPeriods(events, endUs),
     events: nodeEvents(events).slice(0, eventsAtMost),
     logs: readLogs(run, broke.timeUs, broke.period?.toUs),
     broke,
+    rules: brokenRules(outcome).map(({ lines = [], ...rule }) => ({
+      ...rule,
+      messageIds: lines.flatMap(({ messageId }) => messageId ?? []),
+    })),
   }
-  const diagram = diagramOf(run, data)
-  return { ...data, ...(diagram && { diagram }) }
+  const diagram = diagramOf({ ...run, events }, data)
+  const raft = raftData(run, Object.hasOwn(systems, run.plan.system.name))
+  return { ...data, ...(diagram && { diagram }), ...(raft && { raft }) }
+}
+
+function isolationStates(timeline: Timeline, endUs: number): PageData['isolations'] {
+  return timeline.nodes.flatMap((node) => {
+    const parts = isolationsOf(timeline, node).flatMap((isolation) => isolation.parts)
+    return endedAt(parts, endUs).map(({ fromUs, toUs, isIsolated, peers }) => {
+      const text = isIsolated ? 'isolated' : `reaches no majority, cut off from ${peers.join(', ')}`
+      return { node, fromUs, toUs, text }
+    })
+  })
 }
 
 function throughputOf(operations: readonly Matched[], endUs: number): Throughput {

@@ -13,7 +13,7 @@ import { installText, type LoadedRun } from '../store/run.ts'
 import { type FaultRecovery, recoveries } from '../store/statistics.ts'
 import { failurePicture } from './anomaly.ts'
 import { auditPanel } from './audit.ts'
-import { opsAtMost, packData, pageData } from './data.ts'
+import { opsAtMost, type PageData, packData, pageData } from './data.ts'
 import { experimentsHeading, reproducerLines } from './experiments.ts'
 import { count, duration, moment, plural, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf } from './headline.ts'
@@ -33,6 +33,7 @@ export function reportHtml(run: LoadedRun, program: string = pageProgram()): str
   // Only the built program may run, so no text of a run can be executed.
   const policy = `default-src 'none'; style-src 'unsafe-inline'; script-src ${policyFor(program)}`
   const shown = pageData(run, endUs)
+  const audit = auditPanel(outcome ?? {})
   const data = html`<script type="application/octet-stream" id="run">${program === '' ? '' : packData(shown)}</script>`
   return html`<!doctype html>
 <html lang="en">
@@ -45,11 +46,12 @@ export function reportHtml(run: LoadedRun, program: string = pageProgram()): str
 </head>
 <body>
 <main class="tone-${lookOf(outcome?.outcome).tone}">
+${contents(shown, audit !== undefined)}
 ${verdictPanel(run, endUs)}
-${auditPanel(outcome ?? {})}
+${audit}
 ${messagesPanel(shown.diagram)}
-${programPanel(program, 'moment', 'State of the nodes', 'Select an operation in the history to see the nodes at its end. The verdict depends only on what clients saw.')}
-${shown.logs.lines.length === 0 ? undefined : programPanel(program, 'logs', 'Logs', 'The logs of all nodes, merged by their timestamps. Times count from the start of the workload.')}
+${programPanel(program, 'moment', 'State of the nodes', 'Choose a message, a log line or an operation to move all panels to its moment.')}
+${shown.logs.lines.length === 0 ? undefined : programPanel(program, 'logs', 'Logs', logsHint(shown))}
 ${programPanel(program, 'explorer', 'History', `Each dot is the latency of an operation. Small rings failed, large rings are indeterminate, and shaded areas are faults. The line counts successful operations per second. Failures are marked below the chart. Drag to choose a time range.${sampleHint(run)}`)}
 ${faultsPanel(run, broke.timeUs)}
 ${runPanel(run)}
@@ -66,6 +68,22 @@ export function endOfRun({ events, evidence, history }: Pick<LoadedRun, 'events'
   const later = (endUs: number, { timeUs }: { readonly timeUs: number }): number => Math.max(endUs, timeUs)
   const faults = evidence.map(({ beganUs, endedUs }) => ({ timeUs: endedUs ?? beganUs ?? 0 }))
   return history.reduce(later, [...events, ...faults].reduce(later, 1))
+}
+
+/** Links to the panels. The page's program adds the chosen moment. */
+function contents({ diagram, logs }: PageData, hasAudit: boolean): Html {
+  const panels = {
+    outcome: 'Outcome',
+    ...(hasAudit && { audit: 'Audit' }),
+    ...(diagram && { messages: 'Messages' }),
+    'moment-panel': 'Nodes',
+    ...(logs.lines.length > 0 && { 'logs-panel': 'Logs' }),
+    'explorer-panel': 'History',
+    faults: 'Faults',
+    'run-facts': 'Run',
+  }
+  const links = Object.entries(panels).map(([id, title]) => html`<a href="#${id}">${title}</a> `)
+  return html`<nav class="contents" aria-label="Contents"><div>${links}</div><span id="chosen-time"></span></nav>`
 }
 
 function verdictPanel(run: LoadedRun, endUs: number): Html {
@@ -111,14 +129,21 @@ function commandOf(command: string): Html {
   return html`${command.split(/(?<= )(--[\w-]+)/).map((part, at) => (at % 2 === 0 ? part : html`<span class="flag">${part}</span>`))}`
 }
 
+function logsHint({ logs }: PageData): Html {
+  const cut = logs.files.filter(({ isCut }) => isCut)
+  const links = cut.map(({ node }) => html` <a href="logs/${encodeURIComponent(node)}.log">logs/${node}.log</a>`)
+  const part = html` Of long logs, this page has only the part around the failure. All lines are in${links}.`
+  return html`The logs of all nodes, merged by their timestamps. Times count from the start of the workload.${cut.length === 0 ? undefined : part}`
+}
+
 function sampleHint({ operations: { length } }: LoadedRun): string {
   if (length <= opsAtMost) return ''
   return ` This run has ${count(length)} operations. The page has the ${count(opsAtMost / 2)} around the failure or at the end, and an even sample of the others. history.jsonl has all of them.`
 }
 
 /** A panel that the page's program fills. */
-function programPanel(program: string, id: string, title: string, hint: string): Html {
-  return html`<section class="panel"><h2>${title}</h2><p class="note">${hint}</p><div id="${id}">${
+function programPanel(program: string, id: string, title: string, hint: string | Html): Html {
+  return html`<section class="panel" id="${id}-panel"><h2>${title}</h2><p class="note">${hint}</p><div id="${id}">${
     program !== ''
       ? html`<p class="note">This part needs JavaScript. The other parts of the page do not.</p>`
       : html`<p class="note">This part is missing because the page's script had not been built. Run <code>npm run build:page</code>, then write the report again with <code>npx faultline report</code>.</p>`

@@ -30,7 +30,9 @@ export function policyFor(program: string): string {
 function isCurrent(): boolean {
   if (!existsSync(builtProgram)) return false
   const builtMs = statSync(builtProgram).mtimeMs
-  const folders = ['page', 'report'].map((name) => join(root, 'results', name)).filter((folder) => existsSync(folder))
+  const folders = ['page', 'raft', 'report']
+    .map((name) => join(root, 'results', name))
+    .filter((folder) => existsSync(folder))
   const sources = folders.flatMap((folder) => readdirSync(folder).map((file) => join(folder, file)))
   return sources.every((file) => !/(?<!\.test)\.(tsx?|css)$/.test(file) || statSync(file).mtimeMs <= builtMs)
 }

@@ -6,6 +6,9 @@ export const style = `${common}
 @media screen and (prefers-color-scheme: dark) { :root { --tint0: #e2796c; --tint1: #7f9fe6; --tint2: #93c26d; --tint3: #cf97ca } }
 .picture { --stale: color-mix(in srgb, var(--bad) 22%, var(--card)) }
 .repeat .flag { white-space: nowrap }
+.contents { position: sticky; top: 0; z-index: 2; display: flex; align-items: center; gap: 14px; height: 34px; margin: -10px 0 -12px; padding: 0 4px; background: var(--paper); font-size: 13px; white-space: nowrap }
+.contents div { flex: 1; display: flex; gap: 16px; overflow-x: auto; scrollbar-width: none } .contents a { padding: 6px 0; text-decoration: none }
+html:has(.contents) { scroll-padding-top: 38px }
 .quiet { color: var(--soft) }
 .good { color: var(--good) } .bad { color: var(--bad) }
 .output { margin: 8px 0; padding: 8px 14px; border-radius: 9px; background: var(--ground); font: 12px/1.6 var(--mono); overflow-x: auto }
@@ -61,5 +64,5 @@ dd { margin: 0 }
   #faults :is(th, td) { display: block; padding: 0 10px 0 0; border: 0 } #faults td:is(:nth-child(3), :nth-child(4)) { display: inline-block }
   #faults td[data-name]::before { content: attr(data-name) " "; color: var(--soft) }
 }
-@media print { .repeat button { display: none } }
+@media print { .contents, .repeat button { display: none } }
 `

@@ -17,6 +17,7 @@ import {
   translatedEvidence,
   translatedOutcome,
   withFailFast,
+  withFreeze,
 } from './older-releases.ts'
 import { matchedOperations } from './operations.ts'
 import { isOutcome, type Outcome } from './outcome.ts'
@@ -73,7 +74,7 @@ export function readWithoutHistory(dir: string): RunWithoutHistory {
     events,
     evidence: evidence ?? [],
     ...(messages === undefined ? {} : { messages }),
-    ...(outcome === undefined ? {} : { outcome }),
+    ...(outcome === undefined ? {} : { outcome: withFreeze(outcome) }),
     notes,
     files: rawFiles(path),
   }

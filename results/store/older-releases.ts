@@ -32,6 +32,12 @@ export function withFailFast(environment: Environment, outcome: Outcome | undefi
   return isNoted ? { ...environment, hasFailedFast: true } : environment
 }
 
+/** Earlier releases had the time of the freeze only in a note, rounded to milliseconds. This takes the earliest that fits. */
+export function withFreeze(outcome: Outcome): Outcome {
+  const [, seconds] = /^--fail-fast: .* frozen at ([\d.]+) s/m.exec(outcome.notes.join('\n')) ?? []
+  return seconds === undefined ? outcome : { frozenAtUs: Math.round(Number(seconds) * 1e6) - 500, ...outcome }
+}
+
 export function translatedEvent(event: SystemEvent): SystemEvent {
   if (event.type === 'protocol-error')
     return { ...event, what: event.what ?? `${event.node}: ${event.kind} (${event.detail})` }

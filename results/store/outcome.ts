@@ -194,6 +194,8 @@ export interface Outcome extends AuditResult {
   readonly recovery?: Recovery
   /** Only runs of programs for Maelstrom have it. */
   readonly messages?: Traffic
+  /** When `--fail-fast` paused all nodes. */
+  readonly frozenAtUs?: number
   /** Present if the messages between the nodes were audited. */
   readonly audited?: AuditCoverage
   /** How many writes were sent again. Present if writes had a client id and a serial. */

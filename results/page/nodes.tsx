@@ -1,24 +1,46 @@
 /** What is known about all nodes at one moment: their states and last events. */
 
-import type { PageData } from '../report/data.ts'
 import { duration } from '../report/figures.ts'
-import { exact, useSelected } from './explorer.tsx'
+import type { PanelProps } from './cursor.ts'
+import { exact } from './explorer.tsx'
+import { RaftLogs } from './raft-logs.tsx'
 
 const eventsShown = 3
 
-/** The end of the selected operation, or else the moment when the run first went wrong. */
-export function useMoment(data: PageData): PageData['broke'] {
-  const selected = useSelected(data)
-  return selected ? { timeUs: selected.endUs, what: `operation #${selected.id} ended` } : data.broke
+/** The moment in the table of contents, which stays in view. */
+export function ChosenTime({ moment, onChoose }: PanelProps) {
+  return (
+    <>
+      <b title={moment.what}>{exact(moment.timeUs)}</b>
+      <button
+        type="button"
+        title="Go back to the moment at which the report opens"
+        disabled={moment.isOpening}
+        onClick={() => onChoose('')}
+      >
+        Reset
+      </button>
+    </>
+  )
 }
 
-export function Moment({ data }: { data: PageData }) {
-  const { timeUs, what } = useMoment(data)
+export function Nodes(props: PanelProps) {
+  const { data } = props
+  const { timeUs, what, rule } = props.moment
+  const isActive = ({ fromUs, toUs }: { fromUs: number; toUs: number }): boolean =>
+    fromUs <= timeUs && (toUs > timeUs || toUs === data.endUs)
   return (
     <>
       <p>
-        At <b>{exact(timeUs)}</b>, when {what}:
+        At <b>{exact(timeUs)}</b>
+        {what && `, when ${what}`}:
       </p>
+      {data.rules.map((each, at) => (
+        <p key={each.sentence} class={each === rule ? 'rule is-chosen' : 'rule'}>
+          <a href={`#rule=${at + 1}`}>At {exact(each.timeUs)}</a>, {each.sentence}.
+        </p>
+      ))}
+      {data.raft && data.diagram && <RaftLogs {...props} raft={data.raft} diagram={data.diagram} />}
       <div class="wide">
         <table>
           <thead>
@@ -30,9 +52,8 @@ export function Moment({ data }: { data: PageData }) {
           </thead>
           <tbody>
             {data.nodes.map((node) => {
-              const states = [...data.members.states, ...data.states].filter(
-                (of) => of.node === node && of.fromUs <= timeUs && (of.toUs > timeUs || of.toUs === data.endUs),
-              )
+              const states = [...data.members.states, ...data.states].filter((of) => of.node === node && isActive(of))
+              const isolation = data.isolations.find((of) => of.node === node && isActive(of))
               const version = data.versions.findLast((of) => of.node === node && of.fromUs <= timeUs)?.version
               const events = data.events
                 .filter((event) => event.node === node && event.timeUs <= timeUs)
@@ -42,6 +63,7 @@ export function Moment({ data }: { data: PageData }) {
                   <th>{node}</th>
                   <td>
                     {states.map(({ text }) => text).join(', ') || 'up'}
+                    {isolation && <div class="isolated">{isolation.text}</div>}
                     {version && <div class="quiet">{version}</div>}
                   </td>
                   <td>

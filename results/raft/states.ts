@@ -1,0 +1,211 @@
+/**
+ * Derives the state of Raft on each node from the stored messages. It runs in the browser.
+ *
+ * Messages may be missing, and nodes may have bugs. So a value says what a node itself has shown, and when: it held when the
+ * node made that message. Receiving a message shows nothing, and the node may have changed since.
+ */
+import { entryCount, type RaftFacts } from '../../cluster/messages/raft/facts.ts'
+import type { Message } from '../report/message-rows.ts'
+import { namedRuns, runAt, type ShownLog, within, withRuns } from './shown-log.ts'
+
+/** What the run says about its messages. */
+export interface RaftSources {
+  /** The parts of messages whose meaning the audit could not confirm. They are left out. */
+  readonly unclear: readonly ('votes' | 'entries' | 'last-entries' | 'acknowledgements' | 'commits')[]
+  /** From this time on, a node is known to acknowledge entries that it does not hold. */
+  readonly falseAcksFromUs?: number
+  readonly deaths: readonly { readonly node: string; readonly timeUs: number }[]
+}
+
+export interface Shown<Value> {
+  readonly value: Value
+  readonly message: Message
+}
+
+/** An absent value is unknown. */
+export interface RaftState {
+  /** When the node sent its latest message that is part of this state. */
+  readonly timeUs: number
+  readonly term?: Shown<number>
+  /** How it has acted. */
+  readonly role?: Shown<'leader' | 'follower' | 'candidate' | 'pre-candidate'> | undefined
+  /** The nodes that it has voted for in its term. Asking for votes counts as a vote for itself. */
+  readonly votes?: Shown<readonly string[]> | undefined
+  /** The highest commit index that it has sent as the leader of its term. */
+  readonly commit?: Shown<number> | undefined
+  /** The commit index in the last append that it accepted. Followers do not reveal their own. */
+  readonly toldCommit?: Shown<number> | undefined
+  /** The last index of a snapshot that it has sent. */
+  readonly snapshot?: Shown<number>
+  readonly log?: Shown<ShownLog>
+}
+
+type Changes = Omit<RaftState, 'timeUs'>
+type RaftMessage = Message & { readonly raft: RaftFacts; readonly term: number }
+
+/** A reply that names no request is matched against this many of the latest requests on its link. */
+const requestsAtMost = 200
+
+/** The states of each node, in order of time. */
+export function raftStates(messages: readonly Message[], sources: RaftSources): Map<string, RaftState[]> {
+  const states = new Map<string, RaftState[]>()
+  const reader = new StateReader(sources)
+  for (const message of messages.filter(isOfRaft)) {
+    const own = states.get(message.from) ?? []
+    const changes = reader.read(message, own.at(-1) ?? {})
+    if (changes) own.push({ ...own.at(-1), ...changes, timeUs: message.sentUs })
+    states.set(message.from, own)
+  }
+  return states
+}
+
+/** Whether the node died in this period, and so may have lost what it had shown before. */
+export function hasDied({ deaths }: RaftSources, node: string, period: { fromUs: number; toUs: number }): boolean {
+  return deaths.some((death) => death.node === node && death.timeUs >= period.fromUs && death.timeUs <= period.toUs)
+}
+
+function isOfRaft(message: Message): message is RaftMessage {
+  return message.raft !== undefined && message.term !== undefined
+}
+
+class StateReader {
+  readonly #sources: RaftSources
+  readonly #requestsById = new Map<number, RaftMessage>()
+  readonly #requestsByLink = new Map<string, RaftMessage[]>()
+  /** Of all nodes. */
+  #highestTerm = 0
+
+  constructor(sources: RaftSources) {
+    this.#sources = sources
+  }
+
+  /** What a message shows of its sender. */
+  read(message: RaftMessage, state: Changes): Changes | undefined {
+    const { kind, index } = message.raft
+    if (kind === 'append' || kind === 'vote') this.#remember(message)
+    switch (kind) {
+      case 'pre-vote':
+        // Its term is the sender's in some stores, and the next one in others.
+        return { role: { value: 'pre-candidate', message }, ...this.#lastEntry(message, state) }
+      case 'vote':
+        if (this.#sources.unclear.includes('votes')) return undefined
+        return {
+          ...voted(message, state, message.from),
+          role: { value: 'candidate', message },
+          ...this.#lastEntry(message, state),
+        }
+      case 'append':
+        return this.#led(message, state)
+      case 'snapshot':
+        return index === undefined ? undefined : { snapshot: { value: index, message } }
+      case 'vote-reply':
+      case 'append-reply':
+        return this.#replied(message, state)
+      default:
+        return undefined
+    }
+  }
+
+  #remember(request: RaftMessage): void {
+    this.#highestTerm = Math.max(this.#highestTerm, request.term)
+    if (request.receivedUs === undefined) return
+    this.#requestsById.set(request.id, request)
+    const link = `${request.from} ${request.to}`
+    const requests = this.#requestsByLink.get(link) ?? []
+    if (requests.push(request) > requestsAtMost) requests.shift()
+    this.#requestsByLink.set(link, requests)
+  }
+
+  /** The request of a reply. Without a proven one, a delivered request that a yes fits: same term, and same last entry. */
+  #requestOf({ requestId, from, to, term, sentUs, raft }: RaftMessage): RaftMessage | undefined {
+    if (requestId !== undefined) return this.#requestsById.get(requestId)
+    if (!raft.isYes) return undefined
+    return this.#requestsByLink.get(`${to} ${from}`)?.findLast(({ raft: asked, receivedUs = sentUs, term: own }) => {
+      if (own !== term || receivedUs > sentUs) return false
+      if (raft.kind === 'vote-reply') return asked.kind === 'vote'
+      return asked.kind === 'append' && (asked.index ?? 0) + entryCount(asked) === raft.index
+    })
+  }
+
+  #lastEntry(message: RaftMessage, { log }: Changes): Changes {
+    const { index, logTerm } = message.raft
+    if (index === undefined || logTerm === undefined || this.#sources.unclear.includes('last-entries')) return {}
+    if (logTerm <= 0) return index > 0 ? {} : { log: { value: { runs: [], isEnded: true }, message } }
+    const runs = within(withRuns(log?.value.runs ?? [], namedRuns(message.raft), false), 0, index)
+    return { log: { value: { runs, isEnded: true }, message } }
+  }
+
+  #led(message: RaftMessage, state: Changes): Changes | undefined {
+    const { from, raft, sentUs, term } = message
+    // Forwarded proposals and refusals can look like an append at the start of the log.
+    const hasCampaigned = state.term?.value === term && state.votes?.value.includes(from)
+    if (!raft.logTerm && !hasCampaigned) return undefined
+    const isOfThisReign = ({ message: earlier }: Shown<unknown>): boolean =>
+      earlier.raft?.kind === 'append' &&
+      earlier.term === term &&
+      !hasDied(this.#sources, from, { fromUs: earlier.sentUs, toUs: sentUs })
+    // Some leaders send a follower no commit index beyond the entries that it has.
+    const committed = state.commit && isOfThisReign(state.commit) ? state.commit.value : Number.NEGATIVE_INFINITY
+    const commit = this.#commitOf(raft)
+    const shown = this.#entriesOf(raft)
+    const runs = withRuns(state.log?.value.runs ?? [], shown, state.log !== undefined && isOfThisReign(state.log))
+    return {
+      ...entered(message, state),
+      role: { value: 'leader', message },
+      ...(commit !== undefined && { commit: { value: Math.max(commit, committed), message } }),
+      ...(shown.length > 0 && { log: { value: { runs, isEnded: false }, message } }),
+    }
+  }
+
+  #replied(reply: RaftMessage, state: Changes): Changes | undefined {
+    const { kind, isYes } = reply.raft
+    const request = this.#requestOf(reply)
+    if (request && reply.term > request.term) return entered(reply, state)
+    // A refusal may repeat the term of its request. That is also the node's own term, if no higher one exists.
+    if (!isYes) return kind === 'append-reply' && reply.term >= this.#highestTerm ? entered(reply, state) : undefined
+    // Some stores put their former term into the reply.
+    const message = request && request.term > reply.term ? { ...reply, term: request.term } : reply
+    if (kind === 'vote-reply')
+      return request && !this.#sources.unclear.includes('votes') ? voted(message, state, reply.to) : undefined
+    return {
+      ...entered(message, state),
+      role: { value: 'follower', message },
+      ...(request && this.#accepted(message, request.raft, state)),
+    }
+  }
+
+  #accepted(message: RaftMessage, request: RaftFacts, { log }: Changes): Changes {
+    const { unclear, falseAcksFromUs = Number.POSITIVE_INFINITY } = this.#sources
+    if (unclear.includes('acknowledgements')) return {}
+    const commit = this.#commitOf(request)
+    const known = log?.value.runs ?? []
+    const previous = runAt(known, request.index ?? 0)
+    const isBelieved = message.sentUs < falseAcksFromUs || (previous?.term === request.logTerm && !previous?.isOld)
+    const shown = isBelieved ? this.#entriesOf(request, message.raft.index) : []
+    return {
+      ...(commit !== undefined && { toldCommit: { value: commit, message } }),
+      ...(shown.length > 0 && { log: { value: { runs: withRuns(known, shown, false), isEnded: false }, message } }),
+    }
+  }
+
+  /** A heartbeat shows no entry, as some stores send or accept it without a look at the log. */
+  #entriesOf(append: RaftFacts, upTo?: number): ShownLog['runs'] {
+    const hasEntries = append.entries?.some(([term]) => term > 0)
+    return hasEntries && !this.#sources.unclear.includes('entries') ? namedRuns(append, upTo) : []
+  }
+
+  #commitOf({ commit }: RaftFacts): number | undefined {
+    return this.#sources.unclear.includes('commits') ? undefined : commit
+  }
+}
+
+function entered(message: RaftMessage, state: Changes): Changes {
+  const term = { value: message.term, message }
+  if (state.term?.value === message.term) return { term }
+  return { term, role: undefined, votes: undefined, commit: undefined, toldCommit: undefined }
+}
+
+function voted(message: RaftMessage, state: Changes, candidate: string): Changes {
+  const earlier = state.term?.value === message.term ? (state.votes?.value ?? []) : []
+  return { ...entered(message, state), votes: { value: [...new Set([...earlier, candidate])], message } }
+}
