@@ -4,7 +4,6 @@
  */
 
 import type { Versions } from '../base/upgrade.ts'
-import type { RaftFacts } from '../messages/raft/facts.ts'
 import type { LastError } from '../processes/last-error.ts'
 import type { DefinedNode } from './defined-node.ts'
 import type { DiskStepsControl } from './disk-steps.ts'
@@ -12,6 +11,7 @@ import type { FaultCode } from './fault-code.ts'
 import type { HeldMessage, Hold } from './hold.ts'
 import { type ChangeReply, isMember, type MemberState, type MembersControl, type OddList, type Via } from './members.ts'
 import type { Delivery, NodeId, Reply, Request, Response } from './operation.ts'
+import type { RaftFacts } from './raft-facts.ts'
 
 export type { NodeId }
 

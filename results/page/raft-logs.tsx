@@ -8,6 +8,8 @@ import { duration, plural } from '../report/figures.ts'
 import { type Diagram, firstIndex, messageWithId, sentBetween } from '../report/message-rows.ts'
 import type { PanelProps } from './cursor.ts'
 
+/** Hues without red, which is left for the marks. */
+const palette = [240, 90, 305, 150, 55, 195, 340]
 const columnWidth = 34
 /** The width of the page that the entries cannot use. On a narrow page, the other values are above them. */
 const [wideMargin, narrowMargin, narrowWidth, pageWidth] = [450, 50, 700, 1216]
@@ -24,6 +26,7 @@ interface NodeView {
 export function RaftLogs({ data, moment, raft, diagram }: PanelProps & { raft: RaftData; diagram: Diagram }) {
   const { timeUs, rule } = moment
   const states = useMemo(() => raftStates(diagram.messages, raft), [])
+  const hues = useMemo(() => huesOf(diagram), [])
   const views = data.nodes.map((node): NodeView => {
     const own = states.get(node) ?? []
     const state = own[firstIndex(own, (each) => each.timeUs > timeUs) - 1]
@@ -67,7 +70,7 @@ export function RaftLogs({ data, moment, raft, diagram }: PanelProps & { raft: R
           <div key={view.node} class={view.node === rule?.node ? 'raft-node is-blamed' : 'raft-node'}>
             <Values view={view} timeUs={timeUs} />
             {columns.map((column) => (
-              <Cell key={column.from} view={view} column={column} isMarked={isMarked(column)} />
+              <Cell key={column.from} view={view} column={column} isMarked={isMarked(column)} hues={hues} />
             ))}
           </div>
         ))}
@@ -125,7 +128,14 @@ function Values({ view: { node, state, snapshot, hasDiedSince }, timeUs }: { vie
   )
 }
 
-function Cell({ view, column: { from, to }, isMarked }: { view: NodeView; column: Column; isMarked: boolean }) {
+interface CellProps {
+  readonly view: NodeView
+  readonly column: Column
+  readonly isMarked: boolean
+  readonly hues: ReadonlyMap<number, number>
+}
+
+function Cell({ view, column: { from, to }, isMarked, hues }: CellProps) {
   const { log, commit } = view.state ?? {}
   const { runs = [], isEnded = false } = log?.value ?? {}
   const run = runAt(runs, from)
@@ -148,15 +158,21 @@ function Cell({ view, column: { from, to }, isMarked }: { view: NodeView; column
   ]
   const title = `${view.node}, ${to > from ? `entries ${from} to ${to}` : `entry ${from}`}: ${meaning}`
   return (
-    <span class={classes.filter(Boolean).join(' ')} style={{ '--angle': run && hueOf(run.term) }} title={title}>
+    <span class={classes.filter(Boolean).join(' ')} style={{ '--angle': run && hues.get(run.term) }} title={title}>
       {text}
     </span>
   )
 }
 
-/** Steps of the golden ratio keep nearby terms apart. Red is left for the marks. */
-function hueOf(term: number): number {
-  return 65 + 280 * ((term * 0.618) % 1)
+/** By term. Only terms with entries take a colour, so that neighbours in a log differ. */
+function huesOf({ messages }: Diagram): Map<number, number> {
+  const terms = new Set<number>()
+  for (const { raft } of messages) {
+    if (raft?.logTerm) terms.add(raft.logTerm)
+    for (const [term] of raft?.entries ?? []) terms.add(term)
+  }
+  const ascending = [...terms].filter((term) => term > 0).sort((a, b) => a - b)
+  return new Map(ascending.map((term, at) => [term, palette[at % palette.length] ?? 0]))
 }
 
 function Legend({ hasMarks }: { hasMarks: boolean }) {

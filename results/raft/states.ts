@@ -4,8 +4,9 @@
  * Messages may be missing, and nodes may have bugs. So a value says what a node itself has shown, and when: it held when the
  * node made that message. Receiving a message shows nothing, and the node may have changed since.
  */
-import { entryCount, type RaftFacts } from '../../cluster/messages/raft/facts.ts'
-import type { Message } from '../report/message-rows.ts'
+import { entryCount } from '../../cluster/messages/raft/facts.ts'
+import type { RaftFacts } from '../../cluster/system/raft-facts.ts'
+import type { StoredMessage } from '../store/messages.ts'
 import { namedRuns, runAt, type ShownLog, within, withRuns } from './shown-log.ts'
 
 /** What the run says about its messages. */
@@ -16,6 +17,8 @@ export interface RaftSources {
   readonly falseAcksFromUs?: number
   readonly deaths: readonly { readonly node: string; readonly timeUs: number }[]
 }
+
+type Message = StoredMessage & { readonly id: number }
 
 export interface Shown<Value> {
   readonly value: Value

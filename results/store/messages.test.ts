@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { exampleEnvironment, examplePlan, illegalRun, stuckRun, validRun, withMessages } from './examples.fixture.ts'
 import { brokeAt, failureOf, failureTimes, isStoredMessage } from './messages.ts'
+import { translatedMessage } from './older-messages.ts'
 import { createRun, readRun } from './store.ts'
 
 test('the failure of an illegal run is the last answer of its anomaly', () => {
@@ -64,11 +65,11 @@ test('messages are read back as they were written, and damaged lines are left ou
     const { messages } = withMessages(illegalRun({ ops: 100 }))
     stored.writeMessages(messages!)
     const loaded = readRun(stored.dir)
-    expect(loaded.messages).toMatchObject(messages!)
+    expect(loaded.messages).toEqual(messages!.map(translatedMessage))
     expect(loaded.files).toContain('messages.jsonl')
     appendFileSync(join(stored.dir, 'messages.jsonl'), '{"sentUs":"soon"}\n{"sen')
     const damaged = readRun(stored.dir)
-    expect(damaged.messages).toEqual(messages)
+    expect(damaged.messages).toEqual(loaded.messages)
     expect(damaged.notes).toEqual(
       expect.arrayContaining([
         'messages.jsonl: the last line is incomplete and was left out.',

@@ -1,5 +1,7 @@
 /** Describes a message of Raft in one line, for diagrams. `11/3` is index 11, term 3. */
-import { entryCount, type RaftFacts, raftFacts } from './facts.ts'
+
+import type { RaftFacts } from '../../system/raft-facts.ts'
+import { entryCount, raftFacts } from './facts.ts'
 import type { RaftMessage } from './reader.ts'
 
 export interface RaftDescription {

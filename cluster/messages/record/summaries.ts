@@ -1,7 +1,7 @@
 /** Says in one line what a message is, and how much it matters to a reader. */
 import { isObject } from '../../base/schema.ts'
+import type { RaftFacts } from '../../system/raft-facts.ts'
 import { describeRaft } from '../raft/describe.ts'
-import type { RaftFacts } from '../raft/facts.ts'
 import type { RaftReader } from '../raft/reader.ts'
 import type { WireMessage } from '../wire.ts'
 import { cut } from './bodies.ts'
