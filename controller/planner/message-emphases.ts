@@ -18,9 +18,9 @@ export const strikes = {
 
 export const lateMessages = { ...withHolds, scenarios: ['late-append', 'late-snapshot', 'late-ack', 'figure-8'] }
 
-export const staleLeaders = { ...withHolds, scenarios: ['late-ack', 'rewind', 'usurper'] }
+export const staleLeaders = { ...withHolds, scenarios: ['late-ack', 'rewind', 'usurper', 'late-vote'] }
 
-export const elections = { ...withHolds, scenarios: ['second-term', 'after-vote', 'late-vote'] }
+export const elections = { ...withHolds, scenarios: ['second-term', 'after-vote'] }
 
 export const votes = {
   ...withHolds,
