@@ -98,6 +98,11 @@ export function isResponse(error: string): boolean {
   return !noResponse.test(error)
 }
 
+/** `not_leader`, `409 not the leader`, `NotLeader`. A healthy follower responds so, which is not worth a note. */
+export function isFollowersRefusal(error: string): boolean {
+  return /not[ _-]?(the |a )?leader/i.test(error)
+}
+
 /** Describes a node at which no operation succeeded. Only a node that never responded may have a wrong address. */
 export function unservedNote(node: NodeId, errors: readonly string[]): string {
   const response = errors.findLast(isResponse)
@@ -111,7 +116,7 @@ export function baselineNotes({ behind, hasOneLeader, refusals, unserved }: Base
   if (unserved !== undefined)
     return [`the probe failed before any fault: ${unserved}. Recovery was checked by the clients' operations instead`]
   const notes = refusals
-    .filter((refusal) => !isSilent(refusal) && refusal.error !== 'not_leader')
+    .filter((refusal) => !isSilent(refusal) && !isFollowersRefusal(refusal.error))
     .map(
       ({ error, node }) =>
         `${node} refused reads before any fault (${error}), so reads were not required from every node`,

@@ -211,7 +211,7 @@ test('a node without a successful operation is named, and its address is doubted
   for (const error of ['time-out', 'connect ECONNREFUSED 127.0.0.1:1', 'getaddrinfo ENOTFOUND n3.test']) {
     expect(notes({ ...refusal, error })[0]).toBe(`n3 never responded (${error}). Check its address in the definition`)
   }
-  expect(notes({ ...refusal, error: 'not_leader' })).toEqual([])
+  for (const error of ['not_leader', 'status 409: not the leader']) expect(notes({ ...refusal, error })).toEqual([])
 })
 
 test.each([

@@ -5,7 +5,8 @@ import type { AuditResult } from '../../cluster/system/system.ts'
 import { undoneNameNotes } from '../../nemesis/disk-steps/fault.ts'
 import { effectsText } from '../../nemesis/node-faults.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
-import { type Observed, originOf } from '../../results/origin/origin.ts'
+import type { Observed } from '../../results/origin/observed.ts'
+import { originOf } from '../../results/origin/origin.ts'
 import { moment, plural } from '../../results/report/figures.ts'
 import { explain } from '../../results/report/why.ts'
 import { matchedOperations } from '../../results/store/operations.ts'
@@ -53,6 +54,8 @@ export interface Conditions {
   readonly audited?: AuditResult
   /** What the events and messages show of the rules of Raft and of member lists. Default: no violation. */
   readonly rules?: RuleResult
+  /** The errors that the nodes logged only after the first fault. */
+  readonly logErrors?: Observed['logErrors']
   /** Where the files of the nodes are that `--fail-fast` has frozen. */
   readonly kept?: string
   /** Default: those of `decide`. */
@@ -102,7 +105,11 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const [worst] = reasons
   // A killed controller leaves no record of when its faults began.
   const areFaultsKnown = evidence.length === 0 || result.events.length > 0
-  const observed = observedOf(plan, workload, { result, recorded, audited })
+  const observed = {
+    ...observedOf(plan, workload, { result, recorded, audited }),
+    sightings: rules.messages?.sightings,
+    logErrors: conditions.logErrors,
+  }
   const problems = reasons
     .filter(isProblem)
     .map((each) => (areFaultsKnown ? withFaults(each, evidence) : each))
@@ -175,6 +182,7 @@ function observedOf(
     reads: Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly),
     isolation: 'isolation' in plan.workload.options ? plan.system.options.isolation?.toString() : undefined,
     invariant: audited.invariant,
+    invariants: audited.invariants,
   }
 }
 

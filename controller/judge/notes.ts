@@ -1,7 +1,7 @@
 /** The notes of a run: what it did not test, and what may point to a mistake in its setup. They change no outcome. */
 import { crashText, failedExitsIn, joinNotes } from '../../cluster/system/crashes.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
-import { baselineNotes, isResponse, unservedNote } from '../../nemesis/baseline.ts'
+import { baselineNotes, isFollowersRefusal, isResponse, unservedNote } from '../../nemesis/baseline.ts'
 import { sparedNotes } from '../../nemesis/node-faults.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { stopNotes } from '../../nemesis/restart-faults.ts'
@@ -73,7 +73,7 @@ function silentNotes({ events, history }: SessionResult): string[] {
     // A node that has redirected a client has done its part.
     if (type === 'ok') explained.add(asked.get(process) ?? node)
     if (error !== undefined) errors.set(node, (errors.get(node) ?? new Set<string>()).add(error))
-    if (type === 'ok' || error === 'not_leader') explained.add(node)
+    if (type === 'ok' || isFollowersRefusal(error ?? '')) explained.add(node)
     if (isLeaderOnly && !leaders.has(node) && type === 'fail' && isResponse(error ?? '')) explained.add(node)
   }
   return [...errors].filter(([node]) => !explained.has(node)).map(([node, seen]) => unservedNote(node, [...seen]))

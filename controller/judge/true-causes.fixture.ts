@@ -3,7 +3,7 @@
  * with `results/origin/`, so that a mistake there does not recur here.
  */
 import { type Matched, matched } from 'porcupine-ts/formats'
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { Link, SystemEvent } from '../../cluster/system/system.ts'
 import type { Problem } from '../../results/store/problems.ts'
 import type { SimulatedRun } from '../simulate/simulate.ts'
 
@@ -32,6 +32,8 @@ interface Reader {
   readonly failedUs: number
   /** The responses that the previous sentence may be about. */
   subjects: readonly Moment[]
+  /** The node of the current story, and the moment that it leads up to. */
+  story?: Moment
   /** The period of the last loss. */
   fromUs: number
   toUs: number
@@ -95,18 +97,14 @@ const forms: readonly (readonly [string, Check])[] = [
       }),
   ],
   [
-    'One [a-z ]+ from NODE to NODE was held from TIME to TIME',
-    ([from, to, ...times], { run }) =>
-      ['message-held', 'messages-released'].every((type, at) =>
-        run.events.some(
-          (each) =>
-            each.type === type &&
-            'link' in each &&
-            each.link.from === from &&
-            each.link.to === to &&
-            isAt(times[at], each.timeUs),
-        ),
-      ),
+    'SUBJECT was CUT just as it responded( and still acted as leader)?',
+    ([node, cut, leads], r) =>
+      about(r, node, (at) => isCut(r.run, at, cut) && began(r.run, at, 'just') && (!leads || isSoleLeader(r.run, at))),
+  ],
+  ['NODE (served|acknowledged|refused|crashed|broke)(?: the \\S+)? at TIME', beginsStory],
+  [
+    '(?:Before that, )?(it|n\\d+) (.+?) (?:at|from) TIME(?: with unsynced data)?(?: on| to TIME|, and restarted at TIME)?',
+    isIncident,
   ],
   ['SUBJECT still acted as leader', ([node], r) => about(r, node, (at) => isSoleLeader(r.run, at))],
   ['SUBJECT was not the leader', ([node], r) => about(r, node, (at) => termLedAt(r.run, at) === undefined)],
@@ -177,13 +175,6 @@ const forms: readonly (readonly [string, Check])[] = [
       isElection(run, parts) && usOf(parts[2]) >= fromUs - 500 && usOf(parts[2]) <= toUs + 500,
   ],
   [
-    '(?:the fault (.+) was active|these faults were active: (.+))',
-    ([one, several], { run, fromUs, toUs }) =>
-      (one ?? several ?? '')
-        .split(/(?<=\)), (?=[a-z-]+ \()/)
-        .every((each) => activeFaults(run, fromUs, toUs).includes(each)),
-  ],
-  [
     'no election was seen and no fault took effect',
     (_, { run, fromUs, toUs }) =>
       activeFaults(run, fromUs, toUs).length === 0 && elections(run).every(({ us }) => us < fromUs || us > toUs),
@@ -197,7 +188,7 @@ const forms: readonly (readonly [string, Check])[] = [
     },
   ],
   [
-    '(?:another|a total of) (\\d+) faults? took effect',
+    'another (\\d+) faults? took effect',
     ([more], { run, fromUs, toUs }) => Number(more) <= activeFaults(run, fromUs, toUs).length,
   ],
   [
@@ -236,8 +227,74 @@ const forms: readonly (readonly [string, Check])[] = [
     'Some other requests still succeeded at TIME',
     ([time], { run: { history } }) => isAt(time, history.findLast(({ type }) => type === 'ok')?.timeUs ?? Number.NaN),
   ],
-  ['NODE ((?:reported|last|had been (?:dead|paused) since|ended its) .+)', isLastReport],
+  [
+    'There was no leader after TIME',
+    ([time], { run }) =>
+      [usOf(time) + 501, ...roles(run).map(({ us }) => us + 1)].every(
+        (us) => us <= usOf(time) + 500 || nodesOf(run).every((node) => termLedAt(run, { node, us }) === undefined),
+      ),
+  ],
+  [
+    '(?:The last operation at )?([n\\d, ]+) ((?:reported|last|had been (?:dead|paused) since|ended with) .+)',
+    ([nodes = '', text = ''], r) => nodes.split(', ').every((node) => isLastReport([node, text], r)),
+  ],
 ]
+
+function beginsStory([node = '', act, time]: readonly string[], reader: Reader): boolean {
+  const { events, history, outcome } = reader.run
+  const records =
+    act === 'broke'
+      ? [outcome.invariant ?? [], outcome.invariants ?? []].flat()
+      : act === 'crashed'
+        ? events.filter((each) => each.type === 'node-dead').filter(({ wanted }) => !wanted)
+        : history.filter(({ type }) => type === (act === 'refused' ? 'fail' : 'ok'))
+  reader.story = { node, us: usOf(time) }
+  return records.some((each) => each.node === node && isAt(time, each.timeUs))
+}
+
+/** The words of an incident, and the events of its node that may begin and end it. */
+const incidents: readonly (readonly [words: RegExp, begin: RegExp, end?: RegExp])[] = [
+  [/^died/, /^node-dead/, /^node-started/],
+  [/^lost power/, /^node-dead power-cut/, /^node-started/],
+  [/^was paused/, /^node-paused/, /^node-(resumed|dead)/],
+  [/^was (isolated|partitioned)/, /^(link-cut|message-held)/, /^(link-healed|messages-released)/],
+  [/held back$/, /^message-held/, /^messages-released/],
+  [/^had .*(disk|file)/, /^disk-broken/, /^disk-healed/],
+  [/^had its clock/, /^clock-set/, /^clock-/],
+  [/^stepped down/, /^(follower|candidate|pre-candidate)/],
+  [/^took a snapshot/, /^snapshot-taken/],
+  [/^installed a snapshot/, /^snapshot-installed/],
+  [/^truncated its log/, /^log-truncated/],
+  [/^repaired its torn log/, /^wal-repaired/],
+]
+
+function isIncident([subject = '', words = '', time, until, restart]: readonly string[], reader: Reader): boolean {
+  // Only the story of a stuck run begins without a moment.
+  if (/\d/.test(subject) && reader.failedUs < Infinity) return false
+  if (/\d/.test(subject)) reader.story = { node: subject, us: Infinity }
+  const { run, story } = reader
+  const end = until ?? restart
+  if (story === undefined || usOf(end ?? time) > story.us) return false
+  const isOwn = ({ from, to }: Link): boolean => from === story.node || to === story.node
+  if (words.startsWith('became leader')) return isElection(run, [story.node, words.split(' ').at(-1), time])
+  if (words === 'had slow or lossy links')
+    return run.evidence.some(
+      ({ planned, resolved, beganUs = Number.NaN }) =>
+        planned.fault === 'weather' && resolved?.links.some(isOwn) && isAt(time, beganUs),
+    )
+  const own = run.events.filter((each) =>
+    'link' in each ? isOwn(each.link) : 'node' in each && each.node === story.node,
+  )
+  const has = (name: RegExp | undefined, when: string | undefined): boolean =>
+    own.some((each) => name?.test(nameOf(each)) && isAt(when, each.timeUs))
+  const [, first, last] = incidents.find(([form]) => form.test(words)) ?? []
+  return has(first, time) && (end === undefined || has(last, end))
+}
+
+function nameOf(event: SystemEvent): string {
+  if (event.type === 'trace') return event.event.type === 'role' ? event.event.role : event.event.type
+  return event.type === 'node-dead' ? `node-dead ${event.cause}` : event.type
+}
 
 /** The first operation must show a value that the second one lacks, and that no later operation shows again. */
 function isLoss([hadNode, hadTime, node, time]: readonly string[], reader: Reader): boolean {
@@ -306,9 +363,7 @@ function isLastReport([node, text = '']: readonly string[], { run }: Reader): bo
     `last reported ${role?.role} in term ${role?.term} at ${at(role?.us)}`,
     `last reported ${role?.role} at ${at(role?.us)}`,
     `had been dead since ${at(eventsOf(run, node, 'node-dead').at(-1))}`,
-    type === 'ok'
-      ? `last served an operation at ${at(timeUs)}`
-      : `ended its last operation with "${error}" at ${at(timeUs)}`,
+    type === 'ok' ? `last served an operation at ${at(timeUs)}` : `ended with "${error}"`,
   ]
   return text.split(', and ').every((part) => truths.includes(part))
 }

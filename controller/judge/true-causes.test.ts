@@ -57,14 +57,15 @@ test.each(cases)(
 test('the check refuses a cause with another node, time, term or fault', async () => {
   const run = await runSimulated(planFor('unconditional-truncate', 'plan'))
   const { why = '', problems: [problem] = [] } = run.outcome
-  expect(why).toMatch(/^The value was last read on n1 .* n1 died .* n3 became leader of term 2 .* The fault weather/)
+  expect(why).toMatch(/^The value was last read on n1 .* n1 died .* n3 became leader of term 2 .* lossy links/)
   expect(falseSentences(why, problem!, run)).toEqual([])
   for (const [fact, lie] of [
     ['last read on n1', 'last read on n2'],
     ['missing on n3 at 2', 'missing on n3 at 3'],
     ['n1 died', 'n2 died'],
     ['term 2', 'term 3'],
-    ['fault weather', 'fault pause'],
+    ['had slow or lossy links', 'was paused'],
+    ['n3 served the read', 'n2 served the read'],
     ['In that time', 'No fault had begun yet. In that time'],
     ['In that time', 'n3 was not the leader of the pack. In that time'],
   ] as const)

@@ -120,8 +120,11 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     const steps = await simulation.runUntil(() => result !== undefined)
     assert(result !== undefined, 'the simulation returned before the run had ended')
     const { startUs } = session
+    const logs = simulation.logs?.(startUs ?? 0)
+    const logged = logErrorsOf(simulatedLines(logs), result.evidence)
     const conditions = {
       kind,
+      logErrors: logged.logErrors,
       audited: system.audited?.(startUs) ?? {},
       rules: checkRules(result.events, kind.protocol, audit?.result(startUs), startUs !== undefined),
     }
@@ -131,13 +134,12 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       result = { ...result, harness: [...result.harness, uncaught] }
       outcome = judge(plan, workload, withResponders(result), conditions)
     }
-    const logs = simulation.logs?.(startUs ?? 0)
     const notes = traffic?.notesOf(outcome).map(masked) ?? []
     return {
       ...result,
       outcome: {
         ...outcome,
-        ...logErrorsOf(simulatedLines(logs), result.evidence),
+        ...logged,
         notes: [...outcome.notes, ...notes, ...sharedFileNotes(simulation.sharedFile?.(), outcome)],
       },
       seconds: clock.monotonicUs() / 1e6,

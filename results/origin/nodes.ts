@@ -4,7 +4,7 @@ import type { NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { cutOff, lastChanges } from '../store/isolations.ts'
 import { shownOperation } from '../store/operations.ts'
-import type { Cut, Deaths, LastReport } from '../store/origin.ts'
+import { type Cut, type Deaths, type LastReport, togetherUs } from '../store/origin.ts'
 import { byBeginning, ofNode, type Period, type Timeline, timelineOf } from '../store/timeline.ts'
 
 /** Only events within this time before or after a response are related to it. */
@@ -54,6 +54,7 @@ export function deathsIn({ dead, nodes }: Pick<Timeline, 'dead' | 'nodes'>, peri
   return groups.map(({ first, all }) => {
     const counted = all.flatMap(({ lostBytes }) => lostBytes ?? [])
     const lostBytes = counted.reduce((sum, bytes) => sum + bytes, 0)
+    const undoneNames = [...new Set(all.flatMap((each) => each.undoneNames ?? []))]
     return {
       nodes: all.map(({ node }) => node).sort(),
       areAll: all.length === size && size > 1,
@@ -63,12 +64,10 @@ export function deathsIn({ dead, nodes }: Pick<Timeline, 'dead' | 'nodes'>, peri
       isShutdown: first.stop === 'exited',
       ...(counted.length > 0 && { lostBytes }),
       hadUnsyncedData: lostBytes > 0 || all.some(({ hadUnsyncedData }) => hadUnsyncedData),
+      ...(undoneNames.length > 0 && { undoneNames }),
     }
   })
 }
-
-/** Real processes that one fault kills are reported dead one after the other. */
-const togetherUs = 500_000
 
 /** Whether a node was down or paused at this time. */
 export function stoppedAt({ down, paused }: Timeline, node: string, timeUs: number): LastReport['stopped'] {

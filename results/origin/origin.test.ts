@@ -5,7 +5,8 @@ import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { explain } from '../report/why.ts'
 import { shownOperation } from '../store/operations.ts'
 import { lastReports } from './nodes.ts'
-import { type Observed, originOf } from './origin.ts'
+import type { Observed } from './observed.ts'
+import { originOf } from './origin.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const started = nodes.map((node): SystemEvent => ({ timeUs: -1e6, type: 'node-started', node }))
@@ -25,7 +26,7 @@ test('a loss is explained between the last read with the value and the first one
   ]
   expect(explained(lost, register, [1, 5], { events, faults })).toEqual({
     kind: 'election',
-    why: `${period} In that time, n2 became leader of term 2 at 4.000 s. The fault partition (n1) was active.`,
+    why: `${period} In that time, n2 became leader of term 2 at 4.000 s.`,
     traits: [],
     explained: { timeUs: 4e6, what: 'n2 became leader', period: { fromUs: 2_999_000, toUs: 6e6 } },
   })
@@ -34,10 +35,29 @@ test('a loss is explained between the last read with the value and the first one
 test.each([lost, 'non-monotonic read'])('a power cut that removed data comes first in the cause of a %s', (kind) => {
   const cut = { type: 'node-dead', timeUs: 5e6, wanted: true, how: 'power cut', cause: 'power-cut' } as const
   const kill: SystemEvent = { ...cut, node: 'n2', timeUs: 3.5e6, how: 'SIGKILL', cause: 'kill' }
-  const events = [kill, leader(4, 'n3', 2), ...nodes.map((node) => ({ ...cut, node, lostBytes: 400 }))]
+  const events = [
+    leader(0.2, 'n1', 1),
+    kill,
+    ...nodes.map((node) => ({ ...cut, node, lostBytes: 400 })),
+    leader(5.5, 'n1', 2),
+  ]
   expect(explained(kind, register, [3, 5], { events })).toMatchObject({
     kind: 'power-cut',
-    why: `${period} In that time, all nodes lost power at 5.000 s and lost 1,200 unsynced bytes. n2 died (SIGKILL) at 3.500 s. n3 became leader of term 2 at 4.000 s.`,
+    why: `${period} In that time, all nodes lost power at 5.000 s and lost 1,200 unsynced bytes. n2 died (SIGKILL) at 3.500 s. n1 became leader of term 2 at 5.500 s.`,
+  })
+})
+
+test('if only a follower lacks a value, its snapshot is named and the elections of others are not', () => {
+  const installed = {
+    type: 'trace',
+    timeUs: 5.9e6,
+    node: 'n1',
+    event: { type: 'snapshot-installed', index: 4 },
+  } as const
+  const events = [leader(4, 'n2', 2), leader(5, 'n3', 3), installed]
+  expect(explained(lost, register, [1, 5], { events })).toMatchObject({
+    kind: 'election',
+    why: `${period} n1 served the read at 6.000 s. Before that, it installed a snapshot at 5.900 s.`,
   })
 })
 
@@ -58,7 +78,7 @@ test.each([
     { type: 'messages-released', timeUs: releasedS * 1e6, id: 1, link, count: 1 },
   ]
   const { why } = explained(lost, register, [1, 5], { events })
-  expect(why?.includes(`a snapshot from n3 to ${to} was held from 1.000 s`)).toBe(isNamed)
+  expect(why?.includes('a snapshot from n3 held back from 1.000 s to')).toBe(isNamed)
 })
 
 test('a value that returns was not lost', () => {
@@ -75,7 +95,11 @@ test('a value returns even if the old one was sent again', () => {
 })
 
 test('the node of a write is not blamed if its value returns', () => {
-  const events: SystemEvent[] = [{ timeUs: 1.1e6, type: 'node-paused', node: 'n1' }, leader(5.5, 'n1', 2)]
+  const events: SystemEvent[] = [
+    { timeUs: 1.1e6, type: 'node-paused', node: 'n1' },
+    { timeUs: 2e6, type: 'node-resumed', node: 'n1' },
+    leader(5.5, 'n1', 2),
+  ]
   expect(explained('stale read', [...register, read(10, 2)], [1, 4], { events }).why).toBe(
     'n1 served this read 500 ms after it had become the leader. The newer value was seen again on n1 at 10.000 s.',
   )
@@ -150,9 +174,11 @@ test('a stuck run says since when nothing succeeded, and what each node last rep
   const origin = originOf({ type: 'recovery', timesUs: [] }, observed)
   expect(explain({ type: 'recovery', origin }).why?.split(/(?<=\.) /)).toEqual([
     'No operation succeeded after 2.000 s, for the last 7 s of the run.',
-    'n1 reported candidate in term 8, with 4 of 5 committed entries applied, and ended its last operation with "no leader" at 9.000 s.',
+    'n1 reported candidate in term 8, with 4 of 5 committed entries applied.',
     'n2 had been paused since 4.000 s, and last reported leader in term 1 at 1.000 s.',
     'n3 reported nothing.',
+    'The last operation at n1 ended with "no leader".',
+    'n2 became leader of term 1 at 1.000 s.',
   ])
 })
 

@@ -1,57 +1,46 @@
 /** Finds the cause of a failure. It joins recorded facts about the nodes that gave the responses, and never guesses. */
 
 import type { Matched } from 'porcupine-ts/formats'
-import type { BrokenInvariant, NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
-import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
+import type { BrokenInvariant } from '../../cluster/system/system.ts'
+import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { upgradeOf } from '../report/versions.ts'
 import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
 import { lastChanges } from '../store/isolations.ts'
 import { type ShownOperation, shownOperation } from '../store/operations.ts'
 import type { Fact, Loss, Origin, OriginKind, Response } from '../store/origin.ts'
-import type { Anomaly } from '../store/outcome.ts'
-import type { Problem } from '../store/problems.ts'
 import { isAboutLiveness } from '../store/problems.ts'
-import { leadersAt, type Reign, twoLeaders } from '../store/reigns.ts'
+import { leadersAt, type Reign, reignsOf, twoLeaders } from '../store/reigns.ts'
 import { endOf } from '../store/statistics.ts'
 import { type Timeline, timelineOf } from '../store/timeline.ts'
 import { lastReports, withoutIdleCuts } from './nodes.ts'
+import type { Observed, Symptom } from './observed.ts'
 import {
   activeFault,
   follower,
   lagOf,
-  lateMessage,
   lossBetween,
   near,
   outdated,
   ownFault,
+  type Records,
+  responsesOf,
   type Scene,
 } from './responses.ts'
+import { storiesOf } from './stories.ts'
+import { suspectsOf } from './suspects.ts'
 import { fateOf, otherKeyOf, withoutFailed } from './values.ts'
-
-/** The fields of a problem that its cause depends on. */
-export interface Symptom extends Pick<Problem, 'type' | 'timesUs'> {
-  readonly anomaly?: Pick<Anomaly, 'class' | 'core' | 'mentioned'>
-}
-
-/** The records of a run. */
-export interface Observed {
-  readonly operations: readonly Matched[]
-  readonly events: readonly SystemEvent[]
-  readonly faults: readonly FaultEvidence[]
-  /** The status of the nodes at the end of the run. */
-  readonly statuses?: readonly NodeStatus[]
-  readonly recovery?: Recovery | undefined
-  /** The names of the operations that change nothing. Default: `read`. */
-  readonly reads?: readonly string[]
-  /** The isolation level that was set, for transactions. */
-  readonly isolation?: string | undefined
-  /** The first invariant that broke. */
-  readonly invariant?: BrokenInvariant | undefined
-}
 
 export function originOf(symptom: Symptom, observed: Observed): Origin {
   const facts = factsOf(symptom, observed).filter((fact) => fact !== undefined)
-  return { kind: facts.map(kindOf).find((kind) => kind !== undefined) ?? 'unknown', facts }
+  const kind = facts.map(kindOf).find((each) => each !== undefined) ?? 'unknown'
+  const { sightings = [], logErrors = [] } = observed
+  const timeline = recordsOf(observed)
+  const stories = storiesOf(suspectsOf(symptom, { ...observed, facts, timeline }), {
+    ...timeline,
+    sightings,
+    logErrors,
+  })
+  return { kind, facts, ...(stories.length > 0 && { stories }) }
 }
 
 type Facts = (Fact | undefined)[]
@@ -91,9 +80,11 @@ function recoveryFacts({ operations, events, statuses = [], recovery }: Observed
   const succeeded = operations.filter(({ completion }) => completion?.type === 'ok')
   const nodes = lastReports({ operations, events, statuses }, endUs)
   const upgrade = upgradeOf(events)
+  const leaderlessUs = Math.max(...reignsOf(events).map(({ toUs }) => toUs))
+  const isLeaderless = Number.isFinite(leaderlessUs) && !statuses.some(({ role }) => role === 'leader')
   return [
     isServing ? undefined : { type: 'outage', ...(succeeded.length > 0 && { lastOkUs: endOf(succeeded) }), endUs },
-    nodes.length > 0 ? { type: 'last-reports', nodes } : undefined,
+    nodes.length > 0 ? { type: 'last-reports', nodes, ...(isLeaderless && { leaderlessUs }) } : undefined,
     upgrade && { type: 'versions', upgrade },
   ]
 }
@@ -129,7 +120,7 @@ function clusterFacts(sample: Sample, observed: Observed): Facts {
   const { invariant } = observed
   const { scene, loss, isLost, shown } = traceValue(sample, observed)
   const leaders = twoLeaders(seenBy(all, scene))
-  const responses = suspects(all, { kind, hasReturned: shown !== undefined })
+  const responses = blamable(all, { kind, hasReturned: shown !== undefined })
   const isExplained = leaders !== undefined || hasBroken(invariant, scene)
   const ofNodes = nodeFacts({ responses, loss, isLost, isExplained }, scene)
   // The rule of one leader in a term says the same as the two elections.
@@ -170,21 +161,21 @@ function traceValue({ kind, example, all }: Sample, observed: Observed): Trace {
   }
 }
 
-function sceneUntil(responses: readonly Response[], { events: recorded, faults }: Observed): Scene {
+function recordsOf({ events: recorded, faults }: Observed): Records {
   const events = withoutIdleCuts(recorded, faults)
-  return { ...timelineOf(events, faults), events, faults, lastUs: Math.max(...responses.map(({ timeUs }) => timeUs)) }
+  return { ...timelineOf(events, faults), events, faults }
 }
 
-/** The late message, the change of members and the system's own fault near the response that the best fact blames, or else near the last one. */
+function sceneUntil(responses: readonly Response[], observed: Observed): Scene {
+  return { ...recordsOf(observed), lastUs: Math.max(...responses.map(({ timeUs }) => timeUs)) }
+}
+
+/** The change of members and the system's own fault near the response that the best fact blames, or else near the last one. */
 function factsAround(best: Fact | undefined, responses: readonly Response[], scene: Scene): Facts {
   const response = (best && blamedBy(best)) ?? responses.at(-1)
   if (response === undefined) return []
   const isExplainedLoss = best?.type === 'loss' && kindOf(best) !== undefined
-  return [
-    lateMessage(response, scene),
-    memberChange(response, scene),
-    isExplainedLoss ? undefined : ownFault(response, scene),
-  ]
+  return [memberChange(response, scene), isExplainedLoss ? undefined : ownFault(response, scene)]
 }
 
 function blamedBy(fact: Fact): Response | undefined {
@@ -292,16 +283,8 @@ function kindOf(fact: Fact): OriginKind | undefined {
   }
 }
 
-function responsesOf(operations: readonly ShownOperation[], reads: readonly string[] = ['read']): Response[] {
-  return operations.flatMap(({ f, node, callUs, returnUs, transaction }) => {
-    if (node === undefined || returnUs === undefined) return []
-    const isRead = transaction?.isReadOnly ?? reads.includes(f)
-    return { node, callUs, timeUs: returnUs, f, isRead, ...(transaction && { transaction: transaction.name }) }
-  })
-}
-
 /** The responses whose nodes may be to blame, with what tells them from the others. */
-function suspects(all: readonly Response[], { kind, hasReturned }: { kind: string; hasReturned: boolean }): Response[] {
+function blamable(all: readonly Response[], { kind, hasReturned }: { kind: string; hasReturned: boolean }): Response[] {
   const named = all.map((each) => ({ ...each, isOnlyOfFunction: all.filter(({ f }) => f === each.f).length === 1 }))
   // A write whose value returned was not lost, so its node is not to blame for a read that lacked it.
   const reads = named.filter(({ isRead }) => isRead)

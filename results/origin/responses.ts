@@ -1,18 +1,31 @@
 /** What is known about a node at the time of one response. */
-import type { HeldMessage } from '../../cluster/system/hold.ts'
+
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
-import { cutOff } from '../store/isolations.ts'
+import { cutOff, isolationAt } from '../store/isolations.ts'
+import type { ShownOperation } from '../store/operations.ts'
 import type { Election, Fact, Loss, NamedFault, NearEvent, Response } from '../store/origin.ts'
 import { electionsOf, hasTerms, leadersAt, shareTerm } from '../store/reigns.ts'
 import { ofNode, type Timeline } from '../store/timeline.ts'
 import { deathsIn, healedCut, nearUs, stoppedAt } from './nodes.ts'
 
-export interface Scene extends Timeline {
+/** The timeline, and what it was made from. */
+export interface Records extends Timeline {
   readonly events: readonly SystemEvent[]
   readonly faults: readonly FaultEvidence[]
+}
+
+export interface Scene extends Records {
   /** When the failure was complete. Later events explain nothing. */
   readonly lastUs: number
+}
+
+export function responsesOf(operations: readonly ShownOperation[], reads: readonly string[] = ['read']): Response[] {
+  return operations.flatMap(({ f, node, callUs, returnUs, transaction }) => {
+    if (node === undefined || returnUs === undefined) return []
+    const isRead = transaction?.isReadOnly ?? reads.includes(f)
+    return { node, callUs, timeUs: returnUs, f, isRead, ...(transaction && { transaction: transaction.name }) }
+  })
 }
 
 /** Third-party systems are asked every 200 ms who leads, so their changes of role are recorded up to this much later. */
@@ -40,7 +53,15 @@ export function outdated(response: Response, scene: Scene): Fact | undefined {
   if (open === undefined && (successor === undefined || own === undefined)) return undefined
   const cut = open ?? healedCut(scene, node, timeUs)
   const isLeader = own !== undefined && !isShared && own.toUs > timeUs + lagOf(events)
-  return { type: 'outdated', response, isLeader, ...(cut && { cut }), ...(successor && { successor }) }
+  const cutWithHolds = scene.blocked.length > 0 ? isolationAt(scene, node, timeUs) : undefined
+  return {
+    type: 'outdated',
+    response,
+    isLeader,
+    ...(cut && { cut }),
+    ...(cutWithHolds && { cutWithHolds }),
+    ...(successor && { successor }),
+  }
 }
 
 /** A write that a follower acknowledges says nothing, as followers of many systems forward writes to the leader. */
@@ -55,19 +76,6 @@ export function near(response: Response, scene: Scene): Fact | undefined {
   const event = response.isRead ? beforeRead(response, scene) : afterWrite(response, scene)
   return event && { type: 'near', response, event }
 }
-
-/** The last held append, snapshot or acknowledgement that the node got shortly before its response. */
-export function lateMessage({ node, timeUs }: Response, { events }: Scene): Fact | undefined {
-  const late = events.flatMap((held): Fact[] => {
-    if (held.type !== 'message-held' || held.link.to !== node || !changesState.includes(held.message)) return []
-    const releasedUs = events.find((each) => each.type === 'messages-released' && each.id === held.id)?.timeUs
-    if (releasedUs === undefined || releasedUs > timeUs || timeUs - releasedUs > nearUs) return []
-    return [{ type: 'late-message', link: held.link, message: held.message, sentUs: held.timeUs, releasedUs }]
-  })
-  return late.at(-1)
-}
-
-const changesState: readonly HeldMessage[] = ['entries', 'snapshot', 'ack', 'stored']
 
 function beforeRead(response: Response, scene: Scene): NearEvent | undefined {
   const { node, timeUs: readUs } = response

@@ -59,6 +59,19 @@ export function otherKeyOf(example: readonly ShownOperation[], history: readonly
   return key === undefined ? undefined : { type: 'other-key', key, value: JSON.stringify(seen.value), timeUs }
 }
 
+/** The failed write whose value an operation of the example saw. The checker leaves failed operations out of its examples. */
+export function failedWriteOf(example: readonly ShownOperation[], history: readonly Matched[]): Matched | undefined {
+  const readers = recordedOf(example, history)
+  const isSame = (sent: Access, seen: Access): boolean =>
+    sent.part === seen.part &&
+    (sent.isAdded ? contains(seen.value, sent.value) : sent.value !== null && sent.value === seen.value)
+  const saw = (reader: Matched, write: Matched): boolean =>
+    reader.invocation.key === write.invocation.key &&
+    write.invocation.timeUs <= returnOf(reader) &&
+    sentBy(write).some((sent) => seenBy(reader).some((seen) => isSame(sent, seen)))
+  return history.find((each) => each.completion?.type === 'fail' && readers.some((reader) => saw(reader, each)))
+}
+
 export function withoutFailed(example: readonly ShownOperation[], history: readonly Matched[]): ShownOperation[] {
   const failed = history.filter(({ completion }) => completion?.type === 'fail')
   return example.filter((each) => recordedOf([each], failed).length === 0)

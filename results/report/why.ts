@@ -1,13 +1,25 @@
 /** Writes the cause in the headline of a run from the facts of its origin. */
 
-import { heldMessages } from '../../cluster/system/hold.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
-import type { Cut, Deaths, Election, Fact, LastReport, Loss, NearEvent, Response } from '../store/origin.ts'
+import {
+  type Cut,
+  type Deaths,
+  type Election,
+  type Fact,
+  type Incident,
+  type Loss,
+  type NearEvent,
+  type Response,
+  type Story,
+  togetherUs,
+} from '../store/origin.ts'
 import type { Outcome } from '../store/outcome.ts'
 import { isAboutLiveness, isMembershipRule, type Problem } from '../store/problems.ts'
 import { traitsOf } from '../store/traits.ts'
 import { count, duration, moment, plural } from './figures.ts'
 import { asSentence } from './headline.ts'
+import { reportSentences } from './last-reports.ts'
+import { deathText, lostText, ofTerm, operationName, storySentences } from './stories.ts'
 import { upgradeText, versionsText } from './versions.ts'
 
 /** The sentences, their traits, and the moment that they explain. */
@@ -16,15 +28,72 @@ export type Explanation = Pick<Outcome, 'why' | 'traits' | 'explained'>
 /** Crashes, broken rules and unavailability name their own reasons. Other anomalies say if their cause is unknown. */
 export function explain({ type, origin, anomaly }: Pick<Problem, 'type' | 'origin' | 'anomaly'>): Explanation {
   if (origin === undefined) return {}
-  const { kind, facts } = origin
-  const needsCause = type === 'anomaly' && !isAboutLiveness(anomaly?.class)
+  const { kind, facts, stories = [] } = origin
+  const needsCause = type === 'anomaly' && stories.length === 0 && !isAboutLiveness(anomaly?.class)
   const isUnknown = needsCause && kind === 'unknown' && !facts.some((fact) => fact.type === 'invariant')
-  const sentences = [...(isUnknown ? ['The cause is unknown'] : []), ...facts.flatMap(sentencesOf)]
+  const told = stories.length === 0 ? facts : facts.flatMap((fact) => beside(stories, fact))
+  const untold = stories.map((story) => ({
+    ...story,
+    incidents: story.incidents.filter((incident) => !told.some((fact) => tells(fact, story.node, incident))),
+  }))
+  const sentences = [
+    ...(isUnknown ? ['The cause is unknown'] : []),
+    ...told.flatMap((fact) => [
+      ...sentencesOf(fact),
+      ...(fact.type === 'loss' && stories.length === 0 ? calmSentences(fact) : []),
+    ]),
+    ...untold.flatMap(storySentences),
+  ]
   const explained = explainedIn(facts)
   return {
     ...(sentences.length > 0 && { why: sentences.map(asSentence).join(' ') }),
     traits: traitsOf(origin),
     ...(explained && { explained }),
+  }
+}
+
+/** Leaves out what merely happened at the same time. */
+function beside(stories: readonly Story[], fact: Fact): Fact[] {
+  // Any node would have shown a write that was wrongly refused.
+  if (['follower', 'near'].includes(fact.type) && stories.some(({ act }) => act === 'refused')) return []
+  if (fact.type === 'fault' && !fact.isOwn) return []
+  if (fact.type !== 'loss' || !fact.isUnconfirmed) return [fact]
+  // A read that may be stale depends on the other nodes only if its own node was elected.
+  if (fact.elections.some(({ node }) => node === fact.lacked.node)) return [fact]
+  return [{ ...fact, outages: fact.outages.filter(({ hadUnsyncedData }) => hadUnsyncedData), elections: [] }]
+}
+
+/** Whether the sentences of a fact already name this incident. */
+function tells(fact: Fact, node: string, { type, timeUs, endedUs = Infinity }: Incident): boolean {
+  const isElection = (each: Election): boolean => type === 'elected' && each.node === node && each.timeUs === timeUs
+  switch (fact.type) {
+    case 'outdated': {
+      const cut = fact.cutWithHolds ?? fact.cut
+      return (
+        type === 'cut' &&
+        fact.response.node === node &&
+        cut !== undefined &&
+        timeUs <= cut.sinceUs &&
+        cut.sinceUs <= endedUs
+      )
+    }
+    case 'stopped':
+      return fact.response.node === node && fact.sinceUs === timeUs
+    case 'last-reports':
+      return type === 'paused' && fact.nodes.some((each) => each.node === node && each.stopped?.sinceUs === timeUs)
+    case 'two-leaders':
+      return [fact.first, fact.second].some(isElection)
+    case 'near':
+      return fact.response.node === node && fact.event.type === type && fact.event.timeUs === timeUs
+    case 'loss': {
+      const isDeath = (each: Deaths): boolean =>
+        type === 'died' && each.nodes.includes(node) && each.timeUs <= timeUs && timeUs < each.timeUs + togetherUs
+      return (
+        fact.outages.slice(0, namedAtMost).some(isDeath) || fact.elections.slice(0, electionsAtMost).some(isElection)
+      )
+    }
+    default:
+      return false
   }
 }
 
@@ -79,12 +148,6 @@ function sentencesOf(fact: Fact): string[] {
       const when = `${away(Math.abs(seenUs))} ${response.isRead ? 'after' : 'before'}`
       return [`${responseText(response)}${comma} ${when} ${eventText(event)}`]
     }
-    case 'late-message': {
-      const { link, message, releasedUs, sentUs } = fact
-      return [
-        `One ${heldMessages[message]} from ${link.from} to ${link.to} was held from ${moment(sentUs)} to ${moment(releasedUs)}`,
-      ]
-    }
     case 'fault':
       return [faultSentence(fact)]
     case 'member-change': {
@@ -115,18 +178,23 @@ function sentencesOf(fact: Fact): string[] {
       return [`No operation succeeded after ${moment(lastOkUs)}, for the last ${duration(endUs - lastOkUs)} of the run`]
     }
     case 'last-reports':
-      return fact.nodes.map(reportSentence)
+      return reportSentences(fact)
     default:
       return fact satisfies never
   }
 }
 
-function outdatedSentences({ response, cut, isLeader, successor }: Extract<Fact, { type: 'outdated' }>): string[] {
+function outdatedSentences(fact: Extract<Fact, { type: 'outdated' }>): string[] {
+  const { response, isLeader, successor, cutWithHolds: cut = fact.cut } = fact
   const before = (us: number): string => duration(response.timeUs - us)
-  const cutText = (each: Cut): string =>
-    each.healedUs === undefined
-      ? `had been ${cutState(each)} for ${before(each.sinceUs)}`
-      : `was ${cutState(each)} until ${before(each.healedUs)} earlier`
+  const cutText = ({ sinceUs, healedUs, ...each }: Cut): string => {
+    const isInstant = response.timeUs - (healedUs ?? sinceUs) < 1000
+    if (healedUs !== undefined)
+      return `was ${cutState(each)} until ${isInstant ? 'just before' : `${before(healedUs)} earlier`}`
+    return isInstant
+      ? `was ${cutState(each)} just as it responded`
+      : `had been ${cutState(each)} for ${before(sinceUs)}`
+  }
   const states = [...(cut === undefined ? [] : [cutText(cut)]), ...(isLeader ? ['still acted as leader'] : [])]
   const state = `${subjectOf(response)} ${states.join(' and ')}`
   if (successor === undefined) return [state]
@@ -155,20 +223,17 @@ function lossSentences({ had, lacked, outages, elections, faults }: Loss): strin
   ]
     .sort((a, b) => (a.timeUs === b.timeUs ? 0 : a.timeUs - b.timeUs))
     .map(({ text }) => text)
-  // A few of many faults would be an arbitrary choice. Those of the user stay, as no event shows what they did.
-  const own = faults.filter(({ effect }) => effect !== undefined).slice(0, namedAtMost)
-  const active = (faults.length > namedAtMost ? own : faults).map(({ fault, target, effect }) =>
-    effect === undefined ? `${fault} (${target})` : `${fault} on ${target} (${effect})`,
+  // No story shows what the faults of the user did.
+  const own = faults.flatMap(({ fault, target, effect }) =>
+    effect === undefined ? [] : `${fault} on ${target} (${effect})`,
   )
-  const unnamed = Math.max(0, outages.length - namedAtMost) + faults.length - active.length
-  const distinct = [...new Set(active)]
+  const distinct = [...new Set(own)].slice(0, namedAtMost)
+  const unnamed = outages.length - namedAtMost
   const [first, ...others] = [
     ...events,
     ...(distinct.length === 1 ? [`the fault ${distinct[0]} was active`] : []),
     ...(distinct.length > 1 ? [`these faults were active: ${distinct.join(', ')}`] : []),
-    ...(unnamed > 0
-      ? [`${events.length + active.length > 0 ? 'another' : 'a total of'} ${plural(unnamed, 'fault')} took effect`]
-      : []),
+    ...(unnamed > 0 ? [`another ${plural(unnamed, 'fault')} took effect`] : []),
   ]
   const late = elections
     .filter(isLate)
@@ -176,12 +241,12 @@ function lossSentences({ had, lacked, outages, elections, faults }: Loss): strin
       ({ node, term, timeUs }) =>
         `${node} was first seen as leader${ofTerm(term)} just afterwards, at ${moment(timeUs)}`,
     )
-  const calm = late.length > 0 ? [] : ['In that time, no election was seen and no fault took effect']
-  return [period, ...(first === undefined ? calm : [`In that time, ${first}`]), ...others, ...late]
+  return [period, ...(first === undefined ? [] : [`In that time, ${first}`]), ...others, ...late]
 }
 
-function ofTerm(term: number | undefined): string {
-  return term === undefined ? '' : ` of term ${term}`
+function calmSentences({ elections, faults, outages }: Loss): string[] {
+  const isCalm = elections.length + faults.length + outages.length === 0
+  return isCalm ? ['In that time, no election was seen and no fault took effect'] : []
 }
 
 /** Any election of the period may have lost the value, so many of them are listed in a shorter form. */
@@ -196,14 +261,8 @@ function electionSentences(all: readonly Election[]): string[] {
   ]
 }
 
-function deathsText({ nodes, areAll, how, isPowerCut, isShutdown }: Deaths): string {
-  const what = isPowerCut ? 'lost power' : `${isShutdown ? 'shut down' : 'died'} (${how})`
-  return `${areAll ? 'all nodes' : nodes.join(', ')} ${what}`
-}
-
-function lostText({ lostBytes, hadUnsyncedData }: Deaths): string {
-  if (!hadUnsyncedData) return ''
-  return lostBytes === undefined ? ' with unsynced data' : ` and lost ${count(lostBytes)} unsynced bytes`
+function deathsText(deaths: Deaths): string {
+  return `${deaths.areAll ? 'all nodes' : deaths.nodes.join(', ')} ${deathText(deaths)}`
 }
 
 function eventText(event: NearEvent): string {
@@ -233,26 +292,10 @@ export function stillServedText({ functions, nodes }: NonNullable<Recovery['stil
   return `Other operations (${functions.join(', ')}) later succeeded at ${nodes.join(', ')}`
 }
 
-function reportSentence({ node, stopped, status, role, operation }: LastReport): string {
-  const inTerm = (term = 0): string => (term > 0 ? ` in term ${term}` : '')
-  const ofCommitted = status?.commit === undefined ? '' : ` of ${status.commit} committed`
-  const progress = `${status?.applied}${ofCommitted} entries applied`
-  const parts = [
-    stopped && `had been ${stopped.state} since ${moment(stopped.sinceUs)}`,
-    status && `reported ${status.role === 'unknown' ? '' : `${status.role}${inTerm(status.term)}, with `}${progress}`,
-    role && `last reported ${role.role}${inTerm(role.term)} at ${moment(role.timeUs)}`,
-    operation &&
-      (operation.error === undefined
-        ? `last served an operation at ${moment(operation.timeUs)}`
-        : `ended its last operation with "${operation.error}" at ${moment(operation.timeUs)}`),
-  ].filter((part) => part !== undefined)
-  return `${node} ${parts.length === 0 ? 'reported nothing' : parts.join(', and ')}`
-}
-
 /** `n3 served this read` */
 function responseText({ node, timeUs, f, isRead, transaction, isOnlyOfFunction, isMissed }: Response): string {
   if (isMissed) return `${node} missed this add`
-  const name = f === 'cas' ? 'compare-and-set' : f
+  const name = operationName(f)
   const which = transaction ?? (isOnlyOfFunction ? `this ${name}` : `the ${name} at ${moment(timeUs)}`)
   return `${node} ${isRead ? 'served' : 'acknowledged'} ${which}`
 }
@@ -263,7 +306,7 @@ function subjectOf(response: Response): string {
   return isOnlyOfNode && !isMissed && transaction === undefined ? node : `When ${responseText(response)}, it`
 }
 
-function cutState({ isIsolated, peers }: Cut): string {
+function cutState({ isIsolated, peers }: Pick<Cut, 'isIsolated' | 'peers'>): string {
   return isIsolated ? 'isolated' : `partitioned from ${peers.join(', ')}`
 }
 

@@ -20,6 +20,17 @@ export function isolationsOf(timeline: Timeline, node: NodeId): Isolation[] {
   )
 }
 
+/** The peers that a node lacked at this time, and since when, even if a partition took over from a hold. */
+export function isolationAt(timeline: Timeline, node: NodeId, timeUs: number): Cut | undefined {
+  const parts = spansAt(isolationsOf(timeline, node), timeUs).flatMap((each) => each.parts)
+  const [now] = spansAt(parts, timeUs)
+  if (now === undefined) return undefined
+  const { peers, isIsolated } = now
+  const alike = parts.filter((part) => peers.every((peer) => part.peers.includes(peer)))
+  const [whole = now] = spansAt(joined(alike), timeUs)
+  return { peers, isIsolated, sinceUs: whole.fromUs }
+}
+
 /** The partition of a node at this time, if it left no majority on its side. Holds do not count. */
 export function cutOff(timeline: Timeline, node: NodeId, timeUs: number): Cut | undefined {
   return cutBy(spansAt(timeline.cuts, timeUs), node, timeline)

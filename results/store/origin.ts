@@ -1,12 +1,44 @@
 /** The cause of a failure as typed facts. `results/origin/` finds them, and `results/report/why.ts` writes the sentences. */
+
+import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
 import type { HeldMessage } from '../../cluster/system/hold.ts'
-import type { BrokenInvariant, Link, NodeStatus } from '../../cluster/system/system.ts'
+import type { BrokenInvariant, DiskFault, Link, NodeStatus } from '../../cluster/system/system.ts'
 
 export interface Origin {
   readonly kind: OriginKind
   /** The most telling fact comes first. */
   readonly facts: readonly Fact[]
+  /** Only readers use these. The kind and the facts alone name and group the findings. */
+  readonly stories?: readonly Story[]
 }
+
+/** The last relevant incidents of a node before `timeUs`, in order of time. */
+export interface Story {
+  readonly node: string
+  readonly timeUs: number
+  /** What the node did then. Absent if the failure is that something did not happen. */
+  readonly act?: 'served' | 'acknowledged' | 'refused' | 'crashed' | 'broke-rule'
+  /** The operation that it responded to. */
+  readonly f?: string
+  readonly incidents: readonly Incident[]
+}
+
+/** Only a fault that was over has `endedUs`. For a death, that is the restart. */
+export type Incident = { readonly timeUs: number; readonly endedUs?: number } & (
+  | Sighting
+  | { readonly type: 'died'; readonly deaths: Deaths }
+  | { readonly type: 'paused' | 'weather' }
+  | { readonly type: 'cut'; readonly isIsolated: boolean }
+  | { readonly type: 'held'; readonly link: Link; readonly message: HeldMessage }
+  | { readonly type: 'disk'; readonly how: DiskFault }
+  | { readonly type: 'clock'; readonly offsetUs: number; readonly ratePpm: number }
+  | { readonly type: 'elected'; readonly term?: number }
+  | { readonly type: 'deposed' | 'snapshot-taken' | 'snapshot-installed' | 'log-truncated' | 'wal-repaired' }
+  | { readonly type: 'error'; readonly error: string }
+)
+
+/** A message counts as late if it took this long. */
+export const lateUs = 100_000
 
 /**
  * The class of a cause, which does not depend on nodes or times.
@@ -51,14 +83,6 @@ export type Fact =
   | { readonly type: 'follower'; readonly response: Response; readonly leader: Election }
   /** What happened to a node shortly before it served a read, or shortly after it acknowledged a write. */
   | { readonly type: 'near'; readonly response: Response; readonly event: NearEvent }
-  /** A held message was released to the node shortly before its response. */
-  | {
-      readonly type: 'late-message'
-      readonly link: Link
-      readonly message: HeldMessage
-      readonly sentUs: number
-      readonly releasedUs: number
-    }
   /** The fault nearest to a response. A built-in one is only named if it was active, and nothing else is known. */
   | { readonly type: 'fault'; readonly response: Response; readonly fault: NamedFault; readonly isOwn: boolean }
   | { readonly type: 'member-change'; readonly change: MemberChange; readonly atUs: number }
@@ -67,7 +91,8 @@ export type Fact =
   | { readonly type: 'no-fault'; readonly hasLaterFaults: boolean }
   /** No operation succeeded from `lastOkUs` to the end of the run. It is absent if none ever succeeded. */
   | { readonly type: 'outage'; readonly lastOkUs?: number; readonly endUs: number }
-  | { readonly type: 'last-reports'; readonly nodes: readonly LastReport[] }
+  /** `leaderlessUs`: when the last reign ended. Absent if a node led at the end, or if none was ever seen to lead. */
+  | { readonly type: 'last-reports'; readonly nodes: readonly LastReport[]; readonly leaderlessUs?: number }
 
 /** The response to one operation. */
 export interface Response {
@@ -99,6 +124,8 @@ export interface Outdated {
   readonly type: 'outdated'
   readonly response: Response
   readonly cut?: Cut
+  /** The same with the links that holds had blocked, if the run had any. Findings are grouped by `cut` alone. */
+  readonly cutWithHolds?: Cut
   readonly isLeader: boolean
   readonly successor?: Election
 }
@@ -130,6 +157,9 @@ export interface Loss {
   readonly faults: readonly NamedFault[]
 }
 
+/** Real processes that one fault kills are reported dead one after the other. */
+export const togetherUs = 500_000
+
 /** Nodes that died together and in the same way. */
 export interface Deaths {
   readonly nodes: readonly string[]
@@ -141,6 +171,8 @@ export interface Deaths {
   /** Absent if the runtime does not count them. */
   readonly lostBytes?: number
   readonly hadUnsyncedData: boolean
+  /** Present if a power cut undid changes of names, such as `rename of log.new`. */
+  readonly undoneNames?: readonly string[]
 }
 
 export type NearEvent = { readonly timeUs: number } & (

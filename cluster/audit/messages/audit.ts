@@ -16,6 +16,7 @@ import { Followers } from './followers.ts'
 import { acknowledgementDelivered, leaderSent } from './leaders.ts'
 import { quoteEntries } from './quote.ts'
 import { Reached, type ReachedCounts } from './reached.ts'
+import { type Sighting, Sightings } from './sightings.ts'
 import { Snapshots } from './snapshots.ts'
 import { Understanding } from './understanding.ts'
 import { grantDelivered, voteReplied, voteRequestDelivered, voteRequested } from './votes.ts'
@@ -35,6 +36,8 @@ export interface MessageAuditResult {
   readonly unseenRoles: readonly string[]
   /** Absent if the appends and their replies were not understood. */
   readonly reached?: ReachedCounts
+  /** Absent if `reached` is. */
+  readonly sightings?: readonly Sighting[]
   /** The nodes that have asked for a vote or granted one. */
   readonly voters: readonly NodeId[]
   readonly candidacies: readonly Candidacy[]
@@ -62,7 +65,8 @@ export class MessageAudit implements WireListener {
   readonly #settings: AuditSettings
   readonly #cluster = new Cluster((suspicion) => this.#suspect(suspicion))
   readonly #snapshots = new Snapshots(this.#cluster)
-  readonly #reached = new Reached(this.#cluster)
+  readonly #sightings = new Sightings()
+  readonly #reached = new Reached(this.#cluster, this.#sightings)
   readonly #followers = new Followers(this.#cluster, this.#snapshots, this.#reached)
   /** The first one of each rule and its assumptions. An excuse for it holds for all later ones. */
   readonly #suspicions = new Map<string, Suspicion>()
@@ -120,6 +124,7 @@ export class MessageAudit implements WireListener {
     const message = this.#understanding.sent(this.reader.read(wire))
     const { kind, fields } = message
     cluster.hints.sent(message)
+    this.#sightings.sent(message)
     if (kind === 'other') return
     if (kind === 'vote') this.#mayEnter(wire.from, message)
     if (kind === 'vote-reply' || kind === 'pre-vote-reply') return voteReplied(cluster, message)
@@ -138,9 +143,10 @@ export class MessageAudit implements WireListener {
   delivered(wire: WireMessage, timeUs: number): void {
     const cluster = this.#cluster
     const message = this.reader.read(wire)
+    this.#sightings.delivered(message, timeUs)
     if (message.deliveredUs !== undefined) return
     message.deliveredUs = timeUs
-    this.#reached.delivered(message)
+    this.#reached.delivered(message, timeUs)
     const { fields, kind, isYes } = message
     const node = cluster.node(wire.to)
     const mayHideCommit = kind === 'other' || (kind === 'heartbeat' && fields.otherNumber !== undefined)
@@ -203,7 +209,7 @@ export class MessageAudit implements WireListener {
       understood,
       mapping,
       unseenRoles,
-      ...(isCounted && { reached: { ...this.#reached.counts } }),
+      ...(isCounted && { reached: { ...this.#reached.counts }, sightings: this.#sightings.result(startUs) }),
       voters: [...this.#cluster.voters],
       candidacies: this.#candidacies(startUs),
       commitTimesUs: this.#cluster.commitTimesUs.map((timeUs) => timeUs - startUs),

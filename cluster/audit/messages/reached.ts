@@ -4,6 +4,7 @@ import type { NodeId } from '../../system/system.ts'
 import { type Cluster, none } from './cluster.ts'
 import { isBehind } from './holdings.ts'
 import type { Position } from './leader-log.ts'
+import type { Sightings } from './sightings.ts'
 import { lastOf } from './votes.ts'
 
 export type ReachedCounts = Readonly<Reached['counts']>
@@ -20,16 +21,18 @@ export class Reached {
     'snapshot-installed': 0,
   }
   readonly #cluster: Cluster
+  readonly #sightings: Sightings
   /** By node: the most complete entry that it has sent or accepted. */
   readonly #ends = new Map<NodeId, Position>()
   readonly #staleTerms = new Map<NodeId, number>()
   readonly #installing = new Set<NodeId>()
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, sightings: Sightings) {
     this.#cluster = cluster
+    this.#sightings = sightings
   }
 
-  delivered(message: RaftMessage): void {
+  delivered(message: RaftMessage, timeUs: number): void {
     const { kind, request, wire } = message
     const { term } = (request ?? message).fields
     if (term === undefined) return
@@ -41,12 +44,14 @@ export class Reached {
       this.counts['stale-candidate']++
     } else if (kind.endsWith('-reply') && kind !== 'pre-vote-reply') {
       const { campaigned, promises } = this.#cluster.node(wire.to)
-      if (term < Math.max(campaigned, promises.at(-1)?.term ?? none)) this.counts['late-reply']++
+      if (term >= Math.max(campaigned, promises.at(-1)?.term ?? none)) return
+      this.counts['late-reply']++
+      this.#sightings.add({ type: 'late-reply', node: wire.to, peer: wire.from, timeUs, term })
     }
   }
 
   /** The node has sent or accepted this append. */
-  holds(node: NodeId, { entryTerms, fields, wire }: RaftMessage): void {
+  holds(node: NodeId, { deliveredUs, entryTerms, fields, wire }: RaftMessage): void {
     if (this.#installing.delete(node)) this.counts['snapshot-installed']++
     const term = entryTerms.at(-1)
     if (term === undefined || fields.prevIndex === undefined) return
@@ -55,6 +60,8 @@ export class Reached {
     this.#ends.set(node, end)
     if (before === undefined || before.term === term || node === wire.from) return
     const leadersTerm = this.#cluster.termAt(fields.term ?? none, before.index) ?? before.term
-    if (end.index <= before.index || leadersTerm !== before.term) this.counts['log-truncated']++
+    if (end.index > before.index && leadersTerm === before.term) return
+    this.counts['log-truncated']++
+    this.#sightings.add({ type: 'log-truncated', node, peer: wire.from, timeUs: deliveredUs ?? wire.sentUs })
   }
 }

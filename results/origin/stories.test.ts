@@ -1,0 +1,179 @@
+import type { Matched } from 'porcupine-ts/formats'
+import { expect, test } from 'vitest'
+import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
+import type { EventWithoutTime } from '../../cluster/system/events.ts'
+import type { ReportedEvent, SystemEvent } from '../../cluster/system/system.ts'
+import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { explain } from '../report/why.ts'
+import { shownOperation } from '../store/operations.ts'
+import type { Observed, Symptom } from './observed.ts'
+import { originOf } from './origin.ts'
+
+const nodes = ['n1', 'n2', 'n3']
+const node = 'n1'
+const link = { from: node, to: 'n2' }
+const links = [link, { from: node, to: 'n3' }]
+const killed = { type: 'node-dead', node, wanted: true, how: 'SIGKILL' } as const
+const snapshot: Sighting = { type: 'snapshot-received', node, peer: 'n2', timeUs: 19e6, delayUs: 900, isPart: false }
+const lateReply: Sighting = { type: 'late-reply', node, peer: 'n2', timeUs: 19e6, term: 1 }
+const hold: FaultEvidence = {
+  planned: {
+    id: 'f1',
+    fault: 'hold',
+    target: { pick: 'any', draw: 0, extent: 'onward' },
+    begin: { atMs: 0 },
+    forMs: 1,
+  },
+  resolved: { nodes: [node], links, text: node },
+  beganUs: 0,
+  effect: 'one message was held',
+}
+
+test.each<[string, Partial<Observed>]>([
+  ['was paused from 10.000 s to 19.000 s', { events: pause(10, 19) }],
+  ['was paused from 19.000 s to 19.500 s', { events: [...pause(18, 18.5), ...pause(19, 19.5)] }],
+  [
+    'had its clock set back by 3 s from 5.000 s on',
+    {
+      events: [
+        at(5, { type: 'clock-set', node, offsetUs: -3e6, ratePpm: 0 }),
+        at(25, { type: 'clock-reset', node, jumpedUs: 3e6 }),
+      ],
+    },
+  ],
+  ['had a full disk from 12.000 s to 13.000 s', { events: fullDisk(1) }],
+  [
+    'lost power at 12.000 s and lost 34 unsynced bytes, which undid the rename of a, and restarted at 13.000 s',
+    {
+      events: [
+        at(12, { ...killed, how: 'power cut', cause: 'power-cut', lostBytes: 34, undoneNames: ['rename of a'] }),
+        at(13, { type: 'node-started', node }),
+      ],
+    },
+  ],
+  [
+    'received a snapshot from n2 at 19.000 s, which had been sent 2 s earlier',
+    { sightings: [{ ...snapshot, delayUs: 2e6 }] },
+  ],
+  [
+    'installed a snapshot at 19.100 s',
+    { sightings: [snapshot], events: [report(19.1, { type: 'snapshot-installed', index: 5 })] },
+  ],
+  [
+    'became leader of term 3 at 18.500 s. It received a reply of the old term 1 from n2 at 19.000 s',
+    { sightings: [lateReply], events: [role(18.5, 'leader')] },
+  ],
+  ['logged "TypeError: x" at 15.000 s', { logErrors: [{ node, timeUs: 15e6, text: 'TypeError: x' }] }],
+])('before a node broke a rule, it %s', (text, observed) => {
+  expect(ruleCause(observed)).toBe(`n1 broke the invariant at 20.000 s. Before that, it ${text}.`)
+})
+
+test.each<[string, Partial<Observed>]>([
+  ['other nodes', { events: [at(19, { ...killed, node: 'n2' })], sightings: [{ ...snapshot, node: 'n3' }] }],
+  ['a pause long ago', { events: pause(10, 15) }],
+  ['a fault in reaction to the failure', { events: pause(20, 21) }],
+  ['a disk fault that hit no call', { events: fullDisk(0) }],
+  ['its own snapshot without a restart', { events: [report(19, { type: 'snapshot-taken', index: 5 })] }],
+  ['a late reply to a follower', { sightings: [lateReply] }],
+])('a story leaves out %s', (_title, observed) => {
+  expect(ruleCause(observed)).toBeUndefined()
+})
+
+test('a node that crashes at each start has the story of its first crash', () => {
+  const crash = (s: number) => [at(s, { type: 'node-started', node }), at(s + 1, { ...killed, wanted: false })]
+  expect(
+    explained({ type: 'crash', timesUs: [4e6, 6e6] }, { events: [at(2, killed), ...crash(3), ...crash(5)] }).why,
+  ).toBe('n1 crashed at 4.000 s. Before that, it died (SIGKILL) at 2.000 s, and restarted at 3.000 s.')
+})
+
+test.each([
+  [4.999, 'Before that, it stepped down at 4.999 s.'],
+  [5.1, 'It was first seen as a follower just afterwards, at 5.100 s.'],
+])('the read of a failed write points to the node that refused, which stepped down at %d s', (s, text) => {
+  const operations = [op(5, 'write', node, 'fail'), op(9, 'read', 'n2')]
+  const { why } = explained(anomaly('value of a failed write', operations.slice(1)), {
+    operations,
+    events: [role(1, 'leader'), role(s, 'follower')],
+  })
+  expect(why).toBe(`n1 refused the write at 5.000 s. ${text}`)
+})
+
+test.each([
+  ['n1 was isolated just as it responded.', []],
+  ['n1 had been isolated for 2 s.', [at(3, { type: 'message-held', id: 1, link, message: 'any' })]],
+])('a partition begins with the response: %s', (why, held) => {
+  const operations = [op(5, 'read', node)]
+  const events = [...held, ...links.map((each) => at(5, { type: 'link-cut', link: each }))]
+  expect(explained(anomaly('stale read', operations), { operations, events })).toMatchObject({
+    why,
+    traits: ['partitioned'],
+  })
+})
+
+test('a stuck run without a leader says so, and quotes no refusal', () => {
+  const operations = nodes.map((each) => op(9, 'write', each, 'fail'))
+  const statuses = nodes.map((each) => ({
+    node: each,
+    role: 'candidate',
+    term: 8,
+    leader: undefined,
+    commit: 5,
+    applied: 5,
+    counters: {},
+  }))
+  const { why } = explained(
+    { type: 'recovery', timesUs: [] },
+    { operations, statuses, events: [role(1, 'leader'), role(2, 'follower')] },
+  )
+  expect(why).toContain('There was no leader after 2.000 s. n1, n2, n3 reported candidate in term 8')
+  expect(why).not.toContain('409')
+})
+
+function explained(symptom: Symptom, { events = [], ...observed }: Partial<Observed>) {
+  const started = nodes.map((each) => at(-1, { type: 'node-started', node: each }))
+  const origin = originOf(symptom, { operations: [], faults: [hold], events: [...started, ...events], ...observed })
+  return explain({ type: symptom.type, origin })
+}
+
+function ruleCause(observed: Partial<Observed>): string | undefined {
+  const invariant = { name: 'log-matching', node, timeUs: 20e6, term: 1, sentence: '' }
+  return explained({ type: 'rule', timesUs: [20e6] }, { invariant, ...observed }).why
+}
+
+function anomaly(kind: string, operations: readonly Matched[]): Symptom {
+  return { type: 'anomaly', timesUs: [], anomaly: { class: kind, core: operations.map(shownOperation) } }
+}
+
+function op(s: number, f: string, to: string, type: 'ok' | 'fail' = 'ok'): Matched {
+  const common = { index: 0, process: 1, f, key: 'k', node: to }
+  const completion = {
+    ...common,
+    type,
+    timeUs: s * 1e6,
+    ...(type === 'fail' ? { error: '409' } : { output: { value: 7 } }),
+  }
+  return { invocation: { ...common, type: 'invoke', value: 7, timeUs: s * 1e6 - 1000 }, completion }
+}
+
+function at(s: number, event: EventWithoutTime): SystemEvent {
+  return { ...event, timeUs: s * 1e6 }
+}
+
+function report(s: number, event: ReportedEvent): SystemEvent {
+  return at(s, { type: 'trace', node, event })
+}
+
+function role(s: number, name: 'leader' | 'follower'): SystemEvent {
+  return report(s, { type: 'role', role: name, term: 3 })
+}
+
+function pause(fromS: number, toS: number): SystemEvent[] {
+  return [at(fromS, { type: 'node-paused', node }), at(toS, { type: 'node-resumed', node })]
+}
+
+function fullDisk(failed: number): SystemEvent[] {
+  return [
+    at(12, { type: 'disk-broken', node, how: 'enospc' }),
+    at(13, { type: 'disk-healed', node, slowed: 0, failed }),
+  ]
+}
