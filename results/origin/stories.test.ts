@@ -110,6 +110,14 @@ test.each([
   })
 })
 
+test('a leader that steps down during a write is a suspect, although another node showed the anomaly', () => {
+  const operations = [op(5, 'write', node), op(9, 'read', 'n2')]
+  const events = [role(1, 'leader'), role(5, 'follower')]
+  expect(explained(anomaly('no order', operations), { operations, events }).why).toBe(
+    'n1 acknowledged the write at 5.000 s. Before that, it stepped down at 5.000 s.',
+  )
+})
+
 test('a stuck run without a leader says so, and quotes no refusal', () => {
   const operations = nodes.map((each) => op(9, 'write', each, 'fail'))
   const statuses = nodes.map((each) => ({

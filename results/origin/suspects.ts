@@ -6,7 +6,7 @@ import type { ShownOperation } from '../store/operations.ts'
 import type { Fact, Response } from '../store/origin.ts'
 import { isAboutLiveness } from '../store/problems.ts'
 import { endOf } from '../store/statistics.ts'
-import { spansAt, type Timeline } from '../store/timeline.ts'
+import { ofNode, spansAt, type Timeline } from '../store/timeline.ts'
 import type { Observed, Symptom } from './observed.ts'
 import { responsesOf } from './responses.ts'
 import type { Suspect } from './stories.ts'
@@ -53,8 +53,8 @@ function refuserOf(example: readonly ShownOperation[], { operations }: Case): Su
   return node === undefined ? [] : [{ node, timeUs, sinceUs: write.invocation.timeUs, act: 'refused', f }]
 }
 
-/** The nodes that the facts blame, or else the last one to respond. */
-function respondersOf(example: readonly ShownOperation[], { facts, operations, reads }: Case): Suspect[] {
+/** A leader that was deposed during its request, and the nodes that the facts blame, or else the last one to respond. */
+function respondersOf(example: readonly ShownOperation[], { facts, operations, reads, timeline }: Case): Suspect[] {
   const responses = responsesOf(withoutFailed(example, operations), reads).sort((a, b) => b.timeUs - a.timeUs)
   const blamed = facts.flatMap((fact) => {
     if (fact.type === 'loss') return { ...responder(fact.lacked), sinceUs: fact.had.timeUs }
@@ -64,7 +64,11 @@ function respondersOf(example: readonly ShownOperation[], { facts, operations, r
   const writers = facts.flatMap((fact) =>
     fact.type === 'loss' && !fact.had.isRead && !fact.isUnconfirmed ? responder(fact.had) : [],
   )
-  return blamed.length > 0 ? [...blamed, ...writers] : responses.slice(0, 1).map(responder)
+  const deposed = responses.filter(({ node, callUs, timeUs }) =>
+    ofNode(timeline.reigns, node).some(({ toUs }) => callUs < toUs && toUs <= timeUs),
+  )
+  const others = blamed.length > 0 ? [...blamed, ...writers] : responses.slice(0, 1).map(responder)
+  return [...deposed.map(responder), ...others]
 }
 
 function responder({ node, timeUs, callUs, f, isRead, isMissed }: Response): Suspect {

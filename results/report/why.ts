@@ -58,8 +58,8 @@ function beside(stories: readonly Story[], fact: Fact): Fact[] {
   if (['follower', 'near'].includes(fact.type) && stories.some(({ act }) => act === 'refused')) return []
   if (fact.type === 'fault' && !fact.isOwn) return []
   if (fact.type !== 'loss' || !fact.isUnconfirmed) return [fact]
-  // A read that may be stale depends on the other nodes only if its own node was elected.
-  if (fact.elections.some(({ node }) => node === fact.lacked.node)) return [fact]
+  // A read that may be stale depends on the other nodes only if its own node had taken over.
+  if (fact.elections.at(-1)?.node === fact.lacked.node) return [fact]
   return [{ ...fact, outages: fact.outages.filter(({ hadUnsyncedData }) => hadUnsyncedData), elections: [] }]
 }
 
