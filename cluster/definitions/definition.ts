@@ -157,9 +157,9 @@ export interface SystemDefinition<Client = unknown> {
   readonly hosts?: boolean
   /**
    * Whether the messages between real processes are recorded. Default: with `protocol: raft` or `messages`, and in runs
-   * whose proxies carry them anyway.
+   * whose proxies carry them anyway. `on-demand`: only in runs that are audited or hold messages.
    */
-  readonly recordMessages?: boolean
+  readonly recordMessages?: boolean | 'on-demand'
   /**
    * Whether several clusters may run at once without `--jobs`. Write true if the nodes keep all their state in memory or
    * in their own directories, and use no other server. Default: false.

@@ -110,9 +110,15 @@ export const protoFiles = v.union(
   'the path of a .proto file, or a list of them',
 )
 
+const httpPath = v.pipe(v.string(), v.startsWith('/', 'a path that begins with /'))
+export const streamPaths = v.union([httpPath, v.array(httpPath)], 'a path that begins with /, or a list of them')
+
+export const recording = v.union([v.boolean(), v.literal('on-demand')], 'true, false or on-demand')
+
 const messages = object({
   proto: v.optional(protoFiles),
   decode: v.optional(v.function()),
+  streams: v.optional(streamPaths),
 } satisfies FieldsOf<MessageFormats>)
 
 const aFault = 'a fault created with defineFault'
@@ -209,7 +215,7 @@ const clientFields = {
   ),
   startTimeoutMs: v.optional(v.number()),
   hosts: v.optional(v.boolean()),
-  recordMessages: v.optional(v.boolean()),
+  recordMessages: v.optional(recording),
   parallel: v.optional(v.boolean()),
 }
 

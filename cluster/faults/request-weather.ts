@@ -110,6 +110,7 @@ export class RequestWeather {
         sentUs: 0,
         openedUs: 0,
         path,
+        library: frame.library,
         body: content.body,
       })
       return kind === 'append' && fields.prevIndex !== undefined

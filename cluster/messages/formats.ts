@@ -1,11 +1,13 @@
 /** What a definition may say about the format of the messages between its nodes. */
 
-/** JSON over TCP, HTTP or WebSocket needs neither field. */
+/** JSON, Go's net/rpc, hashicorp/raft and etcd need none of these fields. */
 export interface MessageFormats {
   /** The `.proto` files of the gRPC services between the nodes. Relative paths start at the definition's file. */
   readonly proto?: string | readonly string[]
   /** Decodes a format that the tester does not know. */
   readonly decode?: Decode
+  /** The starts of the HTTP paths whose bodies are streams that may never end. `decode` reads these as it reads TCP. */
+  readonly streams?: string | readonly string[]
 }
 
 /**

@@ -42,13 +42,15 @@ export interface WireMessage {
   readonly sentUs: number
   /** When its connection was opened. It belongs to the last process started before then, as bytes can outlive their sender. */
   readonly openedUs: number
-  /** The path of an HTTP request, or the method of a gRPC call. */
+  /** The path of an HTTP request, or the method of a remote call. */
   readonly path?: string
   /** The headers of that request, as lines. They may name its Raft group, and are never stored. */
   readonly headers?: string
   /** If the sender opened the connection: its port, and without HTTP its first message, which may be a handshake. */
   readonly port?: number | string
   readonly greeting?: WireMessage
+  /** The library of Raft whose own format it has. The meaning of its fields is then known. */
+  readonly library?: 'etcd' | 'hashicorp' | undefined
   /** The status of an HTTP response. */
   readonly status?: number
   /** A value as `JSON.parse` returns it. `undefined` if the message has no body, or one that cannot be decoded. */

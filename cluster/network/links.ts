@@ -1,7 +1,7 @@
 /** Controls the link proxies, which run in a separate child process. */
 
 import { fileURLToPath } from 'node:url'
-import type { MessageFormats } from '../messages/formats.ts'
+import type { PortableFormats } from '../definitions/decode-file.ts'
 import type { Wire } from '../messages/wire.ts'
 import { type Child, startChild, tailOf } from '../processes/children.ts'
 import type { RaftMapping } from '../system/audit-settings.ts'
@@ -54,7 +54,7 @@ export interface ProxiedNodes {
   /** Present if the weather acts on whole requests. It tells which of them may be duplicated. */
   readonly requests?: RaftMapping | undefined
   /** Present if messages may be held. The proxies then decode them too, as the controller sees them too late. */
-  readonly holds?: { readonly mapping: RaftMapping; readonly proto?: MessageFormats['proto'] } | undefined
+  readonly holds?: { readonly mapping: RaftMapping; readonly formats?: PortableFormats } | undefined
   /** The connections between nodes that are recorded: all, or those that begin in a known format. Default: none. */
   readonly records?: 'all' | 'known' | undefined
   /** Whether the nodes send each other the messages of this project, which the weather treats one by one. */

@@ -7,8 +7,11 @@ import { createInterface } from 'node:readline'
 import { Proxies } from './proxy.ts'
 
 module.flushCompileCache?.()
+const write = process.stdout.write.bind(process.stdout)
+// Standard output is the channel to the controller, so a definition's `decode` must not print to it.
+process.stdout.write = () => true
 const proxies = new Proxies({
-  write: (line) => process.stdout.write(`${JSON.stringify(line)}\n`),
+  write: (line) => write(`${JSON.stringify(line)}\n`),
   unreadBytes: () => process.stdout.writableLength,
 })
 process.stdout.on('error', () => undefined) // The controller has ended; so has standard input.

@@ -5,6 +5,7 @@
 
 import { createServer, type Server, type Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { loadFormats } from '../definitions/decode-file.ts'
 import { MessageHolds } from '../faults/message-holds.ts'
 import { decodingTap } from '../messages/decode/tap.ts'
 import { Batches } from '../messages/raft/batches.ts'
@@ -106,9 +107,9 @@ export class Proxies {
     this.#answer({ type: 'open', ports: opened })
   }
 
-  #newHolding({ mapping, proto }: NonNullable<ProxiedNodes['holds']>): PairOptions['holding'] {
+  #newHolding({ mapping, formats = {} }: NonNullable<ProxiedNodes['holds']>): PairOptions['holding'] {
     const holds = new MessageHolds(mapping, (event) => this.#answer(event))
-    return { holds, tap: decodingTap(holds.listener(), proto === undefined ? {} : { proto }, new Batches(mapping)) }
+    return { holds, tap: decodingTap(holds.listener(), loadFormats(formats), new Batches(mapping)) }
   }
 
   /** Without a host, it listens at all addresses. */

@@ -1,7 +1,9 @@
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
+import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { append } from '../faults/fixtures/requests.ts'
+import { bytes, etcdRequest, gob, hashicorpRequest, proto } from '../messages/decode/go/encode.fixture.ts'
 import type { LinkWeather } from '../system/system.ts'
 import { WireLog } from './fixtures/wire-log.ts'
 import type { ProxiedNodes, ProxyLine } from './links.ts'
@@ -54,7 +56,7 @@ async function proxied(options: Partial<ProxiedNodes>, from: object = { from: 'n
   return { dial, lines, pipe, proxies, received, setWeather, sync, wire }
 }
 
-async function ask(socket: Socket, text: string): Promise<void> {
+async function ask(socket: Socket, text: string | Buffer): Promise<void> {
   socket.write(text)
   await once(socket, 'data')
 }
@@ -71,6 +73,28 @@ test('bytes that a cut holds are recorded as sent, and as delivered only after t
   await once(socket, 'data')
   await sync()
   expect([wire.connections[0]?.delivered, wire.problems]).toEqual([{ n1: 2, n2: 4 }, []])
+})
+
+const decode = join(import.meta.dirname, 'fixtures/decode-votes.ts')
+const vote = { Term: 1, LastLogIndex: 0, LastLogTerm: 0 }
+const pipelined = (type: number) =>
+  bytes(etcdRequest('POST /raft', 'Content-Length: 4\r\n\r\n'), proto({ 1: type, 4: 1 }))
+const call = (method: string) => gob({ ServiceMethod: `Raft.${method}`, Seq: 0 }, vote)
+
+test.each([
+  ['etcd', pipelined(17), pipelined(5), {}],
+  ['hashicorp/raft', hashicorpRequest(4, vote), hashicorpRequest(1, vote), {}],
+  ['net/rpc', call('PreVote'), call('RequestVote'), {}],
+  ["a definition's `decode`", bytes('p'), bytes('v'), { decode }],
+])('a hold lets a pre-vote of %s pass, and keeps a vote until its release', async (_name, preVote, vote, formats) => {
+  const { dial, lines, proxies, received } = await proxied({ holds: { mapping: {}, formats } })
+  proxies.run({ do: 'hold', id: 1, links: [link], hold: { message: 'vote', extent: 'each' } })
+  await ask(dial(), preVote)
+  dial().write(vote)
+  await until(() => lines.some(({ type }) => type === 'message-held'))
+  expect(received.join('')).toBe(String(preVote))
+  proxies.run({ do: 'release', id: 1 })
+  await until(() => received[1] === String(vote))
 })
 
 test('if the controller does not read, the bytes still pass, and both directions have a gap', async () => {

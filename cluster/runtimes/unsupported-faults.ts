@@ -13,9 +13,14 @@ export const hiddenByTcp: Reasons = {
   'weather:reordering': 'TCP hides the order of packets from programs',
 }
 
-/** Returns how to read the requests of a definition, if the weather acts on them. Otherwise `hiddenByTcp` applies. */
-export function requestMapping({ audit, protocol, recordMessages }: SystemDefinition): RaftMapping | undefined {
+/** Returns how to read the messages of a definition, if they can be held. */
+export function holdMapping({ audit, protocol, recordMessages }: SystemDefinition): RaftMapping | undefined {
   return protocol === 'raft' && recordMessages !== false ? audit || {} : undefined
+}
+
+/** Returns how to read the requests of a definition, if the weather acts on them. Otherwise `hiddenByTcp` applies. */
+export function requestMapping(definition: SystemDefinition): RaftMapping | undefined {
+  return definition.recordMessages === 'on-demand' ? undefined : holdMapping(definition)
 }
 
 export const noLinks = 'a single node has no links to other nodes'

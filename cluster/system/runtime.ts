@@ -38,7 +38,7 @@ export interface RealRuntime extends Runtime {
   /** Describes what a run will do to the nodes. The user must agree to it first. Default faults: those of the definition. */
   consent?(options: Options, faults?: readonly Fault[]): string
   /** Describes how the nodes are connected in a run with these kinds of faults. Absent if there is only one way. */
-  network?(faults: readonly string[]): string
+  network?(faults: readonly string[], recordsMessages?: boolean): string
   /**
    * Checks whether the system can run on this machine, and throws a `DefinitionError` if not. Returns the version of its
    * program, unless that is part of faultline.

@@ -104,7 +104,7 @@ export const etcd = defineSystem({
   },
   protocol: 'raft',
   audit: false,
-  recordMessages: false, // Its nodes use a binary format of their own.
+  recordMessages: 'on-demand',
   async leads({ http }) {
     const { header, leader } = await http.call('POST', '/v3/maintenance/status', {})
     if (leader !== header.member_id) return false

@@ -113,7 +113,7 @@ function withFilesOf(directory: string, definition: SystemDefinition): SystemDef
   const second = upgrade?.start && withFilesOf(directory, { ...definition, start: upgrade.start, upgrade: {} })
   return {
     ...definition,
-    ...(messages && { messages: withProtoFilesOf(directory, messages) }),
+    ...(messages && { messages: checkedFormats(directory, messages) }),
     ...(second && { upgrade: { ...upgrade, start: second.start } }),
     start(node) {
       const written = definition.files?.(node) ?? {}
@@ -136,7 +136,9 @@ function withFilesOf(directory: string, definition: SystemDefinition): SystemDef
   }
 }
 
-function withProtoFilesOf(directory: string, formats: MessageFormats): MessageFormats {
+function checkedFormats(directory: string, formats: MessageFormats): MessageFormats {
+  if (formats.streams !== undefined && !formats.decode)
+    throw new DefinitionError('messages.streams needs messages.decode')
   if (formats.proto === undefined) return formats
   const proto = [formats.proto].flat().map((file) => resolve(directory, file))
   protobufDecoder(proto) // Reports their mistakes before a run starts.

@@ -2,6 +2,7 @@
 
 import type { KnownBug, RunSettings } from '../../cluster/base/settings.ts'
 import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
+import { portableFormats } from '../../cluster/definitions/decode-file.ts'
 import type { Fault } from '../../cluster/system/fault.ts'
 import { type ClusterSettings, type Mode, onMachine, type Runtime } from '../../cluster/system/runtime.ts'
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'
@@ -64,7 +65,8 @@ export function supportOf({ kind, known, mode, runtime }: Subject, cluster: Clus
 function whyNoHold({ isUnrecorded, messageFormats, protocol }: SystemPart, mode: Mode): string | undefined {
   if (protocol !== 'raft') return 'faultline understands only the messages of a system with `protocol: raft`'
   if (isUnrecorded) return 'the definition has `recordMessages: false`'
-  return mode === 'real' && messageFormats?.decode ? "the proxies cannot call the definition's `decode`" : undefined
+  const isUnreachable = mode === 'real' && messageFormats?.decode && !portableFormats(messageFormats).decode
+  return isUnreachable ? 'the proxies can call `decode` only if a definition in YAML names its file' : undefined
 }
 
 /** Whether a fault is unsupported only because a trial has failed on this machine. */

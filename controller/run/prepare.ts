@@ -70,24 +70,26 @@ export async function prepareRun(given: Plan, options: RunOptions): Promise<Prep
     mayAsk: !options.isLibrary,
   })
   const revision = revisionOf(plan.system.name, kind, options.root)
+  const audit = auditOf(plan, kind)
+  const recordsMessages = audit !== undefined
+  const faults = faultsOf(plan).map(({ fault }) => fault)
   const environment = {
     ...describeEnvironment('real', options.repeat),
     ...(options.isLibrary && { command: 'a program that called run' }),
     ...(systemVersion === undefined ? {} : { systemVersion }),
     ...(revision && { revision }),
     ...(kind.protocol && { protocol: kind.protocol }),
-    ...(runtime.network && { network: runtime.network(faultsOf(plan).map(({ fault }) => fault)) }),
+    ...(runtime.network && { network: runtime.network(faults, recordsMessages) }),
   }
   const stored = createDirectory(plan, environment, options)
   stored.reserveOutcome()
   const unlock = lockDirectory(stored.dir)
   try {
     const clock = realClock()
-    const audit = auditOf(plan, kind)
     if (audit) warnIfUnrecorded(plan, kind)
     const traffic = new RunWire(kind, audit)
     const places = { directory: stored.nodes, logDirectory: stored.logs }
-    const system = await runtime.create({ ...setup, ...places, clock, wire: traffic.wire })
+    const system = await runtime.create({ ...setup, ...places, clock, recordsMessages, wire: traffic.wire })
     traffic.follow(system)
     const display = options.isShown ? showRun(plan, kind) : undefined
     const nodes = new Nodes(system, stored)

@@ -1,6 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { sampled } from '../../../scripts/case-count.ts'
 import { type MessageRule, messageRules } from '../../system/audit-settings.ts'
+import { EncodedScript, type Encoding, encodings } from './encoded.fixture.ts'
 import { Ranges } from './ranges.ts'
 import { Script } from './script.fixture.ts'
 
@@ -189,6 +191,19 @@ describe.each([
     expect(broken.audit.result().broken[0]).toMatchObject({ rule, sentence })
     expect(correct.audit.result()).toMatchObject({ broken: [], switchedOff: [] })
   })
+})
+
+describe.each(Object.keys(encodings) as Encoding[])('in the format of %s', (encoding) => {
+  for (const [row, [rule, sentence, story]] of stories.entries())
+    test(`${rule}: ${sentence}`, sampled(row), () => {
+      const [broken, correct] = [new EncodedScript(encoding).begin(), new EncodedScript(encoding).begin()]
+      story(broken, true)
+      story(correct, false)
+      expect(broken.audit.result().broken[0]).toMatchObject({ rule, sentence })
+      // The two libraries are known to name the next term in a pre-vote, and to check the position of each append.
+      const hasNoExcuse = /etcd|hashicorp/.test(encoding) && /pre-vote|described its log/.test(sentence)
+      expect(correct.audit.result()).toMatchObject({ broken: hasNoExcuse ? [{ rule }] : [], switchedOff: [] })
+    })
 })
 
 test('acknowledged-too-much is proof only if the leader cannot tell which request was accepted', () => {

@@ -198,7 +198,8 @@ export class MessageAudit implements WireListener {
     const readings = hints.readings((message) => quote(message)).filter(({ name }) => !isMisleading(name))
     const mapping = Object.fromEntries(kinds.map(({ kind, fields }) => [kind, fields]))
     const given = Object.entries(this.#settings.fields ?? {}).flatMap(([role, names]) => (names === false ? [] : role))
-    const unseenRoles = given.filter((role) => !this.reader.givenRolesSeen().includes(role))
+    const seenRoles = assumptions.habits.isLibrary ? given : this.reader.givenRolesSeen()
+    const unseenRoles = given.filter((role) => !seenRoles.includes(role))
     const isCounted =
       assumptions.doubtAt(startUs, ['one-group', 'terms', 'positions', 'acknowledgements']) === undefined
     return {
@@ -230,6 +231,7 @@ export class MessageAudit implements WireListener {
 
   /** The fields that the violation rests on, and that the definition does not name. */
   #guessedFor({ assumes, quoted, rule }: Suspicion, kinds: readonly KindSummary[]): Record<string, string> {
+    if (this.#cluster.habits.isLibrary) return {}
     const ofReplies = quoted.flatMap(({ isYes, kind }) => (isYes ? (rolesOfKind[kind] ?? []) : []))
     const roles = [...[...assumptionsOf(rule), ...assumes].flatMap((each) => rolesOf[each] ?? []), ...ofReplies]
     const given = this.reader.givenRolesSeen().filter((role) => role in (this.#settings.fields ?? {}))

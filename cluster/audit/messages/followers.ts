@@ -84,6 +84,7 @@ export class Followers {
     const inbox = this.#inbox(wire.to, wire.from)
     cluster.hints.appendDelivered(inbox.appends.at(-1), request)
     inbox.add(request)
+    this.#snapshots.appendDelivered(request)
     if (fields.prevIndex === undefined) return node.anyEntries.add(none, end)
     for (let at = 0; at < entryTerms.length; at++) {
       const [index, entryTerm] = [fields.prevIndex + 1 + at, entryTerms[at]]
@@ -186,7 +187,17 @@ export class Followers {
     const inbox = this.#inbox(from, to)
     const requests = reply.request ? [reply.request] : inbox.refusedBy(reply)
     const [request] = requests
-    if (request === undefined && (reply.fields.refusedIndex === undefined || reply.fields.round === undefined)) {
+    // The habits of a library are known, so a refusal matters only if its position may have been acknowledged.
+    const { refusedIndex = none } = reply.fields
+    const mayMatter =
+      !reply.wire.library ||
+      refusedIndex <= (term.of(from).acknowledgements.at(-1)?.index ?? none) ||
+      this.#snapshots.endsAt(from, refusedIndex)
+    if (
+      request === undefined &&
+      mayMatter &&
+      (reply.fields.refusedIndex === undefined || reply.fields.round === undefined)
+    ) {
       const doubt = {
         why: 'some refusals did not say which request they mean',
         fix: { roles: [reply.fields.refusedIndex === undefined ? 'refusedIndex' : 'round'] },
@@ -238,7 +249,9 @@ export class Followers {
       request,
       reply,
     ]
-    if (previous.index < node.knownCommit) return cluster.hints.add('refused-old-position', () => sentence, quoted)
+    if (isCompacted(previous.index, reply, node.knownCommit)) return
+    if (previous.index < node.knownCommit && !reply.wire.library)
+      return cluster.hints.add('refused-old-position', () => sentence, quoted)
     cluster.suspect(
       { rule: 'acknowledged-entry-forgotten', term: leader.term, index: previous.index, sentence },
       quoted,
@@ -253,6 +266,11 @@ export class Followers {
     this.#inboxes.set(receiver, (this.#inboxes.get(receiver) ?? new Map<NodeId, Inbox>()).set(sender, inbox))
     return inbox
   }
+}
+
+/** hashicorp/raft refuses a position that it has compacted, and its reply shows that its log goes on. etcd accepts it. */
+function isCompacted(index: number, { fields, wire }: RaftMessage, knownCommit: number): boolean {
+  return wire.library === 'hashicorp' && index <= Math.min(knownCommit, fields.lastIndex ?? knownCommit)
 }
 
 /** Whether an unread value of a reply is that of exactly one request, so that the leader may pair them. */

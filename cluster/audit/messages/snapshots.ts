@@ -1,9 +1,10 @@
 /** The rules of a follower that acknowledges a snapshot. Raft, section 7 and figure 13. */
 import type { RaftMessage } from '../../messages/raft/reader.ts'
 import type { NodeId } from '../../system/system.ts'
-import { type Cluster, none } from './cluster.ts'
+import { type Cluster, none, pushRecent } from './cluster.ts'
 import { isBehind, surelyHeld } from './holdings.ts'
 import { entryText, type Position } from './leader-log.ts'
+import { endOf } from './leaders.ts'
 
 /** Fewer refusals may respond to requests that were already on their way. */
 const manyRefusals = 4
@@ -29,6 +30,8 @@ export class Snapshots {
   readonly #transfers = new Map<NodeId, Transfer>()
   /** By node: its first reply to an append with its highest term, since its last start. */
   readonly #termReplies = new Map<NodeId, RaftMessage>()
+  /** The latest appends of hashicorp/raft with entries that have arrived, and whose replies were not seen. */
+  #unanswered: RaftMessage[] = []
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
@@ -60,7 +63,18 @@ export class Snapshots {
     }
   }
 
+  /** Whether the node has received a snapshot up to this index, and has accepted no entries since. */
+  endsAt(id: NodeId, index: number): boolean {
+    return this.#transfers.get(id)?.last.index === index
+  }
+
+  appendDelivered(request: RaftMessage): void {
+    if (request.wire.library === 'hashicorp' && request.entryTerms.length > 0)
+      pushRecent(this.#unanswered, request, 256)
+  }
+
   appendReplied(reply: RaftMessage): void {
+    if (this.#unanswered.length > 0) this.#unanswered = this.#unanswered.filter((each) => each !== reply.request)
     const known = this.#termReplies.get(reply.wire.from)
     if (known === undefined || (reply.fields.term ?? none) > (known.fields.term ?? none) || this.#hasRestarted(known))
       this.#termReplies.set(reply.wire.from, reply)
@@ -126,6 +140,9 @@ export class Snapshots {
   }
 
   #mayBeAhead(id: NodeId, last: Position): boolean {
+    // hashicorp/raft finds the last entry of a snapshot only while its log ends there, so one more append is enough.
+    const isBeyond = (each: RaftMessage) => endOf(each) > last.index && (each.fields.term ?? none) >= last.term
+    if (this.#unanswered.some((each) => each.wire.to === id && isBeyond(each))) return true
     const node = this.#cluster.node(id)
     const held = surelyHeld(this.#cluster, id, { timeUs: Number.POSITIVE_INFINITY, term: none })
     return node.led >= last.term || node.anyEntries.has(last.index + 1) || (held !== undefined && isBehind(last, held))

@@ -44,6 +44,7 @@ export class Understanding {
 
   /** Returns the message, or an opaque one in its place. */
   sent(read: RaftMessage): RaftMessage {
+    if (read.wire.library) return this.#ofLibrary(read)
     const message = read.kind === 'append' && !this.#isOfLeader(read) ? this.#reader.retract(read) : read
     const { fields, isOpaque, isYes, kind, wire } = message
     if (isOpaque) this.#opaque(message)
@@ -88,6 +89,13 @@ export class Understanding {
     const { habits } = this.#cluster
     habits.groupMark = this.#groups?.mark(quoted)
     habits.rivals = this.#reader.rivals
+  }
+
+  /** The message cannot be misread, but a node may run the library once for each of several groups. */
+  #ofLibrary(message: RaftMessage): RaftMessage {
+    if (message.kind !== 'other') this.#cluster.habits.adoptLibrary()
+    if (this.#groups) this.#comparePort(message)
+    return message
   }
 
   /**

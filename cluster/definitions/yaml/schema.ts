@@ -17,7 +17,9 @@ import {
   promises,
   protoFiles,
   raftProtocol,
+  recording,
   stopFields,
+  streamPaths,
   upgradeField,
   vary,
 } from '../schema.ts'
@@ -202,6 +204,10 @@ const messages = object({
     v.optional(protoFiles),
   ),
   decode: text('A JavaScript or TypeScript file whose default export decodes another format, relative to this file.'),
+  streams: described(
+    'The starts of the HTTP paths whose bodies may never end. decode reads them as it reads TCP.',
+    v.optional(streamPaths),
+  ),
 })
 
 const isolation = v.union(
@@ -346,8 +352,8 @@ export const systemFile = object({
     v.optional(v.boolean()),
   ),
   recordMessages: described(
-    'Whether the messages between real processes are recorded. Default: with protocol: raft, messages or proto.',
-    v.optional(v.boolean()),
+    'Whether the messages between real processes are recorded. Default: with protocol: raft, messages or proto. on-demand: only for an audit or a hold.',
+    v.optional(recording),
   ),
   hosts: described('Whether each node may get its own host, in namespaces. Default: true.', v.nullish(v.boolean())),
   logEvents: described('Regular expressions for the log lines that report events.', v.nullish(logEvents)),

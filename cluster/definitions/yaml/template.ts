@@ -3,22 +3,20 @@
  * placeholders (`placeholders.ts`).
  */
 
-import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { DefinitionError } from '../../base/definition-error.ts'
 import { extract, fill, fillEnvironment } from '../../base/placeholders.ts'
 import type { Methods } from '../../base/proto-files.ts'
-import { isObject } from '../../base/schema.ts'
 import type { RunSettings, Variations } from '../../base/settings.ts'
 import { program } from '../../clients/client-program.ts'
 import { conditionsOf, patternOf } from '../../clients/conditions.ts'
 import { isSuccess, requireSuccess } from '../../clients/http.ts'
 import { operationsFor } from '../../clients/signatures.ts'
-import type { Decode, MessageFormats } from '../../messages/formats.ts'
 import type { AuditSettings } from '../../system/audit-settings.ts'
 import type { Received } from '../../system/operation.ts'
 import { describesMaelstrom } from '../check-definition.ts'
 import { words } from '../command-words.ts'
+import { loadFormats } from '../decode-file.ts'
 import type {
   DefinedNode,
   Group,
@@ -28,7 +26,6 @@ import type {
   ReadyCheck,
   SystemDefinition,
 } from '../definition.ts'
-import { loadModule } from '../modules.ts'
 import { Client } from './client.ts'
 import { faultsIn } from './faults.ts'
 import { checkSharedConditions, methodsOf } from './grpc-methods.ts'
@@ -85,7 +82,7 @@ export function templateDefinition(text: string, directory = process.cwd(), file
     ...(ready && { ready: readyOf(ready, ports, httpAccess(fields, directory)) }),
     ...clientFields(fields, directory, file),
     ...((fields.messages || fields.proto) && {
-      messages: formatsOf({ proto: fields.proto, ...fields.messages }, directory),
+      messages: loadFormats({ proto: fields.proto, ...fields.messages }, directory),
     }),
     ...(members && { members: membersOf(members, fields, methodsOf(fields, directory)) }),
     ...(logEvents && { logEvents: mapValues(logEvents, (text = '', name) => patternOf(`logEvents.${name}`, text)) }),
@@ -145,16 +142,6 @@ export function clientFields(
     ...(version !== undefined && { version: versionOf(version) }),
     ...isolationField(fields),
   }
-}
-
-function formatsOf({ proto, decode: file }: NonNullable<SystemFields['messages']>, directory: string): MessageFormats {
-  if (file === undefined) return proto === undefined ? {} : { proto }
-  const path = resolve(directory, file)
-  if (!existsSync(path)) throw new DefinitionError(`messages.decode: there is no file ${path}`)
-  const loaded = loadModule(path, `messages.decode names ${path}, which`)
-  const decode = isObject(loaded) ? (loaded.default ?? loaded.decode) : loaded
-  if (typeof decode === 'function') return { ...(proto && { proto }), decode: decode as Decode }
-  throw new DefinitionError(`messages.decode: ${path} exports no function; write \`export default (bytes) => …\``)
 }
 
 function versionOf(command: string): NonNullable<SystemDefinition['version']> {

@@ -1,8 +1,9 @@
 /** Decodes the payload of a frame: with the definition's function, as Protocol Buffers, as JSON, or as a form. */
 import { brotliDecompressSync, unzipSync } from 'node:zlib'
 import type { Decode, DecodeContext, Decoded } from '../formats.ts'
-import type { Frame } from './frame.ts'
+import type { Frame, RawFrame } from './frame.ts'
 import { messageBytesAtMost, Undecodable } from './input.ts'
+import { withNestedJson } from './nested-json.ts'
 import type { ProtobufDecoder } from './protobuf.ts'
 import { parsedJson, plainValue, textOf } from './values.ts'
 
@@ -17,14 +18,20 @@ export type Side = Pick<DecodeContext, 'isFromOpener' | 'state'>
 const socketIoStart = /^(?:0\{|[1-6](?:probe)?(?:$|[^ -~])|4[0-6](?:$|[^ -~]|[\d{[/]))/
 
 /** Returns the messages of a frame, which is usually one. Throws `Undecodable`. */
-export function messagesIn(frame: Frame, side: Side, { decode, protobuf }: Decoders): Decoded[] {
+export function messagesIn(frame: Frame, side: Side, decoders: Decoders): Decoded[] {
+  return ('decoded' in frame ? [frame.decoded] : decodePayload(frame, side, decoders)).map((message) => {
+    const body = withNestedJson(message.body)
+    return body === message.body ? message : { ...message, body }
+  })
+}
+
+function decodePayload(frame: RawFrame, side: Side, { decode, protobuf }: Decoders): Decoded[] {
   const { transport, exchange, contentType } = frame
-  if (frame.decoded) return unlessEmpty(frame.decoded)
   const path = exchange?.path ?? ''
   if (frame.payload.length === 0 && transport !== 'grpc') return [side.isFromOpener ? queryOf(path) : {}]
   const payload = decompressed(frame)
   const decoded = decode && callDecode(decode, payload, { ...side, transport, path: exchange?.path })
-  if (decoded) return unlessEmpty(decoded)
+  if (decoded) return decoded.body === undefined ? [] : [decoded]
   if (transport === 'grpc') {
     if (protobuf) return [{ body: protobuf(payload, path, side.isFromOpener) }]
     const body = parsedJson(payload.toString())
@@ -66,11 +73,7 @@ export function callDecode(decode: Decode, bytes: Buffer, context: DecodeContext
   throw new Undecodable('`decode` returned a promise, but it must be synchronous')
 }
 
-function unlessEmpty(decoded: Decoded): Decoded[] {
-  return decoded.body === undefined ? [] : [decoded]
-}
-
-function decompressed({ payload, encoding = 'identity' }: Frame): Buffer {
+function decompressed({ payload, encoding = 'identity' }: RawFrame): Buffer {
   if (encoding === 'identity') return payload
   try {
     return (encoding === 'br' ? brotliDecompressSync : unzipSync)(payload, { maxOutputLength: messageBytesAtMost })

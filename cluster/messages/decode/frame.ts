@@ -2,26 +2,53 @@
 
 import type { DecodeContext, Decoded } from '../formats.ts'
 import type { WireMessage } from '../wire.ts'
-import type { Input } from './input.ts'
+import type { Input, Reading } from './input.ts'
 
-/** The bytes of one message, without those of its transport. */
-export interface Frame {
-  readonly transport: DecodeContext['transport']
-  /** Valid only during the call that receives the frame. */
-  readonly payload: Buffer
+export type Frame = RawFrame | DecodedFrame
+
+interface Placed {
   /** The receiver can act on the message once it has this many bytes of the stream. */
   readonly readableAt: number
-  /** The compression of the payload, by its name in HTTP. */
-  readonly encoding?: string | undefined
-  readonly contentType?: string | undefined
   /** Only responses over HTTP have a status. */
   readonly status?: number | undefined
   readonly exchange?: Exchange | undefined
-  /** Present if the definition's function has found the frame, and so has decoded it already. */
-  readonly decoded?: Decoded
+  readonly library?: WireMessage['library']
 }
 
-/** A request over HTTP or a call over gRPC, shared by the frames of both directions. */
+/** The bytes of one message, without those of its transport. */
+export interface RawFrame extends Placed {
+  readonly transport: DecodeContext['transport']
+  /** Valid only during the call that receives the frame. */
+  readonly payload: Buffer
+  /** The compression of the payload, by its name in HTTP. */
+  readonly encoding?: string | undefined
+  readonly contentType?: string | undefined
+}
+
+/** A message that its reader had to decode to find its end. */
+interface DecodedFrame extends Placed {
+  readonly decoded: Decoded
+  /** In bytes. */
+  readonly size: number
+}
+
+export type StreamReader = (direction: Direction) => Reading
+
+/** A binary format in which the opener of a connection sends requests, and the other node responds. */
+export interface RpcFormat {
+  /** Matches the start of the requests, read as Latin-1. */
+  readonly start: RegExp
+  readonly readRequests: StreamReader
+  readonly readResponses: StreamReader
+}
+
+/** What precedes a body of HTTP. */
+export interface BodyHead extends Pick<RawFrame, 'exchange' | 'status' | 'encoding'> {
+  /** As lines. */
+  readonly headers: string
+}
+
+/** A request over HTTP or a remote call, shared by the frames of both directions. */
 export interface Exchange {
   readonly method: string
   readonly path: string
@@ -40,10 +67,12 @@ export interface Exchange {
 export interface Direction {
   readonly input: Input
   readonly isFromOpener: boolean
-  /** The exchanges of the connection that await a response, by their number in HTTP/1.1 or their stream in HTTP/2. */
+  /** The exchanges of the connection that await a response, by their number or their stream. */
   readonly exchanges: Map<number, Exchange>
   /** Whether the definition has a `decode` function, which needs whole bodies. */
   readonly needsWholeBodies: boolean
+  /** Returns the reader of a body that has a framing of its own. */
+  readerOf(head: BodyHead): StreamReader | undefined
   emit(frame: Frame): void
   /** Reports that the bytes read so far are whole units of the transport. */
   boundary(): void

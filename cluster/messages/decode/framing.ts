@@ -1,6 +1,9 @@
 /** Recognizes the transport of a stream by its first bytes, and finds the messages in it. */
 import type { Decoded } from '../formats.ts'
-import type { Direction, Exchange, Frame } from './frame.ts'
+import type { BodyHead, Direction, Exchange, Frame, RpcFormat, StreamReader } from './frame.ts'
+import { etcdReaderOf } from './go/etcd.ts'
+import { hashicorpRaft } from './go/hashicorp.ts'
+import { netRpc, netRpcOverHttp } from './go/net-rpc.ts'
 import { readRequests, readResponses } from './http.ts'
 import { preface, readHttp2 } from './http2.ts'
 import { checkSize, Input, type Reading, Undecodable } from './input.ts'
@@ -8,15 +11,16 @@ import { type LengthPrefix, lengthPrefixes, readJson, readLengthPrefixed } from 
 import { readWebSocket } from './websocket.ts'
 
 /** `custom` is the format of the definition's `decode`. */
-export type Transport = 'http' | 'websocket' | 'http2' | 'json' | 'length-prefixed' | 'custom'
+export type Transport = 'http' | 'websocket' | 'http2' | 'json' | 'length-prefixed' | 'rpc' | 'custom'
 
 export interface FramingOptions {
   /** Whether the sender has opened the connection. */
   readonly isFromOpener: boolean
   /** The other direction of the connection, if it was created first. Responses need it to find their requests. */
   readonly opposite?: Framing
-  /** Finds the first message in a stream that is not HTTP. */
-  readonly decode?: ((bytes: Buffer) => Decoded | undefined) | undefined
+  /** Finds the first message in a stream that is not HTTP, or in a body whose path begins with one of `streams`. */
+  readonly decode?: ((bytes: Buffer, path?: string) => Decoded | undefined) | undefined
+  readonly streams?: readonly string[]
   readonly onFrame?: (frame: Frame) => void
   /** The first `offset` bytes of the stream are whole requests, responses or messages. HTTP/2 has no such boundaries. */
   readonly onBoundary?: (offset: number) => void
@@ -32,6 +36,8 @@ export class Framing {
   readonly #input = new Input()
   readonly #exchanges: Map<number, Exchange>
   #reader: Reading | undefined
+  /** The format of the requests, which also tells that of the responses. */
+  #rpc: RpcFormat | undefined
 
   constructor(options: FramingOptions) {
     const { isFromOpener, opposite, decode, onFrame = () => {}, onBoundary } = options
@@ -42,6 +48,7 @@ export class Framing {
       isFromOpener,
       exchanges: this.#exchanges,
       needsWholeBodies: decode !== undefined,
+      readerOf: (head) => customReaderOf(head, options) ?? etcdReaderOf(head),
       emit: onFrame,
       boundary: () => onBoundary?.(this.#input.offset),
     })
@@ -71,7 +78,13 @@ export class Framing {
 
   *#read(direction: Direction): Reading {
     const { input, isFromOpener } = direction
-    const { decode } = this.#options
+    const { decode, opposite } = this.#options
+    while (input.length === 0) yield
+    const rpc = opposite ? opposite.#rpc : undefined
+    if (rpc) {
+      this.transport = 'rpc'
+      return yield* rpc.readResponses(direction)
+    }
     const http = yield* recognize(input, (start) => httpVersionOf(start, isFromOpener))
     if (http === 'http2') {
       this.transport = 'http2'
@@ -84,13 +97,28 @@ export class Framing {
     } else if (decode) {
       this.transport = 'custom'
       yield* readCustom(direction, decode)
+    } else yield* this.#readPlainTcp(direction)
+  }
+
+  *#readPlainTcp(direction: Direction): Reading {
+    const formats = direction.isFromOpener ? rpcFormats : []
+    const formatOf = (start: string) => jsonFormatOf(start) ?? formats.find((each) => each.start.test(start))
+    const format = yield* recognize(direction.input, formatOf)
+    if (format === 'json') {
+      this.transport = 'json'
+      yield* readJson(direction)
+    } else if ('readRequests' in format) {
+      this.transport = 'rpc'
+      this.#rpc = format
+      yield* format.readRequests(direction)
     } else {
-      const format = yield* recognize(input, jsonFormatOf)
-      this.transport = format === 'json' ? 'json' : 'length-prefixed'
-      yield* format === 'json' ? readJson(direction) : readLengthPrefixed(direction, format)
+      this.transport = 'length-prefixed'
+      yield* readLengthPrefixed(direction, format)
     }
   }
 }
+
+const rpcFormats = [hashicorpRaft, netRpc, netRpcOverHttp]
 
 /** No format needs more bytes to be recognized. */
 const startLength = 13
@@ -128,6 +156,19 @@ function jsonFormatOf(start: string): LengthPrefix | 'json' | undefined {
   return isJson ? 'json' : lengthPrefixes.find((prefix) => prefix.start.test(start))
 }
 
+/** The transport pairs no messages of such a stream, and those of a response may be requests. */
+function customReaderOf(head: BodyHead, { decode, isFromOpener, streams }: FramingOptions): StreamReader | undefined {
+  const { encoding = 'identity', exchange, status = 200 } = head
+  if (!decode || !exchange || status >= 300 || !streams?.some((path) => exchange.path.startsWith(path)))
+    return undefined
+  if (encoding !== 'identity') throw new Undecodable('a stream in `messages.streams` is compressed')
+  exchange.isStreaming = true
+  return (direction) => {
+    const emit = (frame: Frame): void => direction.emit(isFromOpener ? { ...frame, exchange } : frame)
+    return readCustom({ ...direction, emit }, (bytes) => decode(bytes, exchange.path))
+  }
+}
+
 function* readCustom({ input, emit, boundary }: Direction, decode: (bytes: Buffer) => Decoded | undefined): Reading {
   for (;;) {
     const decoded = input.length === 0 ? undefined : decode(input.peek())
@@ -139,7 +180,8 @@ function* readCustom({ input, emit, boundary }: Direction, decode: (bytes: Buffe
       yield
       continue
     }
-    emit({ transport: 'tcp', payload: yield* input.take(length), readableAt: input.offset, decoded })
+    yield* input.take(length)
+    if (decoded.body !== undefined) emit({ decoded, size: length, readableAt: input.offset })
     boundary()
   }
 }

@@ -1,7 +1,8 @@
 /** Reads requests and responses of HTTP/1.1 (RFC 9112). Responses belong to the requests in their order. */
-import { addExchange, type Direction, type Exchange, type Frame } from './frame.ts'
+import { addExchange, type BodyHead, type Direction, type Exchange, type RawFrame } from './frame.ts'
 import { checkSize, Input, type Reading, Undecodable } from './input.ts'
 import { isSeparator, JsonScanner, opensValue } from './json.ts'
+import { NestedStream } from './nested-stream.ts'
 
 const headBytesAtMost = 65_536
 
@@ -15,7 +16,7 @@ export function* readRequests(direction: Direction): Reading {
     const exchange: Exchange = { method, path, headers: head, requestCount: 0 }
     addExchange(direction, number, exchange)
     const headers = headersOf(head)
-    yield* readBody(direction, { exchange }, { length: 0, ...headers })
+    yield* readBody(direction, { exchange, headers: head }, { length: 0, ...headers })
     if (!headers.isWebSocket) continue
     // A client waits for the response before it sends more.
     while (input.length === 0) yield
@@ -36,7 +37,7 @@ export function* readResponses(direction: Direction): Reading {
     if (exchange) exchange.status = status
     const headers = headersOf(head)
     const hasNoBody = status === 101 || status === 204 || status === 304 || exchange?.method === 'HEAD'
-    yield* readBody(direction, { exchange, status }, hasNoBody ? { length: 0 } : headers)
+    yield* readBody(direction, { exchange, status, headers: head }, hasNoBody ? { length: 0 } : headers)
     if (status !== 101) continue
     if (headers.isWebSocket) return
     throw new Undecodable('a connection was upgraded to a protocol other than WebSocket')
@@ -69,28 +70,31 @@ function headersOf(head: string): Headers {
   return headers
 }
 
-type Head = Pick<Frame, 'exchange' | 'status' | 'encoding' | 'contentType'>
+type Head = Pick<RawFrame, 'exchange' | 'status' | 'encoding' | 'contentType'>
 
-function* readBody(direction: Direction, { exchange, status }: Head, headers: Headers): Reading {
+function* readBody(direction: Direction, { exchange, status, headers }: BodyHead, parsed: Headers): Reading {
   const { input } = direction
-  const { length, isChunked, encoding, contentType } = headers
+  const { length, isChunked, encoding, contentType } = parsed
   const head = { exchange, status, encoding, contentType }
+  const reader = direction.readerOf({ exchange, status, encoding, headers })
+  if (reader === undefined && !isChunked && length !== undefined) {
+    const payload = yield* input.take(length)
+    direction.emit({ transport: 'http', payload, readableAt: input.offset - trailingSpace(payload), ...head })
+    return direction.boundary()
+  }
+  const body = reader ? new NestedStream(direction, reader) : new StreamedBody(direction, head)
+  const add = (bytes: Buffer): void => body.add(bytes)
   if (isChunked) {
-    const body = new StreamedBody(direction, head)
     for (let size = yield* chunkSize(input); size > 0; size = yield* chunkSize(input)) {
-      yield* body.read(size)
+      yield* input.pipe(size, add)
       yield* input.take(2)
     }
     while ((yield* input.textUntil('\r\n', headBytesAtMost)) !== ''); // Trailers.
-    body.end()
-  } else if (length === undefined) {
-    const body = new StreamedBody(direction, head)
-    yield* body.read(Number.POSITIVE_INFINITY)
-    body.end()
   } else {
-    const payload = yield* input.take(length)
-    direction.emit({ transport: 'http', payload, readableAt: input.offset - trailingSpace(payload), ...head })
+    const isWhole = yield* input.pipe(length ?? Number.POSITIVE_INFINITY, add)
+    if (!isWhole && length !== undefined) return
   }
+  body.end()
   direction.boundary()
 }
 
@@ -127,20 +131,13 @@ class StreamedBody {
     this.#readableAt = direction.input.offset
   }
 
-  /** Reads `size` more bytes, or fewer if the connection is closed. */
-  *read(size: number): Reading {
-    const { input } = this.#direction
-    for (let missing = size; ; yield) {
-      const bytes = input.peek(missing)
-      input.skip(bytes.length)
-      missing -= bytes.length
-      this.#readableAt = input.offset
-      this.#body.add(bytes)
-      this.#emitValues()
-      this.#body.keep()
-      checkSize(this.#body.length)
-      if (missing === 0 || input.isClosed) return
-    }
+  /** Takes the bytes that the stream has just read. */
+  add(bytes: Buffer): void {
+    this.#readableAt = this.#direction.input.offset
+    this.#body.add(bytes)
+    this.#emitValues()
+    this.#body.keep()
+    checkSize(this.#body.length)
   }
 
   end(): void {

@@ -1,7 +1,8 @@
 /** Reads HTTP/2 without TLS (RFC 9113), and the messages of gRPC in it. The id of a stream pairs request and response. */
-import { addExchange, type Direction, type Frame } from './frame.ts'
+import { addExchange, type Direction, type RawFrame } from './frame.ts'
 import { HeaderDecoder } from './hpack.ts'
 import { checkSize, Input, type Reading, Undecodable } from './input.ts'
+import { NestedStream } from './nested-stream.ts'
 
 export const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
 
@@ -16,9 +17,11 @@ interface Http2Frame {
   readonly payload: Buffer
 }
 
-interface Stream extends Pick<Frame, 'exchange' | 'status' | 'encoding' | 'contentType'> {
+interface Stream extends Pick<RawFrame, 'exchange' | 'status' | 'encoding' | 'contentType'> {
   readonly isGrpc: boolean
   readonly body: Input
+  /** Takes the place of `body` if that has a framing of its own. */
+  readonly nested: NestedStream | undefined
 }
 
 export function* readHttp2(direction: Direction): Reading {
@@ -40,7 +43,8 @@ export function* readHttp2(direction: Direction): Reading {
     if (stream === undefined) continue
     if (type === types.data) addData(direction, stream, withoutPadding(frame))
     const hasEnded = (type === types.data || type === types.headers) && (flags & flagBits.endStream) !== 0
-    if (hasEnded && !stream.isGrpc) emit(direction, stream, stream.body.peek())
+    if (hasEnded && stream.nested) stream.nested.end()
+    else if (hasEnded && !stream.isGrpc) emit(direction, stream, stream.body.peek())
     if (hasEnded || type === types.reset) {
       streams.delete(id)
       if (!isFromOpener) exchanges.delete(id)
@@ -73,23 +77,22 @@ function* headerBlock(input: Input, first: Http2Frame): Reading<Buffer> {
 function openStream(direction: Direction, id: number, headers: ReadonlyMap<string, string>): Stream {
   const [method = '', path = '', contentType] = [':method', ':path', 'content-type'].map((name) => headers.get(name))
   const isGrpc = contentType?.startsWith('application/grpc') ?? false
-  if (direction.isFromOpener) {
-    const lines = [...headers].map(([name, value]) => `${name}: ${value}`).join('\n')
+  const lines = [...headers].map(([name, value]) => `${name}: ${value}`).join('\n')
+  if (direction.isFromOpener)
     addExchange(direction, id, { method, path, headers: lines, requestCount: 0, isStreaming: isGrpc })
-  }
-  return {
-    isGrpc,
-    contentType,
-    body: new Input(),
+  const head = {
     exchange: direction.exchanges.get(id),
     encoding: headers.get(isGrpc ? 'grpc-encoding' : 'content-encoding'),
     status: isGrpc || direction.isFromOpener ? undefined : Number(headers.get(':status')),
   }
+  const reader = isGrpc ? undefined : direction.readerOf({ ...head, headers: lines })
+  return { ...head, isGrpc, contentType, body: new Input(), nested: reader && new NestedStream(direction, reader) }
 }
 
 /** A message of gRPC is a byte that says whether it is compressed, four bytes of length, and its payload. */
 function addData(direction: Direction, stream: Stream, bytes: Buffer): void {
-  const { body, isGrpc } = stream
+  const { body, isGrpc, nested } = stream
+  if (nested) return nested.add(bytes)
   body.add(bytes)
   while (isGrpc && body.length >= 5) {
     const unread = body.peek()

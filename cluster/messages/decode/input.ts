@@ -25,6 +25,33 @@ export function checkSize(bytes: number): void {
     throw new Undecodable(`a message has more than ${messageBytesAtMost / 2 ** 20} MB`, 'too-large')
 }
 
+const valuesAtMost = 1_000_000
+const depthAtMost = 64
+
+/** Limits one message of a binary format, in which each byte may become an object. Create it where the message begins. */
+export class Budget {
+  readonly #input: Input
+  readonly #start: number
+  #values = 0
+
+  constructor(input: Input) {
+    this.#input = input
+    this.#start = input.offset
+  }
+
+  /** The size of the message so far. */
+  get bytes(): number {
+    return this.#input.offset - this.#start
+  }
+
+  /** Counts one value, which lies within `depth` others. */
+  spend(depth = 0): void {
+    checkSize(this.bytes)
+    if (++this.#values > valuesAtMost) throw new Undecodable('a message has more than a million values', 'too-large')
+    if (depth > depthAtMost) throw new Undecodable('a message is nested too deeply', 'too-large')
+  }
+}
+
 const noBytes: Buffer = Buffer.alloc(0)
 
 export class Input {
@@ -76,6 +103,28 @@ export class Input {
     const bytes = this.peek(count)
     this.skip(count)
     return bytes
+  }
+
+  /** Reads a big-endian number of up to 6 bytes. */
+  *uint(width: number): Reading<number> {
+    while (this.length < width) yield
+    this.skip(width)
+    return this.#buffer.readUIntBE(this.#start - width, width)
+  }
+
+  /** Passes the next `count` bytes on as they arrive, or fewer if the stream is closed. Returns whether all arrived. */
+  *pipe(count: number, take: (bytes: Buffer) => void): Reading<boolean> {
+    for (let missing = count; ; yield) {
+      const bytes = this.peek(missing)
+      this.skip(bytes.length)
+      missing -= bytes.length
+      take(bytes)
+      if (missing === 0 || this.isClosed) return missing === 0
+    }
+  }
+
+  *discard(count: number): Reading {
+    yield* this.pipe(count, () => {})
   }
 
   /** Reads the text before `delimiter`, and skips the delimiter. */

@@ -5,6 +5,7 @@ import { caseCount } from '../../../scripts/case-count.ts'
 import type { Decode } from '../formats.ts'
 import { decoded, decodedInAnyPieces, listening, type Seen, type Write } from './decode.fixture.ts'
 import { Framing } from './framing.ts'
+import { preface } from './http2.ts'
 import { decodingTap } from './tap.ts'
 
 const post = (body: string) => `POST /vote HTTP/1.1\r\ncontent-LENGTH: ${Buffer.byteLength(body)}\r\n\r\n${body}`
@@ -282,6 +283,29 @@ test('`decode` gets whole bodies of HTTP, and may leave them to the built-in dec
     ['n2', `${chunked}1\r\n\x01\r\n2\r\nab\r\n0\r\n\r\n`],
   ]
   expect(decodedInAnyPieces(writes, { decode }).messages).toEqual([vote({}), reply(0, { path: '/vote', size: 3 })])
+})
+
+const http2Frame = (type: number, flags: number, payload: string) =>
+  `${String.fromCharCode(0, 0, payload.length, type, flags, 0, 0, 0, 1)}${payload}`
+
+test.each<[string, Write[]]>([
+  [
+    'a response',
+    [
+      ['n1', 'GET /peer/n1 HTTP/1.1\r\n\r\n'],
+      ['n2', `${chunked}3\r\nabc\r\n2\r\nde\r\n`],
+    ],
+  ],
+  ['a request', [['n1', 'POST /peer/n1 HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n9\r\nabcde']]],
+  [
+    'HTTP/2',
+    [['n1', preface + http2Frame(1, 4, '\x04\x08/peer/n1') + http2Frame(0, 0, 'abc') + http2Frame(0, 0, 'de')]],
+  ],
+])('`decode` reads a stream that never ends, in %s', (_name, writes) => {
+  const decode: Decode = (bytes, { path }) => ({ length: 2, body: `${path} ${bytes.subarray(0, 2)}` })
+  const bodies = (streams: string) =>
+    decodedInAnyPieces(writes, { decode, streams }).messages.flatMap(({ body }) => body ?? [])
+  expect([bodies('/peer/'), bodies('/other')]).toEqual([['/peer/n1 ab', '/peer/n1 cd'], []])
 })
 
 test.each<[string, (bytes: Buffer) => unknown]>([

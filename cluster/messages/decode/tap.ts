@@ -12,11 +12,19 @@ import { type Ids, idsIn, OpenRequests } from './replies.ts'
 /** The listener gets at most one gap of each kind for each link. */
 export function decodingTap(
   listener: WireListener,
-  { decode, proto }: MessageFormats = {},
+  { decode, proto, streams = [] }: MessageFormats = {},
   batches = new Batches(),
 ): Tap {
   const decoders = { decode, protobuf: proto === undefined ? undefined : protobufDecoder([proto].flat()) }
-  const run: Run = { listener, decoders, batches, requests: new OpenRequests(), gaps: new Set(), nextId: 0 }
+  const run: Run = {
+    listener,
+    decoders,
+    streams: [streams].flat(),
+    batches,
+    requests: new OpenRequests(),
+    gaps: new Set(),
+    nextId: 0,
+  }
   return { open: (from, to, openedUs, port) => openConnection({ run, openedUs, port, state: {} }, { from, to }) }
 }
 
@@ -24,6 +32,7 @@ export function decodingTap(
 interface Run {
   readonly listener: WireListener
   readonly decoders: Decoders
+  readonly streams: readonly string[]
   readonly batches: Batches
   readonly requests: OpenRequests
   readonly gaps: Set<string>
@@ -79,7 +88,10 @@ class Stream {
     this.#framing = new Framing({
       isFromOpener: opposite === undefined,
       ...(opposite && { opposite: opposite.#framing }),
-      decode: decode && ((bytes) => callDecode(decode, bytes, { ...this.#side, transport: 'tcp' })),
+      decode:
+        decode &&
+        ((bytes, path) => callDecode(decode, bytes, { ...this.#side, transport: path ? 'http' : 'tcp', path })),
+      streams: connection.run.streams,
       onFrame: (frame) => this.#onFrame(frame),
       onFailure: (error) => this.#gap(error),
     })
@@ -115,7 +127,7 @@ class Stream {
       this.#gap(error)
     }
     for (const content of contents) {
-      const bodies = this.#connection.run.batches.split(content.body)
+      const bodies = frame.library ? undefined : this.#connection.run.batches.split(content.body)
       // The transport does not say which message of a batch is the reply.
       if (bodies && bodies.length > 1 && frame.exchange) frame.exchange.request = undefined
       for (const each of bodies?.map((body) => ({ ...content, body })) ?? [content]) this.#send(frame, each)
@@ -124,20 +136,22 @@ class Stream {
     this.delivered(0, this.#timeUs)
   }
 
-  #send({ exchange, status, readableAt, payload }: Frame, content: Decoded): void {
+  #send(frame: Frame, content: Decoded): void {
+    const { exchange, library, status, readableAt } = frame
     const { run, openedUs, port, state } = this.#connection
     const { isFromOpener } = this.#side
     const { from, to } = this.#link
     const { body, type } = content
     // When Socket.IO polls, HTTP only carries its packets.
     const isResponse = exchange !== undefined && !isFromOpener && !exchange.path.includes('EIO=')
-    const ids: Ids = (content.id ?? content.replyTo) === undefined ? idsIn(body) : content
+    const ids: Ids = !library && (content.id ?? content.replyTo) === undefined ? idsIn(body) : content
     const byId = run.requests.take(ids, this.#link, state)
     const byTransport = isResponse ? takeRequest(exchange) : undefined
     const request = byTransport ?? byId?.request
     const path = type ?? (isFromOpener ? exchange?.path : undefined)
     const message: Mutable<WireMessage> = { id: run.nextId++, from, to, sentUs: this.#timeUs, openedUs, body }
     if (path !== undefined) message.path = path
+    if (library !== undefined) message.library = library
     if (status !== undefined) message.status = status
     if (request !== undefined) message.request = request
     if (byTransport === undefined && byId?.isGuessed) message.isPairGuessed = true
@@ -149,7 +163,8 @@ class Stream {
       exchange.requestCount++
       exchange.request = message
     }
-    this.#inFlight.push({ message, readableAt, id: isResponse ? undefined : ids.id, bytes: payload.length })
+    const bytes = 'size' in frame ? frame.size : frame.payload.length
+    this.#inFlight.push({ message, readableAt, id: isResponse ? undefined : ids.id, bytes })
     run.listener.sent(message)
     if (readableAt - (this.#inFlight[0]?.readableAt ?? 0) > messageBytesAtMost) {
       this.#inFlight.splice(0, this.#inFlight.length >> 1)

@@ -1,5 +1,6 @@
 /** Converts what decoders return into values that `JSON.parse` could return. */
 import { isUtf8 } from 'node:buffer'
+import { Undecodable } from './input.ts'
 
 export function plainValue(value: unknown, depth = 0): unknown {
   if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : String(value)
@@ -7,16 +8,26 @@ export function plainValue(value: unknown, depth = 0): unknown {
   if (typeof value === 'string' || typeof value === 'boolean') return value
   if (typeof value !== 'object' || value === null) return null
   if (depth > 100) throw new Error('the body contains a cycle')
-  if (value instanceof Uint8Array) {
-    const bytes = Buffer.from(value.buffer, value.byteOffset, value.length)
-    return textOf(bytes) ?? bytes.toString('base64')
-  }
+  if (value instanceof Uint8Array) return stringOf(Buffer.from(value.buffer, value.byteOffset, value.length))
   if (value instanceof Date) return value.toJSON()
   if (Array.isArray(value) || value instanceof Set) return [...value].map((item) => plainValue(item, depth + 1))
   const fields = value instanceof Map ? [...value] : Object.entries(value)
   return Object.fromEntries(
     fields.filter(([, item]) => item !== undefined).map(([name, item]) => [name, plainValue(item, depth + 1)]),
   )
+}
+
+/** Printable bytes become text, and others Base64. Secrets are recognized in both. */
+export function stringOf(bytes: Buffer): string {
+  return textOf(bytes) ?? bytes.toString('base64')
+}
+
+/** The name of a field for the key of a map. Keys within keys double their escapes, so the length is limited. */
+export function keyOf(key: unknown): string {
+  if (typeof key === 'string') return key
+  const json = JSON.stringify(key)
+  if (json.length > 1000) throw new Undecodable('the key of a map is too long', 'too-large')
+  return json
 }
 
 /** Undefined if the bytes are not printable text. */

@@ -239,7 +239,7 @@ function mayHaveTerm(value: unknown, depth = 0): boolean {
   return Object.entries(value).some(([key, item]) => /term/i.test(key) || mayHaveTerm(item, depth + 1))
 }
 
-function noFields(): Fields {
+export function noFields(): Fields {
   const none = undefined
   return {
     type: none,

@@ -8,6 +8,7 @@ import type { WireMessage } from '../wire.ts'
 import { FieldFinder, type Fields, type Path, type Rivals } from './fields.ts'
 import { contradicts, hasFlag, isReplyBy, mayMatter, requestKind, topicOf } from './kinds.ts'
 import { type Label, Labels, type Topic } from './labels.ts'
+import { LibraryReader } from './libraries.ts'
 import { Roles, rolesOfKind } from './roles.ts'
 
 export interface RaftMessage {
@@ -73,6 +74,7 @@ const maxUnread = 16
 export class RaftReader {
   readonly #finder: FieldFinder
   readonly #labels: Labels
+  readonly #libraries = new LibraryReader()
   readonly #read = new MessageMap<RaftMessage>()
   readonly #seen = new Map<MessageKind, Seen>()
   readonly #replies = { vote: noReplies(), append: noReplies(), snapshot: noReplies(), heartbeat: noReplies() }
@@ -90,7 +92,8 @@ export class RaftReader {
   read(wire: WireMessage): RaftMessage {
     const known = this.#read.get(wire)
     if (known) return known
-    const message = this.#interpret(wire, wire.request && this.read(wire.request))
+    const request = wire.request && this.read(wire.request)
+    const message = wire.library ? this.#ofLibrary(wire, request) : this.#interpret(wire, request)
     this.#read.set(wire, message)
     this.#count(message)
     return message
@@ -111,7 +114,8 @@ export class RaftReader {
     return [...this.#seen].map(([kind, { count, example, paths, unread }]) => {
       const found = [...paths].flatMap((path) => (path.role === undefined ? [] : [[roleIn(kind, path), path.text]]))
       const ofEntries = kind === 'append' && entryTermName !== undefined && { entryTerm: entryTermName }
-      return { kind, count, example, unread, fields: { ...Object.fromEntries(found), ...ofEntries } }
+      const fields = { ...Object.fromEntries(found), ...ofEntries, ...this.#libraries.paths.get(kind) }
+      return { kind, count, example, unread, fields }
     })
   }
 
@@ -120,6 +124,12 @@ export class RaftReader {
     const paths = [...this.#seen.values()].flatMap(({ paths }) => [...paths])
     const ofEntries = this.#finder.entryTermName === undefined ? [] : ['entryTerm']
     return [...paths.flatMap(({ isGiven, role }) => (isGiven && role ? role : [])), ...ofEntries]
+  }
+
+  #ofLibrary(wire: WireMessage, request: RaftMessage | undefined): RaftMessage {
+    const { kind, fields, entryTerms } = this.#libraries.read(wire)
+    const isYes = fields.granted ?? fields.success
+    return { wire, kind, label: {}, fields, request, isYes, entryTerms, isOpaque: false, deliveredUs: undefined }
   }
 
   #interpret(wire: WireMessage, paired: RaftMessage | undefined): RaftMessage {
@@ -218,7 +228,7 @@ export class RaftReader {
     if (seen.count++ === 0) this.#seen.set(kind, seen)
     // The most telling example has the most fields, or may matter although it was not understood.
     const pathsBefore = seen.paths.size
-    if (kind !== 'other') for (const path of this.#finder.found) seen.paths.add(path)
+    if (kind !== 'other' && !wire.library) for (const path of this.#finder.found) seen.paths.add(path)
     for (const { path, value } of fields.unread)
       if (seen.count <= 1_000 && seen.unread.size < maxUnread) seen.unread.set(path, value)
     if (isOpaque || seen.paths.size > pathsBefore) seen.example = wire

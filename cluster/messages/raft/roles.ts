@@ -39,8 +39,8 @@ const usualNames: Readonly<Record<FieldRole, string>> = {
   match: 'match matchindex matchidx matchedindex ack',
   refusedIndex: 'refused rejectedindex prevlogindexfromrequest',
   entryCount: 'numberofentriessentinrequest',
-  snapshotIndex: 'lastincludedindex lastincludeindex snapshotindex chunk.index',
-  snapshotTerm: 'lastincludedterm lastincludeterm snapshotterm chunkterm',
+  snapshotIndex: 'lastincludedindex lastincludeindex snapshotindex snaplastidx snaplastindex chunk.index',
+  snapshotTerm: 'lastincludedterm lastincludeterm snapshotterm snaplastterm chunkterm',
 }
 
 /** Objects that describe an entry or hold the user's data. A `term` in them is not the sender's. */

@@ -30,7 +30,7 @@ import {
   type SystemEvent,
 } from '../../system/system.ts'
 import { describeThrown } from '../../system/user-code.ts'
-import { requestMapping } from '../unsupported-faults.ts'
+import { holdMapping, requestMapping } from '../unsupported-faults.ts'
 import { realFiles } from './guest/fs.ts'
 import { inspectAt } from './guest/inspect.ts'
 import { Loop } from './guest/loop.ts'
@@ -113,7 +113,7 @@ class NodeSystem implements System {
     const { files } = this
     const onSegment = setup.onTrace && ((link: Link, segment: Segment) => this.#trace(link, segment))
     const requests = setup.faults?.includes('weather') ? requestMapping(definition) : undefined
-    const mapping = setup.faults?.includes('hold') ? requestMapping(definition) : undefined
+    const mapping = setup.faults?.includes('hold') ? holdMapping(definition) : undefined
     const holds = mapping && new MessageHolds(mapping, emit)
     const network = new Network({
       clock: loop.clock,

@@ -147,6 +147,20 @@ export class Habits {
   /** A follower accepted the first append after its acknowledgement of a snapshot, and one accepted only a later append. */
   installsAtOnce = false
   installsLater = false
+  /** The messages are those of a known library, so the traffic need not confirm their meaning. */
+  isLibrary = false
+
+  /** Sets the habits that etcd-io/raft and hashicorp/raft share. */
+  adoptLibrary(): void {
+    this.isLibrary = true
+    this.preVotesAhead = Number.POSITIVE_INFINITY
+    this.exactCommits = Number.POSITIVE_INFINITY
+    this.marksPreVoteReplies = true
+    this.refusesWithOwnTerm = true
+    this.agreesOnLast = true
+    this.checksHeartbeats = true
+    this.hasEntryTerms = true
+  }
 }
 
 export class Assumptions {
@@ -183,6 +197,7 @@ export class Assumptions {
 
   #unconfirmed(assumption: Assumption): Doubt | undefined {
     const { habits } = this
+    if (habits.isLibrary && assumption !== 'one-group') return undefined
     const unless = (holds: boolean, why: string, ...roles: FieldRole[]): Doubt | undefined =>
       holds ? undefined : { why, ...(roles.length > 0 && { fix: { roles } }) }
     switch (assumption) {

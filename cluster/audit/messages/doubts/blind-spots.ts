@@ -35,12 +35,13 @@ export function blindSpots(assumptions: Assumptions, checked: readonly MessageRu
   })
   return [...Map.groupBy(all, ({ doubt }) => doubt.why)].map(([why, items]) => {
     const { fromUs, fix } = items[0]?.doubt ?? {}
+    const isMapped = assumptions.habits.isLibrary && fix !== undefined && 'roles' in fix
     return {
       why,
       ...(fromUs !== undefined && { fromUs }),
       rules: items.flatMap(({ rule, isOff }) => (isOff ? rule : [])),
       weakened: items.flatMap(({ rule, isOff }) => (isOff ? [] : rule)),
-      ...(fix && { advice: adviceFor(fix, reader) }),
+      ...(fix && !isMapped && { advice: adviceFor(fix, reader) }),
     }
   })
 }
