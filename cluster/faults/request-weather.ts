@@ -12,9 +12,9 @@
  */
 import type { Random } from '../base/random.ts'
 import { messagesIn } from '../messages/decode/bodies.ts'
-import type { Frame } from '../messages/decode/frame.ts'
 import { Framing } from '../messages/decode/framing.ts'
-import { Undecodable } from '../messages/decode/input.ts'
+import type { Frame } from '../messages/decode/reading/frame.ts'
+import { Undecodable } from '../messages/decode/reading/input.ts'
 import type { RaftReader } from '../messages/raft/reader.ts'
 import type { LinkWeather, RequestCounts } from '../system/system.ts'
 

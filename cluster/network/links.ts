@@ -1,7 +1,7 @@
 /** Controls the link proxies, which run in a separate child process. */
 
 import { fileURLToPath } from 'node:url'
-import type { PortableFormats } from '../definitions/decode-file.ts'
+import type { PortableFormats } from '../messages/decode-file.ts'
 import type { Wire } from '../messages/wire.ts'
 import { type Child, startChild, tailOf } from '../processes/children.ts'
 import type { RaftMapping } from '../system/audit-settings.ts'

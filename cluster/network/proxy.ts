@@ -5,9 +5,9 @@
 
 import { createServer, type Server, type Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { loadFormats } from '../definitions/decode-file.ts'
 import { MessageHolds } from '../faults/message-holds.ts'
 import { decodingTap } from '../messages/decode/tap.ts'
+import { loadFormats } from '../messages/decode-file.ts'
 import { Batches } from '../messages/raft/batches.ts'
 import { RaftReader } from '../messages/raft/reader.ts'
 import { signalTo } from '../processes/process-tree.ts'

@@ -2,7 +2,7 @@
 
 import type { KnownBug, RunSettings } from '../../cluster/base/settings.ts'
 import { lookUp, setting, UsageError } from '../../cluster/base/usage.ts'
-import { portableFormats } from '../../cluster/definitions/decode-file.ts'
+import { portableFormats } from '../../cluster/messages/decode-file.ts'
 import type { Fault } from '../../cluster/system/fault.ts'
 import { type ClusterSettings, type Mode, onMachine, type Runtime } from '../../cluster/system/runtime.ts'
 import { builtInFaults, nameIn } from '../../nemesis/registry.ts'

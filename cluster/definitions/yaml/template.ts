@@ -12,11 +12,11 @@ import { program } from '../../clients/client-program.ts'
 import { conditionsOf, patternOf } from '../../clients/conditions.ts'
 import { isSuccess, requireSuccess } from '../../clients/http.ts'
 import { operationsFor } from '../../clients/signatures.ts'
+import { loadFormats } from '../../messages/decode-file.ts'
 import type { AuditSettings } from '../../system/audit-settings.ts'
 import type { Received } from '../../system/operation.ts'
 import { describesMaelstrom } from '../check-definition.ts'
 import { words } from '../command-words.ts'
-import { loadFormats } from '../decode-file.ts'
 import type {
   DefinedNode,
   Group,

@@ -1,11 +1,11 @@
 /** Decodes the payload of a frame: with the definition's function, as Protocol Buffers, as JSON, or as a form. */
 import { brotliDecompressSync, unzipSync } from 'node:zlib'
 import type { Decode, DecodeContext, Decoded } from '../formats.ts'
-import type { Frame, RawFrame } from './frame.ts'
-import { messageBytesAtMost, Undecodable } from './input.ts'
 import { withNestedJson } from './nested-json.ts'
 import type { ProtobufDecoder } from './protobuf.ts'
-import { parsedJson, plainValue, textOf } from './values.ts'
+import type { Frame, RawFrame } from './reading/frame.ts'
+import { messageBytesAtMost, Undecodable } from './reading/input.ts'
+import { parsedJson, plainValue, textOf } from './reading/values.ts'
 
 export interface Decoders {
   readonly decode?: Decode | undefined

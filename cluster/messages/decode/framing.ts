@@ -1,13 +1,13 @@
 /** Recognizes the transport of a stream by its first bytes, and finds the messages in it. */
 import type { Decoded } from '../formats.ts'
-import type { BodyHead, Direction, Exchange, Frame, RpcFormat, StreamReader } from './frame.ts'
 import { etcdReaderOf } from './go/etcd.ts'
 import { hashicorpRaft } from './go/hashicorp.ts'
 import { netRpc, netRpcOverHttp } from './go/net-rpc.ts'
 import { readRequests, readResponses } from './http.ts'
 import { preface, readHttp2 } from './http2.ts'
-import { checkSize, Input, type Reading, Undecodable } from './input.ts'
 import { type LengthPrefix, lengthPrefixes, readJson, readLengthPrefixed } from './json.ts'
+import type { BodyHead, Direction, Exchange, Frame, RpcFormat, StreamReader } from './reading/frame.ts'
+import { checkSize, Input, type Reading, Undecodable } from './reading/input.ts'
 import { readWebSocket } from './websocket.ts'
 
 /** `custom` is the format of the definition's `decode`. */

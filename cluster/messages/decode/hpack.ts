@@ -3,7 +3,7 @@
  * stream, which would schedule callbacks and so disturb a simulation.
  */
 import { createRequire } from 'node:module'
-import { Undecodable } from './input.ts'
+import { Undecodable } from './reading/input.ts'
 
 interface Hpack {
   readonly decoder: { create(): BitDecoder }

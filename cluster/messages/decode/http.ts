@@ -1,8 +1,9 @@
 /** Reads requests and responses of HTTP/1.1 (RFC 9112). Responses belong to the requests in their order. */
-import { addExchange, type BodyHead, type Direction, type Exchange, type RawFrame } from './frame.ts'
-import { checkSize, Input, type Reading, Undecodable } from './input.ts'
+
 import { isSeparator, JsonScanner, opensValue } from './json.ts'
-import { NestedStream } from './nested-stream.ts'
+import { addExchange, type BodyHead, type Direction, type Exchange, type RawFrame } from './reading/frame.ts'
+import { checkSize, Input, type Reading, Undecodable } from './reading/input.ts'
+import { NestedStream } from './reading/nested-stream.ts'
 
 const headBytesAtMost = 65_536
 

@@ -1,8 +1,9 @@
 /** Reads HTTP/2 without TLS (RFC 9113), and the messages of gRPC in it. The id of a stream pairs request and response. */
-import { addExchange, type Direction, type RawFrame } from './frame.ts'
+
 import { HeaderDecoder } from './hpack.ts'
-import { checkSize, Input, type Reading, Undecodable } from './input.ts'
-import { NestedStream } from './nested-stream.ts'
+import { addExchange, type Direction, type RawFrame } from './reading/frame.ts'
+import { checkSize, Input, type Reading, Undecodable } from './reading/input.ts'
+import { NestedStream } from './reading/nested-stream.ts'
 
 export const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
 

@@ -1,6 +1,6 @@
 /** Reads streams of JSON values: as lines, concatenated, or each after its length. */
-import type { Direction } from './frame.ts'
-import { checkSize, type Input, type Reading, Undecodable } from './input.ts'
+import type { Direction } from './reading/frame.ts'
+import { checkSize, type Input, type Reading, Undecodable } from './reading/input.ts'
 
 export function* readJson({ input, emit, boundary }: Direction): Reading {
   for (;;) {

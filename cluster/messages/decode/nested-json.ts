@@ -1,6 +1,6 @@
 /** Unpacks the JSON that a body has in strings or bytes, such as `{ "type": "vote", "payload": "{\"term\":1}" }`. */
 import { isSecretName, knownSecrets, masked } from '../../base/secrets.ts'
-import { parsedJson, textOf } from './values.ts'
+import { parsedJson, textOf } from './reading/values.ts'
 
 /** The start of an object, or of a list of objects or strings. JSON has bytes in Base64. */
 const jsonStart = /^(?:\{\s*"|\[\s*[{"\]])/

@@ -1,7 +1,7 @@
 /** Decodes the messages of gRPC with the user's `.proto` files. */
 import { methodsIn } from '../../base/proto-files.ts'
-import { Undecodable } from './input.ts'
-import { plainValue } from './values.ts'
+import { Undecodable } from './reading/input.ts'
+import { plainValue } from './reading/values.ts'
 
 /** `method` is the path of the call: `/package.Service/Method`. Throws `Undecodable`. */
 export type ProtobufDecoder = (payload: Buffer, method: string, isRequest: boolean) => unknown

@@ -3,10 +3,10 @@ import type { Decoded, MessageFormats } from '../formats.ts'
 import { Batches } from '../raft/batches.ts'
 import type { Tap, TappedConnection, WireListener, WireMessage } from '../wire.ts'
 import { callDecode, type Decoders, messagesIn, type Side } from './bodies.ts'
-import type { Exchange, Frame } from './frame.ts'
 import { Framing } from './framing.ts'
-import { messageBytesAtMost, Undecodable } from './input.ts'
 import { protobufDecoder } from './protobuf.ts'
+import type { Exchange, Frame } from './reading/frame.ts'
+import { messageBytesAtMost, Undecodable } from './reading/input.ts'
 import { type Ids, idsIn, OpenRequests } from './replies.ts'
 
 /** The listener gets at most one gap of each kind for each link. */

@@ -1,7 +1,7 @@
 /** Reads the messages of a WebSocket (RFC 6455), also compressed ones (RFC 7692). */
 import { constants, inflateRawSync } from 'node:zlib'
-import type { Direction } from './frame.ts'
-import { checkSize, type Input, messageBytesAtMost, type Reading, Undecodable } from './input.ts'
+import type { Direction } from './reading/frame.ts'
+import { checkSize, type Input, messageBytesAtMost, type Reading, Undecodable } from './reading/input.ts'
 
 /** A compressed message may refer to this many bytes of the earlier ones. */
 const windowBytes = 32_768

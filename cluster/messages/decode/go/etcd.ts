@@ -4,8 +4,8 @@
  * A member asks each peer for two responses that never end: one with its appends, and one with its other messages. While
  * these streams are down, each message is a request of its own (the pipeline). A snapshot always is.
  */
-import type { BodyHead, Direction, StreamReader } from '../frame.ts'
-import { Budget, checkSize, type Input, type Reading, Undecodable } from '../input.ts'
+import type { BodyHead, Direction, StreamReader } from '../reading/frame.ts'
+import { Budget, checkSize, type Input, type Reading, Undecodable } from '../reading/input.ts'
 import { type Entry, entryOf, type Message, messageOf } from './raftpb.ts'
 
 const clusterHeader = /\nx-etcd-cluster-id:/i

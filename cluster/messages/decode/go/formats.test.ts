@@ -5,7 +5,7 @@ import { caseCount } from '../../../../scripts/case-count.ts'
 import { addSecret } from '../../../base/secrets.ts'
 import { bodyMasker } from '../../record/bodies.ts'
 import { decoded, decodedInAnyPieces, listening, type Write } from '../decode.fixture.ts'
-import { Budget, Input } from '../input.ts'
+import { Budget, Input } from '../reading/input.ts'
 import { decodingTap } from '../tap.ts'
 import {
   bytes,

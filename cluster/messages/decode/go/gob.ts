@@ -3,8 +3,8 @@
  * each after its length. It defines each type before the first value that has it.
  */
 import { isObject } from '../../../base/schema.ts'
-import { Budget, checkSize, type Input, type Reading, Undecodable } from '../input.ts'
-import { keyOf, plainValue, stringOf } from '../values.ts'
+import { Budget, checkSize, type Input, type Reading, Undecodable } from '../reading/input.ts'
+import { keyOf, plainValue, stringOf } from '../reading/values.ts'
 
 type Field = readonly [name: string, type: number]
 

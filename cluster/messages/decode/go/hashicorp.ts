@@ -3,8 +3,8 @@
  * a map in MessagePack. A response is an error string and a map. Requests may be pipelined, and responses keep their order.
  */
 import { isObject } from '../../../base/schema.ts'
-import { addExchange, type Direction, type Exchange, type RpcFormat } from '../frame.ts'
-import { Budget, type Reading, Undecodable } from '../input.ts'
+import { addExchange, type Direction, type Exchange, type RpcFormat } from '../reading/frame.ts'
+import { Budget, type Reading, Undecodable } from '../reading/input.ts'
 import { readMessagePack } from './message-pack.ts'
 
 export const hashicorpRaft: RpcFormat = {

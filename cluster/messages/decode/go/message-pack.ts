@@ -1,6 +1,6 @@
 /** Reads a value of MessagePack (github.com/msgpack/msgpack, `spec.md`). Only its last byte shows where it ends. */
-import { type Budget, type Input, type Reading, Undecodable } from '../input.ts'
-import { keyOf, plainValue, stringOf } from '../values.ts'
+import { type Budget, type Input, type Reading, Undecodable } from '../reading/input.ts'
+import { keyOf, plainValue, stringOf } from '../reading/values.ts'
 
 /** Strings are read as bytes, because the first version of the format has one type for both. So are extensions. */
 export function* readMessagePack(input: Input, budget: Budget, depth = 0): Reading<unknown> {

@@ -1,7 +1,7 @@
 /** Reads Go's `net/rpc`. Each message is two values of gob: a header with the method and a number, and the body. */
 import { isObject } from '../../../base/schema.ts'
-import { addExchange, type Direction, type Exchange, type RpcFormat } from '../frame.ts'
-import { type Reading, Undecodable } from '../input.ts'
+import { addExchange, type Direction, type Exchange, type RpcFormat } from '../reading/frame.ts'
+import { type Reading, Undecodable } from '../reading/input.ts'
 import { GobReader } from './gob.ts'
 
 const lineBytesAtMost = 1024

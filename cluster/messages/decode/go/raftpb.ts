@@ -1,6 +1,6 @@
 /** Decodes the Protocol Buffers of etcd-io/raft. The names and numbers are those of its `raft.proto`. */
-import { type Budget, Undecodable } from '../input.ts'
-import { stringOf } from '../values.ts'
+import { type Budget, Undecodable } from '../reading/input.ts'
+import { stringOf } from '../reading/values.ts'
 
 /** All types of messages share these fields, so zeros are left out. So are the ids of the two members. */
 export interface Message {

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { DefinitionError } from '../base/definition-error.ts'
+import { loadModule } from '../base/modules.ts'
 import { isObject } from '../base/schema.ts'
-import type { Decode, MessageFormats } from '../messages/formats.ts'
-import { loadModule } from './modules.ts'
+import type { Decode, MessageFormats } from './formats.ts'
 
 /** Formats as JSON, with the file of `decode` in place of the function. */
 export interface PortableFormats {

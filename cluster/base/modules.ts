@@ -1,6 +1,6 @@
 /** Loads the user's modules. */
 import { createRequire } from 'node:module'
-import { DefinitionError } from '../base/definition-error.ts'
+import { DefinitionError } from './definition-error.ts'
 
 /** Unlike `import`, this returns at once, so a system can be looked up like a built-in one. `subject` begins its error. */
 export function loadModule(path: string, subject = 'it'): unknown {
