@@ -96,8 +96,10 @@ export class Campaign {
       { ...options, doTries: this.#withinLimit(doTries, { isTry: true }) },
     )
     // Also checks early that the summaries can be written. A continued campaign already has them, and needs what they say.
-    if (!existsSync(join(options.dir, summaryFiles.json)))
-      this.#site.write(this.results.write({ isCutShort: true }), findings.all, 'unfinished')
+    if (!existsSync(join(options.dir, summaryFiles.json))) {
+      this.results.write({ isCutShort: true })
+      this.#write() // A disk that has no room for the site must not prevent the runs.
+    }
   }
 
   /** Does a part of the campaign. An error ends this part only; `end` reports it. */
