@@ -13,6 +13,7 @@ import { failureTimes } from '../../results/store/messages.ts'
 import { TracedNode } from './traced-node.ts'
 
 export interface TracedRun extends SimulatedRun {
+  readonly plan: Plan
   /** On the history's clock. */
   readonly traces: readonly TracedEvent[]
 }
@@ -36,6 +37,7 @@ export async function tracedRun(plan: Plan): Promise<TracedRun> {
     for (const { timeUs, type } of run.events) if (type !== 'trace') recorder.keepAround('event', run.startUs + timeUs)
     return {
       ...run,
+      plan,
       outcome,
       messages: recorder.messages(run.startUs),
       traces: traces.map((each) => ({ ...each, timeUs: each.timeUs - run.startUs })),
@@ -67,7 +69,7 @@ export class Comparison {
     const messages = (run.messages ?? [])
       .map((each) => ({ ...each, id: each.id ?? 0 }))
       .filter(({ id }) => isStored(id))
-    const sources = raftData(run, true)
+    const sources = raftData(run)
     for (const [node, states] of sources ? raftStates(messages, sources) : []) {
       const truth = new TracedNode(run.traces.filter((each) => each.node === node))
       for (const [at, state] of states.entries()) {

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { type Column, columnsOf } from '../raft/columns.ts'
 import { runAt } from '../raft/shown-log.ts'
 import type { RaftData } from '../raft/sources.ts'
-import { hasDied, type RaftState, raftStates, type Shown } from '../raft/states.ts'
+import { occurred, type RaftState, raftStates, type Shown } from '../raft/states.ts'
 import { duration, plural } from '../report/figures.ts'
 import { type Diagram, firstIndex, messageWithId, sentBetween } from '../report/message-rows.ts'
 import type { PanelProps } from './cursor.ts'
@@ -32,8 +32,9 @@ export function RaftLogs({ data, moment, raft, diagram }: PanelProps & { raft: R
     const state = own[firstIndex(own, (each) => each.timeUs > timeUs) - 1]
     const sent = state?.snapshot && { index: state.snapshot.value, timeUs: state.snapshot.message.sentUs }
     const reported = raft.snapshots.findLast((each) => each.node === node && each.timeUs <= timeUs)
-    const snapshot = sent && (reported === undefined || reported.timeUs < sent.timeUs) ? sent : reported
-    return { node, state, snapshot, hasDiedSince: (fromUs) => hasDied(raft, node, { fromUs, toUs: timeUs }) }
+    const latest = sent && (reported === undefined || reported.timeUs < sent.timeUs) ? sent : reported
+    const snapshot = latest?.index ? latest : undefined
+    return { node, state, snapshot, hasDiedSince: (fromUs) => occurred(raft.deaths, node, { fromUs, toUs: timeUs }) }
   })
   // A rule about an entry may compare it with the last entry of a candidate.
   const quoted = rule?.messageIds.flatMap((id) => messageWithId(diagram, id)?.raft ?? []) ?? []
@@ -121,6 +122,7 @@ function Values({ view: { node, state, snapshot, hasDiedSince }, timeUs }: { vie
       </span>
       <small>
         {state ? `seen ${ago(state.timeUs)}` : 'no stored message yet'}
+        {role && role.message.sentUs !== state?.timeUs && <>, {link(role, `role ${ago(role.message.sentUs)}`)}</>}
         {log && log.message.sentUs !== state?.timeUs && <>, {link(log, `log ${ago(log.message.sentUs)}`)}</>}
         {state && hasDiedSince(state.timeUs) && ', died since'}
       </small>

@@ -29,18 +29,31 @@ export function namedRuns({ index, logTerm = 0, entries = [] }: RaftFacts, upTo 
   return merged(within(runs, 0, upTo).filter(({ term }) => term > 0))
 }
 
+interface Premises {
+  /** The node has been the leader since it last showed entries. */
+  readonly onlyAppended: boolean
+  /** The term of the first new entry may have had several leaders, so it confirms no old entry. */
+  readonly isTermShared: boolean
+}
+
 /**
  * Adds the entries that a node has just shown. Since its last stored message, it may have lost or replaced any suffix of
- * its log, unless it `onlyAppended` as a leader. An earlier entry is confirmed if the new entries begin in its term or in
+ * its log, unless it only appended as a leader. An earlier entry is confirmed if the new entries begin in its term or in
  * that of a confirmed entry after it: one leader made all entries of that term, in a row and on top of one log (Raft 5.3).
  * No entry is ever taken from the log of another node.
  */
-export function withRuns(known: readonly Run[], shown: readonly Run[], onlyAppended: boolean): readonly Run[] {
+export function withRuns(
+  known: readonly Run[],
+  shown: readonly Run[],
+  { onlyAppended, isTermShared }: Premises,
+): readonly Run[] {
   const [first, last] = [shown[0], shown.at(-1)]
   if (first === undefined || last === undefined) return known
-  const start = known.find(({ from, term }) => term === first.term && from <= first.from)
+  const start = known.find(
+    ({ from, term, isOld }) => term === first.term && from <= first.from && !(isOld && isTermShared),
+  )
   const from = start?.from ?? first.from
-  const below = within(known, 0, from - 1).filter(({ term }) => term < first.term)
+  const below = within(known, 0, from - 1).filter(({ term }) => term <= first.term)
   const above = within(known, last.to + 1, Number.POSITIVE_INFINITY).filter(({ term }) => term >= last.term)
   const isReplaced = shown.some((run) => within(known, run.from, run.to).some(({ term }) => term !== run.term))
   const isKept = onlyAppended && !isReplaced
@@ -64,7 +77,7 @@ export function runAt(runs: readonly Run[], index: number): Run | undefined {
   return runs.find(({ from, to }) => from <= index && index <= to)
 }
 
-function asOld(run: Run): Run {
+export function asOld(run: Run): Run {
   return run.isOld ? run : { ...run, isOld: true }
 }
 

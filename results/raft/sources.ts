@@ -1,13 +1,14 @@
 /** Decides how far a run's messages can be read as the state of Raft. */
 import type { MessageRule } from '../../cluster/system/audit-settings.ts'
-import type { BrokenInvariant } from '../../cluster/system/system.ts'
+import type { BrokenInvariant, SystemEvent } from '../../cluster/system/system.ts'
+import { systems } from '../../cluster/systems/index.ts'
 import type { Outcome } from '../store/outcome.ts'
 import type { LoadedRun } from '../store/run.ts'
-import type { RaftSources } from './states.ts'
+import type { Incident, RaftSources } from './states.ts'
 
 export interface RaftData extends RaftSources {
-  /** The snapshots that nodes have reported, in order of time. A reply to a snapshot does not prove that it was installed. */
-  readonly snapshots: readonly { readonly node: string; readonly timeUs: number; readonly index: number }[]
+  /** The snapshots that nodes have reported, in order of time. Index 0 is unknown. A reply proves no installation. */
+  readonly snapshots: readonly (Incident & { readonly index: number })[]
 }
 
 /** For each part of the messages, a rule that the audit switches off if it may have misread that part. */
@@ -19,27 +20,27 @@ const dependentRules: readonly (readonly [RaftSources['unclear'][number], Messag
   ['commits', 'committed-entry-replaced'],
 ]
 
-/**
- * `undefined` unless the messages are known to be those of one Raft group. For a user's system, only the audit can
- * confirm that.
- */
-export function raftData(
-  { events, messages = [], outcome }: Pick<LoadedRun, 'events' | 'messages' | 'outcome'>,
-  isBuiltIn: boolean,
-): RaftData | undefined {
-  const unchecked = outcome?.audited?.uncheckedRules ?? (isBuiltIn ? [] : undefined)
+/** `undefined` unless an audit, of traces or of messages, has seen the nodes as one Raft group. */
+export function raftData(run: Pick<LoadedRun, 'events' | 'messages' | 'outcome' | 'plan'>): RaftData | undefined {
+  const { events, messages = [], outcome, plan } = run
+  const hasTraces = Object.entries(systems).some(([name, kind]) => name === plan.system.name && !kind.isBlackBox)
+  const unchecked = outcome?.audited?.uncheckedRules ?? (hasTraces ? [] : undefined)
   if (unchecked === undefined || unchecked.includes('term-went-back') || !messages.some(({ raft }) => raft))
     return undefined
   const mismatch = brokenRules(outcome).find(({ name }) => name === 'log-matching')
+  const badElection = brokenRules(outcome).find(({ name }) => name === 'election-safety')
+  const doubtsUs = [mismatch, hasTraces ? undefined : events.find(endsAudit)].flatMap((each) => each?.timeUs ?? [])
   return {
     unclear: dependentRules.flatMap(([part, rule]) => (unchecked.includes(rule) ? part : [])),
-    ...(mismatch && { falseAcksFromUs: mismatch.timeUs }),
+    ...(doubtsUs.length > 0 && { falseAcksFromUs: Math.min(...doubtsUs) }),
+    ...(badElection && { sharedFromTerm: badElection.term }),
+    wipes: events.flatMap((event) => (event.type === 'member' && event.state === 'wiped' ? event : [])),
     deaths: events.flatMap((event) => (event.type === 'node-dead' ? { node: event.node, timeUs: event.timeUs } : [])),
     snapshots: events.flatMap((each) => {
       if (each.type !== 'trace') return []
       const { event, node, timeUs } = each
       const isSnapshot = event.type === 'snapshot-taken' || event.type === 'snapshot-installed'
-      return isSnapshot && event.index > 0 ? { node, timeUs, index: event.index } : []
+      return isSnapshot ? { node, timeUs, index: event.index } : []
     }),
   }
 }
@@ -47,4 +48,10 @@ export function raftData(
 /** The first violation of each rule. */
 export function brokenRules(outcome: Outcome | undefined): readonly BrokenInvariant[] {
   return outcome?.invariants ?? (outcome?.invariant ? [outcome.invariant] : [])
+}
+
+/** Once a node has lost synced data, the audit of messages no longer notices a false acknowledgement. */
+function endsAudit(event: SystemEvent): boolean {
+  if (event.type === 'member') return event.state === 'wiped'
+  return event.type === 'disk-broken' && (event.how === 'flip' || event.how === 'truncate')
 }

@@ -18,7 +18,7 @@ function messagesOf(lines: readonly string[]): Message[] {
 
 /** The role, term, votes and log of n2. Old entries are in brackets. */
 function shown(lines: readonly string[], sources: Partial<RaftSources> = {}): string {
-  const states = raftStates(messagesOf(lines), { unclear: [], deaths: [], ...sources })
+  const states = raftStates(messagesOf(lines), { unclear: [], deaths: [], wipes: [], ...sources })
   const { role, term, votes, log } = states.get('n2')?.at(-1) ?? {}
   const runs = (log?.value.runs ?? []).map(({ from, to, term, isOld }) =>
     isOld ? `(${from}-${to}/${term})` : `${from}-${to}/${term}`,
@@ -60,14 +60,25 @@ test('once Log Matching is broken, an acknowledgement counts only on top of a kn
   )
 })
 
-test("of a user's system, only what the audit has understood is shown", () => {
-  const run = { ...bigRun(1), messages: messagesOf(begun) }
+test('a wiped node begins with nothing', () => {
+  expect(shown([...begun, ...accepted(1, 9, 1)], { wipes: [{ node: 'n2', timeUs: 2 }] })).toBe('follower 1 ? 8-9/1 ?')
+})
+
+test('if a term may have two leaders, only entries from the same one are joined', () => {
+  expect(shown([...begun, ...accepted(1, 9, 1)], { sharedFromTerm: 1 })).toBe('follower 1 ? 1-9/1 ?')
+  expect(shown([...begun, 'n2>n1 t2 vote for me? last 9/1'], { sharedFromTerm: 1 })).toBe(
+    'candidate 2 n2 (1-5/1) 9-9/1 end',
+  )
+})
+
+test("of a user's system, only what the audit has understood and checked is shown", () => {
+  const { plan, outcome } = bigRun(1)
+  const events = [{ type: 'member', node: 'n3', state: 'wiped', timeUs: 7 }] as const
+  const run = { plan: { ...plan, system: { ...plan.system, name: 'mine.yaml' } }, events, messages: messagesOf(begun) }
   const without = (...uncheckedRules: string[]) =>
-    raftData(
-      { ...run, outcome: { ...run.outcome!, audited: { messages: 2, understood: 2, mapping: {}, uncheckedRules } } },
-      false,
-    )
-  expect(raftData(run, false)).toBeUndefined()
+    raftData({ ...run, outcome: { ...outcome!, audited: { messages: 2, understood: 2, mapping: {}, uncheckedRules } } })
+  expect(raftData(run)).toBeUndefined()
+  expect(without()?.falseAcksFromUs).toBe(7)
   expect(without('term-went-back')).toBeUndefined()
   expect(shown(begun, without('acknowledged-too-much'))).toBe('follower 1 ? ?')
 })

@@ -7,15 +7,23 @@
 import { entryCount } from '../../cluster/messages/raft/facts.ts'
 import type { RaftFacts } from '../../cluster/system/raft-facts.ts'
 import type { StoredMessage } from '../store/messages.ts'
-import { namedRuns, runAt, type ShownLog, within, withRuns } from './shown-log.ts'
+import { asOld, namedRuns, type Run, runAt, type ShownLog, within, withRuns } from './shown-log.ts'
 
 /** What the run says about its messages. */
 export interface RaftSources {
   /** The parts of messages whose meaning the audit could not confirm. They are left out. */
   readonly unclear: readonly ('votes' | 'entries' | 'last-entries' | 'acknowledgements' | 'commits')[]
-  /** From this time on, a node is known to acknowledge entries that it does not hold. */
+  /** From this time on, a node may acknowledge entries that it does not hold. */
   readonly falseAcksFromUs?: number
-  readonly deaths: readonly { readonly node: string; readonly timeUs: number }[]
+  /** From this term on, a term may have several leaders. */
+  readonly sharedFromTerm?: number
+  readonly deaths: readonly Incident[]
+  readonly wipes: readonly Incident[]
+}
+
+export interface Incident {
+  readonly node: string
+  readonly timeUs: number
 }
 
 type Message = StoredMessage & { readonly id: number }
@@ -55,16 +63,19 @@ export function raftStates(messages: readonly Message[], sources: RaftSources): 
   const reader = new StateReader(sources)
   for (const message of messages.filter(isOfRaft)) {
     const own = states.get(message.from) ?? []
-    const changes = reader.read(message, own.at(-1) ?? {})
-    if (changes) own.push({ ...own.at(-1), ...changes, timeUs: message.sentUs })
+    const last = own.at(-1)
+    const isKept = last && !occurred(sources.wipes, message.from, { fromUs: last.timeUs, toUs: message.sentUs })
+    const before = isKept ? last : {}
+    const changes = reader.read(message, before)
+    if (changes) own.push({ ...before, ...changes, timeUs: message.sentUs })
     states.set(message.from, own)
   }
   return states
 }
 
-/** Whether the node died in this period, and so may have lost what it had shown before. */
-export function hasDied({ deaths }: RaftSources, node: string, period: { fromUs: number; toUs: number }): boolean {
-  return deaths.some((death) => death.node === node && death.timeUs >= period.fromUs && death.timeUs <= period.toUs)
+/** Whether one of the incidents happened to the node in this period. */
+export function occurred(all: readonly Incident[], node: string, period: { fromUs: number; toUs: number }): boolean {
+  return all.some((each) => each.node === node && each.timeUs >= period.fromUs && each.timeUs <= period.toUs)
 }
 
 function isOfRaft(message: Message): message is RaftMessage {
@@ -134,24 +145,21 @@ class StateReader {
     const { index, logTerm } = message.raft
     if (index === undefined || logTerm === undefined || this.#sources.unclear.includes('last-entries')) return {}
     if (logTerm <= 0) return index > 0 ? {} : { log: { value: { runs: [], isEnded: true }, message } }
-    const runs = within(withRuns(log?.value.runs ?? [], namedRuns(message.raft), false), 0, index)
+    const runs = within(this.#extended(log, namedRuns(message.raft), message), 0, index)
     return { log: { value: { runs, isEnded: true }, message } }
   }
 
   #led(message: RaftMessage, state: Changes): Changes | undefined {
-    const { from, raft, sentUs, term } = message
+    const { from, raft, term } = message
     // Forwarded proposals and refusals can look like an append at the start of the log.
     const hasCampaigned = state.term?.value === term && state.votes?.value.includes(from)
     if (!raft.logTerm && !hasCampaigned) return undefined
-    const isOfThisReign = ({ message: earlier }: Shown<unknown>): boolean =>
-      earlier.raft?.kind === 'append' &&
-      earlier.term === term &&
-      !hasDied(this.#sources, from, { fromUs: earlier.sentUs, toUs: sentUs })
     // Some leaders send a follower no commit index beyond the entries that it has.
-    const committed = state.commit && isOfThisReign(state.commit) ? state.commit.value : Number.NEGATIVE_INFINITY
+    const committed =
+      state.commit && this.#isSameReign(state.commit.message, message) ? state.commit.value : Number.NEGATIVE_INFINITY
     const commit = this.#commitOf(raft)
     const shown = this.#entriesOf(raft)
-    const runs = withRuns(state.log?.value.runs ?? [], shown, state.log !== undefined && isOfThisReign(state.log))
+    const runs = this.#extended(state.log, shown, message)
     return {
       ...entered(message, state),
       role: { value: 'leader', message },
@@ -181,18 +189,38 @@ class StateReader {
     const { unclear, falseAcksFromUs = Number.POSITIVE_INFINITY } = this.#sources
     if (unclear.includes('acknowledgements')) return {}
     const commit = this.#commitOf(request)
-    const known = log?.value.runs ?? []
-    const previous = runAt(known, request.index ?? 0)
-    const isBelieved = message.sentUs < falseAcksFromUs || (previous?.term === request.logTerm && !previous?.isOld)
+    const previous = runAt(log?.value.runs ?? [], request.index ?? 0)
+    const isOnKnown = previous ? previous.term === request.logTerm && !previous.isOld : (request.index ?? 0) <= 0
+    const isBelieved = isOnKnown || message.sentUs < falseAcksFromUs
     const shown = isBelieved ? this.#entriesOf(request, message.raft.index) : []
     return {
       ...(commit !== undefined && { toldCommit: { value: commit, message } }),
-      ...(shown.length > 0 && { log: { value: { runs: withRuns(known, shown, false), isEnded: false }, message } }),
+      ...(shown.length > 0 && {
+        log: { value: { runs: this.#extended(log, shown, message), isEnded: false }, message },
+      }),
     }
   }
 
+  #extended(log: RaftState['log'], shown: readonly Run[], message: RaftMessage): readonly Run[] {
+    if (log === undefined) return shown
+    const isSameReign = this.#isSameReign(log.message, message)
+    const isTermShared = (shown[0]?.term ?? 0) >= (this.#sources.sharedFromTerm ?? Number.POSITIVE_INFINITY)
+    const known = isTermShared && !isSameReign ? log.value.runs.map(asOld) : log.value.runs
+    return withRuns(known, shown, { isTermShared, onlyAppended: isSameReign && message.raft.kind === 'append' })
+  }
+
+  /** Whether one process sent both messages in one term, as the leader or as a follower of the same leader. */
+  #isSameReign(earlier: Message, { from, to, term, raft, sentUs }: RaftMessage): boolean {
+    return (
+      earlier.term === term &&
+      earlier.raft?.kind === raft.kind &&
+      (raft.kind === 'append' || (raft.kind === 'append-reply' && earlier.to === to)) &&
+      !occurred(this.#sources.deaths, from, { fromUs: earlier.sentUs, toUs: sentUs })
+    )
+  }
+
   /** A heartbeat shows no entry, as some stores send or accept it without a look at the log. */
-  #entriesOf(append: RaftFacts, upTo?: number): ShownLog['runs'] {
+  #entriesOf(append: RaftFacts, upTo?: number): Run[] {
     const hasEntries = append.entries?.some(([term]) => term > 0)
     return hasEntries && !this.#sources.unclear.includes('entries') ? namedRuns(append, upTo) : []
   }

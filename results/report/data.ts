@@ -3,7 +3,6 @@
 import { deflateRawSync } from 'node:zlib'
 import type { Matched } from 'porcupine-ts/formats'
 import type { BrokenInvariant } from '../../cluster/system/system.ts'
-import { systems } from '../../cluster/systems/index.ts'
 import { type FaultEvidence, nodeNames } from '../../nemesis/plan.ts'
 import { brokenRules, type RaftData, raftData } from '../raft/sources.ts'
 import { nodeOf } from '../store/describe-event.ts'
@@ -136,7 +135,7 @@ export function pageData(run: LoadedRun, endUs: number): PageData {
     })),
   }
   const diagram = diagramOf({ ...run, events }, data)
-  const raft = raftData(run, Object.hasOwn(systems, run.plan.system.name))
+  const raft = raftData(run)
   return { ...data, ...(diagram && { diagram }), ...(raft && { raft }) }
 }
 

@@ -84,11 +84,11 @@ function describeTrace(event: ReportedEvent): string {
     case 'role':
       return describeRole(event.role, event.term)
     case 'snapshot-taken':
-      return `snapshot taken up to ${event.index}`
+      return event.index > 0 ? `snapshot taken up to ${event.index}` : 'snapshot taken'
     case 'snapshot-sent':
       return `snapshot up to ${event.index} sent to ${event.to}`
     case 'snapshot-installed':
-      return `snapshot installed up to ${event.index}`
+      return event.index > 0 ? `snapshot installed up to ${event.index}` : 'snapshot installed'
     case 'log-truncated':
       return `log truncated from ${event.from}`
     case 'pre-vote-refused':

@@ -20,16 +20,15 @@ const plans: Plan[] = [
   ...names.map(
     (bug) => JSON.parse(readFileSync(new URL(`../../regressions/bug-${bug}.json`, import.meta.url), 'utf8')).plan,
   ),
-  ...[...names.map((bug) => ({ bug })), ...Array.from({ length: 10 }, () => ({}))].map((flaw, at) =>
-    planOf({
-      ...flaw,
-      seed: `v2-${firstSeed + at}`,
-      system: 'raft-kv',
-      isSimulated: true,
-      isVaried: true,
-      durationMs: 15_000,
-    }),
-  ),
+  ...[...names, ...new Array<undefined>(10)].map((bug, at) => {
+    const seed = firstSeed + at
+    // The report of the black box cannot rely on the audit of traces.
+    const subject =
+      seed % 2 === 0
+        ? { system: 'raft-kv', ...(bug && { bug }) }
+        : { system: 'raft-kv-blind', systemOptions: bug ? { bug } : {} }
+    return planOf({ ...subject, seed: `v2-${seed}`, isSimulated: true, isVaried: true, durationMs: 15_000 })
+  }),
 ]
 const rows = Object.entries(losses).map(([name, isStored]) => ({ name, isStored, comparison: new Comparison() }))
 const faults = new Set<string>()
@@ -39,7 +38,8 @@ for (const plan of plans) {
   for (const { name, isStored, comparison } of rows) {
     const before = comparison.wrong.length
     const first = comparison.add(run, isStored).wrong[before]
-    if (first !== undefined) console.log(`${plan.system.bug ?? 'no bug'}, seed ${plan.seed}, ${name}: ${first}`)
+    if (first !== undefined)
+      console.log(`${plan.system.bug ?? (plan.system.options.bug || 'no bug')}, seed ${plan.seed}, ${name}: ${first}`)
   }
 }
 console.log(`${plans.length} runs, with the faults ${[...faults].sort().join(', ')}`)
