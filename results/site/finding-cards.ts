@@ -29,7 +29,12 @@ export function findingCard(finding: ShownFinding, { root, links }: Place): Html
     reproducer: reproducerText(row, links),
     next: next && [`${next.purpose}:`, commandBox(next.command)],
   })
-  return card(finding, links, html`<p class="story">${detailsOf(row).replaceAll('\n', ' ')}</p>${facts}`)
+  return card(finding, links, html`<p class="story">${withoutOutput(detailsOf(row))}</p>${facts}`)
+}
+
+/** Leaves out a quoted log, with the sentence that introduces it. */
+function withoutOutput(details: string): string {
+  return details.replace(/((?<=\.) [^.\n]*:)?\n.*/s, '')
 }
 
 /** The card of a finding that needs no attention. */

@@ -89,6 +89,13 @@ test('new findings come first, and those that need no attention come last', () =
   )
 })
 
+test('the log of a crash is on the page of its finding, and not in the list', () => {
+  const cause = 'n1 exited (at raft.js:3). The log of n1 ends with:\nout of range'
+  new SiteWriter({ dir, root }).write(summaryOf({ findings: [row(stale, { cause })] }), [], 'ended')
+  expect(read('index.html')).toContain('>n1 exited (at raft.js:3).<')
+  expect(read(findingFile(stale))).toContain('out of range')
+})
+
 test('the page of a finding has its revisions, its history up to this campaign, its picture and its commands', () => {
   const lastPassed = { campaign: 'sunday', runs: 9, revision: { commit: 'aa', dirty: false } }
   const range = { since: 'monday', firstRevision: { commit: 'bb', dirty: false }, lastPassed }

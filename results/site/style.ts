@@ -22,6 +22,7 @@ td:first-child { max-width: 340px } form td:first-child > a { font: 12.5px var(-
 td code { display: inline-block; font-size: 12.5px; overflow-wrap: anywhere }
 .tone-quiet { --tone: var(--soft); --tone-ground: var(--ground) }
 .verdict h1 { margin: 10px 0 6px } h1, h3, dd, .class { overflow-wrap: anywhere }
+.verdict .output { max-height: 260px }
 .repeat pre { user-select: all; min-width: 0 }
 .figures { display: flex; flex-wrap: wrap; gap: 2px 22px; margin: 6px 0 0; color: var(--soft) } .figures b { color: var(--ink) }
 .notice { margin: 10px 0 0; padding: 8px 14px; border-radius: 9px; background: var(--warn-ground); font-size: 14px; white-space: pre-wrap }
