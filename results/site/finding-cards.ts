@@ -89,7 +89,7 @@ export function reproducerText(row: FindingRow, links: Links): Part {
   return [
     href === undefined ? 'no report' : linked(href, 'report'),
     size && ` · ${isShrunk ? 'shrunk to ' : ''}${size}`,
-    confirmation && html` · simulated, ${confirmationLink(confirmation, links)}`,
+    confirmation && html` · found in simulation, ${confirmationLink(confirmation, links)}`,
   ]
 }
 

@@ -44,10 +44,16 @@ export function lastSeen({ sightings }: Pick<Finding, 'sightings'>): Sighting | 
   return sightings.findLast(({ hits }) => hits > 0)
 }
 
+/** A run with several failures gets the headline of this finding's failure. */
 export function runsOf(signature: string, { runs, findings = [] }: CampaignSummary): CampaignRun[] {
   // The finding may have had a milder outcome in its name then.
   const names = findings.map((row) => row.signature).filter((name) => causeOf(name) === causeOf(signature))
-  return runs.filter((run) => names.some((name) => run.signature === name || run.findings?.includes(name)))
+  return runs.flatMap((run) => {
+    if (names.includes(run.signature ?? '')) return run
+    if (!run.findings?.some((name) => names.includes(name))) return []
+    const own = run.failures?.find((failure) => causeOf(failure.signature) === causeOf(signature))
+    return own === undefined ? run : { ...run, outcome: own.outcome, ...own.headline }
+  })
 }
 
 export function runsWithoutResult({ runs }: CampaignSummary): CampaignRun[] {

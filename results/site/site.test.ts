@@ -96,6 +96,15 @@ test('the log of a crash is on the page of its finding, and not in the list', ()
   expect(read(findingFile(stale))).toContain('out of range')
 })
 
+test('a run with two failures is listed with the one that belongs to the finding', () => {
+  const signature = 'x/node-crash/exit-2'
+  const headline = { title: 'Node crash: n3', cause: '', traits: [] }
+  const failures = [{ signature, outcome: 'node-crash', symptoms: [], explains: [], headline }] as const
+  const runs = [{ ...failed(stale, 'one'), findings: [stale, signature], failures }]
+  new SiteWriter({ dir, root }).write(summaryOf({ findings: [row(signature)], runs }), [], 'ended')
+  expect(read(findingFile(signature))).toContain('<summary>Node crash: n3<')
+})
+
 test('the page of a finding has its revisions, its history up to this campaign, its picture and its commands', () => {
   const lastPassed = { campaign: 'sunday', runs: 9, revision: { commit: 'aa', dirty: false } }
   const range = { since: 'monday', firstRevision: { commit: 'bb', dirty: false }, lastPassed }
