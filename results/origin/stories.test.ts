@@ -118,6 +118,15 @@ test('a leader that steps down during a write is a suspect, although another nod
   )
 })
 
+test('diverged replicas point to the node of an indeterminate write', () => {
+  const { invocation } = op(41, 'read', 'n3')
+  const absent: Matched = { invocation, completion: { ...invocation, type: 'ok', output: { value: null } } }
+  const operations = [op(12.5, 'write', node, 'info'), op(40, 'read', 'n2'), absent]
+  expect(
+    explained(anomaly('replicas that differ', operations.slice(1)), { operations, events: fullDisk(1) }).why,
+  ).toContain('n1 gave no result for the write at 12.500 s. Before that, it had a full disk from 12.000 s on.')
+})
+
 test('a stuck run without a leader says so, and quotes no refusal', () => {
   const operations = nodes.map((each) => op(9, 'write', each, 'fail'))
   const statuses = nodes.map((each) => ({
@@ -152,7 +161,7 @@ function anomaly(kind: string, operations: readonly Matched[]): Symptom {
   return { type: 'anomaly', timesUs: [], anomaly: { class: kind, core: operations.map(shownOperation) } }
 }
 
-function op(s: number, f: string, to: string, type: 'ok' | 'fail' = 'ok'): Matched {
+function op(s: number, f: string, to: string, type: 'ok' | 'fail' | 'info' = 'ok'): Matched {
   const common = { index: 0, process: 1, f, key: 'k', node: to }
   const completion = {
     ...common,

@@ -6,11 +6,11 @@ import type { ShownOperation } from '../store/operations.ts'
 import type { Fact, Response } from '../store/origin.ts'
 import { isAboutLiveness } from '../store/problems.ts'
 import { endOf } from '../store/statistics.ts'
-import { ofNode, spansAt, type Timeline } from '../store/timeline.ts'
+import { joined, ofNode, spansAt, type Timeline } from '../store/timeline.ts'
 import type { Observed, Symptom } from './observed.ts'
 import { responsesOf } from './responses.ts'
 import type { Suspect } from './stories.ts'
-import { failedWriteOf, withoutFailed } from './values.ts'
+import { unacknowledgedWriteOf, withoutFailed } from './values.ts'
 
 interface Case extends Observed {
   readonly timeline: Timeline
@@ -28,7 +28,11 @@ export function suspectsOf({ type, anomaly, timesUs: [timeUs] }: Symptom, known:
   if (anomaly !== undefined && !isAboutLiveness(anomaly.class)) {
     const example = anomaly.core.filter((_, place) => anomaly.mentioned?.includes(place) ?? true)
     const isOfFailed = isKind(anomaly.class ?? '', 'value of a failed write', 'aborted read')
-    const responders = isOfFailed ? refuserOf(example, known) : respondersOf(example, known)
+    // Replicas may have diverged at a write long before the reads that show it.
+    const areReads = example.length > 1 && example.every(({ f }) => f === 'read')
+    const writers =
+      areReads && isKind(anomaly.class ?? '', 'replicas that differ') ? writerOf(example, known, 'info') : []
+    const responders = isOfFailed ? writerOf(example, known, 'fail') : [...writers, ...respondersOf(example, known)]
     return [
       ...broken.slice(0, 1).filter((first) => responders.some((each) => first.timeUs <= each.timeUs)),
       ...responders,
@@ -46,11 +50,13 @@ export function suspectsOf({ type, anomaly, timesUs: [timeUs] }: Symptom, known:
   return []
 }
 
-function refuserOf(example: readonly ShownOperation[], { operations }: Case): Suspect[] {
-  const write = failedWriteOf(example, operations)
+function writerOf(example: readonly ShownOperation[], { operations }: Case, type: 'fail' | 'info'): Suspect[] {
+  const write = unacknowledgedWriteOf(example, operations, type)
   if (write?.completion === undefined) return []
   const { node = write.invocation.node, f, timeUs } = write.completion
-  return node === undefined ? [] : [{ node, timeUs, sinceUs: write.invocation.timeUs, act: 'refused', f }]
+  return node === undefined
+    ? []
+    : [{ node, timeUs, sinceUs: write.invocation.timeUs, act: type === 'fail' ? 'refused' : 'left-open', f }]
 }
 
 /** A leader that was deposed during its request, and the nodes that the facts blame, or else the last one to respond. */
@@ -65,7 +71,7 @@ function respondersOf(example: readonly ShownOperation[], { facts, operations, r
     fact.type === 'loss' && !fact.had.isRead && !fact.isUnconfirmed ? responder(fact.had) : [],
   )
   const deposed = responses.filter(({ node, callUs, timeUs }) =>
-    ofNode(timeline.reigns, node).some(({ toUs }) => callUs < toUs && toUs <= timeUs),
+    joined(ofNode(timeline.reigns, node)).some(({ toUs }) => callUs < toUs && toUs <= timeUs),
   )
   const others = blamed.length > 0 ? [...blamed, ...writers] : responses.slice(0, 1).map(responder)
   return [...deposed.map(responder), ...others]

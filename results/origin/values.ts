@@ -59,8 +59,15 @@ export function otherKeyOf(example: readonly ShownOperation[], history: readonly
   return key === undefined ? undefined : { type: 'other-key', key, value: JSON.stringify(seen.value), timeUs }
 }
 
-/** The failed write whose value an operation of the example saw. The checker leaves failed operations out of its examples. */
-export function failedWriteOf(example: readonly ShownOperation[], history: readonly Matched[]): Matched | undefined {
+/**
+ * The first failed or indeterminate write whose value exactly one operation of the example saw. The checker's sentence
+ * about an anomaly may name only the readers.
+ */
+export function unacknowledgedWriteOf(
+  example: readonly ShownOperation[],
+  history: readonly Matched[],
+  type: 'fail' | 'info',
+): Matched | undefined {
   const readers = recordedOf(example, history)
   const isSame = (sent: Access, seen: Access): boolean =>
     sent.part === seen.part &&
@@ -69,7 +76,9 @@ export function failedWriteOf(example: readonly ShownOperation[], history: reado
     reader.invocation.key === write.invocation.key &&
     write.invocation.timeUs <= returnOf(reader) &&
     sentBy(write).some((sent) => seenBy(reader).some((seen) => isSame(sent, seen)))
-  return history.find((each) => each.completion?.type === 'fail' && readers.some((reader) => saw(reader, each)))
+  return history.find(
+    (each) => each.completion?.type === type && readers.filter((reader) => saw(reader, each)).length === 1,
+  )
 }
 
 export function withoutFailed(example: readonly ShownOperation[], history: readonly Matched[]): ShownOperation[] {

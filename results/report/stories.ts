@@ -12,9 +12,18 @@ export function storySentences({ node, timeUs, act, f, incidents }: Story): stri
     return `${subject} ${predicateOf(incident, node, incidents[at + 1])}`
   })
   if (act === undefined || sentences.length === 0) return sentences
-  const what = act === 'broke-rule' ? 'broke the invariant' : f === undefined ? act : `${act} the ${operationName(f)}`
+  const what = f === undefined ? actTexts[act] : `${actTexts[act]} the ${operationName(f)}`
   return [`${node} ${what} at ${moment(timeUs)}`, ...sentences]
 }
+
+const actTexts = {
+  served: 'served',
+  acknowledged: 'acknowledged',
+  refused: 'refused',
+  'left-open': 'gave no result for',
+  crashed: 'crashed',
+  'broke-rule': 'broke the invariant',
+} as const
 
 export function operationName(f: string): string {
   return f === 'cas' ? 'compare-and-set' : f
