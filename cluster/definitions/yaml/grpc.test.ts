@@ -1,5 +1,7 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import * as http2 from 'node:http2'
 import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { gzipSync } from 'node:zlib'
@@ -11,6 +13,8 @@ import { decodeMessage, encodeMessage } from '../../clients/grpc/messages.ts'
 import { refuseRetries } from '../../clients/retries.ts'
 import { callOperation } from '../../clients/signatures.ts'
 import { workload } from '../../fixtures/workload.ts'
+import { writeCertificate } from '../../runtimes/third-party/fixtures/certificate.ts'
+import { isInstalled } from '../check-definition.ts'
 import { clientOf, listening } from './client.fixture.ts'
 
 const directory = join(import.meta.dirname, '../../clients/grpc/fixtures')
@@ -21,7 +25,7 @@ const store = `proto: kv.proto
 operations:
   read: { grpc: Kv/Get, body: { key: '{key}' }, value: value|unjson }
   write: { grpc: Put, body: { key: '{key}', value: '{value}' }, ok: { success: true }, headers: { Id-Bin: '{key}' } }
-  watch: { grpc: test.v1.Kv.Watch, stream: true, value: member.id }
+  watch: { grpc: test.v1.Kv.Watch, stream: true, value: member.peers.id }
 `
 
 type Respond = (stream: http2.ServerHttp2Stream, encode: (body: object) => Uint8Array) => void
@@ -149,10 +153,25 @@ test.each([
   expect(await (await grpcNodes('', respond)).call(read)).toEqual({ type: 'ok', output: { value } })
 })
 
+test.skipIf(!isInstalled('openssl'))('with TLS, the certificate must name the node (needs openssl)', async () => {
+  const keys = mkdtempSync(join(tmpdir(), 'faultline-grpc-'))
+  onTestFinished(() => rmSync(keys, { recursive: true }))
+  writeCertificate(keys)
+  const [key, cert] = ['key.pem', 'ca.pem'].map((name) => readFileSync(join(keys, name)))
+  const port = await listening(http2.createSecureServer({ key, cert }).on('stream', status(5)))
+  const tls = `${store}url: 'https://{address}'\nca: ${join(keys, 'ca.pem')}\n`
+  expect(await clientOf(`${tls}servername: store.test`, [port], directory).call(read)).toMatchObject({ type: 'ok' })
+  expect(await clientOf(tls, [port], directory).call(write)).toEqual({
+    type: 'fail',
+    error: expect.stringContaining('does not match'),
+  })
+})
+
 test('a stream has the messages with a value', async () => {
-  const { client, definition } = await grpcNodes('', ok({ member: { id: 1 } }, {}, { member: { id: 2 } }))
+  const batch = (...ids: number[]) => ({ member: { peers: ids.map((id) => ({ id })) } })
+  const { client, definition } = await grpcNodes('', ok(batch(), batch(1), {}, batch(2, 3)))
   const batches = await callOperation(definition, client, { f: 'watch', key: 'k' })
-  expect(await Readable.from(batches as AsyncIterable<unknown>).toArray()).toEqual([1, 2])
+  expect(await Readable.from(batches as AsyncIterable<unknown>).toArray()).toEqual([[1], [2, 3]])
 })
 
 test('leads and members use gRPC too, and keep an id of 64 bits', async () => {

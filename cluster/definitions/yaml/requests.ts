@@ -129,7 +129,7 @@ function streamOf(field: string, fields: OperationFields, { methods, surelyFaile
   }
 }
 
-/** Skips the lines that have nothing at the path, such as heartbeats. In a message of gRPC, such a field is `null`. */
+/** Skips the lines that have nothing at the path, such as heartbeats. With gRPC, that is `null` or an empty list. */
 async function* batchesIn(
   lines: AsyncIterable<unknown>,
   { grpc, value = '' }: Sender,
@@ -137,7 +137,8 @@ async function* batchesIn(
 ): AsyncIterable<unknown> {
   for await (const line of lines) {
     const batch = extract(line, value, context)
-    if (batch !== undefined && (batch !== null || grpc === undefined)) yield batch
+    const isUnset = grpc !== undefined && (batch === null || (Array.isArray(batch) && batch.length === 0))
+    if (batch !== undefined && !isUnset) yield batch
   }
 }
 
