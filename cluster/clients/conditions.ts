@@ -7,7 +7,7 @@ import { DefinitionError } from '../base/definition-error.ts'
 import { extract, fill, fillJson, withoutFilters } from '../base/placeholders.ts'
 import { isObject, object, record } from '../base/schema.ts'
 import type { Received } from '../system/operation.ts'
-import { errorFields, grpcStatuses } from './grpc/statuses.ts'
+import { errorFields, grpcStatuses } from './grpc-statuses.ts'
 
 export type ConditionFields = v.InferOutput<typeof condition>
 export type ConditionsFields = v.InferOutput<typeof conditions>

@@ -11,9 +11,9 @@ import { unescape as unescapeUrl } from 'node:querystring'
 import { connect as connectTls } from 'node:tls'
 import { unzipSync } from 'node:zlib'
 import { SurelyFailed } from '../../definitions/definition.ts'
+import { grpcStatuses } from '../grpc-statuses.ts'
 import { type HttpOptions, maxResponseSize } from '../http.ts'
 import { hostOf, tlsOptions } from '../tls.ts'
-import { grpcStatuses } from './statuses.ts'
 
 type Metadata = Readonly<Record<string, string>>
 
