@@ -267,7 +267,7 @@ const thirdParty = [
   ...twins(`${redis} ${powerCuts} --workload append`, 'appendfsync=no'),
   ...twins(`--system etcd ${paced} --faults partition:isolate-leader`, 'reads=serializable'),
   correct('--system etcd --time 20 --calm 1'),
-  correct('--system etcd --time 20 --faults restart,pause,power'),
+  correct('--system etcd --time 20 --faults restart,pause,power --audit'),
   correct('--system postgresql --time 15 --calm 3 --faults restart,power'),
   correct('--system etcd --time 20 --calm 1 --faults power,weather'),
   correct('--system etcd --time 20 --calm 1 --faults disk'),

@@ -11,7 +11,7 @@ export interface MessageFormats {
 }
 
 /**
- * Over TCP, `bytes` is the unread part of the stream. Return its first message, or `undefined` if that is incomplete.
+ * Over TCP and in `streams`, `bytes` is the unread part. Return its first message, or `undefined` if that is incomplete.
  * Over the other transports, `bytes` is one whole body, and `undefined` leaves it to the built-in decoders.
  * The function must be synchronous, and must not keep or change `bytes`.
  */
@@ -33,7 +33,7 @@ export interface DecodeContext {
 export interface Decoded {
   /** The content. Leave it out for bytes that are no message, such as a handshake. */
   readonly body?: unknown
-  /** Over TCP, the number of bytes that the message takes. */
+  /** Over TCP and in `streams`, the number of bytes that the message takes. */
   readonly length?: number
   /** The name of the message or its method, if `body` does not contain it. */
   readonly type?: string

@@ -28,6 +28,7 @@ test.each([
 test.each([
   [{ proto: 'none.proto' }, /messages.proto: there is no file .*none.proto/],
   [{ proto: ['types.proto'] }, /messages.proto declares no service/],
+  [{ streams: '/peer' }, /messages.streams needs messages.decode/],
   [{ decode: 'none.js' }, /messages.decode: there is no file .*none.js/],
   [{ decode: 'types.proto' }, /messages.decode names .*types.proto, which cannot be loaded/],
   [{ decode: 'store.json' }, /messages.decode: .*store.json exports no function/],

@@ -101,10 +101,17 @@ describe.concurrent('on real processes', { tags: ['slow'] }, () => {
     expect(outcome?.counts).toMatchObject({ fail: 0, info: 0 })
   })
 
-  test.skipIf(!isInstalled('etcd'))('the watches of etcd are valid without compactions (needs etcd)', async () => {
-    // A watch that gets no event waits for the whole timeout.
-    await validRun('--system etcd --workload watch --clients 3 --with keys=2 --op-timeout 3000', 'watch')
-  })
+  test.skipIf(!isInstalled('etcd'))(
+    'the watches of etcd are valid without compactions, and its messages are audited (needs etcd)',
+    async () => {
+      // A watch that gets no event waits for the whole timeout.
+      const { outcome } = await validRun(
+        '--system etcd --audit --workload watch --clients 3 --with keys=2 --op-timeout 3000',
+        'watch',
+      )
+      expect(outcome?.audited?.mapping).toMatchObject({ vote: {}, append: {}, 'append-reply': { match: 'index' } })
+    },
+  )
 
   test.skipIf(!hasPython)('check-system refuses a client that repeats a send (needs python3)', async () => {
     writeFileSync(join(cwd, 'retries.yaml'), yaml('client: env RETRIES=1 python3 client.py\noperations: [send, poll]'))

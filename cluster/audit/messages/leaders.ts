@@ -35,7 +35,11 @@ export function leaderSent(cluster: Cluster, message: RaftMessage, term: Term): 
   }
   if (kind === 'snapshot') return reveal(cluster, leader, fields.snapshotIndex, fields.snapshotTerm, message)
   revealAppend(cluster, leader, message)
-  if (fields.commit !== undefined) checkCommit(cluster, leader, message, fields.commit)
+  if (fields.commit === undefined) return
+  // hashicorp/raft retries an append after it was deposed, with a commit index that it may have from its successor.
+  const mayBeLearned =
+    wire.library === 'hashicorp' && node.highestTerm > leader.term && fields.commit <= node.knownCommit
+  if (!mayBeLearned) checkCommit(cluster, leader, message, fields.commit)
 }
 
 /** Whether the first entry of the leader's own term follows this position. */

@@ -33,7 +33,10 @@ export function judgeMessages(audit: MessageAudit, kind: Pick<SystemKind, 'proto
   const notes = auditNotes(result).map((text) => ({ works: false, text: visible(text) }))
   if (understood === 0 && kinds.every(({ example }) => example.body === undefined)) return notes
   const share = `${count(understood)} of ${plural(messages, 'message')} between the nodes were read as Raft`
-  const advice = 'If a kind or a field is wrong or missing, correct it with `audit` (docs/audit.md)'
+  const isKnown = kinds.some(({ example }) => example.library)
+  const advice = isKnown
+    ? 'faultline knows their library'
+    : 'If a kind or a field is wrong or missing, correct it with `audit` (docs/audit.md)'
   return [
     { works: understood > 0, text: [`${share}. ${advice}:`, ...kinds.map(rowOf)].join('\n') },
     ...notes,
