@@ -7,6 +7,7 @@ import { basename, dirname, join, relative } from 'node:path'
 import { findingTitle } from '../findings/advice.ts'
 import type { Finding } from '../findings/finding.ts'
 import { isOpen } from '../findings/rows.ts'
+import { type ReportLink, withLinks, withoutFileLinks } from '../report/links.ts'
 import { StoreError, wrapStoreError } from '../store/disk.ts'
 import { files } from '../store/run.ts'
 import { writeAtomically } from '../store/store.ts'
@@ -16,7 +17,6 @@ import { type CampaignState, campaignPage } from './campaign-page.ts'
 import { findingFile, reportFile, siteFiles } from './files.ts'
 import { findingPage } from './finding-page.ts'
 import { type Links, linked, standalone } from './frame.ts'
-import { type ReportLink, withLinks, withoutFileLinks } from './report-links.ts'
 import {
   type Excerpt,
   hasDirectory,
