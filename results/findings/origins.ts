@@ -4,7 +4,7 @@
  */
 
 import { isKind, type KnownKind } from '../store/anomaly-kinds.ts'
-import type { Origin, OriginKind } from '../store/origin.ts'
+import { isOnlyStale, type Origin, type OriginKind } from '../store/origin.ts'
 import { isMembershipRule, type Problem } from '../store/problems.ts'
 import type { Layer } from './relation.ts'
 import { anomalyWord, word } from './signatures.ts'
@@ -40,7 +40,8 @@ export function causeOfProblem(problem: Problem): Cause {
   // The anomalies of transactions stay apart, because isolation levels allow some and forbid others.
   const isOfKeys = origin !== undefined && !anomaly?.core.some(({ transaction }) => transaction)
   if (!isOfKeys) return { name: own, layer: 'anomaly' }
-  if (isKind(name, ...staleReads)) return causeOfStaleRead(problem, origin) ?? { name: own, layer: 'read' }
+  if (isKind(name, ...staleReads) || isOnlyStale(origin))
+    return causeOfStaleRead(problem, origin) ?? { name: own, layer: 'read' }
   const [first] = origin.facts
   const isOutdatedRead = first?.type === 'outdated' && first.response.isRead
   if (isKind(name, 'no order') && lossKinds.includes(origin.kind) && !isOutdatedRead) return missingWrite(origin)

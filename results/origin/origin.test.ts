@@ -2,6 +2,8 @@ import type { HistoryEvent, Json, Matched } from 'porcupine-ts/formats'
 import { expect, test } from 'vitest'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
+import { causeOfProblem } from '../findings/origins.ts'
+import { anomalyTitle } from '../report/headline.ts'
 import { explain } from '../report/why.ts'
 import { shownOperation } from '../store/operations.ts'
 import { lastReports } from './nodes.ts'
@@ -79,6 +81,29 @@ test.each([
   ]
   const { why } = explained(lost, register, [1, 5], { events })
   expect(why?.includes('a snapshot from n3 held back from 1.000 s to')).toBe(isNamed)
+})
+
+test.each([
+  ['n1', 'stale-read-from-deposed-leader', 'Stale read or lost write on key k'],
+  ['n2', 'missing-write', 'Lost write on key k'],
+])('if the old leader n1 and then %s lack a write of n2, the cause is %s', (last, name, title) => {
+  const at = (node: string, { invocation, completion }: Matched): Matched => ({
+    invocation: { ...invocation, node },
+    completion: { ...completion!, node },
+  })
+  const operations = [at('n2', op(2, 'write', 2)), read(3, null), at(last, read(4, null))]
+  const anomaly = {
+    class: lost,
+    key: 'k',
+    sentence: '',
+    confirmed: true,
+    core: operations.slice(0, 2).map(shownOperation),
+  }
+  const events = [...started, leader(0.1, 'n1', 1), leader(1, 'n2', 2)]
+  const symptom = { type: 'anomaly', timesUs: [], anomaly } as const
+  const origin = originOf(symptom, { operations, events, faults: [fault('partition', 0.5, 5)] })
+  const problem = { ...symptom, outcome: 'illegal', name: lost, cause: '', count: 1, origin } as const
+  expect([causeOfProblem(problem).name, anomalyTitle(anomaly, { problems: [problem] })]).toEqual([name, title])
 })
 
 test('a value that returns was not lost', () => {

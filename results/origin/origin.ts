@@ -118,7 +118,8 @@ function anomalyFacts(
 function clusterFacts(sample: Sample, observed: Observed): Facts {
   const { kind, all } = sample
   const { invariant } = observed
-  const { scene, loss, isLost, shown } = traceValue(sample, observed)
+  const { scene, loss, isLost, shown, staleRead } = traceValue(sample, observed)
+  if (staleRead !== undefined) return [staleRead, ...backgroundFacts(scene, invariant)]
   const leaders = twoLeaders(seenBy(all, scene))
   const responses = blamable(all, { kind, hasReturned: shown !== undefined })
   const isExplained = leaders !== undefined || hasBroken(invariant, scene)
@@ -138,6 +139,8 @@ interface Trace extends Pick<Clues, 'loss' | 'isLost'> {
   readonly scene: Scene
   /** The response in which the value returned. */
   readonly shown: Response | undefined
+  /** The read that only made a write seem lost. */
+  readonly staleRead?: Fact | undefined
 }
 
 /** Follows the value that an anomaly lacks through the history. The scene of a lost value ends when it is first missed. */
@@ -158,7 +161,15 @@ function traceValue({ kind, example, all }: Sample, observed: Observed): Trace {
     loss: { ...lossBetween({ had, lacked }, scene), ...(isUnconfirmed && { isUnconfirmed }) },
     isLost,
     shown,
+    staleRead: isKind(kind, 'lost acknowledged write') ? onlyStaleRead(had, lacking, scene) : undefined,
   }
+}
+
+/** A run that ends at its first anomaly has no final reads, so the last reads of a key may all be those of outdated nodes. */
+function onlyStaleRead(had: Response, lacking: readonly Response[], scene: Scene): Fact | undefined {
+  const isStale = (each: Response): boolean => each.isRead && each.node !== had.node && !!outdated(each, scene)
+  const first = lacking[0] && outdated(lacking[0], scene)
+  return first?.type === 'outdated' && lacking.every(isStale) ? { ...first, isOnlyWitness: true } : undefined
 }
 
 function recordsOf({ events: recorded, faults }: Observed): Records {

@@ -2,6 +2,7 @@
  * The top of every report, in one order: the title, the example, the cause. It is made from the stored outcome alone, so
  * the terminal, the pages and all summaries agree.
  */
+import { isOnlyStale } from '../store/origin.ts'
 import type { Anomaly, Outcome, OutcomeName, SetupError, Warning } from '../store/outcome.ts'
 import { isMembershipRule } from '../store/problems.ts'
 import { count, moment, plural, shortened } from './figures.ts'
@@ -19,7 +20,7 @@ export interface Headline {
 
 /** The fields of an outcome that a headline needs. */
 export type Judged = Pick<Outcome, 'outcome' | 'cause'> &
-  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'counts' | 'setupError' | 'warnings'>>
+  Partial<Pick<Outcome, 'title' | 'why' | 'anomaly' | 'invariant' | 'counts' | 'setupError' | 'warnings' | 'problems'>>
 
 export function headlineOf(judged: Judged | undefined): Headline {
   if (judged === undefined)
@@ -68,8 +69,10 @@ export function explanationOf(judged: Judged): string {
 }
 
 /** `Stale read on key k3`, `Lost writes: 12 of 210 acknowledged appends (5.71 %)`, `Write skew in at least 2 transactions`. */
-export function anomalyTitle(anomaly: Anomaly, { counts }: Partial<Judged> = {}): string {
+export function anomalyTitle(anomaly: Anomaly, { counts, problems }: Partial<Judged> = {}): string {
   const { class: kind = 'anomaly', core, damage, key } = anomaly
+  if (problems?.some(({ name, origin }) => name === kind && isOnlyStale(origin)))
+    return `Stale read or lost write on key ${shortened(key, 40)}`
   if (damage !== undefined) return `${plurals.get(kind) ?? nameOf(kind)}: ${damage}`
   const transactions = core.filter(({ transaction }) => transaction !== undefined).length
   // The key of a transaction is that of its whole store. The core is only one example, and others were not counted.

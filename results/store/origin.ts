@@ -128,6 +128,12 @@ export interface Outdated {
   readonly cutWithHolds?: Cut
   readonly isLeader: boolean
   readonly successor?: Election
+  /** The history suggests a lost write, but only reads at outdated nodes lacked its value. */
+  readonly isOnlyWitness?: true
+}
+
+export function isOnlyStale(origin: Origin | undefined): boolean {
+  return origin?.facts.some((fact) => fact.type === 'outdated' && fact.isOnlyWitness) ?? false
 }
 
 /** Cut links that left no majority on the side of a node. */
