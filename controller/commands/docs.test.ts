@@ -28,9 +28,8 @@ test.each([
   ['systems.md', { systems }],
   ['workloads.md', { workloads, models, objects }],
   ['faults.md', { faults }],
-  ['known-bugs.md', { bugs }],
-  ['results.md', { outcomes }],
-  ['files.md', { fileNames }],
+  ['../cluster/raft-kv/known-bugs.md', { bugs }],
+  ['results.md', { outcomes, fileNames }],
 ])('docs/%s has a row for each entry of its registries', (name, registries) => {
   const text = page(name)
   const missing = Object.values(registries)
@@ -62,7 +61,7 @@ test('docs/commands.md describes every command as its --help does (`npx vitest r
 })
 
 test.each([
-  ['../README.md', 'store.yaml'],
+  ['../README.md', 'raft.yaml'],
   ['your-system.md', 'store.yaml'],
   ['definitions.md', 'client.py'],
 ])('docs/%s shows example/%s as it is', (shownIn, name) => {

@@ -48,7 +48,7 @@ export function zooCommand(): Command {
       whole(1),
     )
     .option('--time <s>', 'duration of a real run, in seconds (default: 30, unless set by the bug)', above0())
-    .option('--write <file>', 'update the table of results in this file, such as docs/known-bugs.md (default: none)')
+    .option('--write <file>', 'update the table of results in this file, such as cluster/raft-kv/known-bugs.md (default: none)')
     .addOption(
       new Option(
         '--blind',
@@ -200,7 +200,7 @@ function requireRows(file: string, names: readonly string[]): void {
   throw new UsageError({
     given: `--write ${file}, which has no row for ${missing.join(', ')}`,
     expected: 'a file with a table of the known bugs',
-    type: '--write docs/known-bugs.md',
+    type: '--write cluster/raft-kv/known-bugs.md',
   })
 }
 

@@ -98,6 +98,6 @@ function gapNote({ from, to, why, detail }: Gap, others: readonly Gap[]): string
   const isOneLink = others.every((gap) => gap.from === from && gap.to === to)
   const which = isOneLink ? `some messages from ${from} to ${to}` : 'some messages between the nodes'
   const reason = detail === undefined ? '' : `, because ${detail}`
-  const advice = why === 'undecodable' ? ' (see docs/messages.md#formats)' : ''
+  const advice = why === 'undecodable' ? ' (see docs/audit.md#formats)' : ''
   return `${which} were not ${why === 'not-captured' ? 'recorded' : 'decoded'}${reason}${advice}`
 }

@@ -1,6 +1,7 @@
 /**
  * Assigns the failures of a campaign to findings. Failures with one cause are one finding. The evidence of a bug differs
- * from run to run, so a cause is joined to a finding that can explain it. docs/nightly.md states the rules and their limits.
+ * from run to run, so a cause is joined to a finding that can explain it. `explains` has the rules, and docs/findings.md
+ * their limits.
  */
 
 import { causeOf, findingNamed } from './causes.ts'

@@ -53,7 +53,7 @@ export function blindness(rules: readonly MessageRule[], reader: RaftReader, gap
   if (gap !== undefined) {
     const advice = gap.includes('messages.proto')
       ? 'Add `messages: { proto: FILE.proto }`'
-      : 'See docs/messages.md#formats'
+      : 'See docs/audit.md#formats'
     return { ...off, why: `it understood none of the messages between the nodes, as ${gap}`, advice }
   }
   if (other === undefined) return { ...off, why: 'no message between the nodes was recorded' }
@@ -65,7 +65,7 @@ export function blindness(rules: readonly MessageRule[], reader: RaftReader, gap
 }
 
 function adviceFor(fix: Fix, reader: RaftReader): string {
-  if ('decodes' in fix) return 'Unpack them with `messages: { decode: FILE }` (docs/messages.md#other-formats)'
+  if ('decodes' in fix) return 'Unpack them with `messages: { decode: FILE }` (docs/audit.md#other-formats)'
   if ('hasOneGroup' in fix) return 'If there is only one group, add `audit: { fields: { group: false } }`'
   if ('roles' in fix) return adviceOnFields(fix.roles, reader)
   if (fix.label === undefined) return 'Name the field that tells their kind with `audit: { fields: { type: FIELD } }`'
