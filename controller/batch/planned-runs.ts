@@ -216,7 +216,7 @@ export function simulatedSeedOfNow(): string {
   return seedText({ number: Date.now(), isVaried: true })
 }
 
-const definitionFile = 'campaign.json'
+export const definitionFile = 'campaign.json'
 
 export function writeDefinition(dir: string, definition: CampaignDefinition): void {
   const file = join(dir, definitionFile)

@@ -32,7 +32,7 @@ import { DiskLimit } from './disk-limit.ts'
 import { endingText } from './ending.ts'
 import { ResponseTests } from './first-anomaly.ts'
 import { HintExamples } from './hint-examples.ts'
-import { CampaignResults, type ResultsOptions } from './results.ts'
+import { CampaignResults, finishedFile, type ResultsOptions } from './results.ts'
 import { Budget } from './work/budget.ts'
 import { CampaignFindings } from './work/campaign-findings.ts'
 import { type QueueOptions, WorkQueue } from './work/queue.ts'
@@ -42,7 +42,7 @@ export interface CampaignOptions extends Omit<ResultsOptions, 'known'>, QueueOpt
   readonly doRuns?: DoRuns
   /** Otherwise valid runs only leave their line in the list of runs, except one for each hint. */
   readonly keepsValid?: boolean
-  /** Limits the size of all runs and campaigns. Default: no limit. */
+  /** Limits the size of all runs and nightly campaigns. Default: no limit. */
   readonly maxBytes?: number
   readonly canary?: Canary
 }
@@ -293,7 +293,7 @@ export class Campaign {
         JSON.stringify({ id, outcome, cause, signature, dir, seconds }),
       )
     try {
-      write(join(this.#options.dir, 'finished.jsonl'), lines.map((line) => `${line}\n`).join(''))
+      write(join(this.#options.dir, finishedFile), lines.map((line) => `${line}\n`).join(''))
     } catch (error) {
       this.#report(error)
     }

@@ -3,7 +3,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
-  rmSync,
+  renameSync, rmSync,
   truncateSync,
   utimesSync,
   writeFileSync,
@@ -21,6 +21,7 @@ import { type FinishedRun, finishedRun } from '../batch/finished-run.ts'
 import { planCampaign, realRuns } from '../batch/planned-runs.ts'
 import { Campaign } from './campaign.ts'
 import { DiskLimit } from './disk-limit.ts'
+import { limitedBytes, markAsLimited } from './limited-campaigns.ts'
 
 let [top, root, dir] = ['', '', '']
 beforeEach(() => {
@@ -85,18 +86,38 @@ test('a sparse file counts with its length, and a reproducer keeps it compressed
   expect(gunzipSync(readFileSync(`${needed}.gz`)).equals(content)).toBe(true)
 })
 
-test('earlier campaigns lose their reports first, and only nightly ones are removed', async () => {
-  for (const [at, name] of ['by-hand', 'sunday', 'monday'].entries()) {
-    const campaign = makeDirectory(top, `campaigns/${name}`, { 'finished.jsonl': 'x'.repeat(200_000) })
-    mkdirSync(join(campaign, 'site'))
-    writeFileSync(join(campaign, 'site', 'run-1.html'), 'x'.repeat(500_000))
-    const canary = at > 0 && { canary: { isCaught: true, text: '' } }
-    writeCampaignSummaries(campaign, { name, exitCode: 0, planned: 0, runs: [], ...canary })
-    utimesSync(join(campaign, 'summary.json'), at, at)
+/** Takes 700 kB, of which 500 kB are a report. */
+function earlierCampaign(name: string): string {
+  const campaign = makeDirectory(top, `campaigns/${name}`, { 'finished.jsonl': 'x'.repeat(200_000) })
+  mkdirSync(join(campaign, 'site'))
+  writeFileSync(join(campaign, 'site', 'run-1.html'), 'x'.repeat(500_000))
+  writeCampaignSummaries(campaign, { name, exitCode: 0, planned: 0, runs: [], canary: { isCaught: true, text: '' } })
+  return campaign
+}
+
+test("earlier campaigns lose their reports first, and then the oldest lose all but the user's files", async () => {
+  for (const [at, name] of ['saturday', 'sunday', 'monday', 'tuesday'].entries()) {
+    markAsLimited({ root, dir: earlierCampaign(name) })
+    utimesSync(join(top, 'campaigns', name, 'limit.json'), at, at)
   }
+  writeFileSync(join(top, 'campaigns/sunday/notes.txt'), 'mine')
   await limit().whileIdle()
-  expect(readdirSync(join(top, 'campaigns'))).toEqual(['by-hand', 'monday', 'tonight'])
-  expect(bytesOf(top)).toBeLessThan(maxBytes / 4)
+  expect(readdirSync(join(top, 'campaigns'))).toEqual(['monday', 'sunday', 'tonight', 'tuesday'])
+  expect(readdirSync(join(top, 'campaigns/sunday'))).toEqual(['notes.txt'])
+  expect(limitedBytes({ root, dir })).toBeLessThan(maxBytes / 4)
+})
+
+test('the campaigns of other roots and releases, and renamed ones, are neither counted nor touched', async () => {
+  earlierCampaign('older-release')
+  markAsLimited({ root: join(top, 'other-runs'), dir: earlierCampaign('other-root') })
+  markAsLimited({ root, dir: earlierCampaign('monday') })
+  renameSync(join(top, 'campaigns/monday'), join(top, 'campaigns/kept'))
+  const disk = limit()
+  const before = bytesOf(join(top, 'campaigns'))
+  for (let number = 1; number <= 9; number++) failedRun(number)
+  await disk.whileIdle()
+  expect(bytesOf(join(top, 'campaigns'))).toBe(before)
+  expect(['run-1', 'run-5'].map((name) => existsSync(join(root, name)))).toEqual([false, true])
 })
 
 test('a summary counts the simulated runs that it has no room to list', () => {

@@ -1,24 +1,19 @@
 /**
- * Keeps the runs and the campaigns within `--limit` while a campaign goes on. Nodes write as much as they like, so room is
- * made before they start, for runs as large as the largest so far.
+ * Keeps the runs and the nightly campaigns within `--limit` while a campaign goes on. Nodes write as much as they like, so
+ * room is made before they start, for runs as large as the largest so far.
  */
-import { readdirSync, rmSync, statSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { readdirSync, statSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { runsOf } from '../../results/findings/reproducers.ts'
 import { readFindings } from '../../results/findings/store.ts'
-import { removeReports } from '../../results/site/files.ts'
-import { defaultReportBytes, SiteWriter } from '../../results/site/write.ts'
-import { isLocked, wrapStoreError } from '../../results/store/disk.ts'
+import { hasDirectory } from '../../results/site/shown.ts'
+import { defaultReportBytes } from '../../results/site/write.ts'
 import { prune, type SizedRun, sizedRuns } from '../../results/store/list/prune.ts'
 import { bytesOf, compressSparseFiles, sizeText } from '../../results/store/list/space.ts'
-import { readCampaign } from '../../results/summaries/of-campaign.ts'
-import { summaryFiles } from '../../results/summaries/of-run.ts'
 import type { DoRuns } from '../batch/do-runs.ts'
+import { type CampaignPlace, limitedBytes, markAsLimited, removeEarlierReports, shrinkEarlier } from './limited-campaigns.ts'
 
-export interface DiskOptions {
-  readonly root: string
-  /** The directory of the campaign. */
-  readonly dir: string
+export interface DiskOptions extends CampaignPlace {
   readonly maxBytes: number
   /** The names of the runs that this campaign still needs. The reproducers of stored findings always stay. */
   readonly needed: () => readonly string[]
@@ -48,6 +43,7 @@ export class DiskLimit {
 
   constructor(options: DiskOptions) {
     this.#options = options
+    markAsLimited(options)
     this.siteBytes = Math.min(defaultReportBytes, options.maxBytes * shares.site)
     this.maxListed = Math.ceil((options.maxBytes * shares.summary) / listedBytes)
   }
@@ -94,7 +90,7 @@ export class DiskLimit {
   #inTurn(ended: readonly string[]): Promise<void> {
     const work = async (): Promise<void> => {
       for (const name of [...ended, ...this.#needed()]) {
-        if (this.#compressed.has(name)) continue
+        if (this.#compressed.has(name) || !hasDirectory(this.#options.root, name)) continue
         await compressSparseFiles(join(this.#options.root, name))
         this.#compressed.add(name)
         this.#runs = this.#runs.filter(({ row }) => row.name !== name)
@@ -111,18 +107,18 @@ export class DiskLimit {
   }
 
   #makeRoom(): void {
-    const { root, dir, maxBytes } = this.#options
+    const { root, maxBytes } = this.#options
     const usedBytes = this.#usedBytes()
     const targetBytes = maxBytes - this.#reservedBytes()
     if (usedBytes <= targetBytes) return
-    shrinkCampaigns(this.#options, maxBytes * shares.campaigns)
+    shrinkEarlier(this.#options, maxBytes * shares.campaigns)
     const needed = this.#needed()
     const keep = new Set(
       this.#runs.map(({ row }) => row.name).filter((name) => needed.has(name) || !this.#released.has(name)),
     )
     const runBytes = targetBytes - this.#otherBytes()
     const { afterBytes } = prune(root, { maxBytes: runBytes, keep, isDryRun: false }, this.#runs)
-    if (afterBytes > runBytes) for (const campaign of endedBeside(dir)) removeReports(campaign)
+    if (afterBytes > runBytes) removeEarlierReports(this.#options)
     this.#peakBytes = Math.max(this.#peakBytes, this.#usedBytes())
   }
 
@@ -142,40 +138,10 @@ export class DiskLimit {
 
   /** The campaigns, and the files that all runs share. */
   #otherBytes(): number {
-    const { root, dir } = this.#options
+    const { root } = this.#options
     const shared = readdirSync(root).flatMap((name) => (/\.jsonl?$/.test(name) ? join(root, name) : []))
-    return sum([dirname(dir), ...shared].map(bytesOf))
+    return limitedBytes(this.#options) + sum(shared.map(bytesOf))
   }
-}
-
-/** Earlier campaigns lose the reports of their sites. If that is not enough, the oldest nightly ones are removed. */
-function shrinkCampaigns({ dir: current, root }: DiskOptions, maxBytes: number): void {
-  let bytes = bytesOf(dirname(current)) - bytesOf(current)
-  for (const shrink of [removeReports, (dir: string) => removeIfNightly({ dir, root })])
-    for (const campaign of bytes > maxBytes ? endedBeside(current) : []) {
-      if (bytes <= maxBytes) return
-      bytes -= bytesOf(campaign)
-      shrink(campaign)
-      bytes += bytesOf(campaign)
-    }
-}
-
-/** Other campaigns may still be resumed. */
-function removeIfNightly({ dir, root }: Pick<DiskOptions, 'dir' | 'root'>): void {
-  const summary = readCampaign(dir)
-  if (!summary?.canary) return
-  new SiteWriter({ dir, root }).unlink(summary)
-  wrapStoreError(dir, () => rmSync(dir, { recursive: true }))
-}
-
-/** The directories of the other campaigns that are not running, the oldest first. */
-function endedBeside(current: string): string[] {
-  const campaigns = readdirSync(dirname(current), { withFileTypes: true }).flatMap((entry) => {
-    const dir = join(dirname(current), entry.name)
-    const summary = entry.isDirectory() && statSync(join(dir, summaryFiles.json), { throwIfNoEntry: false })
-    return summary && entry.name !== basename(current) && !isLocked(dir) ? { dir, endedMs: summary.mtimeMs } : []
-  })
-  return campaigns.sort((a, b) => a.endedMs - b.endedMs).map(({ dir }) => dir)
 }
 
 function sum(numbers: readonly number[]): number {

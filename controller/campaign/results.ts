@@ -60,6 +60,9 @@ export interface SummaryOptions {
   readonly codes?: readonly number[]
 }
 
+/** Has a line for each finished real run. */
+export const finishedFile = 'finished.jsonl'
+
 export class CampaignResults implements Results {
   readonly #origin: CampaignOrigin & { readonly startedAt: string }
   /** What an earlier process has done of this campaign. */

@@ -58,7 +58,7 @@ export function nightlyCommand(): Command {
     .option('--name <name>', 'name of the campaign directory, in campaigns/ next to --root (default: the current time)')
     .option('--bug <name>', 'enable a known bug (default: none)')
     .addOption(workloadsOption())
-    .addOption(limitOption('stored runs and campaigns'))
+    .addOption(limitOption('stored runs and nightly campaigns'))
     .addOption(jobsOption(', and of threads that simulate'))
   return addSetup(addDatabase(addChanges(command, 'in some of the runs'))).action(async (options: NightlyOptions) => {
     process.exitCode = await nightly(options)
