@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { prune } from './prune.ts'
+import { prune, sizedRuns } from './prune.ts'
 import { listed, readRows } from './run-list.ts'
 import { freshRoot, makeRun } from './runs.fixture.ts'
 
@@ -28,6 +28,13 @@ test('passing runs go first, and the newest and the best example of each failure
   const small = prune(root, { ...options, maxBytes: wanted.beforeBytes - 1 })
   expect(small.removed.map(({ row }) => row.name)).toEqual(['old'])
   expect(prune(root, options).afterBytes).toBe(wanted.afterBytes)
+})
+
+test('two findings with the same anomaly each keep their newest run', () => {
+  for (const [at, name] of ['a1', 'a2', 'b1', 'b2'].entries())
+    makeRun(root, { name, outcome: 'illegal', startedAt: day(at + 1) })
+  const runs = sizedRuns(root).map(({ row, bytes }) => ({ row: { ...row, findings: [row.name.charAt(0)] }, bytes }))
+  expect(prune(root, options, runs).removed.map(({ row }) => row.name)).toEqual(['a1', 'b1'])
 })
 
 test('removed runs stay in the list', () => {

@@ -33,7 +33,7 @@ const halfRemoved = '.removed-'
 
 /**
  * Removes runs until the others fit: those that passed first, then those that prove little, then failures; the oldest
- * first. The newest failure of each kind stays, as do all runs without an outcome, which may still be running.
+ * first. The newest failure of each kind and each finding stays, as do all runs without an outcome, which may be running.
  */
 export function prune(
   root: string,
@@ -71,18 +71,18 @@ export function sizedRuns(root: string, unchanged: readonly SizedRun[] = []): Si
 
 /** `rows` begins with the newest run. */
 function removable(rows: readonly RunRow[], keep: ReadonlySet<string>): RunRow[] {
-  const newest = new Map(rows.toReversed().map((row) => [kindOf(row), row.name]))
+  const newest = new Map(rows.toReversed().flatMap((row) => kindsOf(row).map((kind) => [kind, row.name] as const)))
   const exitCode = ({ outcome }: RunRow): number => (outcome === undefined ? 0 : outcomes[outcome].exitCode)
   const order = [0, 2, 3, 1]
   return rows
     .filter((row) => row.state === 'judged' && !keep.has(row.name))
-    .filter((row) => exitCode(row) === 0 || newest.get(kindOf(row)) !== row.name)
+    .filter((row) => exitCode(row) === 0 || kindsOf(row).every((kind) => newest.get(kind) !== row.name))
     .reverse()
     .sort((a, b) => order.indexOf(exitCode(a)) - order.indexOf(exitCode(b)))
 }
 
-function kindOf({ system, outcome, class: kind }: RunRow): string {
-  return [system, outcome, kind].join('/')
+function kindsOf({ system, outcome, class: kind, findings = [] }: RunRow): string[] {
+  return [[system, outcome, kind].join(' '), ...findings]
 }
 
 /** Leaves only the line in the list of runs. The files go first, as a full disk has no room for the line before. */
