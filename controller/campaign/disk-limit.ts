@@ -11,7 +11,13 @@ import { defaultReportBytes } from '../../results/site/write.ts'
 import { prune, type SizedRun, sizedRuns } from '../../results/store/list/prune.ts'
 import { bytesOf, compressSparseFiles, sizeText } from '../../results/store/list/space.ts'
 import type { DoRuns } from '../batch/do-runs.ts'
-import { type CampaignPlace, limitedBytes, markAsLimited, removeEarlierReports, shrinkEarlier } from './limited-campaigns.ts'
+import {
+  type CampaignPlace,
+  limitedBytes,
+  markAsLimited,
+  removeEarlierReports,
+  shrinkEarlier,
+} from './limited-campaigns.ts'
 
 export interface DiskOptions extends CampaignPlace {
   readonly maxBytes: number

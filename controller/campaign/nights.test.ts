@@ -55,6 +55,12 @@ test('a finding keeps the last revision that passed with its system and workload
   }
 })
 
+test('a campaign that does not see a finding adds its time and revision to the history', () => {
+  night({ commits: ['aa'], fails: stale })
+  const { row } = night({ commits: ['bb'] })
+  expect(row).toMatchObject({ status: 'not seen', startedAt: expect.any(String), revision: { commit: 'bb' } })
+})
+
 test.each([
   [['aa'], 'first failed at aa, which had passed before (night-1, 1 run)'],
   [['aa', 'bb'], 'first failed at aa with changes; last passed at aa (night-1, 1 run)'],
@@ -73,12 +79,13 @@ test('a line excuses only its finding, without any earlier campaign, and until i
   expect(night({ fails: stale }).exitCode).toBe(1)
 })
 
-test('a line that was forgotten after the fix hides no regression', () => {
+test.each(['before', 'after'])('a line that was added %s the last failure hides no regression', (when) => {
   const issues = `${stale}: 12`
-  night({ fails: stale, issues })
+  night({ fails: stale, issues: when === 'before' ? issues : '' })
   record(root, { type: 'fixed', signature: stale, by: { campaign: 'verify', runs: 0 } })
   const { exitCode, row } = night({ fails: stale, issues })
   expect([exitCode, row.status, row.lastPassed]).toEqual([1, 'back', undefined])
+  expect(statusText(row)).toContain('back, issue 12 predates the fix')
   expect(night({ fails: stale, issues }).exitCode).toBe(1)
   expect(night({ fails: stale, issues: `${stale}: 13` }).exitCode).toBe(0)
 })

@@ -101,6 +101,8 @@ export interface Sighting {
   readonly lastPassed?: Pass
   /** The issue that the user's file listed for the finding during this campaign. Read it with `issueOf`. */
   readonly listedIssue?: KnownIssue
+  /** The issue in that file, if it is from before the finding was gone. It excuses nothing. */
+  readonly outdatedIssue?: string
 }
 
 /** A campaign that passed. */

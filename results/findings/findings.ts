@@ -5,7 +5,7 @@ import type { RunFailure } from './failures.ts'
 import { figuresOf } from './figures.ts'
 import type { CampaignRun, Example, Finding, FindingStatus, Rate, Sighting } from './finding.ts'
 import { type Group, groupsOf, isOwn, joinedCauses } from './grouping.ts'
-import { type ListedIssues, listedIssueOf } from './known-issues.ts'
+import { type ListedIssues, listingOf } from './known-issues.ts'
 import { lastPassOf, type PassedCampaign } from './revisions.ts'
 import { anomalyWord, failureNamed, signatureOf, systemWord } from './signatures.ts'
 
@@ -31,7 +31,8 @@ export interface EndedCampaign extends CampaignRuns {
  * unless they were gone already. The last sighting of each is that of this campaign.
  */
 export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): Finding[] {
-  const { name, modes, system, finished } = campaign
+  const { name, modes, system, finished, startedAt, revision } = campaign
+  const by = { campaign: name, runs: finished, ...(startedAt && { startedAt }), ...(revision && { revision }) }
   const seen = seenFindings(campaign, known)
   const isExpected = (finding: Finding): boolean =>
     failureNamed(finding).system === systemWord(system) &&
@@ -42,10 +43,7 @@ export function findingsOf(campaign: EndedCampaign, known: readonly Finding[]): 
     .filter((finding) => isExpected(finding) && !findingNamed(seen, finding.signature))
     .map((finding) => {
       const retested = finding.sightings.find(({ campaign, hits }) => campaign === name && hits === 0)
-      return withSighting(
-        finding,
-        withoutHits({ ...retested, campaign: name, runs: finished }, retested?.status ?? 'not seen'),
-      )
+      return withSighting(finding, withoutHits({ ...retested, ...by }, retested?.status ?? 'not seen'))
     })
   return [...missed, ...seen].map((finding) => upToCampaign(finding, name)).sort(byImportance)
 }
@@ -90,8 +88,9 @@ function seenFinding(group: Group, stored: Finding | undefined, campaign: Campai
     ...(revision && { revision }),
   }
   const lastPassed = seen.status === 'known' ? undefined : lastPassOf(found, seen, passes)
-  const listedIssue = issues && listedIssueOf(found, seen, issues)
-  return withSighting(found, { ...seen, ...(lastPassed && { lastPassed }), ...(listedIssue && { listedIssue }) })
+  // A fix during this campaign does not outdate the line for its earlier failures.
+  const listing = issues && listingOf(upToCampaign(found, name), seen, issues)
+  return withSighting(found, { ...seen, ...(lastPassed && { lastPassed }), ...listing })
 }
 
 type Named = Pick<Finding, 'signature' | 'outcome' | 'example'>

@@ -9,17 +9,30 @@ import { workloadInGroup } from './older-releases.ts'
 /** The issues in the user's file, by the `causeOf` their findings. */
 export type ListedIssues = ReadonlyMap<string, string>
 
-/**
- * A line of the file excuses its cause with all workloads and traits. Each joined cause needs its own line. A line that
- * was forgotten after the fix must not hide a regression, so an issue from before the finding was gone does not count.
- */
-export function listedIssueOf(finding: Finding, seen: Sighting, issues: ListedIssues): KnownIssue | undefined {
-  const { signature, sightings } = finding
-  const name = issues.get(causeOf(signature))
-  const untilFix = sightings.slice(0, sightings.findLastIndex(({ status }) => status === 'gone') + 1)
-  if (name === undefined || untilFix.some(({ listedIssue }) => listedIssue?.name === name)) return undefined
+/** A line of the file excuses its cause with all workloads and traits. Each joined cause needs its own line. */
+export function listingOf(
+  finding: Finding,
+  seen: Sighting,
+  issues: ListedIssues,
+): Pick<Sighting, 'listedIssue' | 'outdatedIssue'> {
+  const name = issues.get(causeOf(finding.signature))
+  if (name === undefined) return {}
+  if (isOutdated(name, finding, seen)) return { outdatedIssue: name }
   const joined = Object.keys(seen.joined ?? {}).filter((cause) => issues.has(cause))
-  return { name, workloads: workloadsOf([seen]), joined }
+  return { listedIssue: { name, workloads: workloadsOf([seen]), joined } }
+}
+
+/**
+ * A line that was forgotten after the fix must not hide a regression. No campaign may have read it before the fix, so the
+ * first one that sees the finding again accepts no line.
+ */
+function isOutdated(name: string, { sightings }: Finding, seen: Sighting): boolean {
+  if (sightings.some(({ outdatedIssue }) => outdatedIssue === name)) return true
+  const goneAt = sightings.findLastIndex(({ status }) => status === 'gone')
+  if (goneAt === -1) return false
+  const first = sightings.slice(goneAt).find(({ hits, isFromCommand }) => hits > 0 && !isFromCommand) ?? seen
+  const wasListed = sightings.slice(0, goneAt).some(({ listedIssue }) => listedIssue?.name === name)
+  return wasListed || first.campaign === seen.campaign
 }
 
 /** The issue of a finding in its last campaign. */

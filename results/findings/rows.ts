@@ -108,8 +108,8 @@ export function statusText(row: FindingRow): string {
   return `${statusWord(status)}${issueText(row)}${since === campaign ? '' : `, first seen in ${since}`}`
 }
 
-export function issueText({ issue, unexplained = [] }: FindingRow): string {
-  if (issue === undefined) return ''
+export function issueText({ issue, outdatedIssue, unexplained = [] }: FindingRow): string {
+  if (issue === undefined) return outdatedIssue === undefined ? '' : `, issue ${outdatedIssue} predates the fix`
   return `, known issue ${issue}${unexplained.length === 0 ? '' : `, which does not explain it in ${unexplained.map(shownTrait).join(', ')}`}`
 }
 

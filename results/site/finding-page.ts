@@ -77,13 +77,14 @@ function step({ command, purpose }: NextStep): Html {
 
 function otherSteps(row: FindingRow, root: string): NextStep[] {
   const next = nextSteps(row, root).map(({ command }) => command)
+  const issue = row.outdatedIssue ?? '123'
   return [
     { command: changesCommand(row), purpose: 'List the commits since it last passed' },
     { command: row.dir && commandOn('replay', row.signature, root), purpose: 'See it fail again' },
     { command: commandOn('issue', row.signature, root), purpose: 'Print a bug report' },
     {
-      command: isOpen(row) && `${row.signature}: 123`,
-      purpose: `If issue 123 tracks it, let campaigns pass with this line in ${issuesFile}`,
+      command: isOpen(row) && `${row.signature}: ${row.outdatedIssue ? JSON.stringify(`${issue} reopened`) : issue}`,
+      purpose: `If issue ${issue} tracks it, let campaigns pass with this line in ${issuesFile}`,
     },
   ].flatMap(({ command, purpose }) => (command && !next.includes(command) ? { command, purpose } : []))
 }
