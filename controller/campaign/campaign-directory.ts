@@ -25,7 +25,7 @@ interface PlaceOptions {
   readonly jobs?: number
 }
 
-type Place = Pick<CampaignOptions, 'dir' | 'root' | 'signal' | 'doRuns' | 'jobs' | 'issues' | 'revision'>
+export type Place = Pick<CampaignOptions, 'dir' | 'root' | 'signal' | 'doRuns' | 'jobs' | 'issues' | 'revision'>
 
 /** Calls `run` with the locked directory of a campaign, and with the workers of its database if there is one. */
 export async function inCampaign(

@@ -116,7 +116,7 @@ class Layout {
 
 /** The counts of the outcomes, and each reason for the exit code that is no finding. */
 function resultLines({ summary, dir, continuation, problems, diskWarning }: Ending, layout: Layout): Line[] {
-  const { finished, outcomes, canary, notSimulated, mistake } = summary
+  const { finished, outcomes, canary, notSimulated, onlySimulated, mistake } = summary
   const counts = Object.entries(outcomes).map(([outcome, times]) => `${times} ${outcome}`)
   const missing = missingText(summary)
   const warnings = [
@@ -124,6 +124,7 @@ function resultLines({ summary, dir, continuation, problems, diskWarning }: Endi
     missing && `The campaign has not passed: ${missing}`,
     canary?.isCaught === false && `canary: ${canary.text}`,
     notSimulated && `The system cannot be simulated: ${notSimulated}`,
+    onlySimulated && `No real runs: ${onlySimulated}`,
     diskWarning,
     problems > 0 && `${plural(problems, 'problem')} of the tester, as listed above`,
   ]

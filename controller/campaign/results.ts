@@ -75,6 +75,7 @@ export class CampaignResults implements Results {
   canary: Canary | undefined
   /** Why the simulation was given up. Its failures until then still count. */
   notSimulated: string | undefined
+  onlySimulated: string | undefined
   /** The mistake in the definition that has ended the campaign. */
   mistake: string | undefined
   readonly #options: ResultsOptions
@@ -241,7 +242,7 @@ export class CampaignResults implements Results {
 
   #facts({ isCutShort, codes = [] }: SummaryOptions): CampaignFacts {
     const { root } = this.#options
-    const { notSimulated } = this
+    const { notSimulated, onlySimulated } = this
     const runs = this.runs()
     const modes = this.#options.modes.filter(
       (each) => each === 'real' || notSimulated === undefined || runs.some(({ mode }) => mode === 'sim'),
@@ -276,6 +277,7 @@ export class CampaignResults implements Results {
       ]),
       ...(this.canary === undefined ? {} : { canary: this.canary }),
       ...(notSimulated === undefined ? {} : { notSimulated }),
+      ...(onlySimulated === undefined ? {} : { onlySimulated }),
       ...(this.mistake === undefined ? {} : { mistake: this.mistake }),
       findings: findings.map((finding) => rowOf(finding, root)),
       ...tested,

@@ -1,11 +1,12 @@
 /** `faultline nightly`: the one command of a night: known findings, simulation, real runs, canaries and retention. */
 
 import { Command, Option } from 'commander'
+import { type Obstacle, obstacleToProcesses } from '../../cluster/base/platform.ts'
 import { UsageError } from '../../cluster/base/usage.ts'
 import type { Mode } from '../../cluster/system/runtime.ts'
 import { canaryFor } from '../../cluster/systems/index.ts'
 import type { Plan } from '../../nemesis/plan.ts'
-import type { Canary } from '../../results/summaries/of-campaign.ts'
+import { type Canary, onlySimulatedText } from '../../results/summaries/of-campaign.ts'
 import {
   type PlannedRuns,
   realRuns,
@@ -16,12 +17,13 @@ import {
 } from '../batch/planned-runs.ts'
 import { endingAtViolation, type Trials, tryPlans } from '../batch/try-plans.ts'
 import { Campaign } from '../campaign/campaign.ts'
-import { inCampaign } from '../campaign/campaign-directory.ts'
+import { inCampaign, type Place } from '../campaign/campaign-directory.ts'
 import { defaults } from '../plan/options.ts'
 import { NotSimulated, systemNamed } from '../plan/parts.ts'
 import { seedText } from '../plan/seed.ts'
 import { planOf } from '../planner/planner.ts'
-import { whyNotSimulated } from '../simulate/trial.ts'
+import { isIsolated } from '../simulate/simulate.ts'
+import { whyNotSimulated, withRemedy } from '../simulate/trial.ts'
 import { campaignFrom } from './campaign.ts'
 import {
   addChanges,
@@ -48,7 +50,7 @@ const realOverheadMs = 15_000
 export function nightlyCommand(): Command {
   const command = new Command('nightly')
     .description(
-      'Run a nightly campaign from cron or CI. It runs new seeds in simulation and on real processes, shrinks new findings, tries simulated ones on real processes, and retests known ones with its own options. The exit code is that of the worst outcome.',
+      'Run a nightly campaign from cron or CI. It runs new seeds in simulation and on real processes, shrinks new findings, tries simulated ones on real processes, and retests known ones with its own options. Outside Linux, it only simulates. The exit code is that of the worst outcome.',
     )
     .addOption(
       new Option('--for <duration>', 'time limit, such as 10m or 8h; the canaries and the first run always finish')
@@ -61,43 +63,25 @@ export function nightlyCommand(): Command {
     .addOption(limitOption('stored runs and nightly campaigns'))
     .addOption(jobsOption(', and of threads that simulate'))
   return addSetup(addDatabase(addChanges(command, 'in some of the runs'))).action(async (options: NightlyOptions) => {
-    process.exitCode = await nightly(options)
+    const obstacle = obstacleToProcesses()
+    process.exitCode = await (obstacle ? simulatedNightly(options, obstacle) : nightly(options))
   })
 }
 
 async function nightly(options: NightlyOptions): Promise<number> {
-  const { root, limit, system = defaults.system, bug } = options
-  const { sim } = systemNamed(system).runtimes
+  const { sim } = systemNamed(options.system ?? defaults.system).runtimes
   // Reports invalid options now, and not after the simulation.
   const definition = campaignFrom({ ...options, firstSeed: seedOfNow() })
   return inCampaign(options, async (place) => {
     const { dir, signal } = place
-    console.log(`the nightly campaign is in ${dir}; watch it with npx faultline serve`)
     const leftMs = (): number => timeLeft(options.for)
     const real = realRuns(definition)
-    const { systemOptions } = real
     const seeds = sim === undefined || sim.isImitation ? undefined : seedsOf(options)
     const obstacle = seeds && sim?.isolation && (await obstacleTo(seeds))
     const isSimulated = seeds !== undefined && obstacle === undefined
     const modes: Mode[] = isSimulated ? ['sim', 'real'] : ['real']
-    const night = new Campaign({
-      ...place,
-      system,
-      bug,
-      systemOptions,
-      modes,
-      keepsValid: false,
-      maxBytes: limit,
-      canary: untried,
-    })
-    if (obstacle !== undefined) night.giveUpSimulation(obstacle)
-    await night.makeRoom()
-    const tried: Canary[] = []
-    for (const mode of modes) tried.push(await tryCanaries(system, { mode, root, signal }))
-    night.results.canary = {
-      isCaught: tried.every(({ isCaught }) => isCaught),
-      text: tried.map(({ text }) => text).join('; '),
-    }
+    const night = await beginNight(real, { ...place, modes, maxBytes: options.limit })
+    if (obstacle !== undefined) night.giveUpSimulation(withRemedy(obstacle))
     if (isSimulated && !signal.aborted) {
       const firstRealMs = real.at(0).plan.durationMs + realOverheadMs
       await night.run(seeds, { forMs: Math.max(leftMs() / 10, Math.min(leftMs() / 2, leftMs() - firstRealMs)) })
@@ -114,10 +98,49 @@ async function nightly(options: NightlyOptions): Promise<number> {
   })
 }
 
+/** The campaign of a machine that cannot test real processes. The simulation gets the whole time. */
+async function simulatedNightly(options: NightlyOptions, { why, remedy }: Obstacle): Promise<number> {
+  const seeds = newSeeds(options)
+  // Reports invalid options for each workload now, and not during the campaign.
+  for (const index of options.workloads?.keys() ?? []) seeds.at(index)
+  const { plan } = seeds.at(0)
+  const refusal = isIsolated(seeds.system) ? await whyNotSimulated(plan) : undefined
+  if (refusal !== undefined) throw new NotSimulated(seeds.system, refusal)
+  return inCampaign(options, async (place) => {
+    const night = await beginNight(seeds, { ...place, modes: ['sim'], maxBytes: options.limit })
+    night.results.onlySimulated = why
+    console.log(`${onlySimulatedText(why)}. For those, ${remedy}`)
+    if (!place.signal.aborted) await night.run(seeds, { forMs: timeLeft(options.for) })
+    return night.end()
+  })
+}
+
+/** Creates the campaign, makes room for it, and tries the canaries of each mode. */
+async function beginNight(
+  { system, bug, systemOptions }: PlannedRuns,
+  options: Place & { readonly modes: readonly Mode[]; readonly maxBytes: number },
+): Promise<Campaign> {
+  const { dir, modes, root, signal } = options
+  console.log(`the nightly campaign is in ${dir}; watch it with npx faultline serve`)
+  const night = new Campaign({ ...options, system, bug, systemOptions, keepsValid: false, canary: untried })
+  await night.makeRoom()
+  const tried: Canary[] = []
+  for (const mode of modes) tried.push(await tryCanaries(system, { mode, root, signal }))
+  night.results.canary = {
+    isCaught: tried.every(({ isCaught }) => isCaught),
+    text: tried.map(({ text }) => text).join('; '),
+  }
+  return night
+}
+
+function newSeeds(options: NightlyOptions): PlannedRuns {
+  const first = planOptionsFrom({ ...options, seed: simulatedSeedOfNow() })
+  return simulatedRuns(first, Number.POSITIVE_INFINITY, options.workloads)
+}
+
 /** The options are valid for real processes, so only the simulation can be the reason if a plan is refused. */
 function seedsOf(options: NightlyOptions): PlannedRuns {
-  const first = planOptionsFrom({ ...options, seed: simulatedSeedOfNow() })
-  const seeds = simulatedRuns(first, Number.POSITIVE_INFINITY, options.workloads)
+  const seeds = newSeeds(options)
   return {
     ...seeds,
     at(index, seen) {

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { DefinitionError } from '../../cluster/base/definition-error.ts'
+import { obstacleToNodeSimulation, obstacleToProcesses, remedyFor } from '../../cluster/base/platform.ts'
 import { isObject } from '../../cluster/base/schema.ts'
 import { masked } from '../../cluster/base/secrets.ts'
 import { lookUp, UsageError } from '../../cluster/base/usage.ts'
@@ -190,7 +191,7 @@ export function runtimeOf<Of extends Mode>(
           given: `a simulation of ${name}`,
           expected:
             'a built-in store, or a definition whose nodes are Node.js programs; other systems run only on real processes',
-          type: `npx faultline run --system ${quoted(name)}`,
+          type: realRunAdvice(name),
         }
       : {
           given: `a run of ${name} on real processes`,
@@ -209,7 +210,7 @@ export class NotSimulated extends UsageError {
     super({
       given: `a simulation of ${name}, but ${why}`,
       expected: 'Node.js programs within the limits of docs/node-simulation.md',
-      type: `npx faultline run --system ${quoted(name)}`,
+      type: remedyFor(why) ?? realRunAdvice(name),
     })
     this.why = why
   }
@@ -220,14 +221,21 @@ export function asSimulationUsage(name: string, error: unknown): unknown {
   return error instanceof SimulationRefused ? new NotSimulated(name, masked(error.message)) : error
 }
 
-/** Throws a `UsageError` on machines without the files by which the tester finds processes and connections. */
-export function requireLinux(processes = '/proc/self/stat'): void {
-  if (existsSync(processes)) return
+/** Throws a `UsageError` on a machine that cannot test real processes. */
+export function requireLinux(): void {
+  const obstacle = obstacleToProcesses()
+  if (obstacle === undefined) return
+  const simulated = obstacleToNodeSimulation() ? 'the built-in stores' : 'Node.js programs and the built-in stores'
   throw new UsageError({
-    given: `a run on real processes on ${process.platform}`,
-    expected: 'Linux; `simulate` and `check` work here',
-    type: 'npx faultline simulate',
+    given: `a real run, but ${obstacle.why}`,
+    expected: `Linux; here, \`simulate\` can test ${simulated}`,
+    type: obstacle.remedy,
   })
+}
+
+function realRunAdvice(name: string): string {
+  const obstacle = obstacleToProcesses()
+  return obstacle ? `for real processes, ${obstacle.remedy}` : `npx faultline run --system ${quoted(name)}`
 }
 
 /** Turns a mistake in a definition into a `UsageError` that names its file. */

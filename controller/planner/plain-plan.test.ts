@@ -7,7 +7,6 @@ import { faultsOf } from '../../nemesis/plan.ts'
 import { faults as allFaults } from '../../nemesis/registry.ts'
 import { workloads } from '../../workloads/index.ts'
 import type { PlanOptions } from '../plan/options.ts'
-import { requireLinux } from '../plan/parts.ts'
 import { refuseUnsupported } from '../plan/subject.ts'
 import * as planner from './planner.ts'
 
@@ -46,10 +45,6 @@ test("a system's options for its default workload do not reach a workload that l
   expect(optionsOf('nats', 'register')).toMatchObject({ rate: 0, keys: 1, cas: 60 })
   expect(optionsOf('nats', 'log')).toMatchObject({ rate: 20, keys: 4 })
   expect(optionsOf('mongodb', 'bank')).toMatchObject({ rate: 10 })
-})
-
-test('a machine without a table of processes is refused', () => {
-  expect(usageOf(() => requireLinux('/no-such-file')).expected).toBe('Linux; `simulate` and `check` work here')
 })
 
 test('a default fault that the system does not support is left out, with the reason', () => {

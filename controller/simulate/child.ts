@@ -53,7 +53,16 @@ async function simulate({ plan, failFast, inspect, isDiscarded, isObserved }: Jo
       onSystem: (event) => observed.push({ event }),
     }),
   })
-  return { run, observed, isLast: process.memoryUsage.rss() > maxBytes }
+  return { run, observed, isLast: residentBytes() > maxBytes }
+}
+
+/** Linux reports the current size in `/proc`, which a sandbox may hide. The peak size then stands in for it. */
+function residentBytes(): number {
+  try {
+    return process.memoryUsage.rss()
+  } catch {
+    return process.resourceUsage().maxRSS * 1024
+  }
 }
 
 /** Programs share the built-in objects with the simulator, so one of them may have caused any error. */

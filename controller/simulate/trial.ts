@@ -1,4 +1,5 @@
 /** Finds out whether the nodes of a definition can be simulated. */
+import { remedyFor } from '../../cluster/base/platform.ts'
 import { readable } from '../../cluster/processes/program-output.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { NotSimulated } from '../plan/parts.ts'
@@ -17,4 +18,10 @@ export async function whyNotSimulated({ scenarios, sweep, ...plan }: Plan): Prom
     if (error instanceof NotSimulated) return error.why
     throw error
   }
+}
+
+/** Adds the way to remove an obstacle, if one is known. */
+export function withRemedy(why: string): string {
+  const remedy = remedyFor(why)
+  return remedy === undefined ? why : `${why}. To simulate, ${remedy}`
 }

@@ -8,7 +8,7 @@ import { outcomes } from '../store/outcome.ts'
 import { revisionText } from '../store/run.ts'
 import { blindSpotLines } from '../summaries/blind-spots.ts'
 import { hintText } from '../summaries/hints.ts'
-import { type CampaignSummary, notSimulatedText, timeText } from '../summaries/of-campaign.ts'
+import { type CampaignSummary, notSimulatedText, onlySimulatedText, timeText } from '../summaries/of-campaign.ts'
 import { briefCard, findingCard } from './finding-cards.ts'
 import { runsTable } from './finding-page.ts'
 import { commandsNote, definitions, type Links, linked, type Page, type Place, tableOf } from './frame.ts'
@@ -78,7 +78,7 @@ function headlineOf({ summary, findings, state }: ShownCampaign, open: readonly 
 
 /** The reasons not to take the result at face value. */
 function notices({ summary, state }: ShownCampaign): string[] {
-  const { canary, endedAt, exitCode, mistake, notSimulated } = summary
+  const { canary, endedAt, exitCode, mistake, notSimulated, onlySimulated } = summary
   return [
     state === 'unfinished' &&
       `The campaign is still running, or was killed. This page is from ${timeText(endedAt)} UTC.`,
@@ -88,6 +88,7 @@ function notices({ summary, state }: ShownCampaign): string[] {
     state === 'ended' && asSentence(missingText(summary) ?? ''),
     exitCode > outcomes.harness.exitCode && !mistake && 'An error ended the campaign. Its output has the details.',
     notSimulated && notSimulatedText(notSimulated),
+    onlySimulated && onlySimulatedText(onlySimulated),
   ].flatMap((notice) => notice || [])
 }
 

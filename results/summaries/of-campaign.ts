@@ -71,6 +71,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly canary?: Canary
   /** Why a nightly campaign did not simulate its system, or stopped doing so. A clause. */
   readonly notSimulated?: string
+  /** Why a nightly campaign ran no real processes. A clause. */
+  readonly onlySimulated?: string
   /** Describes the response that the definition misreads, if that has ended the campaign. */
   readonly mistake?: string
   /** The most important first. Absent in summaries of older versions. */
@@ -129,6 +131,10 @@ export function originText(origin: CampaignOrigin): string {
 
 export function notSimulatedText(why: string): string {
   return `The campaign went on with real processes only. The system cannot be simulated: ${why}`
+}
+
+export function onlySimulatedText(why: string): string {
+  return `No real runs, and no confirmation of findings: ${why}`
 }
 
 /** Writes the three files into `dir`, with the paths of runs relative to it. Throws a `StoreError` if that fails. */
@@ -266,6 +272,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
     ...(summary.mistake === undefined ? [] : ['', `✕ ${escapeMarkdown(summary.mistake)}`]),
     ...(summary.notSimulated === undefined ? [] : ['', escapeMarkdown(notSimulatedText(summary.notSimulated))]),
+    ...(summary.onlySimulated === undefined ? [] : ['', escapeMarkdown(onlySimulatedText(summary.onlySimulated))]),
     ...(findings.length === 0
       ? []
       : [

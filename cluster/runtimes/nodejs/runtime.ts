@@ -1,5 +1,5 @@
 /** Simulates the nodes of a definition, if they are Node.js programs. See docs/node-simulation.md. */
-import module from 'node:module'
+import { obstacleToNodeSimulation } from '../../base/platform.ts'
 import { commandsOf } from '../../definitions/check-definition.ts'
 import type { SystemDefinition } from '../../definitions/definition.ts'
 import { type Reasons, reasonIn, type SimulatedRuntime, SimulationRefused } from '../../system/runtime.ts'
@@ -8,9 +8,6 @@ import { fixedCluster, hiddenByTcp, noLinks, noPeerPort, requestMapping } from '
 import { programOf } from './command.ts'
 import { guestFlags } from './guest/flags.ts'
 import { simulatedNodes } from './views.ts'
-
-/** The major versions of Node.js whose internals the guest is tested with. */
-export const supportedVersions = [22, 24, 26]
 
 const onlyReal = 'the simulation of Node.js programs does not have it'
 const noSnapshots = 'faultline does not see when a third-party program takes a snapshot'
@@ -60,15 +57,8 @@ export function isolationOf(
       const nodes = Array.from({ length: count }, (_none, at) => `n${at + 1}`)
       for (const node of simulatedNodes(definition, { nodes, options }))
         for (const command of Object.values(commandsOf(definition.start(node)))) programOf(command, workingDirectory)
-      requireSupportedNode()
+      const obstacle = obstacleToNodeSimulation()
+      if (obstacle) throw new SimulationRefused(obstacle.why)
     },
   }
-}
-
-function requireSupportedNode(): void {
-  const major = Number.parseInt(process.versions.node, 10)
-  if (supportedVersions.includes(major) && 'registerHooks' in module && process.platform !== 'win32') return
-  throw new SimulationRefused(
-    `the simulation needs Node.js 22.15 or later, 24 or 26, and this is ${process.version} on ${process.platform}`,
-  )
 }

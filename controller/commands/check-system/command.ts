@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { Command } from 'commander'
 import { MessageAudit } from '../../../cluster/audit/messages/audit.ts'
 import { DefinitionError } from '../../../cluster/base/definition-error.ts'
+import { obstacleToProcesses } from '../../../cluster/base/platform.ts'
 import { UsageError } from '../../../cluster/base/usage.ts'
 import { TrialError } from '../../../cluster/clients/trial.ts'
 import { realClock } from '../../../cluster/processes/clock.ts'
@@ -37,13 +38,13 @@ import { cutLinks, isRuledOut, restart, tryFaults } from './faults.ts'
 import { grpcAdvice } from './grpc.ts'
 import { tryMembers } from './members.ts'
 import { judgeMessages } from './messages.ts'
-import { trySimulation } from './simulation.ts'
+import { checkSimulated, trySimulation } from './simulation.ts'
 import { say, untilRecovered } from './steps.ts'
 
 export function checkSystemCommand(): Command {
   const command = new Command('check-system')
     .description(
-      'Verify a system definition. Starts the system, tries each operation, tests what the responses mean, partitions the nodes, restarts one, and reports what works.',
+      'Verify a system definition. Starts the system, tries each operation, tests what the responses mean, partitions the nodes, restarts one, and reports what works. Outside Linux, it checks only the simulation.',
     )
     .argument('<system>', 'definition file, or the name of a built-in system')
     .option('--nodes <n>', 'number of nodes (default: set by the system)', whole(0))
@@ -57,6 +58,8 @@ export function checkSystemCommand(): Command {
 
 async function checkSystem(name: string, options: SetupOptions & { readonly yes: boolean }): Promise<number> {
   const { seed, ...given } = { ...planOptionsFrom({ ...options, with: {} }), system: name }
+  const obstacle = obstacleToProcesses()
+  if (obstacle) return checkSimulated({ seed, ...given }, obstacle)
   const plan = planOf({ seed, ...given, faults: [] })
   const subject = subjectOf(given)
   const { system: kind, workload, faults: allFaults } = partsOf(plan)

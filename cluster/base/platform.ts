@@ -1,0 +1,54 @@
+/** Says what an operating system and a version of Node.js cannot do, and how a user gets around that. */
+import { existsSync } from 'node:fs'
+import module from 'node:module'
+
+export interface Platform {
+  readonly os: string
+  /** The tester finds processes and connections in `/proc`, which only Linux has. */
+  readonly hasProcessTable: boolean
+  readonly nodeVersion: string
+  readonly hasModuleHooks: boolean
+}
+
+export interface Obstacle {
+  /** The reason, as a clause. */
+  readonly why: string
+  /** An instruction that removes the obstacle. */
+  readonly remedy: string
+}
+
+/** The major versions of Node.js whose internals the simulation is tested with. */
+const supportedVersions = [22, 24, 26]
+
+const thisPlatform: Platform = {
+  os: process.platform,
+  hasProcessTable: existsSync('/proc/self/stat'),
+  nodeVersion: process.versions.node,
+  hasModuleHooks: 'registerHooks' in module,
+}
+
+const useWsl = 'run faultline in WSL 2, which `wsl --install` sets up (docs/installation.md#macos-and-windows)'
+const useLinux = 'run faultline in a Linux virtual machine or container (docs/installation.md#macos-and-windows)'
+
+export function obstacleToProcesses({ os, hasProcessTable } = thisPlatform): Obstacle | undefined {
+  if (hasProcessTable) return undefined
+  if (os === 'linux') return { why: 'real processes need /proc', remedy: 'mount /proc' }
+  const name = { darwin: 'macOS', win32: 'Windows' }[os] ?? os
+  return { why: `real processes need Linux, and this is ${name}`, remedy: os === 'win32' ? useWsl : useLinux }
+}
+
+/** Concerns only a user's programs. The built-in stores can be simulated everywhere. */
+export function obstacleToNodeSimulation({ os, nodeVersion, hasModuleHooks } = thisPlatform): Obstacle | undefined {
+  if (os === 'win32') return { why: 'Node.js programs cannot be simulated on Windows', remedy: useWsl }
+  if (supportedVersions.includes(Number.parseInt(nodeVersion, 10)) && hasModuleHooks) return undefined
+  return {
+    why: `the simulation needs Node.js 22.15 or later, 24 or 26, and this is ${nodeVersion}`,
+    remedy: 'install Node.js 24 from https://nodejs.org, or with `nvm install 24`',
+  }
+}
+
+/** The remedy for a refused simulation, if the platform was the reason. */
+export function remedyFor(why: string): string | undefined {
+  const obstacle = obstacleToNodeSimulation()
+  return obstacle?.why === why ? obstacle.remedy : undefined
+}
