@@ -17,8 +17,8 @@ export interface Job {
   readonly words: readonly string[]
   readonly root: string
   readonly jobs: number
-  /** Ends after so many runs, or else at the first failure of the store within so many seconds. */
-  readonly end: { readonly runs: number } | { readonly limitS: number }
+  /** Ends after so many runs or seconds, or at the first failure of the store. */
+  readonly end: { readonly runs?: number; readonly limitS?: number; readonly atFailure?: boolean }
 }
 
 export interface Result {
@@ -31,7 +31,7 @@ export interface Result {
 }
 
 const { isReal, words, root, jobs, end }: Job = JSON.parse(process.argv[2] ?? '')
-const { runs = Infinity, limitS = Infinity }: { runs?: number; limitS?: number } = end
+const { runs = Infinity, limitS = Infinity } = end
 const elapsedS = (): number => (isReal ? process.uptime() : cpuSeconds())
 
 const over = new AbortController()
@@ -55,7 +55,7 @@ await doPlanned(planned, {
     const failure = outcomes[outcome].exitCode === 1 ? (signature ?? outcome) : undefined
     process.send?.({ outcome, failure, repeat, seconds } satisfies Result)
     // A campaign also ends when it blames the definition.
-    if ('limitS' in end && (failure !== undefined || isWithheld)) over.abort()
+    if (end.atFailure && (failure !== undefined || isWithheld)) over.abort()
   },
 })
 

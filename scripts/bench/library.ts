@@ -14,6 +14,7 @@ interface Options {
   readonly system: string
   readonly firstSeeds: string
   readonly limit?: number
+  readonly runs?: number
   readonly further: boolean
   readonly real: boolean
   readonly jobs: number
@@ -32,6 +33,11 @@ const program = new Command('npm run bench:library --')
   .option('--system <file>', 'a definition with the option `bug`', ownSystem)
   .option('--first-seeds <seeds>', 'comma-separated first seeds', firstSeed)
   .option('--limit <s>', 'CPU seconds of each campaign (default: 60; with --real, 300 s of wall time)', wholeNumber)
+  .addOption(
+    new Option('--runs <n>', 'limit each campaign by its runs instead of its time')
+      .argParser(wholeNumber)
+      .conflicts(['limit', 'correct']),
+  )
   .option('--further', 'take the second set of bugs', false)
   .option('--real', 'run real processes', false)
   .option('--jobs <n>', 'runs at once', wholeNumber, 1)
@@ -57,24 +63,27 @@ else await findBugs(program.args.length > 0 ? program.args : Object.keys(options
 
 async function findBugs(names: readonly string[]): Promise<void> {
   const limitS = options.limit ?? (options.real ? 300 : 60)
+  const { runs } = options
+  const limit = runs === undefined ? `${limitS} ${unit}` : `${runs} runs`
+  const end = runs === undefined ? { limitS, atFailure: true } : { runs, atFailure: true }
   const counts: number[] = []
   const times: number[] = []
   printRow(['bug', 'seed', 'run', unit, 'failure'])
   for (const seed of seeds) {
     let found = 0
     for (const bug of names) {
-      const results = await campaign(seed, [`bug=${bug}`], { limitS })
+      const results = await campaign(seed, [`bug=${bug}`], end)
       const hit = results.find(({ failure }) => failure !== undefined)
       const text = hit?.failure ?? `MISSED: ${outcomeCounts(results)}`
       printRow([bug, seed, String(results.length), hit?.seconds.toFixed(1) ?? '-', text])
       times.push(hit?.seconds ?? Infinity)
       if (hit) found++
     }
-    console.log(`from ${seed}: found ${found} of ${names.length} within ${limitS} ${unit} each`)
+    console.log(`from ${seed}: found ${found} of ${names.length} within ${limit} each`)
     counts.push(found)
   }
-  const time = Number.isFinite(median(times)) ? median(times).toFixed(1) : `over ${limitS}`
-  console.log(`median: ${median(counts)} of ${names.length} found, ${time} ${unit} until a failure`)
+  const time = Number.isFinite(median(times)) ? `${median(times).toFixed(1)} ${unit}` : `over ${limit}`
+  console.log(`median: ${median(counts)} of ${names.length} found, ${time} until a failure`)
 }
 
 /** Gives each mode its own range of seeds. Exits with 1 unless all runs are valid. */

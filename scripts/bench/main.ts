@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Command } from 'commander'
+import { data } from '../recorded-data.ts'
 import {
   type Contender,
   hasGnuTime,
@@ -43,7 +44,6 @@ const program = new Command('npm run bench --')
   .addHelpText('after', `\nRows:\n${rows.map(({ name, title }) => `  ${name.padEnd(38)}${title}`).join('\n')}`)
   .parse()
 const options = program.opts<Options>()
-const data = process.env.FAULTLINE_DATA ?? join(import.meta.dirname, '../../../shared/data')
 
 const selected = program.args.length === 0 ? rows : program.args.flatMap(rowsNamed)
 requireFile('--release', options.release, 'package.json')
