@@ -46,7 +46,7 @@ const program = new Command('npx faultline')
   .version(version, undefined, 'print the version')
   .helpOption('-h, --help', 'show this help')
   .helpCommand(false)
-  .configureHelp(helpLayout)
+  .configureHelp(helpLayout())
   .configureOutput({ outputError: () => undefined }) // `explain` prints errors in our own format.
   .exitOverride()
   .addHelpText(
@@ -72,7 +72,7 @@ const all = typed === '--version' ? [] : Object.keys(commands)
 for (const name of Object.hasOwn(commands, typed) ? [typed] : all) {
   const command = await loadCommand(name)
   if (command === undefined) continue
-  const added = command.copyInheritedSettings(program)
+  const added = command.copyInheritedSettings(program).configureHelp(helpLayout(name))
   // `check` prints the help of porcupine-ts.
   program.addCommand(name === 'check' ? added.helpOption(false) : added)
 }

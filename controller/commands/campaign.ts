@@ -54,7 +54,7 @@ export function campaignCommand(): Command {
       `comma-separated fault sets such as kill+pause, or none (default: set by the system, or ${defaults.faults.join(',')},${all}; with --for, all that the system supports)`,
       faultSets,
     )
-    .addOption(scenarioOption())
+    .addOption(scenarioOption('with --for, all in most runs; otherwise none'))
     .option(
       '--seeds <n>',
       `number of seeds per combination (default: ${defaultSeeds}; with --for, no limit)`,
@@ -107,7 +107,7 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
   }
   const [workload] = options.workloads ?? []
   const first = withVariation(firstSeed, false)
-  const { scenarios: _scenarios, ...settings } = common
+  const { scenarios, ...settings } = common
   const { system } = planOf({ ...settings, ...(workload && { workload }), seed: first, faults: [] })
   const subject = subjectOf(common)
   const { kind } = subject
@@ -118,7 +118,7 @@ export function campaignFrom(options: CampaignCommandOptions): CampaignDefinitio
     (name) => whyNot(name) === undefined,
   )
   // A scenario needs several faults together.
-  const needed = options.scenario?.flatMap((name) => scenarioNamed(name).needs)
+  const needed = scenarios?.flatMap((name) => scenarioNamed(name).needs)
   const single = usualFaults.length > 1 ? usualFaults.map((name) => [name]) : []
   const definition = planCampaign({
     workloads: options.workloads ?? (usual?.workload === undefined ? supported : [usual.workload]),

@@ -53,9 +53,10 @@ describe('--help', () => {
     }
   })
 
-  test('of a command with many options groups them by topic', async () => {
+  test('of a command with many options shows the common ones, then topics, and no superseded one', async () => {
     const { out } = await typed(['run', '--help'])
-    expect(out).toMatch(/^System:\n {2}--system .*^Workload:\n {2}--workload .*^Faults:\n {2}--faults /ms)
+    expect(out).toMatch(/^Common options:\n {2}--system .*^Workload:\n {2}--with .*^Faults:\n {2}--without /ms)
+    expect(out).not.toMatch(/--scenarios|--no-scenarios|--vary|--changes/)
   })
 
   test.each(['run', 'simulate', 'replay', 'campaign', 'report', 'zoo', 'node'])(

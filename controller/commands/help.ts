@@ -1,20 +1,19 @@
-/** The layout of `--help`: commands grouped by task, and long lists of options grouped by topic. */
+/** The layout of `--help`: commands grouped by task, and options with the common ones first. */
 import { type Command, Help, type Option } from 'commander'
 import { commands, tasks } from './index.ts'
 
-/** The headings and the order of options, in commands that have many. */
+/** The headings and the order of the less common options, in commands that have many. */
 const topics: Readonly<Record<string, string>> = {
-  Runs: '--runs --seeds --first-seed --for --seed --world --plan --vary --plain --keep-going --resume',
-  System: '--system --nodes --set --bug',
-  Workload: '--workload --workloads --with --clients --time --op-timeout --sessions',
-  Faults: '--faults --without --fault-length --calm --scenarios --no-scenarios --changes --no-changes',
-  Checks: '--recovery --availability',
+  Runs: '--seeds --first-seed --world --plan --plain --resume --jobs --database',
+  System: '--nodes --set --bug',
+  Workload: '--workload --workloads --with --clients --time --op-timeout --sessions --prefer-leader',
+  Faults: '--faults --without --scenario --start-with --fault-length --calm --no-changes',
+  Checks: '--recovery --availability --audit --no-audit',
   Debugging: '--fail-fast --keep-running --trace --from --until',
-  Output: '--root --name --limit --quiet --json',
+  Output: '--root --name --quiet --json',
 }
-const otherTopic = 'Other'
 
-/** A command with fewer options lists them without headings. */
+/** A command with fewer options has no topics. */
 const manyOptions = 20
 
 /** Loads a command and completes its help. */
@@ -23,30 +22,31 @@ export async function loadCommand(name: string): Promise<Command | undefined> {
   if (entry === undefined) return undefined
   const task = Object.keys(tasks).find((each) => tasks[each]?.[name] === entry)
   const command = (await entry.load()).summary(entry.summary).helpGroup(`${task}:`)
-  const examples = examplesOf(name).map((example) => `\n  ${example}`)
+  const examples = (entry.examples ?? []).map((args) => `\n  npx faultline ${name} ${args}`)
   return examples.length === 0 ? command : command.addHelpText('after', `\nExamples:${examples.join('')}`)
 }
 
-export function examplesOf(name: string): string[] {
-  return (commands[name]?.examples ?? []).map((args) => `npx faultline ${name} ${args}`)
+/** The layout for the command of this name, or else for the list of commands. */
+export function helpLayout(name = ''): Partial<Help> {
+  return {
+    subcommandTerm: (command) => command.name(),
+    groupItems<Item extends Command | Option>(all: Item[], visible: Item[], groupOf: (item: Item) => string) {
+      const common = commands[name]?.common
+      if (common === undefined) return new Help().groupItems(all, visible, groupOf)
+      const options = visible.filter((item): item is Item & Option => 'flags' in item)
+      return byHeading(options, { 'Common options': common, ...(options.length >= manyOptions && topics) })
+    },
+  }
 }
 
-/** Returns the options by topic, or all under `Options` if there are few. */
-export function optionsByTopic<Item extends Option>(options: readonly Item[]): Map<string, Item[]> {
-  if (options.length < manyOptions) return new Map([['Options', [...options]]])
-  const groups = Object.entries(topics).map(([topic, flags]): [string, Item[]] => [
-    topic,
-    flags.split(' ').flatMap((flag) => options.filter(({ long }) => long === flag)),
-  ])
-  const others = options.filter((option) => !groups.some(([, members]) => members.includes(option)))
-  return new Map([...groups, [otherTopic, others] as const].filter(([, members]) => members.length > 0))
-}
-
-export const helpLayout: Partial<Help> = {
-  subcommandTerm: (command) => command.name(),
-  groupItems<Item extends Command | Option>(all: Item[], visible: Item[], groupOf: (item: Item) => string) {
-    const options = visible.filter((item): item is Item & Option => 'flags' in item)
-    if (options.length === 0) return new Help().groupItems(all, visible, groupOf)
-    return new Map([...optionsByTopic(options)].map(([topic, members]) => [`${topic}:`, members]))
-  },
+/** Puts each option under the first heading that names it. */
+function byHeading<Item extends Option>(options: readonly Item[], headings: typeof topics): Map<string, Item[]> {
+  const groups = new Map<string, Item[]>()
+  let others = [...options]
+  for (const [heading, flags] of Object.entries(headings)) {
+    const members = flags.split(' ').flatMap((flag) => others.filter(({ long }) => long === flag))
+    others = others.filter((option) => !members.includes(option))
+    if (members.length > 0) groups.set(`${heading}:`, members)
+  }
+  return others.length > 0 ? groups.set('Other options:', others) : groups
 }

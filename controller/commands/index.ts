@@ -4,6 +4,8 @@ import type { Command } from 'commander'
 export interface Entry {
   /** One short line for the list of commands. */
   readonly summary: string
+  /** The flags that its help shows first, separated by spaces. A command with only a few flags needs no such list. */
+  readonly common?: string
   /** Arguments that follow the name of the command, shown at the end of its help. */
   readonly examples?: readonly string[]
   load(): Promise<Command>
@@ -13,21 +15,25 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
   'Run tests': {
     run: {
       summary: 'test a system once, on real processes',
+      common: '--system --workload --faults --time --nodes --set --seed',
       examples: ['--bug leader-local-read', '--system etcd --faults partition,kill --time 60'],
       load: async () => (await import('./run.ts')).runCommand(),
     },
     simulate: {
       summary: 'run many seeds in a deterministic simulation',
-      examples: ['--runs 1000', '--seed 7 --trace'],
+      common: '--system --for --runs --keep-going --seed --set',
+      examples: ['--runs 1000', '--seed v3-7 --trace'],
       load: async () => (await import('./simulate.ts')).simulateCommand(),
     },
     campaign: {
       summary: 'test a system many times, and group the failures',
+      common: '--system --for --workloads --faults --set --jobs',
       examples: ['--system etcd --for 1h', '--workloads register,append --faults kill,partition+pause'],
       load: async () => (await import('./campaign.ts')).campaignCommand(),
     },
     nightly: {
       summary: 'run a nightly campaign from cron or CI',
+      common: '--system --for --set --limit --jobs',
       examples: ['--system etcd --for 6h'],
       load: async () => (await import('./nightly.ts')).nightlyCommand(),
     },
@@ -59,6 +65,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
   'Investigate a failure': {
     replay: {
       summary: 'repeat a stored run',
+      common: '--times --set --inspect',
       examples: ['latest --times 10', 'latest --simulate'],
       load: async () => (await import('./replay.ts')).replayCommand(),
     },
@@ -95,6 +102,7 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
   'Manage results': {
     runs: {
       summary: 'list stored runs',
+      common: '--outcome --system --since --json',
       examples: ['--outcome illegal,stuck --since 7d'],
       load: async () => (await import('./runs.ts')).runsCommand(),
     },
@@ -115,10 +123,12 @@ export const tasks: Readonly<Record<string, Readonly<Record<string, Entry>>>> = 
   'Work with the built-in Raft store': {
     node: {
       summary: 'start a single node',
+      common: '--id --client --peer --peers',
       load: async () => (await import('./node.ts')).nodeCommand(),
     },
     zoo: {
       summary: 'measure how often each known bug is found',
+      common: '--runs --simulated --blind',
       load: async () => (await import('./zoo.ts')).zooCommand(),
     },
   },

@@ -28,7 +28,7 @@ export interface SetupOptions {
   readonly preferLeader?: boolean
   readonly audit?: boolean
   readonly scenarios?: boolean
-  readonly scenario?: readonly string[]
+  readonly scenario?: readonly string[] | 'all'
   readonly startWith?: readonly string[]
   readonly changes?: boolean
   readonly vary?: boolean
@@ -69,7 +69,7 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
     )
     .option(
       '--sessions <ttl>',
-      'raft-kv only: retry operations in sessions that expire after this many log entries; 0 disables retries (default: 0, unless set by the bug; random in runs with random settings)',
+      'built-in Raft store only: retry operations in sessions that expire after this many log entries; 0 disables retries (default: 0, unless set by the bug; random in runs with random settings)',
       whole(0, 2 ** 32),
     )
     .option(
@@ -94,20 +94,25 @@ export function addSetup(command: Command, { isSwarm = false } = {}): Command {
     .option('--root <dir>', 'directory of stored runs', defaultRoot)
 }
 
+/** A flag of an earlier release, which still works but is not in the help. */
+export function superseded(flag: string): Option {
+  return new Option(flag).hideHelp()
+}
+
 /** `usually` says when the command draws changes without the flag. */
 export function addChanges(command: Command, usually: string): Command {
   return command
+    .addOption(superseded('--changes'))
     .option(
-      '--changes',
-      `add the faults membership and move-leader, and in varied real runs restart and upgrade; ignored with --faults (default: ${usually})`,
+      '--no-changes',
+      `do not draw the faults membership, move-leader, restart and upgrade; ignored with --faults (default: drawn ${usually})`,
     )
-    .option('--no-changes', 'do not add these faults (default: see --changes)')
 }
 
-export function scenarioOption(): Option {
-  const text =
-    'comma-separated names of the only scenarios to play, such as straggler (default: all that the faults allow)'
-  return new Option('--scenario <names>', text).argParser(someNames)
+/** `usually` says what the command plays without the flag. */
+export function scenarioOption(usually: string): Option {
+  const text = `comma-separated scenarios, which trigger faults on events, such as straggler; or all; or none, for faults at fixed times (default: ${usually})`
+  return new Option('--scenario <names>', text).argParser((names) => (names === 'all' ? names : nameList(names)))
 }
 
 export function startWithOption(): Option {
@@ -264,12 +269,17 @@ export function planOptionsFrom(options: SetupOptions): PlanOptions {
     ...(options.recovery === undefined ? {} : { recoveryMs: options.recovery }),
     ...(options.preferLeader && { prefersLeader: true }),
     ...(options.audit !== undefined && { isAudited: options.audit }),
-    ...(options.scenarios !== undefined && { hasScenarios: options.scenarios }),
-    ...(options.scenario && { scenarios: options.scenario }),
+    ...scenariosFrom(options),
     ...(options.startWith && { startsWith: options.startWith }),
     ...(options.changes !== undefined && { hasChanges: options.changes }),
     ...(options.vary && { isVaried: true }),
   }
+}
+
+/** `--scenario all` and `--scenario none` supersede `--scenarios` and `--no-scenarios`. */
+function scenariosFrom({ scenario, scenarios }: SetupOptions): Pick<PlanOptions, 'hasScenarios' | 'scenarios'> {
+  if (scenario === 'all' || scenario?.length === 0) return { hasScenarios: scenario === 'all' }
+  return { ...(scenarios !== undefined && { hasScenarios: scenarios }), ...(scenario && { scenarios: scenario }) }
 }
 
 /** All settings that a plan contains. They cannot be combined with `--plan`. */

@@ -19,6 +19,7 @@ import { CampaignResults } from '../campaign/results.ts'
 import { sharedProcess } from '../fixtures/launch.ts'
 import { shapeOf } from '../fixtures/released/shape.ts'
 import { readReproducer } from '../verify/reproducer-file.ts'
+import { commands } from './index.ts'
 
 /**
  * Released versions wrote these archives: `runs`, `campaigns` and a node's data. Most logs, pages and files of nodes are
@@ -314,7 +315,10 @@ describe.each(['b6601e8', '43956cf', '4cf280b', 'cef6248'])('programs for %s', (
   test('find each command and flag', async () => {
     for (const [command, flags] of Object.entries(surface.commands)) {
       const { code, out } = await typed(command, '--help')
-      expect([command, code, flags.filter((flag) => !out.includes(flag))]).toEqual([command, 0, []])
+      const { options } = await commands[command]!.load()
+      const superseded = options.filter(({ hidden }) => hidden).map(({ long }) => long)
+      const missing = flags.filter((flag) => !out.includes(flag) && !superseded.includes(flag))
+      expect([command, code, missing]).toEqual([command, 0, []])
     }
   })
 

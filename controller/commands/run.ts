@@ -20,6 +20,7 @@ import {
   settings,
   someNames,
   startWithOption,
+  superseded,
 } from './options.ts'
 
 interface RunCommandOptions extends SetupOptions {
@@ -49,15 +50,17 @@ export function runCommand(): Command {
       someNames,
     )
     .option('--bug <name>', 'enable a known bug, with the settings that expose it (default: none)')
-    .option('--seed <text>', 'seed for the plan and the operations, such as v3-7 (default: random)')
     .option(
-      '--scenarios',
-      'trigger faults on events, such as an election (default: on, unless the system sets its faults or --bug, --faults, --fault-length or --calm is given)',
+      '--seed <text>',
+      'seed for the faults and operations, such as v3-plain-7; one such as v3-7 also draws the settings, as a campaign does (default: a random plain seed)',
     )
-    .option('--no-scenarios', 'inject faults at fixed times (default: see --scenarios)')
-    .addOption(scenarioOption())
+    .addOption(
+      scenarioOption('all, unless the system sets its faults or --bug, --faults, --fault-length or --calm is given'),
+    )
+    .addOption(superseded('--scenarios'))
+    .addOption(superseded('--no-scenarios'))
     .addOption(startWithOption())
-    .option('--vary', 'randomize the settings that are not given, as a campaign does', false)
+    .addOption(superseded('--vary'))
     .addOption(
       new Option(
         '--plan <file>',

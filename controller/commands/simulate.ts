@@ -28,6 +28,7 @@ import {
   scenarioOption,
   settings,
   startWithOption,
+  superseded,
   timeLeft,
   whole,
 } from './options.ts'
@@ -69,12 +70,9 @@ export function simulateCommand(): Command {
       ).conflicts([...manySeeds, ...settings, 'plain', 'world']),
     )
     .option('--plain', 'use the defaults of `npx faultline run` instead of random settings', false)
-    .option(
-      '--scenarios',
-      'trigger faults on events, such as an election (default: in some runs; with --plain, as for `run`)',
-    )
-    .option('--no-scenarios', 'inject faults at fixed times (default: see --scenarios)')
-    .addOption(scenarioOption())
+    .addOption(scenarioOption('all in some runs, none in the others; with --plain, as for `run`'))
+    .addOption(superseded('--scenarios'))
+    .addOption(superseded('--no-scenarios'))
     .addOption(startWithOption())
     .option(
       '--world <text>',

@@ -38,10 +38,11 @@ const simulatedRun = 'npx faultline simulate'
 
 /** The switches that stand before and after the settings. */
 function switchesOf(options: Partial<PlanOptions>): { readonly before: string[]; readonly after: string[] } {
-  const { seed, hasScenarios, hasChanges } = options
+  const { seed, scenarios, hasScenarios, hasChanges } = options
   if (seed !== undefined && parseSeed(seed) === undefined) return flagsOfV1(options)
-  const given = Object.entries({ scenarios: hasScenarios, changes: hasChanges }).filter(([, is]) => is !== undefined)
-  return { before: [], after: given.map(([name, isOn]) => `--${isOn ? '' : 'no-'}${name}`) }
+  const timing = hasScenarios === undefined || scenarios?.length ? [] : ['--scenario', hasScenarios ? 'all' : 'none']
+  const changes = hasChanges === undefined ? [] : [hasChanges ? '--changes' : '--no-changes']
+  return { before: [], after: [...timing, ...changes] }
 }
 
 /** The flags that a repeat command needs beside a seed of version 1. */

@@ -20,6 +20,16 @@ test.each(Object.keys(allScenarios))('with --scenario %s, every seed plays only 
   expect(plans.map((plan) => [...new Set(namesIn(plan))])).toEqual(Array(8).fill([name]))
 })
 
+test.each(['run --seed v2-plain-1', 'run --seed 1', 'simulate --seed v2-plain-1 --faults kill,partition'])(
+  'in %s, --scenario all and none draw the plans of the flags that they supersede',
+  (command) => {
+    const [all, none] = ['all', 'none'].map((value) => plansOf(`${command} --scenario ${value}`))
+    expect(all).toEqual(plansOf(`${command} --scenarios`))
+    expect(none).toEqual(plansOf(`${command} --no-scenarios`))
+    expect(all).not.toEqual(none)
+  },
+)
+
 test('--start-with puts scenarios and faults first, and its command repeats the run', () => {
   const words = 'simulate --system raft-kv-blind --start-with rivals,disk,straggler'.split(' ')
   for (const { plan, repeat } of runsOfCommand(words, 10)) {
