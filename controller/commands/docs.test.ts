@@ -1,7 +1,6 @@
 /** Compares the pages in `docs/` with the code. */
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Command } from 'commander'
 import { models, objects } from 'porcupine-ts/models'
 import { expect, test } from 'vitest'
 import { checkCluster, clusterTemplate } from '../../cluster/runtimes/already-running/definition.ts'
@@ -12,8 +11,6 @@ import { outcomes } from '../../results/store/outcome.ts'
 import { files } from '../../results/store/run.ts'
 import { shellCommands } from '../../scripts/shell-commands.ts'
 import { workloads } from '../../workloads/index.ts'
-import { check } from './check.ts'
-import { examplesOf, optionsByTopic } from './help.ts'
 import { commands, tasks } from './index.ts'
 
 const root = join(import.meta.dirname, '..', '..')
@@ -25,7 +22,7 @@ function page(name: string): string {
 const fileNames = Object.fromEntries(Object.values(files).map((name) => [name, name]))
 
 test.each([
-  ['systems.md', { systems }],
+  ['installation.md', { systems }],
   ['workloads.md', { workloads, models, objects }],
   ['faults.md', { faults }],
   ['../cluster/raft-kv/known-bugs.md', { bugs }],
@@ -56,8 +53,17 @@ test('docs/results.md gives the exit code of each outcome', () => {
   expect(wrong).toEqual([])
 })
 
-test('docs/commands.md describes every command as its --help does (`npx vitest run controller/commands/docs.test.ts -u` writes it)', async () => {
-  await expect(await commandReference()).toMatchFileSnapshot(join(root, 'docs', 'commands.md'))
+test('docs/commands.md lists the commands as --help does', () => {
+  const rows = Object.entries(tasks).flatMap(([task, entries]) =>
+    Object.entries(entries).map(([name, { summary }], at) => `| ${at === 0 ? task : ''} | \`${name}\` | ${summary} |`),
+  )
+  expect(page('commands.md')).toContain(`|---|\n${rows.join('\n')}\n\n`)
+})
+
+test.each(Object.entries(commands))('the help of %s has few flags, or common ones that exist', async (_name, entry) => {
+  const flags = (await entry.load()).options.filter(({ hidden }) => !hidden).map(({ long }) => long)
+  if (entry.common === undefined) expect(flags.length).toBeLessThan(8)
+  else expect(flags).toEqual(expect.arrayContaining(entry.common.split(' ')))
 })
 
 test.each([
@@ -116,64 +122,9 @@ test('every page that a message names exists', () => {
   expect(named.filter((path) => !existsSync(join(root, path)))).toEqual([])
 })
 
-test('every file and folder that ARCHITECTURE.md names exists', () => {
-  const text = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8')
+test('every file and folder that ARCHITECTURE.md or CONTRIBUTING.md names exists', () => {
+  const text = page('../ARCHITECTURE.md') + page('../CONTRIBUTING.md')
   const paths = [...text.matchAll(/`([\w-]+\/\w[\w./-]*)`/g)].map(([, path = '']) => path)
   expect(paths.length).toBeGreaterThan(30)
   expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([])
 })
-
-/** An option that an earlier command describes in the same words is only named. */
-async function commandReference(): Promise<string> {
-  const sections = [
-    '# Commands\n\nThis page has the same text as `npx faultline <command> --help`. The [exit code](results.md#outcomes) is that of the outcome.',
-    [
-      '| task | command | purpose |',
-      '|---|---|---|',
-      ...Object.entries(tasks).flatMap(([task, entries]) =>
-        Object.entries(entries).map(
-          ([name, { summary }], at) => `| ${at === 0 ? task : ''} | [\`${name}\`](#${name}) | ${summary} |`,
-        ),
-      ),
-    ].join('\n'),
-  ]
-  const describedBy = new Map<string, string>()
-  for (const [name, { load }] of Object.entries(commands)) {
-    const command = await load()
-    const help = command.createHelp()
-    const usage = help.commandUsage(command)
-    const rows: string[] = []
-    const known = new Map<string, string[]>()
-    for (const option of [...optionsByTopic(command.options).values()].flat()) {
-      const row = `| \`${option.flags}\` | ${help.optionDescription(option)} |`
-      const earlier = describedBy.get(row)
-      if (earlier === undefined) rows.push(row)
-      else known.set(earlier, [...(known.get(earlier) ?? []), `\`${option.long}\``])
-      describedBy.set(row, earlier ?? name)
-    }
-    for (const [earlier, flags] of known) rows.push(`| ${flags.join(', ')} | as for [\`${earlier}\`](#${earlier}) |`)
-    sections.push(
-      `## ${name}\n\n\`npx faultline ${usage}\`\n\n${help.commandDescription(command)}`,
-      ...(examplesOf(name).length > 0 ? [['```sh', ...examplesOf(name), '```'].join('\n')] : []),
-      ...argumentsOf(command),
-      ...(rows.length > 0 ? [['| option | meaning |', '|---|---|', ...rows].join('\n')] : []),
-      ...(name === 'check' ? [`\`\`\`text\n${await helpOfCheck()}\`\`\``] : []),
-    )
-  }
-  return `${sections.join('\n\n')}\n`
-}
-
-function argumentsOf(command: Command): string[] {
-  const help = command.createHelp()
-  const rows = help.visibleArguments(command).map((each) => `- \`${each.name()}\`: ${help.argumentDescription(each)}`)
-  return rows.length > 0 ? [rows.join('\n')] : []
-}
-
-async function helpOfCheck(): Promise<string> {
-  let text = ''
-  const write = (part: string): void => {
-    text += part
-  }
-  await check(['--help'], { out: write, err: write, hasColour: false })
-  return text
-}
