@@ -44,14 +44,15 @@ function sourceManifest(): Manifest {
 }
 
 function packedManifest(): Manifest & object {
-  const manifest = sourceManifest()
+  // The workspace is private, so that its TypeScript sources cannot be published by mistake.
+  const { private: _private, ...manifest } = sourceManifest()
   const targets = Object.entries(manifest.exports).map(([name, path]): [string, object] => [
     name,
     { types: `./dist/${compiled(path, '.d.ts')}`, default: `./dist/${compiled(path)}` },
   ])
   const commands = Object.entries(manifest.bin).map(([name, path]): [string, string] => [
     name,
-    `./dist/${compiled(path)}`,
+    `dist/${compiled(path)}`,
   ])
   return {
     ...manifest,

@@ -85,12 +85,9 @@ export function versionText({ faultline, git }: Pick<Environment, 'faultline' | 
   return git === undefined ? faultline : `${faultline}, commit ${git.commit}${git.dirty ? ' with changes' : ''}`
 }
 
-/**
- * Tells readers of a shared report how to get the command \`npx faultline\`. Where faultline is not installed, npx would
- * ask the npm registry for a package of that name, which is not ours.
- */
+/** Tells readers of a shared report where to run its commands. Elsewhere, npx would download a package of that name. */
 export function installText(environment: Environment): string {
-  return `This needs faultline ${versionText(environment)}, which is not in the npm registry. Run it in a clone of faultline after npm ci, or install the package that npm pack writes there.`
+  return `This needs faultline ${versionText(environment)}. Run it in a project that has faultline installed, or in a clone of faultline after npm ci.`
 }
 
 /** Default directory of all runs, relative to the current directory. */
