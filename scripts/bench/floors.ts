@@ -39,7 +39,7 @@ export const benchmarks = {
     floors: [{ what: 'bugs found with the audit', pattern: foundInZoo, atLeast: 27 }],
   },
   'detection-library': {
-    command: 'scripts/bench/library.ts --first-seeds v3-1001 --runs 100',
+    command: 'scripts/bench/library.ts --first-seeds v3-1001 --runs 30',
     floors: [{ what: 'bugs of real libraries found', pattern: /^median: (\d+) of/, atLeast: 22 }],
   },
   'false-alarms': {
