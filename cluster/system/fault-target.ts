@@ -18,7 +18,11 @@ export interface Target {
    * fault is. Equal numbers choose the same node in every fault.
    */
   readonly draw: number
-  /** Nodes by name, in place of those that `pick` or `at` would choose. The pick `these` needs them. */
+  /**
+   * Nodes by name, in place of those that `pick` or `at` would choose. The pick `these` needs them. `one-way` cuts their
+   * outgoing links if `draw` is even, and otherwise their incoming links. `bridge` makes them the bridge,
+   * `majorities-ring` begins its ring with them, and `weather` acts on their links.
+   */
   readonly nodes?: readonly NodeId[]
   /** The nodes from which a partition separates `nodes`, or from which a hold keeps their messages. Default: all others. */
   readonly from?: readonly NodeId[]

@@ -184,7 +184,11 @@ describe('a usage error exits with 254 and says what was given, what was expecte
     ['run --clients 10001', '--clients 10001', '--clients 10'],
     ['campaign --resume absent', '--resume absent, which has no campaign.json', '--resume results/campaigns/NAME'],
     ['zoo vote-no-log', "bug 'vote-no-log'", 'faultline zoo vote-no-log-check'],
-    ['zoo --write absent.md double-vote', 'absent.md, which has no row for double-vote', '--write cluster/raft-kv/known-bugs.md'],
+    [
+      'zoo --write absent.md double-vote',
+      'absent.md, which has no row for double-vote',
+      '--write cluster/raft-kv/known-bugs.md',
+    ],
     ['node --bug none', "bug 'none'", '--bug '],
     ['node --client 8001', "'--client <host:port>' argument '8001'", 'faultline node --help'],
     ['report 2031', 'the run "2031"', 'faultline run'],

@@ -23,7 +23,8 @@ const fileNames = Object.fromEntries(Object.values(files).map((name) => [name, n
 
 test.each([
   ['installation.md', { systems }],
-  ['workloads.md', { workloads, models, objects }],
+  ['workloads.md', { workloads }],
+  ['../checker/README.md', { models, objects }],
   ['faults.md', { faults }],
   ['../cluster/raft-kv/known-bugs.md', { bugs }],
   ['results.md', { outcomes, fileNames }],
@@ -69,7 +70,6 @@ test.each(Object.entries(commands))('the help of %s has few flags, or common one
 test.each([
   ['../README.md', 'raft.yaml'],
   ['your-system.md', 'store.yaml'],
-  ['definitions.md', 'client.py'],
 ])('docs/%s shows example/%s as it is', (shownIn, name) => {
   const [, ...code] = page(`example/${name}`).split('\n') // The first line says how to use the file.
   expect(page(shownIn)).toContain(code.join('\n').trim())
@@ -103,10 +103,11 @@ test('the bug that docs/reproducing.md adds changes one line of its store', () =
   expect(page('example/raft.mjs').split(pattern)).toHaveLength(2)
 })
 
-test('each definition in docs/running-cluster.md is valid', () => {
+test('each definition in docs/running-cluster.md and its recipes is valid', () => {
   const blocks = [...page('running-cluster.md').matchAll(/```yaml\n(nodes:.*?)```/gs)].map(([, text = '']) => text)
-  expect(blocks).toHaveLength(4)
-  for (const text of blocks) {
+  expect(blocks).toHaveLength(1)
+  const recipes = ['docker', 'kubernetes', 'ssh'].map((name) => page(`example/${name}/cluster.yaml`))
+  for (const text of [...blocks, ...recipes]) {
     const definition = clusterTemplate(text, root)
     expect(definition, text).toBeDefined()
     if (definition) checkCluster(definition)

@@ -124,7 +124,7 @@ ${requests}
 # check-system says whether the messages look like Raft.
 # protocol: raft
 
-# For TLS and tokens; see docs/secrets.md. The value of an environment variable is never stored.
+# For TLS and tokens; see "Secrets" in docs/definitions.md. The value of a variable is never stored.
 # url: 'https://{address}'
 # ca: ca.pem
 # servername: my-store.test

@@ -9,17 +9,15 @@ import { parse, stringify } from 'yaml'
 import { adminPath, whyNoNamespaces } from '../../cluster/fixtures/namespaces.ts'
 
 const noNamespaces = whyNoNamespaces('etcd', 'iptables', 'ssh', 'sshd')
-const page = readFileSync(join(import.meta.dirname, '../../docs/running-cluster.md'), 'utf8')
 
-/** The first definition in a section of the manual. */
-const recipe = (section: string): Record<string, unknown> =>
-  parse(new RegExp(`## ${section}.*?\`\`\`yaml\n(nodes:.*?)\`\`\``, 's').exec(page)?.[1] ?? '')
+const recipe = (name: string): Record<string, unknown> =>
+  parse(readFileSync(join(import.meta.dirname, '../../docs/example', name, 'cluster.yaml'), 'utf8'))
 
-const { client: _, ...commands } = recipe('Machines with ssh')
+const { client: _, ...commands } = recipe('ssh')
 const definition = {
   ...commands,
   nodes: { a: '10.99.0.1:2379', b: '10.99.0.2:2379', c: '10.99.0.3:2379' },
-  operations: recipe('Docker Compose').operations,
+  operations: recipe('docker').operations,
 }
 
 const namespaces = [

@@ -20,10 +20,15 @@ export interface PlanOptions {
   /** Kinds of faults that are left out, as on a machine that lacks them. Default: none. */
   readonly without?: readonly string[]
   readonly clients?: number
+  /** The length of the main phase, as with `--time`. */
   readonly durationMs?: number
+  /** The length of each fault. */
   readonly faultLengthMs?: number
+  /** The time without faults after each fault. */
   readonly calmMs?: number
+  /** The timeout of an operation. */
   readonly opTimeoutMs?: number
+  /** The time that the system has to recover after the last fault. */
   readonly recoveryMs?: number
   /** The clients retry in sessions, which expire after this many log entries; 0 for none. Default: 0, or that of the bug. */
   readonly sessionTtl?: number
@@ -33,7 +38,9 @@ export interface PlanOptions {
   readonly prefersLeader?: boolean
   /** Whether the messages between the nodes are audited. Default: for a definition with `protocol: raft`. */
   readonly isAudited?: boolean
+  /** As with `--set`. */
   readonly systemOptions?: Readonly<Record<string, unknown>>
+  /** As with `--with`. */
   readonly workloadOptions?: Readonly<Record<string, unknown>>
   /** Whether the faults may be scenarios, which react to the system. Otherwise they have fixed times. */
   readonly hasScenarios?: boolean

@@ -14,7 +14,7 @@ afterAll(() => rmSync(root, { recursive: true }))
 
 const started = "ports: { http: both }\nstart: 'true'"
 const running = "nodes: { a: '127.0.0.1:1', b: '127.0.0.1:1' }"
-const manual = readFileSync(join(import.meta.dirname, '../../docs/your-fault.md'), 'utf8')
+const manual = readFileSync(join(import.meta.dirname, '../../docs/definitions.md'), 'utf8')
 
 let files = 0
 function yaml(faults: string, nodes = started): string {
@@ -136,9 +136,7 @@ test('the user of a running cluster is shown the commands of its faults', () => 
   expect(kind.runtimes.real?.consent?.({})).toContain('slow (begin) throttle a\n  slow (end) free a')
 })
 
-test('the faults in the manual load, and its example is the file that the calibration runs', () => {
-  const [, faults = ''] = /```yaml\n(.*?)```/s.exec(manual) ?? []
+test('the faults in the manual load', () => {
+  const [, faults = ''] = /```yaml\n(faults:.*?)```/s.exec(manual) ?? []
   expect(Object.keys(faultsFor(systemNamed(yaml(faults)))).slice(-2)).toEqual(['compact', 'read-only'])
-  const example = readFileSync(join(import.meta.dirname, '../../docs/example/lose-log.ts'), 'utf8')
-  expect(manual).toContain(example.slice(example.indexOf('\n') + 1))
 })

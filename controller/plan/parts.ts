@@ -168,7 +168,7 @@ export function asWorkloadUsage<Result>(name: string, read: () => Result): Resul
     return read()
   } catch (cause) {
     if (!(cause instanceof DefinitionError)) throw cause
-    const expected = 'a workload as described in docs/your-workload.md'
+    const expected = 'a workload as described in docs/library.md'
     throw new UsageError({ given: `the workload ${name}: ${cause.message}`, expected }, { cause })
   }
 }
