@@ -48,7 +48,10 @@ export function zooCommand(): Command {
       whole(1),
     )
     .option('--time <s>', 'duration of a real run, in seconds (default: 30, unless set by the bug)', above0())
-    .option('--write <file>', 'update the table of results in this file, such as cluster/raft-kv/known-bugs.md (default: none)')
+    .option(
+      '--write <file>',
+      'update the table of results in this file, such as cluster/raft-kv/known-bugs.md (default: none)',
+    )
     .addOption(
       new Option(
         '--blind',
