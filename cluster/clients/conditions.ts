@@ -44,7 +44,13 @@ export function conditionsOf(field: string, given: ConditionsFields | undefined)
     const entries = Object.entries(fields).map(([path, expected]) => {
       const [find, fits] = [finderOf(field, path), testOf(`${field}.${path}`, expected)]
       const root = rootOf(path)
-      return (response: Received, context: object) => canHave(response, root) && fits(find(response, context), context)
+      return (response: Received, context: object) => {
+        const found = find(response, context)
+        const isGrpc = typeof response.status === 'string'
+        // Otherwise `{ hint.leader: { not: '' } }` would take a timeout, which has no hint, for a refusal.
+        const negatesUnset = isObject(expected) && (found ?? null) === null
+        return !(isGrpc && (negatesUnset || !canHave(response, root))) && fits(found, context)
+      }
     })
     return {
       hasStatus: '$status' in fields,
@@ -67,12 +73,9 @@ export function patternOf(field: string, text: string, flags?: string): RegExp {
   }
 }
 
-/**
- * A response of gRPC has all fields of its type, and an error has none of them. A condition on another field is about
- * other responses. Otherwise `{ leader: { not: '' } }` would take `DEADLINE_EXCEEDED` for a refusal.
- */
-function canHave({ body, status }: Received, root: string): boolean {
-  return typeof status !== 'string' || root === '' || root === '$status' || root in Object(body)
+/** A response of gRPC has all fields of its type, and an error has none. Other fields are those of other responses. */
+function canHave({ body }: Received, root: string): boolean {
+  return root === '' || root === '$status' || root in Object(body)
 }
 
 function rootOf(path: string): string {

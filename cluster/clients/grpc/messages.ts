@@ -36,15 +36,37 @@ export function decodeMessage(type: Type, bytes: Uint8Array): Record<string, unk
   }
 }
 
-/** Why the names lead to no field of the type, as a clause. Indexes of lists may be left out, as in `extract`. */
-export function whyNoField(type: Type, [name, ...rest]: readonly string[]): string | undefined {
+/**
+ * Why no decoded message has a field at the names, or why that field never equals `value`, as a clause. Indexes of lists
+ * may be left out, as in `extract`.
+ */
+export function whyNever(type: Type, [name, ...rest]: readonly string[], value?: unknown): string | undefined {
   if (name === undefined || name.includes('{')) return undefined
   const field = fieldNamed(type, name)
   if (field === undefined) return unknownField(type, name)
   const inner = field.map || (field.repeated && /^\d+$/.test(rest[0] ?? '')) ? rest.slice(1) : rest
   const owner = messageTypeOf(field)
-  if (owner) return whyNoField(owner, inner)
-  return inner.length === 0 ? undefined : `${name} has the type ${field.type}, which has no fields`
+  // Any field of an unset message equals `null`, and a path through a list may lead to a list.
+  if (owner && rest.length > 0) return whyNever(owner, inner, value === null || field.repeated ? undefined : value)
+  if (inner.length > 0) return `${name} has the type ${field.type}, which has no fields`
+  return value === undefined || rest.length > 0 ? undefined : whyNeverEqual(type, field, value)
+}
+
+function whyNeverEqual(owner: Type, field: Field, value: unknown): string | undefined {
+  const { map, name, repeated, resolvedType, type } = field
+  const text = String(value)
+  if (value === null) {
+    const unset = jsonOf(owner, {})[name]
+    const shown = typeof unset === 'string' ? unset : JSON.stringify(unset)
+    return unset === null ? undefined : `${name} is never null; if it is unset, it is '${shown}'`
+  }
+  if (map || repeated || messageTypeOf(field) || type === 'string' || type === 'bytes') return undefined
+  if (resolvedType && 'values' in resolvedType) {
+    const names = Object.values(resolvedType.valuesById)
+    return names.includes(text) ? undefined : `${name} is never '${text}'; expected one of ${names.join(', ')}`
+  }
+  const fits = type === 'bool' ? /^(true|false)$/.test(text) : /^-?\d/.test(text)
+  return fits ? undefined : `${name} is never '${text}', because it has the type ${type}`
 }
 
 function messageOf(place: string, type: Type, value: unknown): Record<string, unknown> {

@@ -5,7 +5,7 @@ import { stepsOf, withoutFilters } from '../../base/placeholders.ts'
 import { type Method, type Methods, methodsIn } from '../../base/proto-files.ts'
 import { isObject } from '../../base/schema.ts'
 import { nearest } from '../../base/usage.ts'
-import { checkMessage, whyNoField } from '../../clients/grpc/messages.ts'
+import { checkMessage, whyNever } from '../../clients/grpc/messages.ts'
 import { errorFields, grpcStatuses } from '../../clients/grpc-statuses.ts'
 import type { ClientFields, OperationFields } from './schema.ts'
 
@@ -72,14 +72,28 @@ function checkConditions(field: string, given: unknown, methods: readonly Method
       const name = grpcStatuses[Number(code)] ?? 'FAILED_PRECONDITION'
       throw new DefinitionError(`${field} has the status ${code}; expected the name of a gRPC status, such as ${name}`)
     }
-    for (const path of Object.keys(paths)) checkPath(field, path, methods)
+    for (const [path, expected] of Object.entries(paths)) {
+      checkPath(field, path, methods)
+      if (path === withoutFilters(path))
+        for (const value of literalsIn(expected)) checkPath(field, path, methods, value)
+    }
   }
 }
 
-function checkPath(field: string, path: string, methods: readonly Method[]): void {
+/** The values of a condition, without patterns and placeholders. `null` beside other values does no harm. */
+function literalsIn(expected: unknown): unknown[] {
+  const values = [isObject(expected) ? expected.not : expected].flat()
+  return values.filter((value) => (value === null ? values.length === 1 : !/^\/|\{/.test(String(value))))
+}
+
+/** A `value` that the field never has is refused, because a condition on it would hold never, or with `not` always. */
+function checkPath(field: string, path: string, methods: readonly Method[], value?: unknown): void {
   // Of a list of members, as in `events.[key,value]`, only the owner is checked.
   const names = stepsOf(withoutFilters(path.replace(/(^|\.)\[.+\]$/, '')), {})
+  if (/^\$metadata\.[\w-]*[A-Z]/.test(path))
+    throw new DefinitionError(`${field} has '${path}'; expected the name of metadata in lower case`)
   if (errorFields.includes(names[0] ?? '')) return
-  const reasons = methods.map(({ response }) => whyNoField(response, names))
+  const owners = methods.filter(({ response }) => whyNever(response, names) === undefined)
+  const reasons = (owners.length > 0 ? owners : methods).map(({ response }) => whyNever(response, names, value))
   if (!reasons.includes(undefined)) throw new DefinitionError(`${field}: ${[...new Set(reasons)].join('. ')}`)
 }

@@ -119,6 +119,18 @@ describe('a write', () => {
     expect(seen).toHaveLength(1)
   })
 
+  test.each<[string, Respond, Respond]>([
+    ['$metadata.leader', status(9, { leader: 'n2' }), status(4)],
+    ['member.name', ok({ member: { name: 'n2' } }), ok({})],
+    ['member.name', ok({ member: { name: 'n2' } }), ok({ member: { is_local: true } })],
+  ])('fails by a negated condition on %s only if that is set', async (path, refusal, timeout) => {
+    const responses = [refusal, timeout]
+    const { call } = await grpcNodes(`surelyFailed: { ${path}: { not: '' } }`, (...given) =>
+      responses.shift()?.(...given),
+    )
+    expect([await call(write), await call(write)]).toMatchObject([{ type: 'fail' }, { type: 'info' }])
+  })
+
   test('fails if the connection is refused', async () => {
     const server = createServer()
     const { call } = clientOf(store, [await listening(server)], directory)
@@ -206,11 +218,30 @@ test.each([
     'members: { list: { grpc: Admin/Get, value: peers, id: ID }, add: { grpc: Put }, remove: { grpc: Put } }',
     "members.list.id: Member has no field 'ID'",
   ],
+  ['surelyFailed: { member.role: { not: 1 } }', "role is never '1'; expected one of FOLLOWER, LEADER"],
+  ['leads: { grpc: Admin/Get, when: { role: [LEADER, Primary] } }', "role is never 'Primary'"],
+  ['surelyFailed: { leader: { not: null } }', "leader is never null; if it is unset, it is ''"],
+  ['leads: { grpc: Admin/Get, when: { peers: null } }', "if it is unset, it is '[]'"],
+  ["surelyFailed: { member.id: { not: '' } }", 'it has the type uint64'],
+  ['surelyFailed: { success: { not: 1 } }', 'it has the type bool'],
+  ["follow: { $metadata.Leader: '{id}' }", 'in lower case'],
   ['follow: true', 'gRPC has no redirects'],
   ['surelyFailed: [14]', 'expected the name of a gRPC status, such as UNAVAILABLE'],
   ['surelyFailed: { $status: NotFound }', 'a gRPC status such as NOT_FOUND'],
 ])('%s is refused', (fields, message) => {
   expect(() => clientOf(`${store}${fields}`, [1], directory)).toThrow(message)
+})
+
+test.each([
+  "{ name: '{id}', id: '{number}', role: /^LEAD/ }",
+  "{ weight: null, peers.1.id: null, peers.id: '[1]', term: [null, 0], notes.1: null }",
+  `{ $body: '/"id":("?\\d+"?),.*"id":\\1,/' }`,
+])('leads can have the condition %s', async (when) => {
+  const member = { id: 1, name: 'n1', role: 'LEADER', peers: [{ id: 1 }] }
+  const responses = [ok(member), ok({ ...member, name: 'n2', peers: [{ id: 12 }] })]
+  const fields = `leads: { grpc: Admin/Get, when: ${when} }`
+  const { client, definition, node } = await grpcNodes(fields, (...given) => responses.shift()?.(...given))
+  expect([await definition.leads?.(client, node), await definition.leads?.(client, node)]).toEqual([true, false])
 })
 
 test('a request without a .proto file names the field', () => {
