@@ -15,6 +15,10 @@ test.each<[unknown, unknown]>([
     { lastApplied: 0, entries: '[]' },
     { lastApplied: 0, entries: [] },
   ],
+  [
+    { snapshot: null, vote: { payload: stringify(vote) } },
+    { snapshot: null, vote: { payload: vote } },
+  ],
 ])('%j is unpacked', (body, expected) => {
   expect(withNestedJson(body)).toEqual(expected)
 })
@@ -24,8 +28,11 @@ test.each([
   { value: '{"term":' },
   { value: `${btoa(stringify(vote))}.signature` },
   { lastIncludedIndex: 9, data: stringify({ success: true }) },
+  { lastIncludedIndex: 9, state: { key: stringify(vote) } },
+  { snapshot: { index: 9, term: 1, data: stringify(vote) } },
+  { meta: { lastIncludedIndex: 9 }, data: stringify({ term: 1, entries: [{}] }) },
 ])('%j stays as it is', (body) => {
-  expect(withNestedJson({ ...body })).toEqual(body)
+  expect(withNestedJson(structuredClone(body))).toEqual(body)
 })
 
 test('a damaged string is unpacked to what it says, or stays', () => {

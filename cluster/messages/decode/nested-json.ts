@@ -1,4 +1,5 @@
 /** Unpacks the JSON that a body has in strings or bytes, such as `{ "type": "vote", "payload": "{\"term\":1}" }`. */
+import { isObject } from '../../base/schema.ts'
 import { isSecretName, knownSecrets, masked } from '../../base/secrets.ts'
 import { parsedJson, textOf } from './reading/values.ts'
 
@@ -18,12 +19,18 @@ export function withNestedJson(body: unknown, depth = 0): unknown {
   let isSnapshot: boolean | undefined
   for (const name of names) {
     const item = fields[name]
-    if (typeof item === 'object') withNestedJson(item, depth + 1)
-    if (typeof item !== 'string' || !(jsonStart.test(item) || base64Start.test(item)) || isSecretName(name)) continue
-    isSnapshot ??= names.some((each) => ofSnapshots.test(each))
+    const isPacked = typeof item === 'string' && (jsonStart.test(item) || base64Start.test(item)) && !isSecretName(name)
+    if (!isPacked && (typeof item !== 'object' || item === null)) continue
+    isSnapshot ??= names.some((each) => showsSnapshot(each, fields[each]))
     if (!isSnapshot || /entries/i.test(name)) fields[name] = withNestedJson(item, depth + 1)
   }
   return value
+}
+
+/** An envelope may have an unset field for each kind of message. */
+function showsSnapshot(name: string, value: unknown): boolean {
+  if (ofSnapshots.test(name)) return value !== null
+  return /^meta/i.test(name) && isObject(value) && Object.keys(value).some((each) => ofSnapshots.test(each))
 }
 
 /** Masks first, because a secret that is itself JSON or Base64 would not be recognized in its parts. */
