@@ -2,9 +2,11 @@
 import { resolve } from 'node:path'
 import type { Type } from 'protobufjs'
 import { type Method, methodsIn } from '../../cluster/base/proto-files.ts'
-import { messageTypeOf } from '../../cluster/clients/grpc/messages.ts'
+import { decodeMessage, messageTypeOf } from '../../cluster/clients/grpc/messages.ts'
 
 const verbs = { read: 'get|read|range|lookup', write: 'put|set|write', delete: 'delete|del|remove' }
+
+const errorNames = /^(err|redirect|(not|wrong)_?leader)/i
 
 /** By the name of a field, in lower case and without underscores. */
 const placeholders: readonly (readonly [RegExp, string])[] = [
@@ -51,16 +53,49 @@ function requestOf(operation: string, { path, request, response }: Method): stri
     const placeholder = repeated || resolvedType ? undefined : placeholderFor(name)
     return placeholder && (placeholder !== '{value}' || operation === 'write') ? `${name}: '${placeholder}'` : []
   })
-  const flag = (names: RegExp) => response.fieldsArray.find(({ name, type }) => type === 'bool' && names.test(name))
-  const [success, found] = [flag(/^(success|ok)$/i), flag(/^(key_?)?(found|exists)$/i)]
   const value = operation === 'read' ? valuePath(response) : undefined
+  const success = successIn(response)
+  const absent = value && absenceIn(response, success)
   return [
     `grpc: ${path.slice(1)}`,
     `body: { ${body.join(', ')} }`,
     ...(value ? [`value: ${value}`] : []),
-    ...(success ? [`ok: { ${success.name}: true }`] : []),
-    ...(value && found ? [`absent: { ${found.name}: false${success ? `, ${success.name}: true` : ''} }`] : []),
+    ...(success ? [`ok: { ${success} }`] : []),
+    ...(absent ? [`absent: { ${absent} }`] : []),
   ]
+}
+
+/** The entries of a condition. Without one, a refusal with the status `OK` would count as a success. */
+function successIn(response: Type): string | undefined {
+  const flag = flagIn(response, /^(success|ok)$/i)
+  if (flag) return `${flag}: true`
+  const unset = decodeMessage(response, new Uint8Array())
+  // A hint outside of a oneof may accompany a success too.
+  const errors = response.fieldsArray
+    .filter(
+      ({ name, partOf }) => errorNames.test(name) || (/hint|leader/i.test(name) && (partOf?.oneof.length ?? 0) > 1),
+    )
+    .filter(({ map, repeated }) => !map && !repeated)
+    .map(({ name }) => `${name}: ${unset[name] === '' ? "['', OK]" : unset[name]}`)
+  return codeIn(response, /(?<!not_)(?<![^_])(ok|success)$/i) ?? (errors.join(', ') || undefined)
+}
+
+function absenceIn(response: Type, success: string | undefined): string | undefined {
+  const found = flagIn(response, /^(key_?)?(found|exists)$/i)
+  const code = codeIn(response, /(?<!leader_?)not_?found$|no_?(such_?)?key$/i)
+  return code ?? (found && `${found}: false${success ? `, ${success}` : ''}`)
+}
+
+function flagIn(response: Type, names: RegExp): string | undefined {
+  return response.fieldsArray.find(({ name, type }) => type === 'bool' && names.test(name))?.name
+}
+
+/** The entry of a condition on the first enum that has such a value. */
+function codeIn(response: Type, values: RegExp): string | undefined {
+  return response.fieldsArray.flatMap(({ name, repeated, resolvedType }) => {
+    const known = !repeated && resolvedType && 'values' in resolvedType ? Object.values(resolvedType.valuesById) : []
+    return known.filter((value) => values.test(value)).map((value) => `${name}: ${value}`)
+  })[0]
 }
 
 function valuePath(type: Type, depth = 2): string | undefined {

@@ -29,6 +29,18 @@ test('the requests of a .proto file are guessed, and can be loaded', () => {
   expect(systemNamed(file).operations).toEqual(['read', 'write'])
 })
 
+test.each([
+  ['enum Code { NOT_OK = 0; CODE_OK = 1; } Code code = 3;', 'code: CODE_OK', 'found: false, code: CODE_OK'],
+  ['enum Err { OK = 0; ErrNoKey = 1; } Err err = 3;', 'err: OK', 'err: ErrNoKey'],
+  ['string error = 3; string leader = 4;', "error: ['', OK]", "found: false, error: ['', OK]"],
+  ['oneof result { int32 index = 3; string hint = 4; }', 'hint: null', 'found: false, hint: null'],
+])('a refusal in `%s` is guessed to be no result', (fields, ok, absent) => {
+  const proto = join(mkdtempSync(join(directory, 'proto-')), 'kv.proto')
+  const service = 'service Kv { rpc Get (M) returns (M); }'
+  writeFileSync(proto, `syntax = "proto3"; ${service} message M { int64 value = 1; bool found = 2; ${fields} }`)
+  expect(grpcRequests(proto)).toContain(`ok: { ${ok} }\n    absent: { ${absent} }\n`)
+})
+
 async function schemaNamedIn(file: string): Promise<string> {
   vi.spyOn(console, 'log').mockImplementation(() => undefined)
   mkdirSync(dirname(file), { recursive: true })
