@@ -190,6 +190,7 @@ describe('the summaries of a campaign', () => {
         '```sh',
         '# etcd/illegal/stale-read: the report is results/runs/2/report.html',
         'npx faultline run',
+        'npx faultline shrink etcd/illegal/stale-read',
         'npx faultline verify etcd/illegal/stale-read',
         'npx faultline issue etcd/illegal/stale-read',
         '```',
