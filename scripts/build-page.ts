@@ -13,6 +13,8 @@ try {
   const { build } = await import('vite')
   const [result] = [
     await build({
+      // The default is the current directory, which may be the user's project with its own package.json and PostCSS.
+      root: join(import.meta.dirname, '..'),
       configFile: false,
       logLevel: 'warn',
       oxc: { jsx: { runtime: 'automatic', importSource: 'preact', development: false } },
