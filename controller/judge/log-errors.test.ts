@@ -23,16 +23,23 @@ test.each([
   ['    at onError (store.js:1:1)', false],
   ['$ store --log-level error', false],
 ])('%s is shown: %s', (text, isShown) => {
-  expect('logErrors' in logErrorsOf([{ node: 'n1', timeUs: 2e6, text }], faults)).toBe(isShown)
+  expect('logErrors' in logErrorsOf([{ node: 'n1', timeUs: 2e6, text }], faults).summary).toBe(isShown)
 })
 
 test('an error that any node logged before the first fault is usual', () => {
   const n1 = '2.000000 ERROR no file /n1/wal\n3.000000 ERROR gap at 7\n'
   const n2 = '-0.500000 ERROR no file /n2/wal\n2.500000 ERROR gap at 12\n'
-  expect(logErrorsOf(simulatedLines({ n1, n2 }), faults)).toEqual({
+  expect(logErrorsOf(simulatedLines({ n1, n2 }), faults).summary).toEqual({
     logErrors: [{ node: 'n2', timeUs: 2.5e6, text: 'ERROR gap at 12', pattern: 'ERROR gap at #', count: 2 }],
     usualLogErrors: ['ERROR no file #'],
   })
+})
+
+test('causes also get an error that is repeated, or that another node logged first', () => {
+  const n1 = '2.000000 ERROR gap at 7\n2.100000 ERROR gap at 8\n20.000000 ERROR gap at 9\n21.000000 ERROR usual\n'
+  const n2 = '0.500000 ERROR usual\n3.000000 ERROR gap at 12\n'
+  const { occurrences } = logErrorsOf(simulatedLines({ n1, n2 }), faults)
+  expect(occurrences.map(({ node, timeUs }) => `${node} ${timeUs / 1e6}`)).toEqual(['n1 2', 'n1 20', 'n2 3'])
 })
 
 test('a log file needs no timestamps, and its shutdown does not count', () => {
@@ -45,5 +52,5 @@ test('a log file needs no timestamps, and its shutdown does not count', () => {
   appendFileSync(n1, 'ERROR late\n')
   growth.sample(2e6)
   appendFileSync(n1, 'ERROR stopping\n')
-  expect(logErrorsOf(growth.lines(), faults).logErrors).toMatchObject([{ text: 'ERROR late', timeUs: 2e6 }])
+  expect(logErrorsOf(growth.lines(), faults).summary.logErrors).toMatchObject([{ text: 'ERROR late', timeUs: 2e6 }])
 })

@@ -20,12 +20,16 @@ const maxLength = 300
 const maxPatterns = 200
 const maxShown = 5
 
-export function logErrorsOf(
-  lines: Iterable<QuotedLine>,
-  evidence: readonly Pick<FaultEvidence, 'beganUs'>[],
-): Pick<Outcome, 'logErrors' | 'usualLogErrors'> {
+export interface Logged {
+  readonly summary: Pick<Outcome, 'logErrors' | 'usualLogErrors'>
+  /** When each node logged the errors in `logErrors`, at most once a second. A cause takes the last one of its node. */
+  readonly occurrences: readonly QuotedLine[]
+}
+
+export function logErrorsOf(lines: Iterable<QuotedLine>, evidence: readonly Pick<FaultEvidence, 'beganUs'>[]): Logged {
   const firstFaultUs = Math.min(...evidence.map(({ beganUs = Infinity }) => beganUs))
   const errors = new Map<string, LogError>()
+  const occurrences = new Map<string, Omit<LogError, 'count'>>()
   for (const line of lines) {
     const text = errorIn(line.text)
     if (text === undefined) continue
@@ -34,12 +38,15 @@ export function logErrorsOf(
     if (known === undefined && errors.size >= maxPatterns) continue
     const first = known && known.timeUs <= line.timeUs ? known : { ...line, text, pattern }
     errors.set(pattern, { ...first, count: (known?.count ?? 0) + 1 })
+    const key = `${line.node} ${Math.floor(line.timeUs / 1e6)} ${pattern}`
+    if (first.timeUs >= firstFaultUs && !occurrences.has(key)) occurrences.set(key, { ...line, text, pattern })
   }
   const usual = [...errors.values()].flatMap(({ pattern, timeUs }) => (timeUs < firstFaultUs ? pattern : []))
   const rarest = [...errors.values()].filter(({ timeUs }) => timeUs >= firstFaultUs).sort((a, b) => a.count - b.count)
+  const shown = rarest.slice(0, maxShown)
   return {
-    ...(rarest.length > 0 && { logErrors: rarest.slice(0, maxShown) }),
-    ...(usual.length > 0 && { usualLogErrors: usual }),
+    summary: { ...(shown.length > 0 && { logErrors: shown }), ...(usual.length > 0 && { usualLogErrors: usual }) },
+    occurrences: [...occurrences.values()].filter((each) => shown.some(({ pattern }) => pattern === each.pattern)),
   }
 }
 

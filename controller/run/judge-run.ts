@@ -33,7 +33,7 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
     {
       kind,
       lagMs,
-      logErrors: recording.logged.logErrors,
+      logErrors: recording.logged.occurrences,
       audited: run.nodes.system.audited?.(originUs) ?? {},
       rules: checkRules(result.events, kind.protocol, run.audit?.result(originUs), startUs !== undefined),
       kept: `; their files are in ${basename(stored.nodes)}/ and their logs in ${basename(stored.logs)}/`,
@@ -51,7 +51,7 @@ export function judgeRun(run: PreparedRun, recording: Recording, { fileNotes, un
   const shown = withRawResponses(judgement, result.responses)
   return maskedOutcome({
     ...shown,
-    ...recording.logged,
+    ...recording.logged.summary,
     notes,
     ...(clientsBeganAt === undefined ? {} : { clientsBeganAt }),
   })

@@ -6,7 +6,7 @@ import { UsageError } from '../../cluster/base/usage.ts'
 import type { SystemEvent } from '../../cluster/system/system.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { type LineFile, reasonOf, StoreError } from '../../results/store/disk.ts'
-import { logErrorsOf } from '../judge/log-errors.ts'
+import { type Logged, logErrorsOf } from '../judge/log-errors.ts'
 import { withStoreErrors } from '../judge/reasons.ts'
 import type { SessionResult } from '../session/result.ts'
 import { Session } from '../session/session.ts'
@@ -25,7 +25,7 @@ export interface Recording {
   readonly originUs: number
   /** The longest delay of the tester's event loop since then. */
   readonly lagMs: number
-  readonly logged: ReturnType<typeof logErrorsOf>
+  readonly logged: Logged
   /** Whether the nodes have started, and are not frozen. */
   readonly mayKeepNodes: boolean
   /** Frees the memory of the history. `result.history` is empty afterwards. */

@@ -124,7 +124,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     const logged = logErrorsOf(simulatedLines(logs), result.evidence)
     const conditions = {
       kind,
-      logErrors: logged.logErrors,
+      logErrors: logged.occurrences,
       audited: system.audited?.(startUs) ?? {},
       rules: checkRules(result.events, kind.protocol, audit?.result(startUs), startUs !== undefined),
     }
@@ -139,7 +139,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
       ...result,
       outcome: {
         ...outcome,
-        ...logged,
+        ...logged.summary,
         notes: [...outcome.notes, ...notes, ...sharedFileNotes(simulation.sharedFile?.(), outcome)],
       },
       seconds: clock.monotonicUs() / 1e6,
