@@ -277,6 +277,7 @@ export class Campaign {
       dir,
       root,
       continuation: mayContinue ? `${unfinished}; continue with ${next}` : undefined,
+      isInterrupted: signal.aborted,
       problems: this.#problems.size,
       diskWarning: this.#disk?.warning(),
     }

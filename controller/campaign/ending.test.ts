@@ -12,7 +12,7 @@ function finding(at: number, fields: Partial<FindingRow> = {}): FindingRow {
   return { ...seen, ...example, signature: `store/illegal/cause-${at}`, outcome: 'illegal', ...fields }
 }
 
-function linesOf(facts: Partial<CampaignFacts>, columns: number): string[] {
+function linesOf(facts: Partial<CampaignFacts>, columns: number, isInterrupted = false): string[] {
   const rows = [
     { kind: 'fault', name: 'kill', times: 7 },
     { kind: 'fault', name: 'pause', times: 0 },
@@ -29,7 +29,10 @@ function linesOf(facts: Partial<CampaignFacts>, columns: number): string[] {
     hints: many(9, (at) => ({ name: `hint-${at}`, text: 'Odd.', id: '', runs: 1 })),
     ...facts,
   })
-  const text = endingText({ summary, dir: 'results/campaigns/b', root: 'results/runs', problems: 0 }, columns)
+  const text = endingText(
+    { summary, dir: 'results/campaigns/b', root: 'results/runs', problems: 0, isInterrupted },
+    columns,
+  )
   return stripVTControlCharacters(text).split('\n')
 }
 
@@ -43,6 +46,10 @@ test.each([1, 2, 5, 14, 300])('%i findings fit into 25 rows, and each is named o
     expect(lines).toContain('page        results/campaigns/b/index.html')
     expect(lines.at(-1)).toBe('  npx faultline verify store/illegal/cause-999')
   }
+})
+
+test('an interrupted campaign does not read as a pass', () => {
+  expect(linesOf({ exitCode: 2 }, 80, true)[1]).toBe('The campaign was interrupted.')
 })
 
 test('a pass says what it tested', () => {

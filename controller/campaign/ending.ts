@@ -30,6 +30,7 @@ export interface Ending {
   readonly root: string
   /** Says how to continue a campaign that has runs left. */
   readonly continuation?: string | undefined
+  readonly isInterrupted?: boolean
   /** The number of problems outside of the runs. They are printed in full before these lines. */
   readonly problems: number
   readonly diskWarning?: string | undefined
@@ -115,11 +116,13 @@ class Layout {
 }
 
 /** The counts of the outcomes, and each reason for the exit code that is no finding. */
-function resultLines({ summary, dir, continuation, problems, diskWarning }: Ending, layout: Layout): Line[] {
+function resultLines(ending: Ending, layout: Layout): Line[] {
+  const { summary, dir, continuation, isInterrupted, problems, diskWarning } = ending
   const { finished, outcomes, canary, notSimulated, onlySimulated, mistake } = summary
   const counts = Object.entries(outcomes).map(([outcome, times]) => `${times} ${outcome}`)
   const missing = missingText(summary)
   const warnings = [
+    isInterrupted && continuation === undefined && 'The campaign was interrupted.',
     mistake && 'The definition seems to misread a response, as described above.',
     missing && `The campaign has not passed: ${missing}`,
     canary?.isCaught === false && `canary: ${canary.text}`,
