@@ -2,7 +2,7 @@
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { readIssues } from '../../results/findings/issues-file.ts'
+import { linesExcusing, readIssues } from '../../results/findings/issues-file.ts'
 import { changesCommand, revisionsText } from '../../results/findings/revisions.ts'
 import { statusText } from '../../results/findings/rows.ts'
 import { readFindings, record } from '../../results/findings/store.ts'
@@ -78,6 +78,15 @@ test('a line excuses only its finding, without any earlier campaign, and until i
   expect(night({ fails: 'store/illegal/double-apply', issues }).exitCode).toBe(1)
   expect(night({ fails: stale }).exitCode).toBe(1)
 })
+
+test.each(['12', '#12: reopened'])(
+  'the lines that a page suggests for the issue %s name the joined causes too',
+  (issue) => {
+    const follower = `${stale}-from-follower`
+    const row = { ...night({ fails: stale }).row, joined: { [follower]: 2, 'store/stuck': 0 } }
+    expect(Object.fromEntries(issuesOf(linesExcusing(row, issue)))).toEqual({ [stale]: issue, [follower]: issue })
+  },
+)
 
 test.each(['before', 'after'])('a line that was added %s the last failure hides no regression', (when) => {
   const issues = `${stale}: 12`

@@ -7,6 +7,7 @@ import { reasonOf } from '../store/disk.ts'
 import { isFailure } from '../store/outcome.ts'
 import { causeOf } from './causes.ts'
 import type { ListedIssues } from './known-issues.ts'
+import type { FindingRow } from './rows.ts'
 import { failureNamed } from './signatures.ts'
 
 /** Campaigns look for this file in the current directory. */
@@ -21,6 +22,12 @@ export function readIssues(file = issuesFile): ListedIssues {
     const [reason = ''] = reasonOf(cause).split(':\n')
     throw new UsageError({ given: `${file}: ${reason}`, expected }, { cause })
   }
+}
+
+/** The lines that excuse a finding as its last campaign saw it, including the joined causes that need their own. */
+export function linesExcusing({ signature, joined = {} }: FindingRow, issue: string): string {
+  const names = [signature, ...Object.keys(joined).filter((cause) => joined[cause] !== 0)]
+  return names.map((name) => `${name}: ${/^\d+$/.test(issue) ? issue : JSON.stringify(issue)}`).join('\n')
 }
 
 function issuesIn(text: string): ListedIssues {

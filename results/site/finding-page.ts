@@ -1,7 +1,7 @@
 /** The page of a finding: what broke and why, what to run, since when and how often it occurs, and its runs. */
 import { findingTitle, type NextStep, nextSteps } from '../findings/advice.ts'
 import type { CampaignRun } from '../findings/finding.ts'
-import { issuesFile } from '../findings/issues-file.ts'
+import { issuesFile, linesExcusing } from '../findings/issues-file.ts'
 import { changesCommand, revisionsText } from '../findings/revisions.ts'
 import { detailsOf, type FindingRow, isOpen, issueText, statusWord, symptomsText, titleOf } from '../findings/rows.ts'
 import { experimentsHeading } from '../report/experiments.ts'
@@ -77,14 +77,14 @@ function step({ command, purpose }: NextStep): Html {
 
 function otherSteps(row: FindingRow, root: string): NextStep[] {
   const next = nextSteps(row, root).map(({ command }) => command)
-  const issue = row.outdatedIssue ?? '123'
+  const issue = row.issue ?? (row.outdatedIssue ? `${row.outdatedIssue} reopened` : '123')
   return [
     { command: changesCommand(row), purpose: 'List the commits since it last passed' },
     { command: row.dir && commandOn('replay', row.signature, root), purpose: 'See it fail again' },
     { command: commandOn('issue', row.signature, root), purpose: 'Print a bug report' },
     {
-      command: isOpen(row) && `${row.signature}: ${row.outdatedIssue ? JSON.stringify(`${issue} reopened`) : issue}`,
-      purpose: `If issue ${issue} tracks it, let campaigns pass with this line in ${issuesFile}`,
+      command: isOpen(row) && linesExcusing(row, issue),
+      purpose: `If an issue tracks it, let campaigns pass with its number in ${issuesFile}`,
     },
   ].flatMap(({ command, purpose }) => (command && !next.includes(command) ? { command, purpose } : []))
 }

@@ -75,7 +75,8 @@ export function definitions(values: Readonly<Record<string, Part>>): Html {
 
 /** Without the script, a click selects the whole command. */
 export function commandBox(command: string): Html {
-  return html`<div class="repeat"><pre>${command}</pre><button type="button" hidden>Copy</button></div>`
+  const lines = command.split('\n').map((line, at) => (at === 0 ? line : html`\n${line}`))
+  return html`<div class="repeat"><pre>${lines}</pre><button type="button" hidden>Copy</button></div>`
 }
 
 /** Outside of a project that has faultline, npx would ask the registry for a package of that name. */
