@@ -87,7 +87,11 @@ export function versionText({ faultline, git }: Pick<Environment, 'faultline' | 
 
 /** Tells readers of a shared report where to run its commands. Elsewhere, npx would download a package of that name. */
 export function installText(environment: Environment): string {
-  return `This needs faultline ${versionText(environment)}. Run it in a project that has faultline installed, or in a clone of faultline after npm ci.`
+  const needs = `This needs faultline ${versionText(environment)}`
+  const wasNeverPublished = /^0\.[0-2]\./.test(environment.faultline)
+  return wasNeverPublished
+    ? `${needs}, which is not in the npm registry. Run it in a clone of faultline after npm ci, or install the package that npm pack writes there.`
+    : `${needs}. Run it in a project that has faultline installed, or in a clone of faultline after npm ci.`
 }
 
 /** Default directory of all runs, relative to the current directory. */
