@@ -21,7 +21,7 @@ interface Http2Frame {
 interface Stream extends Pick<RawFrame, 'exchange' | 'status' | 'encoding' | 'contentType'> {
   readonly isGrpc: boolean
   readonly body: Input
-  /** Takes the place of `body` if that has a framing of its own. */
+  /** Takes the place of `body` if that has its own framing. */
   readonly nested: NestedStream | undefined
 }
 

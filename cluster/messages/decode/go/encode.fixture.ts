@@ -47,7 +47,7 @@ export function hashicorpResponse(fields: Struct | null, error = ''): Buffer {
   return bytes(messagePack(error), messagePack(fields))
 }
 
-/** A stream of gob with these structs. Each gets a type of its own, and all types have the name `Request`. */
+/** A stream of gob with these structs. Each gets its own type, and all types have the name `Request`. */
 export function gob(...structs: Struct[]): Buffer {
   const blocks: Buffer[] = []
   const uint = (value: number) => bytes(value < 128 ? [value] : value < 256 ? [255, value] : [254, value >> 8, value])

@@ -2,7 +2,7 @@
  * Reads the traffic between the members of etcd, and of other programs that use its package `rafthttp`.
  *
  * A member asks each peer for two responses that never end: one with its appends, and one with its other messages. While
- * these streams are down, each message is a request of its own (the pipeline). A snapshot always is.
+ * these streams are down, each message is a separate request (the pipeline). A snapshot always is.
  */
 import type { BodyHead, Direction, StreamReader } from '../reading/frame.ts'
 import { Budget, checkSize, type Input, type Reading, Undecodable } from '../reading/input.ts'

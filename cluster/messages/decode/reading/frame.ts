@@ -71,7 +71,7 @@ export interface Direction {
   readonly exchanges: Map<number, Exchange>
   /** Whether the definition has a `decode` function, which needs whole bodies. */
   readonly needsWholeBodies: boolean
-  /** Returns the reader of a body that has a framing of its own. */
+  /** Returns the reader of a body that has its own framing. */
   readerOf(head: BodyHead): StreamReader | undefined
   emit(frame: Frame): void
   /** Reports that the bytes read so far are whole units of the transport. */
