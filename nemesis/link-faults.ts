@@ -2,9 +2,11 @@
 
 import { seededRandom } from '../cluster/base/random.ts'
 import { defineFault } from '../cluster/faults/define-fault.ts'
+import type { Link, LinkWeather } from '../cluster/system/controls.ts'
 import { type ClusterView, knownPick, leaderOf, namedNodes, placeOf, shuffled } from '../cluster/system/fault.ts'
 import type { Place, Target } from '../cluster/system/fault-target.ts'
-import type { Link, LinkWeather, NodeId, RequestCounts } from '../cluster/system/system.ts'
+import type { NodeId } from '../cluster/system/system.ts'
+import type { RequestCounts } from '../cluster/system/system-event.ts'
 import type { ResolvedTarget } from './plan.ts'
 
 /**

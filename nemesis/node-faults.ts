@@ -2,9 +2,11 @@
 
 import { seededRandom } from '../cluster/base/random.ts'
 import { defineFault } from '../cluster/faults/define-fault.ts'
+import type { ClockError, CrashPoint } from '../cluster/system/controls.ts'
 import { knownPick, resolveAt, resolveNodes } from '../cluster/system/fault.ts'
 import type { Place, Target } from '../cluster/system/fault-target.ts'
-import type { ClockError, CrashPoint, NodeId, SystemEvent } from '../cluster/system/system.ts'
+import type { NodeId } from '../cluster/system/system.ts'
+import type { SystemEvent } from '../cluster/system/system-event.ts'
 import type { FaultEvidence, PowerCutLoss } from './plan.ts'
 
 export const kill = defineFault({

@@ -6,14 +6,8 @@
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 import { setDeadline } from '../cluster/base/clock.ts'
 import type { Reply, Request } from '../cluster/system/operation.ts'
-import {
-  type Connection,
-  type NodeId,
-  type NodeStatus,
-  type System,
-  type SystemEvent,
-  servingNodesOf,
-} from '../cluster/system/system.ts'
+import { type Connection, type NodeId, type NodeStatus, type System, servingNodesOf } from '../cluster/system/system.ts'
+import type { SystemEvent } from '../cluster/system/system-event.ts'
 import type { Recovery } from './plan.ts'
 
 export interface RecoveryOptions {

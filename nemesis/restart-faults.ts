@@ -4,7 +4,7 @@ import { seededRandom } from '../cluster/base/random.ts'
 import { defineFault } from '../cluster/faults/define-fault.ts'
 import type { DefinedNode } from '../cluster/system/defined-node.ts'
 import type { Evidence, FaultContext } from '../cluster/system/fault-code.ts'
-import type { SystemEvent } from '../cluster/system/system.ts'
+import type { SystemEvent } from '../cluster/system/system-event.ts'
 import { longestMs } from './plan-schema.ts'
 
 /** Each wait of these faults ends with the main phase, or with the time that a node has to exit. */

@@ -3,7 +3,7 @@
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
 import type { WireListener, WireMessage } from '../../cluster/messages/wire.ts'
 import type { Message } from '../../cluster/raft-kv/raft/message.ts'
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { planOf } from '../../controller/planner/planner.ts'
 import { simulateHere } from '../../controller/simulate/simulate-here.ts'
 

@@ -8,9 +8,7 @@ import { Comparison, losses, tracedRun } from './comparison.ts'
 const showing = (bug: string): Plan =>
   JSON.parse(readFileSync(new URL(`../../regressions/bug-${bug}.json`, import.meta.url), 'utf8')).plan
 
-const faults = 'partition kill pause power weather clock disk crash-point membership move-leader hold'.split(
-  ' ',
-)
+const faults = 'partition kill pause power weather clock disk crash-point membership move-leader hold'.split(' ')
 const plans: Record<string, () => Plan> = {
   'no bug': () =>
     planOf({ seed: 'v2-1', system: 'raft-kv', isSimulated: true, faults, clients: 3, durationMs: 15_000 }),

@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { definedNodes, type Roster } from '../definitions/nodes.ts'
 import { realClock } from '../processes/clock.ts'
-import type { NodeStatus, ReportedEvent } from '../system/system.ts'
+import type { NodeStatus } from '../system/system.ts'
+import type { ReportedEvent } from '../system/system-event.ts'
 import { followLog, NodeMonitor } from './node-monitor.ts'
 
 test('after a connection has failed, the next question about a node opens another one', async () => {

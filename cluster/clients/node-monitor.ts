@@ -8,7 +8,8 @@ import type { Clock } from '../base/clock.ts'
 import type { DefinedNode, Leadership, LogEventName, SystemDefinition } from '../definitions/definition.ts'
 import { servingNodes } from '../definitions/nodes.ts'
 import { lineSplitter } from '../processes/program-output.ts'
-import type { NodeStatus, ReportedEvent } from '../system/system.ts'
+import type { NodeStatus } from '../system/system.ts'
+import type { ReportedEvent } from '../system/system-event.ts'
 import { closeClient } from './client-connection.ts'
 
 const pollUs = 200_000

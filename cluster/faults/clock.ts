@@ -3,7 +3,7 @@
  * monotonic and to wall time. Monotonic time never decreases; wall time jumps when the clock is set.
  */
 import type { Cancel, Clock } from '../base/clock.ts'
-import type { ClockError } from '../system/system.ts'
+import type { ClockError } from '../system/controls.ts'
 
 export class MachineClock implements Clock {
   #trueClock: Clock

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { peerLinks } from '../system/controls.ts'
 import { type Hold, heldMessages } from '../system/hold.ts'
-import { peerLinks } from '../system/system.ts'
 import { HeldQueue, MessageHolds } from './message-holds.ts'
 
 const position = { term: 2, lastLogIndex: 1, lastLogTerm: 1 }

@@ -10,9 +10,9 @@
 import { type RaftMessage, RaftReader } from '../messages/raft/reader.ts'
 import type { WireListener, WireMessage } from '../messages/wire.ts'
 import type { RaftMapping } from '../system/audit-settings.ts'
+import type { HoldControl, Link } from '../system/controls.ts'
 import type { EventWithoutTime } from '../system/events.ts'
 import type { HeldMessage, Hold } from '../system/hold.ts'
-import type { HoldControl, Link } from '../system/system.ts'
 
 /** What a connection must do with the bytes that were just sent. */
 export interface Held {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../base/random.ts'
 import { RaftReader } from '../messages/raft/reader.ts'
-import type { LinkWeather } from '../system/system.ts'
+import type { LinkWeather } from '../system/controls.ts'
 import { append, post } from './fixtures/requests.ts'
 import { RequestWeather } from './request-weather.ts'
 

@@ -16,7 +16,8 @@ import { Framing } from '../messages/decode/framing.ts'
 import type { Frame } from '../messages/decode/reading/frame.ts'
 import { Undecodable } from '../messages/decode/reading/input.ts'
 import type { RaftReader } from '../messages/raft/reader.ts'
-import type { LinkWeather, RequestCounts } from '../system/system.ts'
+import type { LinkWeather } from '../system/controls.ts'
+import type { RequestCounts } from '../system/system-event.ts'
 
 /** A directed link, as far as it concerns requests. */
 export interface RequestLink {

@@ -1,6 +1,6 @@
 /** The weather on a link: what it does with each frame, in both worlds. */
 import type { Random } from '../base/random.ts'
-import type { LinkWeather } from '../system/system.ts'
+import type { LinkWeather } from '../system/controls.ts'
 
 /** How many frames the weather has dropped, duplicated, and delayed or reordered. */
 export interface WeatherCounts {

@@ -7,7 +7,8 @@
  */
 import { closeSync, existsSync, openSync, readdirSync, readlinkSync, readSync } from 'node:fs'
 import { processTree } from '../processes/process-tree.ts'
-import type { Endpoint, NodeId } from '../system/system.ts'
+import type { Endpoint } from '../system/controls.ts'
+import type { NodeId } from '../system/system.ts'
 
 /** The two ports of a connection on this machine, as its listening end sees them. */
 export interface PortPair {

@@ -6,7 +6,7 @@ import { seededRandom } from '../base/random.ts'
 import { type Held, lingerMs } from '../faults/message-holds.ts'
 import { drawAction } from '../faults/weather.ts'
 import { lineSplitter } from '../processes/program-output.ts'
-import type { Link, LinkWeather } from '../system/system.ts'
+import type { Link, LinkWeather } from '../system/controls.ts'
 import { maxMessageLength } from './messages.ts'
 import type { RecordedConnection } from './traffic.ts'
 

@@ -8,7 +8,8 @@
  * So the addresses name both nodes of a connection, and a cut still drops the packets of both halves.
  */
 import type { TcpNetConnectOpts } from 'node:net'
-import type { Link, NodeId } from '../system/system.ts'
+import type { Link } from '../system/controls.ts'
+import type { NodeId } from '../system/system.ts'
 
 /** A node on the bridge. */
 export interface Place {

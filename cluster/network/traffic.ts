@@ -7,7 +7,8 @@
  */
 import type { TappedConnection, Wire } from '../messages/wire.ts'
 import { realClock } from '../processes/clock.ts'
-import type { Link, NodeId } from '../system/system.ts'
+import type { Link } from '../system/controls.ts'
+import type { NodeId } from '../system/system.ts'
 
 export interface TrafficBatch {
   readonly type: 'traffic'

@@ -6,7 +6,8 @@
 
 import type { Clock } from '../base/clock.ts'
 import type { Random } from '../base/random.ts'
-import type { NodeId, ReportedEvent, Unreachable } from '../system/system.ts'
+import type { NodeId, Unreachable } from '../system/system.ts'
+import type { ReportedEvent } from '../system/system-event.ts'
 
 /** Called when an operation has ended; `error` is missing if it succeeded. */
 export type Done = (error?: Error) => void

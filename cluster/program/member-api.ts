@@ -1,9 +1,10 @@
 /** The requests that change the members and the leader of our own store. Real and simulated systems share them. */
 
+import type { LeadershipControl } from '../system/controls.ts'
 import type { EventWithoutTime } from '../system/events.ts'
 import type { ChangeReply, Member, MemberRequests, Via } from '../system/members.ts'
 import type { Unreachable } from '../system/system.ts'
-import { type LeadershipControl, type NodeId, replyToUnreachable } from '../system/system.ts'
+import { type NodeId, replyToUnreachable } from '../system/system.ts'
 import { type ApiAnswer, type ApiRequest, failureOf } from './program-api.ts'
 
 export type SendRequest = (via: Via, request: ApiRequest, done: (answer: ApiAnswer | Unreachable) => void) => void

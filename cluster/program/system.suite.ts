@@ -3,8 +3,10 @@
  * cannot drift apart. The nodes run the program in `fixtures/register.ts`.
  */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import type { Link, LinkWeather } from '../system/controls.ts'
 import type { Reply, Request } from '../system/operation.ts'
-import type { Connection, Link, LinkWeather, NodeId, NodeStatus, System, SystemEvent } from '../system/system.ts'
+import type { Connection, NodeId, NodeStatus, System } from '../system/system.ts'
+import type { SystemEvent } from '../system/system-event.ts'
 
 export interface SystemWorldOptions {
   readonly nodes: readonly NodeId[]

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { crashesIn, crashName, isCrashAtStart, joinNotes } from './crashes.ts'
 import type { MemberState } from './members.ts'
-import type { SystemEvent } from './system.ts'
+import type { SystemEvent } from './system-event.ts'
 
 type Step = MemberState | 'exit' | 'SIGSEGV'
 

@@ -1,6 +1,7 @@
 /** Finds the deaths of nodes that the system is to blame for, and names them. */
 import type { MemberState } from './members.ts'
-import type { NodeId, SystemEvent } from './system.ts'
+import type { NodeId } from './system.ts'
+import type { SystemEvent } from './system-event.ts'
 
 export type Death = Extract<SystemEvent, { type: 'node-dead' }>
 

@@ -1,7 +1,8 @@
 /** The events of a system, on their way to those who listen, and the leaders that they name. */
 import type { Clock } from '../base/clock.ts'
 import type { MemberState } from './members.ts'
-import type { NodeId, SystemEvent } from './system.ts'
+import type { NodeId } from './system.ts'
+import type { SystemEvent } from './system-event.ts'
 
 type WithoutTime<Event> = Event extends SystemEvent ? Omit<Event, 'timeUs'> : never
 

@@ -1,6 +1,8 @@
 /** The symbolic target of a fault, as plans and scenarios store it. */
+
+import type { Link } from './controls.ts'
 import type { HoldExtent } from './hold.ts'
-import type { Link, NodeId } from './system.ts'
+import type { NodeId } from './system.ts'
 
 /** The nodes that a fault can hit if its pick says only what happens to them. */
 export const places = ['leader', 'one', 'minority', 'all', 'follower'] as const

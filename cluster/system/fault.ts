@@ -4,10 +4,12 @@
  */
 
 import { type Random, seededRandom, weighted } from '../base/random.ts'
+import type { ClockError, CrashPoint, Link, LinkWeather } from './controls.ts'
 import type { FaultCode } from './fault-code.ts'
 import type { Place, ResolvedTarget, Target } from './fault-target.ts'
 import type { Hold } from './hold.ts'
-import type { ClockError, CrashPoint, Link, LinkWeather, NodeId, SystemEvent } from './system.ts'
+import type { NodeId } from './system.ts'
+import type { SystemEvent } from './system-event.ts'
 
 /** The state of the system when a fault begins. A symbolic target is resolved against it. */
 export interface ClusterView {

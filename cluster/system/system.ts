@@ -3,189 +3,18 @@
  * all implement it.
  */
 
-import type { Versions } from '../base/upgrade.ts'
-import type { LastError } from '../processes/last-error.ts'
+import type { Controls, Link } from './controls.ts'
 import type { DefinedNode } from './defined-node.ts'
-import type { DiskStepsControl } from './disk-steps.ts'
 import type { FaultCode } from './fault-code.ts'
-import type { HeldMessage, Hold } from './hold.ts'
-import { type ChangeReply, isMember, type MemberState, type MembersControl, type OddList, type Via } from './members.ts'
+import { isMember, type MemberState } from './members.ts'
 import type { Delivery, NodeId, Reply, Request, Response } from './operation.ts'
 import type { RaftFacts } from './raft-facts.ts'
+import type { SystemEvent } from './system-event.ts'
 
 export type { NodeId }
 
-/** One end of a directed link: a node, or all clients together. */
-export type Endpoint = NodeId | 'clients'
-
-export interface Link {
-  readonly from: Endpoint
-  readonly to: Endpoint
-}
-
-/**
- * A lossy network: the shares of frames on a link that are lost, duplicated or reordered. Flags, plans and stored events
- * call it weather, and so does the code.
- *
- * For processes of third-party systems, TCP repairs most of this, so programs notice only delays. A packet that is lost once
- * arrives 0.2 s later, and one that is lost twice 0.6 s later; all later bytes wait behind it. A packet that is lost
- * three times resets its connection. Duplicated and reordered packets have no effect, but in a Raft store these shares
- * apply to whole requests (`cluster/faults/request-weather.ts`).
- */
-export interface LinkWeather {
-  readonly lossPercent: number
-  readonly duplicatePercent: number
-  readonly reorderPercent: number
-  /** Range of the extra delay of every frame, in whole milliseconds. */
-  readonly delayMs: readonly [min: number, max: number]
-}
-
-/** The whole requests that the weather has held back, and those that it has sent again. */
-export interface RequestCounts {
-  readonly held: number
-  readonly duplicated: number
-}
-
 /** Why a message or request has no confirmed delivery. Only after `refused` is it certain that it did not arrive. */
 export type Unreachable = 'refused' | 'reset' | 'timeout'
-
-/** Events that a node reports about itself. They trigger faults, show their effects, and appear in the report. */
-export type ReportedEvent =
-  | {
-      readonly type: 'role'
-      readonly role: 'follower' | 'pre-candidate' | 'candidate' | 'leader'
-      readonly term: number
-      /** The shard of the node, if the system has several. */
-      readonly group?: string
-      /** The event comes from a log line. Those of polls may arrive earlier or later. */
-      readonly isLogged?: true
-      /** The term cannot be compared with others: the tester has numbered the leader, or the node's shard is unknown. */
-      readonly isAmbiguous?: true
-    }
-  | { readonly type: 'snapshot-taken'; readonly index: number }
-  | { readonly type: 'snapshot-sent'; readonly to: NodeId; readonly index: number }
-  | { readonly type: 'snapshot-installed'; readonly index: number }
-  | { readonly type: 'log-truncated'; readonly from: number }
-  | { readonly type: 'pre-vote-refused'; readonly by: NodeId }
-  /** Number of reads that were pending when this node stepped down. */
-  | { readonly type: 'read-lost'; readonly reads: number }
-  | { readonly type: 'wal-repaired'; readonly droppedBytes: number }
-  | { readonly type: 'recovered'; readonly term: number; readonly commit: number; readonly lastIndex: number }
-  /** How far the log is committed and applied, at most ten times a second. */
-  | { readonly type: 'progress'; readonly commit: number; readonly applied: number }
-
-/** An event in the system, with its time on the tester's clock. Events trigger faults and prove their effects. */
-export type SystemEvent = { readonly timeUs: number } & (
-  | { readonly type: 'node-started'; readonly node: NodeId }
-  /** The node has read its disk and accepts requests. */
-  | { readonly type: 'node-ready'; readonly node: NodeId }
-  /**
-   * `wanted`: the tester caused the death, and not the node. It killed or stopped the node, or its disk failed. `how`
-   * describes the death for readers, and may quote the node's error. `lostBytes`: what a power cut removed, for third-party
-   * systems. `spared`: the files that it left alone although they may have had unsynced data, and why. A power cut of a
-   * dead third-party node is reported as a second death.
-   */
-  | {
-      readonly type: 'node-dead'
-      readonly node: NodeId
-      readonly wanted: boolean
-      readonly how: string
-      /** Absent if the runtime does not know it. */
-      readonly cause?: DeathCause
-      /** The name of the point, if that is the cause. */
-      readonly crashPoint?: string
-      /** How the process ended. Both are absent if the tester did not see that, as in a simulation. */
-      readonly exitCode?: number
-      readonly signal?: string
-      readonly lostBytes?: number
-      readonly spared?: string
-      /** The changes of names that a power cut has undone, such as `rename of log.new`. */
-      readonly undoneNames?: readonly string[]
-      /** A simulated power cut found unsynced data. It may have kept all of it. */
-      readonly hadUnsyncedData?: true
-      /** The node was asked to shut down. It exited, or was killed when its time was over. */
-      readonly stop?: 'exited' | 'killed'
-      /** The node exited by itself before it was ready as a new member, and is started again. */
-      readonly wasJoining?: boolean
-      /** The last error in the log of a node that exited by itself, its kind and its top frame. Secrets are masked. */
-      readonly error?: string
-      readonly errorKind?: LastError['kind']
-      readonly frame?: string
-      readonly logEnd?: string
-      /** The definition lists this crash. It counts as `wanted`, and the node is started again. */
-      readonly isExpected?: true
-    }
-  /** The node starts with the second version of the system, for the first time. */
-  | ({ readonly type: 'node-upgraded'; readonly node: NodeId } & Versions)
-  | { readonly type: 'node-paused'; readonly node: NodeId }
-  | { readonly type: 'node-resumed'; readonly node: NodeId }
-  | { readonly type: 'link-cut'; readonly link: Link }
-  /**
-   * `held`: the frames (on links of third-party systems: chunks of bytes) held back during the cut. `destroyed`: those of
-   * them that the heal did not deliver (on real links: connections that it reset).
-   */
-  | {
-      readonly type: 'link-healed'
-      readonly link: Link
-      readonly held: number
-      readonly destroyed: number
-      /** The cut dropped packets, which TCP must send again. */
-      readonly isByFirewall?: boolean
-      /** A command of the definition cut the link. It does not count what the link lost. */
-      readonly isByCommand?: boolean
-    }
-  /**
-   * The weather on a link was cleared. Counts the frames that it dropped, duplicated, and delayed or reordered. On links
-   * of third-party systems, `delayed` counts bytes, and `resets` the connections that it reset.
-   */
-  | {
-      readonly type: 'link-weather'
-      readonly link: Link
-      readonly dropped: number
-      readonly duplicated: number
-      readonly delayed: number
-      readonly resets?: number
-      /** Present if the weather acts on whole requests. */
-      readonly requests?: RequestCounts
-    }
-  /** The hold with this id has caught its first message. */
-  | { readonly type: 'message-held'; readonly id: number; readonly link: Link; readonly message: HeldMessage }
-  /** That hold has ended. `link` is that of its first message, and `count` covers all its links. */
-  | { readonly type: 'messages-released'; readonly id: number; readonly link: Link; readonly count: number }
-  /** A disk was made slow or failing, or one of its bits was flipped; `where` names the file and byte of that bit. */
-  | { readonly type: 'disk-broken'; readonly node: NodeId; readonly how: DiskFault; readonly where?: string }
-  /** A disk was repaired. Counts the operations that were slow or failed since it was broken. */
-  | { readonly type: 'disk-healed'; readonly node: NodeId; readonly slowed: number; readonly failed: number }
-  | { readonly type: 'clock-set'; readonly node: NodeId; readonly offsetUs: number; readonly ratePpm: number }
-  /** The node's wall clock was set back to true time and jumped by `jumpedUs`. */
-  | { readonly type: 'clock-reset'; readonly node: NodeId; readonly jumpedUs: number }
-  /** The tester's knowledge of a node's membership has changed. `why`: the request or the list that changed it. */
-  | { readonly type: 'member'; readonly node: NodeId; readonly state: MemberState; readonly why: string }
-  | ({ readonly type: 'member-list' } & OddList)
-  /** The node has confirmed that the member which it was asked to hand over to now leads. */
-  | { readonly type: 'leadership-transferred'; readonly node: NodeId; readonly to: NodeId }
-  | { readonly type: 'trace'; readonly node: NodeId; readonly event: ReportedEvent }
-  /** A fault could not break the node. `what`: the reason, or the command of the definition and its output. */
-  | { readonly type: 'command-failed'; readonly node: NodeId; readonly what: string }
-  | ({ readonly type: 'protocol-error'; readonly what: string } & ProtocolError)
-  /** The tester or its environment failed, e.g. a proxy died: the run's outcome is `harness`. */
-  | {
-      readonly type: 'harness'
-      readonly what: string
-      /** The user has to fix the definition of the system. */
-      readonly isInDefinition?: true
-    }
-)
-
-/** `stop`: the node was asked to shut down. `disk`: it exited while the tester had broken its disk. */
-export type DeathCause = 'kill' | 'stop' | 'power-cut' | 'crash-point' | 'disk' | 'itself'
-
-/** A program for Maelstrom has broken the protocol. `detail` is the line, the destination, or the field and its reply. */
-export interface ProtocolError {
-  readonly node: NodeId
-  readonly kind: 'malformed line' | 'unknown destination' | 'extra field'
-  readonly detail: string
-}
 
 /** A message between two nodes, with its times on the tester's clock. */
 export interface NodeMessage {
@@ -231,113 +60,6 @@ export interface Connection {
   /** Closes the stream of this operation, if one is open. */
   closeStream?(f: string): void
   close(): void
-}
-
-/** Kills nodes as `kill -9` does, and restarts them with the data on their disks. Repeated calls have no effect. */
-export interface CrashControl {
-  kill(node: NodeId): void
-  /** Also cancels an `arm` that has not killed the node yet. */
-  restart(node: NodeId): void
-  /** Kills the node the next time it passes this crash point. */
-  arm?(node: NodeId, point: CrashPoint): void
-  /** Asks the node to shut down, and kills it if it does not exit in time. A paused node continues. */
-  stop?(node: NodeId): void
-  /** All later starts of the node run the second version. Returns false if the system has none. */
-  upgrade?(node: NodeId): boolean
-}
-
-/** Moments in a node's work at which a crash is most likely to reveal a bug. */
-export type CrashPoint =
-  | 'before-sync'
-  | 'after-sync'
-  | 'before-send'
-  | 'after-send'
-  | 'before-snapshot'
-  | 'after-snapshot'
-  | 'before-write'
-  | 'before-rename'
-
-/** Cuts the power of a node's machine: data that was not synced may be lost. `crash.restart` starts the node again. */
-export interface PowerControl {
-  /** `undoesNames` applies to the changes made while `diskSteps` watched the node. Default: false. */
-  cut(node: NodeId, undoesNames?: boolean): void
-}
-
-/** The faults of a disk; `flip`: one of its bits was flipped; `truncate`: a file lost its end. */
-export type DiskFault = 'slow' | 'eio' | 'enospc' | 'flip' | 'truncate'
-
-/** Breaks disks. A node may stop because of it, but it must never continue with wrong data. */
-export interface DiskControl {
-  /** Every operation takes `latencyUs` longer. */
-  slow(node: NodeId, latencyUs: number): void
-  /** `eio`: every operation fails. `enospc`: operations that need space fail. */
-  fail(node: NodeId, kind: 'eio' | 'enospc'): void
-  /** Flips one bit in the synced part of a log. The last record is spared, as a node may drop it as torn by a crash. */
-  flip?(node: NodeId): void
-  /** Cuts off the end of a file. Only for third-party systems, whose files are damaged only on a minority of the nodes. */
-  truncate?(node: NodeId): void
-  /** Why `flip` and `truncate` would refuse one of these nodes now. Must be asked before a node is killed for them. */
-  whyNoDamage?(nodes: readonly NodeId[]): string | undefined
-  /** Ends all faults of the disk and repairs flipped bits. A dead node stays dead until `crash.restart`. */
-  heal(node: NodeId): void
-}
-
-/** The error of a node's clock: its wall clock jumps by an offset, and all its time runs faster or slower. */
-export interface ClockError {
-  readonly offsetUs: number
-  /** Parts per million, above -1,000,000. Also changes the speed of the node's timers. */
-  readonly ratePpm: number
-}
-
-/** Sets the clocks of nodes wrong. Their wall time may jump, but their monotonic time never decreases. */
-export interface ClockControl {
-  set(node: NodeId, error: ClockError): void
-  reset(node: NodeId): void
-}
-
-/** Sets and clears the weather on directed links. Frames of clients are never duplicated, as TCP does not do that. */
-export interface WeatherControl {
-  set(links: readonly Link[], weather: LinkWeather): void
-  clear(links: readonly Link[]): void
-}
-
-/** Pauses nodes as SIGSTOP does: they keep their sockets, but run no code. */
-export interface PauseControl {
-  pause(node: NodeId): void
-  resume(node: NodeId): void
-}
-
-/** Cuts directed links. A cut link holds what is sent; healing resets the connections made during the cut. */
-export interface LinksControl {
-  cut(links: readonly Link[]): void
-  heal(links: readonly Link[]): void
-}
-
-/** Holds messages of Raft on directed links, and delivers them at the end. The caller numbers the holds. */
-export interface HoldControl {
-  begin(id: number, links: readonly Link[], hold: Hold): void
-  end(id: number): void
-}
-
-export interface LeadershipControl {
-  /** Asks a node to transfer its leadership to another one. `ok` means that the other one leads. */
-  transfer(via: Via, to: NodeId, done: (reply: ChangeReply) => void): void
-}
-
-/** Everything that the tester can break. The methods return at once; an event reports when they have taken effect. */
-export interface Controls {
-  readonly crash: CrashControl
-  readonly pause: PauseControl
-  readonly links: LinksControl
-  readonly weather: WeatherControl
-  readonly holds: HoldControl
-  readonly power: PowerControl
-  readonly disk: DiskControl
-  /** Only the nodes of a definition have it. */
-  readonly diskSteps?: DiskStepsControl
-  readonly clock: ClockControl
-  readonly members: MembersControl
-  readonly leadership: LeadershipControl
 }
 
 /** A node's report about itself, for recovery times and counters. It has no influence on the checker's verdict. */
@@ -494,19 +216,6 @@ export function votersOf(system: System): readonly NodeId[] {
 /** The members that clients send requests to. */
 export function servingNodesOf(system: System): readonly NodeId[] {
   return (system.servingNodes ?? system.nodes).filter((node) => isMember(system.memberState?.(node)))
-}
-
-/** All links between nodes. */
-export function peerLinks(nodes: readonly NodeId[]): Link[] {
-  return nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })))
-}
-
-/** The links between nodes and their clients. */
-export function clientLinks(nodes: readonly NodeId[]): Link[] {
-  return nodes.flatMap((node) => [
-    { from: 'clients', to: node },
-    { from: node, to: 'clients' },
-  ])
 }
 
 /** Only a refused connection proves that the request was never sent. Real and simulated clients share this table. */

@@ -1,5 +1,5 @@
 /** Compares a simulated run with its repetition. */
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { LoadedRun } from '../../results/store/run.ts'
 import { checkRules } from '../judge/rules/rules.ts'
 

@@ -1,6 +1,6 @@
 /** Turns the deaths of nodes into problems, one for each name of a crash. */
 import { crashName, crashText, type Death } from '../../cluster/system/crashes.ts'
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { count, moment, shortened } from '../../results/report/figures.ts'
 import { outcomeTitles } from '../../results/report/headline.ts'
 import { occurrences, type Problem } from '../../results/store/problems.ts'

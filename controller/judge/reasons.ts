@@ -1,7 +1,8 @@
 /** What can be wrong with a run besides an anomaly: crashes, a failed recovery, no verdict, or too little evidence. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
 import { TrialError } from '../../cluster/clients/trial.ts'
-import type { NodeId, SystemEvent } from '../../cluster/system/system.ts'
+import type { NodeId } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { type FaultEvidence, faultsOf, type HungNodes, type Plan } from '../../nemesis/plan.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { outcomeTitles } from '../../results/report/headline.ts'

@@ -3,7 +3,8 @@
  * with `results/origin/`, so that a mistake there does not recur here.
  */
 import { type Matched, matched } from 'porcupine-ts/formats'
-import type { Link, SystemEvent } from '../../cluster/system/system.ts'
+import type { Link } from '../../cluster/system/controls.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { Problem } from '../../results/store/problems.ts'
 import type { SimulatedRun } from '../simulate/simulate.ts'
 

@@ -3,7 +3,8 @@
  * fixed primary never fails over. The warnings become part of its headline.
  */
 import type { Matched } from 'porcupine-ts/formats'
-import type { NodeId, SystemEvent } from '../../cluster/system/system.ts'
+import type { NodeId } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { isAcknowledgedWrite } from '../../nemesis/schedule.ts'
 import type { Outcome, Warning } from '../../results/store/outcome.ts'

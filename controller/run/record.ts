@@ -3,7 +3,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { UsageError } from '../../cluster/base/usage.ts'
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { type LineFile, reasonOf, StoreError } from '../../results/store/disk.ts'
 import { type Logged, logErrorsOf } from '../judge/log-errors.ts'

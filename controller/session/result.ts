@@ -7,8 +7,8 @@ import {
   type NodeId,
   type NodeStatus,
   type System,
-  type SystemEvent,
 } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { Baseline } from '../../nemesis/baseline.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
 import type { Traffic } from '../../results/store/outcome.ts'

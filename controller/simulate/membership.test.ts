@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../cluster/base/random.ts'
 import type { Target } from '../../cluster/system/fault-target.ts'
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { faultsOf, type Plan, type PlannedFault } from '../../nemesis/plan.ts'
 import { builtInFaults } from '../../nemesis/registry.ts'
 import { changeScenarios } from '../../nemesis/scenarios/change-scenarios.ts'

@@ -3,7 +3,8 @@
  * would be more than half of the table.
  */
 
-import type { NodeMessage, SystemEvent } from '../../cluster/system/system.ts'
+import type { NodeMessage } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { duration } from '../../results/report/figures.ts'
 import { visible } from '../../results/report/html.ts'

@@ -1,7 +1,7 @@
 /** The fault `disk-step`. `step-deaths.ts` carries it out. */
 import { defineFault } from '../../cluster/faults/define-fault.ts'
 import { knownPick, resolveAt, type StepDeath } from '../../cluster/system/fault.ts'
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 
 /** `names` is never drawn, because common file systems keep more names than POSIX promises. */
 const picks: Readonly<Record<StepDeath, number>> = { power: 3, kill: 1, names: 0 }

@@ -1,6 +1,7 @@
 /** What the events show of the nodes: partitions, deaths, and their last reports. */
 import type { Matched } from 'porcupine-ts/formats'
-import type { NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
+import type { NodeStatus } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { cutOff, lastChanges } from '../store/isolations.ts'
 import { shownOperation } from '../store/operations.ts'

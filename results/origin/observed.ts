@@ -1,7 +1,8 @@
 /** What a cause is derived from. */
 import type { Matched } from 'porcupine-ts/formats'
 import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
-import type { BrokenInvariant, NodeStatus, QuotedLine, SystemEvent } from '../../cluster/system/system.ts'
+import type { BrokenInvariant, NodeStatus, QuotedLine } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
 import type { Anomaly, Problem } from '../store/outcome.ts'
 

@@ -1,6 +1,6 @@
 /** What is known about a node at the time of one response. */
 
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { cutOff, isolationAt } from '../store/isolations.ts'
 import type { ShownOperation } from '../store/operations.ts'

@@ -1,5 +1,5 @@
 /** The panel with the messages between the nodes. It shows the moment of the failure, until the page's program takes over. */
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { isolationsOf } from '../store/isolations.ts'
 import type { Failure } from '../store/messages.ts'
 import { actorOf } from '../store/operations.ts'

@@ -1,6 +1,7 @@
 /** Writes what had happened to a node, one sentence for each incident. */
+
+import type { DiskFault } from '../../cluster/system/controls.ts'
 import { heldMessages } from '../../cluster/system/hold.ts'
-import type { DiskFault } from '../../cluster/system/system.ts'
 import { type Deaths, type Incident, lateUs, type Story } from '../store/origin.ts'
 import { count, duration, moment, shortened } from './figures.ts'
 

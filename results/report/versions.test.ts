@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { originOf } from '../origin/origin.ts'
 import { upgradeOf, upgradeText, versionPeriods } from './versions.ts'
 import { explain } from './why.ts'

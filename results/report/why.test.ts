@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
+import type { Link } from '../../cluster/system/controls.ts'
 import type { MemberState } from '../../cluster/system/members.ts'
-import type { Link, SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { Observed } from '../origin/observed.ts'
 import { originOf } from '../origin/origin.ts'

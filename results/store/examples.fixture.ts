@@ -1,7 +1,8 @@
 /** Generated runs for tests: a correct store under faults, and variants that are illegal or stuck. */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import { type Random, seededRandom } from '../../cluster/base/random.ts'
-import type { NodeStatus, SystemEvent } from '../../cluster/system/system.ts'
+import type { NodeStatus } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import { type Plan, planVersion } from '../../nemesis/plan.ts'
 import type { StoredMessage } from './messages.ts'

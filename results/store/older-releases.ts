@@ -6,7 +6,7 @@
  * parts that may be quoted. The steps in `run.ts` come first; they handle the changes that raised the version of a file.
  */
 import type { Death } from '../../cluster/system/crashes.ts'
-import type { SystemEvent } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { unservedNote } from '../../nemesis/baseline.ts'
 import type { FaultEvidence } from '../../nemesis/plan.ts'
 import type { ShownOperation } from './operations.ts'

@@ -1,8 +1,9 @@
 /** The cause of a failure as typed facts. `results/origin/` finds them, and `results/report/why.ts` writes the sentences. */
 
 import type { Sighting } from '../../cluster/audit/messages/sightings.ts'
+import type { DiskFault, Link } from '../../cluster/system/controls.ts'
 import type { HeldMessage } from '../../cluster/system/hold.ts'
-import type { BrokenInvariant, DiskFault, Link, NodeStatus } from '../../cluster/system/system.ts'
+import type { BrokenInvariant, NodeStatus } from '../../cluster/system/system.ts'
 
 export interface Origin {
   readonly kind: OriginKind

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { type Link, peerLinks, type SystemEvent } from '../../cluster/system/system.ts'
+import { type Link, peerLinks } from '../../cluster/system/controls.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { FaultEvidence, PlannedFault } from '../../nemesis/plan.ts'
 import { bandsOf } from '../report/data.ts'
 import { isolationsOf } from './isolations.ts'

@@ -1,7 +1,7 @@
 /** Plays messages and events to an audit, one after the other. Positions are written `index/term`. */
 import type { WireMessage } from '../../messages/wire.ts'
 import type { AuditSettings } from '../../system/audit-settings.ts'
-import type { SystemEvent } from '../../system/system.ts'
+import type { SystemEvent } from '../../system/system-event.ts'
 import { MessageAudit } from './audit.ts'
 
 type Event = SystemEvent extends infer Each ? (Each extends unknown ? Omit<Each, 'timeUs'> : never) : never

@@ -5,8 +5,9 @@
  * file from one to a socket. But it hides files that are created later, and calls without a path, such as `sync`. So it is
  * used only if a fault needs it, and a filtered trace tells a power cut nothing.
  */
+
+import type { CrashPoint } from '../../system/controls.ts'
 import type { FileCall } from '../../system/disk-steps.ts'
-import type { CrashPoint } from '../../system/system.ts'
 
 export type DiskInjection = { readonly slowUs: number } | { readonly fails: 'eio' | 'enospc' }
 

@@ -7,8 +7,9 @@
  */
 import { realpathSync } from 'node:fs'
 import { signalTo } from '../../processes/process-tree.ts'
+import type { CrashPoint } from '../../system/controls.ts'
 import type { FileCall, StepObserver } from '../../system/disk-steps.ts'
-import type { CrashPoint, NodeId } from '../../system/system.ts'
+import type { NodeId } from '../../system/system.ts'
 import { Attachment } from './attachment.ts'
 import { type Call, filesOf } from './calls.ts'
 import { brokenCalls, type DiskInjection, heldCalls, isFiltered, straceOptions, type TracerJob } from './options.ts'

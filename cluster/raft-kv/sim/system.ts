@@ -9,22 +9,12 @@ import type { NodeProgram } from '../../program/program.ts'
 import { parseStatus } from '../../program/program-api.ts'
 import { SessionClient } from '../../program/session-client.ts'
 import type { Scheduler } from '../../runtimes/sim/scheduler.ts'
+import { type Controls, clientLinks, type Endpoint, type Link, peerLinks } from '../../system/controls.ts'
 import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
 import type { MemberState } from '../../system/members.ts'
 import type { SessionSettings } from '../../system/runtime.ts'
-import {
-  type AuditResult,
-  type Connection,
-  type Controls,
-  clientLinks,
-  type Endpoint,
-  type Link,
-  type NodeId,
-  type NodeStatus,
-  peerLinks,
-  type System,
-  type SystemEvent,
-} from '../../system/system.ts'
+import type { AuditResult, Connection, NodeId, NodeStatus, System } from '../../system/system.ts'
+import type { SystemEvent } from '../../system/system-event.ts'
 import { Audit } from '../audit/audit.ts'
 import type { Message } from '../raft/message.ts'
 import { SimConnection } from './connection.ts'

@@ -11,18 +11,10 @@ import { NodeMonitor } from '../../clients/node-monitor.ts'
 import { prepareSystem } from '../../clients/trial.ts'
 import type { DefinedNode, SystemDefinition } from '../../definitions/definition.ts'
 import { servingNodes } from '../../definitions/nodes.ts'
+import { type Controls, type Link, peerLinks } from '../../system/controls.ts'
 import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
-import {
-  type Connection,
-  type Controls,
-  type FaultCommands,
-  type Link,
-  type NodeAccess,
-  type NodeId,
-  peerLinks,
-  type System,
-  type SystemEvent,
-} from '../../system/system.ts'
+import type { Connection, FaultCommands, NodeAccess, NodeId, System } from '../../system/system.ts'
+import type { SystemEvent } from '../../system/system-event.ts'
 import type { WorkloadSpec } from '../../system/workload-spec.ts'
 import { CommandControls } from './command-controls.ts'
 import { asSystem, type ClusterDefinition, clusterNodes, withPrefix } from './definition.ts'

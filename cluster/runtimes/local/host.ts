@@ -9,7 +9,9 @@ import { realClock } from '../../processes/clock.ts'
 import type { Env } from '../../program/env.ts'
 import type { NodeProgram, NodeSetup } from '../../program/program.ts'
 import type { ApiAnswer, ApiRequest } from '../../program/program-api.ts'
-import type { ClockError, CrashPoint, NodeId, ReportedEvent } from '../../system/system.ts'
+import type { ClockError, CrashPoint } from '../../system/controls.ts'
+import type { NodeId } from '../../system/system.ts'
+import type { ReportedEvent } from '../../system/system-event.ts'
 
 /** Where and how a node runs, as plain data. */
 export interface NodePlace {

@@ -12,7 +12,7 @@ import { SyncRecord } from '../../disk/sync-record.ts'
 import type { BreakableDisk, CrashPointDeath, DiskEvent, DiskInjection } from '../../disk/tracer/traced-disk.ts'
 import { MachineClock } from '../../faults/clock.ts'
 import { startOfLastRecord } from '../../program/records.ts'
-import type { ClockError, CrashPoint } from '../../system/system.ts'
+import type { ClockError, CrashPoint } from '../../system/controls.ts'
 import type { MachineFaults } from './host.ts'
 
 /** A system event about this machine, without the name of its node and its time. */

@@ -9,17 +9,11 @@ import type { DiskEffect } from '../../disk/disk.ts'
 import type { LinkProxies, NodePorts } from '../../network/links.ts'
 import type { Exit } from '../../processes/children.ts'
 import type { StopSignal } from '../../processes/process-tree.ts'
+import type { LeadershipControl } from '../../system/controls.ts'
 import type { EventWithoutTime } from '../../system/events.ts'
 import type { Member, MemberRequests } from '../../system/members.ts'
-import type {
-  Connection,
-  LeadershipControl,
-  MessageCounts,
-  NodeAccess,
-  NodeId,
-  NodeStatus,
-  ReportedEvent,
-} from '../../system/system.ts'
+import type { Connection, MessageCounts, NodeAccess, NodeId, NodeStatus } from '../../system/system.ts'
+import type { ReportedEvent } from '../../system/system-event.ts'
 import type { MachineFaults } from './host.ts'
 
 /** Where the nodes of a system run. */

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline'
 import { inspect } from 'node:util'
 import type { DiskEffect } from '../../disk/disk.ts'
 import type { NodeProgram } from '../../program/program.ts'
-import type { ReportedEvent } from '../../system/system.ts'
+import type { ReportedEvent } from '../../system/system-event.ts'
 import { hostNode, type MachineFaults, type NodePlace } from './host.ts'
 
 /** Exit codes of a node's process. */

@@ -12,25 +12,21 @@ import type { VulnerableFiles } from '../../disk/damage.ts'
 import type { SyncWatcher } from '../../disk/tracer/traced-disk.ts'
 import { LinkProxies, type NodePorts, type SharedPort, type TrafficOptions } from '../../network/links.ts'
 import { tailOf } from '../../processes/children.ts'
+import { type ClockError, type Controls, clientLinks, type Link, peerLinks } from '../../system/controls.ts'
 import { CrashAtStart, isCrashAtStart } from '../../system/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
 import type { MemberState } from '../../system/members.ts'
 import {
   type AuditResult,
-  type ClockError,
   type Connection,
-  type Controls,
-  clientLinks,
-  type Link,
   type MessageCounts,
   membersOf,
   type NodeAccess,
   type NodeId,
-  peerLinks,
   replyToUnreachable,
   type System,
-  type SystemEvent,
 } from '../../system/system.ts'
+import type { SystemEvent } from '../../system/system-event.ts'
 import { processMembers } from './members.ts'
 import { NodeChild, type NodeEvent, type StopOptions } from './node-child.ts'
 import type { NodeRunner, RunnerSite } from './node-runner.ts'

@@ -16,19 +16,12 @@ import { decodingTap } from '../../messages/decode/tap.ts'
 import { Batches } from '../../messages/raft/batches.ts'
 import { RaftReader } from '../../messages/raft/reader.ts'
 import { readable } from '../../processes/program-output.ts'
+import { type Controls, type Link, peerLinks } from '../../system/controls.ts'
 import { CrashAtStart, type Death, isCrashAtStart } from '../../system/crashes.ts'
 import { type EventWithoutTime, SystemEvents } from '../../system/events.ts'
 import type { SimulatedSetup, Simulation } from '../../system/runtime.ts'
-import {
-  type Connection,
-  type Controls,
-  type Link,
-  type NodeId,
-  peerLinks,
-  replyToUnreachable,
-  type System,
-  type SystemEvent,
-} from '../../system/system.ts'
+import { type Connection, type NodeId, replyToUnreachable, type System } from '../../system/system.ts'
+import type { SystemEvent } from '../../system/system-event.ts'
 import { describeThrown } from '../../system/user-code.ts'
 import { holdMapping, requestMapping } from '../unsupported-faults.ts'
 import { realFiles } from './guest/fs.ts'

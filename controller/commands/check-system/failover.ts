@@ -3,7 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RunSettings } from '../../../cluster/base/settings.ts'
 import type { Reply, Request } from '../../../cluster/system/operation.ts'
-import { type NodeId, type System, type SystemEvent, servingNodesOf } from '../../../cluster/system/system.ts'
+import { type NodeId, type System, servingNodesOf } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import { defaults, type PlanOptions } from '../../plan/options.ts'
 import { say, untilRecovered } from './steps.ts'
 

@@ -2,7 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../../cluster/base/clock.ts'
-import type { CommandedFault, FaultCommands, System, SystemEvent } from '../../../cluster/system/system.ts'
+import type { CommandedFault, FaultCommands, System } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import { cutMs } from '../../responses/experiments.ts'
 import { noCutCommands, noKillCommands } from './faults.ts'
 import { restartMs, say, until } from './steps.ts'

@@ -3,7 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { tailOf } from '../../../cluster/processes/children.ts'
 import type { ChangeReply, Member, MembersControl, Via } from '../../../cluster/system/members.ts'
-import type { NodeId, System, SystemEvent } from '../../../cluster/system/system.ts'
+import type { NodeId, System } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 
 /** Prints a line, and returns `works`. */
 type Say = (works: boolean, text: string) => boolean

@@ -1,6 +1,6 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { describe, expect, test } from 'vitest'
-import type { SystemEvent } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { FaultEvidence } from '../../../nemesis/plan.ts'
 import { livenessOf, type Promising } from './liveness.ts'
 import type { LivenessRun } from './scene.ts'

@@ -2,7 +2,7 @@
 import type { Matched } from 'porcupine-ts/formats'
 import { majorityOf } from '../../../cluster/audit/elections.ts'
 import type { Candidacy, MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
-import type { SystemEvent } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan.ts'
 import { type Phase, peersOf, phasesOf } from '../../../results/store/phases.ts'
 import type { Reign } from '../../../results/store/reigns.ts'

@@ -6,7 +6,8 @@
  */
 import { Election, termWentBack } from '../../../cluster/audit/elections.ts'
 import { factsOf } from '../../../cluster/audit/rules.ts'
-import type { NodeId, SystemEvent } from '../../../cluster/system/system.ts'
+import type { NodeId } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { Suspicion } from './suspicion.ts'
 
 /** A node has reported that it leads a term. It did so at some moment before `timeUs`. */

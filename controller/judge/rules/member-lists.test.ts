@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { realClock } from '../../../cluster/processes/clock.ts'
 import { SystemEvents } from '../../../cluster/system/events.ts'
 import type { ChangeReply } from '../../../cluster/system/members.ts'
-import type { SystemEvent } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import { OddLists } from '../../../nemesis/membership/odd-lists.ts'
 import { checkRules } from './rules.ts'
 

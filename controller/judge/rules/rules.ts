@@ -3,7 +3,8 @@
  * only a note. The rules are pure functions of the events. The audits of messages and of traces add their results.
  */
 import type { MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
-import type { AuditResult, BrokenInvariant, SystemEvent } from '../../../cluster/system/system.ts'
+import type { AuditResult, BrokenInvariant } from '../../../cluster/system/system.ts'
+import type { SystemEvent } from '../../../cluster/system/system-event.ts'
 import type { Protocol } from '../../../cluster/system/system-kind.ts'
 import { moment } from '../../../results/report/figures.ts'
 import { electionSuspicions, reportsTerms } from './elections.ts'

@@ -1,5 +1,5 @@
 /** The listening sockets of all machines, and the addresses that each of them covers. */
-import type { Endpoint } from '../../../system/system.ts'
+import type { Endpoint } from '../../../system/controls.ts'
 
 export interface Address {
   readonly address: string

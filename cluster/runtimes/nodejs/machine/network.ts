@@ -9,9 +9,9 @@ import { type Held, HeldQueue, lingerMs, type MessageHolds } from '../../../faul
 import { copyTimeoutMs, RequestWeather } from '../../../faults/request-weather.ts'
 import type { RaftReader } from '../../../messages/raft/reader.ts'
 import type { Tap, TappedConnection } from '../../../messages/wire.ts'
+import type { Endpoint, Link, LinkWeather } from '../../../system/controls.ts'
 import type { EventWithoutTime } from '../../../system/events.ts'
 import type { World } from '../../../system/runtime.ts'
-import type { Endpoint, Link, LinkWeather } from '../../../system/system.ts'
 import { type Address, type Binding, isIpv6, Listeners } from './listeners.ts'
 
 export type Segment = Buffer | 'end' | 'reset'
