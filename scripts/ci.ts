@@ -1,4 +1,4 @@
-/** The steps behind `.ci/run`. All of them run, also after a failure. The last line of the output has the counts. */
+/** The steps behind `.ci/run`. All of them run, also after a failure. The output ends with the counts and the failed steps. */
 import { existsSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
@@ -30,6 +30,7 @@ const reports = '.cache/reports'
 const zoo = 'node controller/launch.js zoo --simulated 0'
 
 interface Step {
+  readonly name: string
   readonly ok: boolean
 }
 
@@ -41,7 +42,9 @@ rmSync('.cache', { recursive: true, force: true })
 const lanes = await Promise.all([waitingSteps(), computingSteps()])
 const merged = await sh`vitest run --merge-reports=${reports}`
 const summary = await sh`npm run --silent summary`
-process.exitCode = [...lanes.flat(), merged, summary].every(({ ok }) => ok) ? 0 : 1
+const failed = lanes.flat().filter(({ ok }) => !ok)
+for (const { name } of failed) console.log(`FAILED: ${name}`)
+process.exitCode = failed.length === 0 && merged.ok && summary.ok ? 0 : 1
 
 /** The steps that start real nodes. Their nodes must respond promptly, but leave the processors idle much of the time. */
 async function waitingSteps(): Promise<Step[]> {
@@ -59,9 +62,9 @@ async function findInTwoOfThree(bug: string): Promise<Step> {
   let found = 0
   for (const seed of ['v2-1', 'v2-2', 'v2-3']) {
     if ((await step(`${zoo} --runs 1 --at-least 1 --first-seed ${seed} ${bug}`)).ok) found++
-    if (found === 2) return { ok: true }
+    if (found === 2) break
   }
-  return { ok: false }
+  return { name: `${zoo} ${bug}`, ok: found === 2 }
 }
 
 /** The steps that use the idle time, at a lower priority. */
@@ -84,8 +87,9 @@ function allTestsOf(...projects: readonly string[]): string {
 async function step(command: string | readonly string[]): Promise<Step> {
   const words = typeof command === 'string' ? command.split(' ') : command
   const { duration, ok, stdall } = await $({ nothrow: true, quiet: true })`${words} </dev/null`
-  console.log(`\n$ ${words.join(' ')}    # ${ok ? 'passed' : 'FAILED'} in ${Math.round(duration / 1000)} s\n${stdall}`)
-  return { ok }
+  const name = words.join(' ')
+  console.log(`\n$ ${name}    # ${ok ? 'passed' : 'FAILED'} in ${Math.round(duration / 1000)} s\n${stdall}`)
+  return { name, ok }
 }
 
 async function installPackages(): Promise<void> {
@@ -110,7 +114,7 @@ async function testSimulationOn(version: string): Promise<Step> {
   const [folder, name] = [join(tmpdir(), `faultline-node-${version}`), `node-${process.platform}-${process.arch}`]
   const installed = await sh`npm install --silent --prefix ${folder} ${name}@${version}`
   const node = join(folder, 'node_modules', name, 'bin/node')
-  if (!installed.ok) return installed
+  if (!installed.ok) return { name: `the installation of Node.js ${version}`, ok: false }
   return step(['nice', node, 'node_modules/vitest/vitest.mjs', 'run', '--project=guests', '--reporter=dot'])
 }
 
