@@ -13,6 +13,13 @@ test.for([
   ['late-vote', 'vote-of-old-term-counts', '--nodes 3 --time 4', 'invariant'],
   ['second-term', 'reply-of-old-term-counts', '--nodes 5 --time 6', 'invariant'],
   ['between-votes', 'vote-and-term-apart', '--nodes 5 --time 14', 'invariant'],
+  ['after-snapshot', 'chunk-without-start', '--seed v2-plain-4 --nodes 3 --time 12 --set chunks=3', 'illegal'],
+  [
+    'hiccup',
+    'unwritten-entries-acknowledged',
+    '--seed v2-plain-2 --nodes 3 --time 8 --set snapshotEvery=100',
+    'illegal',
+  ],
 ])('%s finds %s, and the correct store passes', { tags: ['slow'] }, async ([scenario, bug, more, failure]) => {
   const outcomeWith = async (bug = 'none') => {
     const words = `${flags} ${more} --scenario ${scenario} --set bug=${bug}`.split(' ')
