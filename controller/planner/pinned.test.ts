@@ -1,4 +1,4 @@
-/** Seeds of version 2 give the plans that they gave in cef6248, which computed the stored hashes. Never edit them. */
+/** Seeds of versions 2 and 3 give the plans of their first release, which computed the stored hashes. Never edit them. */
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, test } from 'vitest'
 import { assumeMachine } from '../../cluster/system/runtime.ts'
@@ -14,21 +14,24 @@ interface Pinned {
   readonly hashes: Readonly<Record<string, Readonly<Record<string, string>>>>
 }
 
-const { hashes, optionNames, seeds }: Pinned = JSON.parse(
-  readFileSync(new URL('../fixtures/released/plans-cef6248.json', import.meta.url), 'utf8'),
-)
-
 beforeAll(() => assumeMachine({}))
 
-for (const [system, expected] of Object.entries(hashes)) {
-  test(`the plans of ${system} are those of cef6248`, { tags: system.endsWith('raft.yaml') ? [] : ['slow'] }, () => {
-    const now = Object.keys(expected).map((command) => {
-      const words = command.split(' ')
-      const lines = seeds[words.at(-1)!]!.map((seed) => [...words, seed, '--system', system])
-      return [command, hashOfPlans(lines, optionNames)]
+for (const release of ['cef6248', '0.3.0']) {
+  const { hashes, optionNames, seeds }: Pinned = JSON.parse(
+    readFileSync(new URL(`../fixtures/released/plans-${release}.json`, import.meta.url), 'utf8'),
+  )
+  for (const [system, expected] of Object.entries(hashes)) {
+    test(`the plans of ${system} are those of ${release}`, {
+      tags: system.endsWith('raft.yaml') ? [] : ['slow'],
+    }, () => {
+      const now = Object.keys(expected).map((command) => {
+        const words = command.split(' ')
+        const lines = seeds[words.at(-1)!]!.map((seed) => [...words, seed, '--system', system])
+        return [command, hashOfPlans(lines, optionNames)]
+      })
+      expect(Object.fromEntries(now)).toEqual(expected)
     })
-    expect(Object.fromEntries(now)).toEqual(expected)
-  })
+  }
 }
 
 test('a campaign steers its runs as cef6248 did, so never to a later fault or scenario', () => {
