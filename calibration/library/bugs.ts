@@ -111,7 +111,7 @@ export const bugs = {
   },
 } as const satisfies Record<string, Bug>
 
-/** A second set, which the benchmark runs with `--further`. */
+/** A second set, which the benchmark runs with `--set further`. */
 export const furtherBugs = {
   'empty-log-has-term-zero': {
     mistake: 'a voter whose log is fully compacted takes 0 as its last term',
@@ -155,4 +155,48 @@ export const furtherBugs = {
   },
 } as const satisfies Record<string, Bug>
 
-export const allBugs = { ...bugs, ...furtherBugs }
+/** Measures the fault search on unfamiliar bugs, with `--set held-out`. Do not tune the search on this set. */
+export const heldOutBugs = {
+  'pre-vote-counts-as-vote': {
+    mistake: 'a candidate counts a late pre-vote as a vote',
+    source: 'canonical/raft#196',
+  },
+  'pre-vote-drops-lower-term': {
+    mistake: 'pre-vote messages of a lower term are dropped, so nodes in different terms elect no leader',
+    source: 'etcd-io/etcd#8243',
+  },
+  'conflict-hint-is-log-end': {
+    mistake: 'a follower reports its log end after a conflict, so the leader repeats the same request',
+    source: 'cubefs/cubefs#2428',
+  },
+  'match-survives-stepdown': {
+    mistake: 'a re-elected leader keeps the match indexes of its old term',
+    source: 'nats-io/nats-server#6512',
+  },
+  'compacted-term-unchecked': {
+    mistake: 'a compacted previous entry is sent with term 0, which a follower does not check',
+    source: 'atomix/atomix#1070',
+  },
+  'partial-snapshot-blocks-next': {
+    mistake: 'an unfinished snapshot from an old leader blocks the snapshots of later leaders',
+    source: 'vesoft-inc/nebula#4019',
+  },
+  'unsaved-snapshot-compacts-log': {
+    mistake: 'the log is compacted although writing the snapshot failed',
+    source: 'baidu/braft#461, #462',
+  },
+  'temporary-snapshot-loaded': {
+    mistake: 'recovery reads a temporary snapshot file, which may be incomplete',
+    source: 'nats-io/nats-server#8101',
+  },
+  'lease-forgotten-at-restart': {
+    mistake: 'a restarted follower votes before the lease that it confirmed has expired',
+    source: 'tikv/tikv#15035',
+  },
+  'relay-retries-as-new-write': {
+    mistake: 'a node retries a relayed write with an unknown outcome as a new write',
+    source: 'fluree/db#1839',
+  },
+} as const satisfies Record<string, Bug>
+
+export const allBugs = { ...bugs, ...furtherBugs, ...heldOutBugs }

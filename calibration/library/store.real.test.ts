@@ -4,13 +4,24 @@ import { execaNode } from 'execa'
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../../controller/planner/commands.fixture.ts'
 import { runSimulated } from '../../controller/simulate/simulate.ts'
-import { allBugs } from './bugs.ts'
+import { allBugs, bugs, furtherBugs, heldOutBugs } from './bugs.ts'
 
+const bench = join(import.meta.dirname, '../../scripts/bench/library.ts')
 const flags = '--nodes 3 --time 5 --clients 3 --faults kill:leader --fault-length 1 --set snapshotEvery=10'
 
 test('the store implements every bug of the table', () => {
   const sources = globSync(join(import.meta.dirname, 'store/*.ts')).map((file) => readFileSync(file, 'utf8'))
   expect(Object.keys(allBugs).filter((bug) => !sources.some((text) => text.includes(`hasBug('${bug}')`)))).toEqual([])
+})
+
+test('each bug belongs to exactly one set', () => {
+  expect([bugs, furtherBugs, heldOutBugs].flatMap(Object.keys)).toEqual(Object.keys(allBugs))
+})
+
+test('the benchmark refuses an unknown set, and lists the known ones', async () => {
+  const { exitCode, stderr } = await execaNode(bench, ['--set=other'], { reject: false })
+  expect(exitCode).toBe(1)
+  expect(stderr).toContain('tuned, further, held-out')
 })
 
 test('the correct store survives the loss of its leader', { tags: ['slow'] }, async () => {
@@ -21,7 +32,6 @@ test('the correct store survives the loss of its leader', { tags: ['slow'] }, as
 })
 
 test('the benchmark finds a bug with the same faults', { tags: ['slow'] }, async () => {
-  const bench = join(import.meta.dirname, '../../scripts/bench/library.ts')
   const words = ['commit-stops-at-old-term', '--first-seeds=v2-plain-1', `--flags=${flags} --recovery 3000`]
   const { stdout } = await execaNode(bench, words)
   expect(stdout).toMatch(/^commit-stops-at-old-term +v2-plain-1 +\d+ +[\d.]+ +kv\//m)

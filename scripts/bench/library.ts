@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { Command, Option } from 'commander'
 import { execaNode } from 'execa'
-import { allBugs, bugs, furtherBugs } from '../../calibration/library/bugs.ts'
+import { allBugs, bugs, furtherBugs, heldOutBugs } from '../../calibration/library/bugs.ts'
 import { compileCache } from '../../cluster/processes/children.ts'
 import { firstSeed, seedAfter } from '../../controller/plan/seed.ts'
 import { wholeNumber } from './contenders.ts'
@@ -15,7 +15,7 @@ interface Options {
   readonly firstSeeds: string
   readonly limit?: number
   readonly runs?: number
-  readonly further: boolean
+  readonly set: keyof typeof bugSets
   readonly real: boolean
   readonly jobs: number
   readonly correct?: number
@@ -23,13 +23,14 @@ interface Options {
   readonly root?: string
 }
 
+const bugSets = { tuned: bugs, further: furtherBugs, 'held-out': heldOutBugs }
 const ownSystem = relative('.', join(import.meta.dirname, '../../calibration/library/kv.yaml'))
 /** The options of the correct store that its definition does not vary. */
 const correctModes = [[], ['reads=lease'], ['relay=true'], ['reads=lease', 'relay=true']]
 
 const program = new Command('npm run bench:library --')
   .description('Runs a blind campaign for each bug and first seed, until the store fails or the time is up.')
-  .argument('[bugs...]', 'values of the option `bug` (default: the first set in calibration/library/bugs.ts)')
+  .argument('[bugs...]', 'values of the option `bug` (default: all bugs of --set)')
   .option('--system <file>', 'a definition with the option `bug`', ownSystem)
   .option('--first-seeds <seeds>', 'comma-separated first seeds', firstSeed)
   .option('--limit <s>', 'CPU seconds of each campaign (default: 60; with --real, 300 s of wall time)', wholeNumber)
@@ -38,7 +39,11 @@ const program = new Command('npm run bench:library --')
       .argParser(wholeNumber)
       .conflicts(['limit', 'correct']),
   )
-  .option('--further', 'take the second set of bugs', false)
+  .addOption(
+    new Option('--set <name>', 'a set of bugs in calibration/library/bugs.ts')
+      .choices(Object.keys(bugSets))
+      .default('tuned'),
+  )
   .option('--real', 'run real processes', false)
   .option('--jobs <n>', 'runs at once', wholeNumber, 1)
   .addOption(
@@ -59,7 +64,7 @@ if (unknown !== undefined) program.error(`${unknown} is not a bug in calibration
 if (options.correct !== undefined && program.args.length > 0) program.error('--correct cannot be combined with bugs')
 
 if (options.correct !== undefined) for (const seed of seeds) await runCorrect(seed, options.correct)
-else await findBugs(program.args.length > 0 ? program.args : Object.keys(options.further ? furtherBugs : bugs))
+else await findBugs(program.args.length > 0 ? program.args : Object.keys(bugSets[options.set]))
 
 async function findBugs(names: readonly string[]): Promise<void> {
   const limitS = options.limit ?? (options.real ? 300 : 60)

@@ -13,7 +13,7 @@ export let role: 'follower' | 'candidate' | 'leader' = 'follower'
 export let leader: string | null = null
 
 let leadership: Leadership
-let heardAtMs = now()
+let heardAtMs = hasBug('lease-forgotten-at-restart') ? -Infinity : now()
 let timer: NodeJS.Timeout | undefined
 /** Increases whenever the pending requests for votes become obsolete. */
 let ballot = 0
@@ -97,18 +97,23 @@ function campaign(route: '/pre-vote' | '/vote'): void {
   countVote(me)
   for (const peer of peers.keys()) {
     void call(peer, route, request).then((reply) => {
-      if (reply === undefined) return
+      if (reply === undefined || (route === '/pre-vote' && isPreVoteDropped(request, reply))) return
       if (!reply.voteGranted && reply.term > term) follow(reply.term)
       if (reply.voteGranted && ballot === ownBallot) countVote(peer)
-      else if (
-        hasBug('vote-of-old-term-counts') &&
-        reply.voteGranted &&
-        route === '/vote' &&
-        latestElection?.ballot === ballot
-      )
+      else if (reply.voteGranted && countsLateVote(route, request) && latestElection?.ballot === ballot)
         latestElection.countVote(peer)
     })
   }
+}
+
+/** With this bug, the voter drops a request of a lower term, and the candidate drops a reply of a lower term. */
+function isPreVoteDropped(request: VoteRequest, reply: VoteReply): boolean {
+  return hasBug('pre-vote-drops-lower-term') && (request.term < reply.term || reply.term < term)
+}
+
+function countsLateVote(route: '/pre-vote' | '/vote', request: VoteRequest): boolean {
+  if (route === '/vote') return hasBug('vote-of-old-term-counts')
+  return hasBug('pre-vote-counts-as-vote') && request.term === term
 }
 
 function lead(): void {

@@ -22,7 +22,9 @@ export function onAppend(request: AppendRequest): AppendReply {
   if (!acceptLeader(request)) return { term, success: false, conflictIndex: 1 }
   const { prevLogIndex, prevLogTerm, entries, leaderCommit } = request
   if (prevLogIndex > lastIndex()) return { term, success: false, conflictIndex: lastIndex() + 1 }
-  if (prevLogIndex >= base.index && termAt(prevLogIndex) !== prevLogTerm) {
+  const skipsCheck = hasBug('compacted-term-unchecked') && prevLogTerm === 0
+  if (prevLogIndex >= base.index && termAt(prevLogIndex) !== prevLogTerm && !skipsCheck) {
+    if (hasBug('conflict-hint-is-log-end')) return { term, success: false, conflictIndex: lastIndex() + 1 }
     let conflictIndex = prevLogIndex
     while (conflictIndex > base.index + 1 && termAt(conflictIndex - 1) === termAt(prevLogIndex)) conflictIndex--
     return { term, success: false, conflictIndex }
@@ -45,6 +47,8 @@ export function onAppend(request: AppendRequest): AppendReply {
 export function onSnapshot(request: SnapshotRequest): SnapshotReply {
   if (!acceptLeader(request)) return { term, success: false }
   const name = `${request.term}/${request.lastIncludedIndex}`
+  if (hasBug('partial-snapshot-blocks-next') && incoming && !incoming.name.startsWith(`${request.term}/`))
+    return { term, success: false }
   if (request.offset === 0) incoming = { name, items: [], nextOffset: 0 }
   if (hasBug('chunk-without-start')) incoming ??= { name, items: [], nextOffset: request.offset }
   if (incoming?.name !== name || incoming.nextOffset !== request.offset) return { term, success: false }

@@ -58,10 +58,10 @@ let elected = never
 export const leadership: Leadership = {
   begin() {
     elected = moment()
-    followers = [...peers.keys()].map((peer) => ({
+    followers = [...peers.keys()].map((peer, at) => ({
       peer,
       next: lastIndex() + 1,
-      match: 0,
+      match: hasBug('match-survives-stepdown') ? (followers[at]?.match ?? 0) : 0,
       inFlight: 0,
       round: 0,
       askedAtMs: -Infinity,
@@ -190,7 +190,8 @@ function nextAppend({ next, isInSnapshot }: Progress): AppendRequest {
   const prevLogIndex = Math.min(Math.max(next - 1, base.index), lastIndex())
   const first = offsetOf(prevLogIndex + 1)
   const entries = isInSnapshot ? [] : log.slice(first, first + maxEntries)
-  return { term, leaderId: me, prevLogIndex, prevLogTerm: termAt(prevLogIndex), entries, leaderCommit: applied }
+  const prevLogTerm = hasBug('compacted-term-unchecked') && prevLogIndex === base.index ? 0 : termAt(prevLogIndex)
+  return { term, leaderId: me, prevLogIndex, prevLogTerm, entries, leaderCommit: applied }
 }
 
 function onAppendReply(follower: Progress, { prevLogIndex, entries }: AppendRequest, reply: AppendReply): void {

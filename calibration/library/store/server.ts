@@ -59,7 +59,9 @@ function write(command: Write, respond: Respond): void {
 async function relay(command: Write, respond: Respond): Promise<void> {
   for (let attempt = 0; attempt < relayAttempts; attempt++) {
     const pause = new Promise<undefined>((resolve) => setTimeout(resolve, relayEveryMs, undefined))
-    const reply = await Promise.race([writeAtLeader(command), pause])
+    const leavesSession = hasBug('relay-retries-as-new-write') && attempt > 0
+    const sent = leavesSession ? { ...command, client: `${command.client}/${attempt}` } : command
+    const reply = await Promise.race([writeAtLeader(sent), pause])
     if (reply?.status === 200) return respond(200, reply)
     await pause
   }

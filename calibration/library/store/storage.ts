@@ -27,6 +27,7 @@ export function recover(): void {
   vote = saved.vote
   const text = readFile('snapshot')
   if (text !== undefined) snapshot = JSON.parse(text)
+  if (hasBug('temporary-snapshot-loaded')) loadTemporarySnapshots()
   replayLog()
   if (base.index > snapshot.index)
     throw new Error(`the log begins at ${base.index}, after the snapshot at ${snapshot.index}`)
@@ -69,17 +70,36 @@ export async function saveOwnSnapshot(taken: Snapshot): Promise<void> {
     return compactLog(taken)
   }
   isSavingSnapshot = true
-  const file = await fs.promises.open(pathOf('snapshot.own'), 'w')
-  await file.writeFile(JSON.stringify(taken))
-  await file.sync()
-  await file.close()
+  let isWritten = true
+  try {
+    const file = await fs.promises.open(pathOf('snapshot.own'), 'w')
+    await file.writeFile(JSON.stringify(taken))
+    await file.sync()
+    await file.close()
+  } catch (error) {
+    if (!hasBug('unsaved-snapshot-compacts-log')) throw error
+    isWritten = false
+  }
   isSavingSnapshot = false
   if (taken.index <= snapshot.index && !hasBug('own-snapshot-replaces-newer')) return
-  fs.renameSync(pathOf('snapshot.own'), pathOf('snapshot'))
-  syncDirectory()
+  if (isWritten) {
+    fs.renameSync(pathOf('snapshot.own'), pathOf('snapshot'))
+    syncDirectory()
+  }
   snapshot = taken
   console.log(`took snapshot ${taken.index}`)
   if (taken.index > base.index) compactLog(taken)
+}
+
+function loadTemporarySnapshots(): void {
+  for (const name of ['snapshot.own', 'snapshot.new']) {
+    const text = readFile(name)
+    if (text === undefined) continue
+    const found: Snapshot = JSON.parse(text)
+    if (found.index <= snapshot.index) continue
+    snapshot = found
+    replaceFile('snapshot', text)
+  }
 }
 
 function replayLog(): void {
