@@ -1,6 +1,7 @@
 /** `faultline zoo`: measures how often each known bug is found, in simulation and on real processes. */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { Command, Option } from 'commander'
 import type { KnownBug } from '../../cluster/base/settings.ts'
 import { lookUp, UsageError } from '../../cluster/base/usage.ts'
@@ -90,7 +91,8 @@ function timeOption(flag: string, what: string, minutes: number): Option {
 
 async function zoo(names: readonly string[], options: ZooOptions): Promise<number> {
   for (const name of names) if (name !== noBug) lookUp('bug', bugs, name, (similar) => `npx faultline zoo ${similar}`)
-  if (options.write !== undefined) requireRows(options.write, names)
+  const file = options.write === undefined ? undefined : tableFile(options.write)
+  if (file !== undefined) requireRows(file, names)
   const { signal } = interruptSignal()
   if (options.blind) {
     const rows = await blindRows(new Map(names.map((name) => [name, withBug(name).bug ?? ''])), { ...options, signal })
@@ -113,7 +115,7 @@ async function zoo(names: readonly string[], options: ZooOptions): Promise<numbe
     }
     const cells = [found(real), found(simulated), named([...real, ...simulated])]
     table.push(tableRow([`\`${name}\``, summaryOf(name), ...cells]))
-    if (options.write !== undefined) writeRow(options.write, name, cells)
+    if (file !== undefined) writeRow(file, name, cells)
     if (options.atLeast !== undefined && !isProved(name, real, options.atLeast)) {
       console.log(`${name}: expected at least ${options.atLeast}`)
       exitCode = 1
@@ -193,6 +195,14 @@ function named(runs: readonly Outcome[]): string {
 function counted(names: readonly string[]): string {
   const groups = [...Map.groupBy(names, (name) => name)].sort(([, a], [, b]) => b.length - a.length)
   return groups.map(([name, { length }]) => `${name} ${length}`).join(', ')
+}
+
+/** Earlier releases advised `--write docs/known-bugs.md`. That page now only links to the table. */
+function tableFile(given: string): string {
+  const link = '../cluster/raft-kv/known-bugs.md'
+  const text = existsSync(given) ? readFileSync(given, 'utf8') : ''
+  const isPointer = text.includes(`](${link})`) && !/^\|/m.test(text)
+  return isPointer ? join(dirname(given), link) : given
 }
 
 /** Checks the file before the runs, which may take hours. */
