@@ -76,7 +76,7 @@ async function shrinkRun(given: string, options: ShrinkOptions): Promise<void> {
   }
   const sought = options.finding === undefined ? headline : soughtByName(options.finding, { ...run, outcome }, root)
   if (mode === 'real') runnablePlan(plan, mode, {}, join(run.dir, files.plan)) // Refuses faults that this machine lacks.
-  let work = 'starting'
+  let work = mode === 'sim' ? 'repeating the failed run' : 'starting'
   const progress = showProgress(() => `${Math.round((performance.now() - startMs) / 1000)} s: ${work}`, progressMs)
   const others = new OtherFindings(root, sought.finding, progress.print)
   const trials: Trials = { mode, root, jobs, signal: interruptSignal().signal, isKept: others.isKept }

@@ -87,6 +87,12 @@ test('the rate comes from tries that did not choose the plan', async () => {
   expect((await shrink({ plan }, stuck, { forMs, trials, onProgress })).rate).toEqual({ hits: 3, tries: 150 })
 })
 
+test('the first phase is reported before its first try, which may take long', async () => {
+  const seen: Progress[] = []
+  await shrink({ plan }, stuck, { forMs, trials: stuckIf(() => true), onProgress: (now) => seen.push(now) })
+  expect(seen[0]).toMatchObject({ phase: 'locate', tries: 0 })
+})
+
 test('without time left, or after a Ctrl-C, nothing is tried', async () => {
   const trials = stuckIf(() => expect.fail('there is no time'))
   expect(await shrink({ plan }, stuck, { forMs: 0, trials })).toEqual({ experiments: [] })

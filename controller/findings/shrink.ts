@@ -85,6 +85,7 @@ export async function shrink(run: FailedRun, sought: Sought, { trials, forMs, on
   const startMs = attempts.nowMs
   let hit: FinishedRun | undefined
   try {
+    enter('locate')
     const { any, better } = locateShares[mode]
     const limits = { betterUntilMs: startMs + better * forMs, untilMs: startMs + any * forMs }
     smallest = (await locate(run, attempts, limits)) ?? smallest
