@@ -70,7 +70,7 @@ describe('the command line', { tags: ['slow'] }, () => {
     await typed(`issue ${run}`, 'real', 0)
     await typed(`save ${run} saved.yaml`, 'real', 0)
     await typed('verify saved.yaml --jobs 1', 'real', 1)
-    await typed(`shrink ${run} --for 1s`, 'real', 0)
+    expect(await typed(`shrink ${run} --for 1s`, 'real', 0)).toMatch(/fails +at an unknown rate.* before you fix/)
   })
 
   test('names a changed store as the cause, and suggests no flag of another command', async () => {

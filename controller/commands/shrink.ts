@@ -40,6 +40,8 @@ interface ShrinkOptions {
 
 /** The longest time between two lines of progress, if the output is no terminal. */
 const progressMs = 30_000
+/** Without a rate, `verify` needs hundreds of passes, and fixed code cannot give one. */
+const unknownRate = 'at an unknown rate. A proof needs it, so shrink with a longer --for before you fix the bug'
 
 export function shrinkCommand(): Command {
   return new Command('shrink')
@@ -149,7 +151,7 @@ function resultText(
       'after',
       isUnchanged ? 'unchanged, as no try showed the failure in time. Give it more with --for' : sizeText(size),
     ],
-    ...(rate === undefined ? [] : [['fails', `in ${rateText(rate)}${speed}`]]),
+    ['fails', rate === undefined ? unknownRate : `in ${rateText(rate)}${speed}`],
     ...(branch === undefined ? [] : [['branch', `fails in ${rateText(branch.rate)} that keep the start of the run`]]),
     ...experimentSentences(experiments).map((sentence, at) => [at === 0 ? 'cause' : '', sentence]),
     ['reproducer', example.run === basename(run.dir) ? run.dir : join(root, example.run ?? '')],
