@@ -12,9 +12,7 @@ import { olderNode } from './older-node.ts'
 
 const root = join(import.meta.dirname, '..')
 let project = ''
-beforeAll(() => {
-  project = mkdtempSync(join(tmpdir(), 'faultline-user-'))
-})
+let installed = ''
 afterAll(() => rmSync(project, { recursive: true }))
 
 /** A model as a user writes it. */
@@ -23,31 +21,41 @@ export const error = new SurelyFailed()
 export const model = { name: 'any', init: () => null, step: (state: null) => [state] }
 `
 
-test('the package runs in an empty project, also on a Node.js version that cannot run TypeScript', async () => {
+beforeAll(async () => {
+  project = mkdtempSync(join(tmpdir(), 'faultline-user-'))
   const { stdout: tarball } = await execa('npm', ['pack', '--silent', '--pack-destination', project], { cwd: root })
   // `npm ci` has left the versions of the lock file in the cache of npm, so this needs no network.
   cpSync(join(root, 'package-lock.json'), join(project, 'package-lock.json'))
   writeFileSync(join(project, 'package.json'), '{ "name": "user", "type": "commonjs" }')
   const file = `./${tarball.split('\n').at(-1)}`
-  await execa('npm', ['install', '--prefer-offline', file], { cwd: project })
-  const installed = join(project, 'node_modules', 'faultline')
+  await execa('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', file], { cwd: project })
+  installed = join(project, 'node_modules', 'faultline')
+})
+
+function typed(line: string) {
+  const launcher = join(installed, 'controller', 'launch.js')
+  return launch(line.split(' '), { cwd: project, node: olderNode() ?? process.execPath, launcher })
+}
+
+test('the package has every file that its pages and its code refer to', () => {
   const pages = globSync('**/*.md', { cwd: installed, exclude: ['node_modules/**'] })
   expect(pages).toContain('docs/your-system.md')
   expect(brokenLinks(installed, pages), 'add the missing files to `files` in package.json').toEqual([])
   const startsSource = (each: string) =>
     /new URL\("[^"]+\.ts", import\.meta/.test(readFileSync(join(installed, each), 'utf8'))
   expect(globSync('dist/**/*.js', { cwd: installed }).filter(startsSource), 'the package has no sources').toEqual([])
+})
 
-  const launcher = join(installed, 'controller', 'launch.js')
-  const typed = (line: string) =>
-    launch(line.split(' '), { cwd: project, node: olderNode() ?? process.execPath, launcher })
+test('the package runs in an empty project, also on a Node.js version that cannot run TypeScript', async () => {
   expect(await typed('run --time 2 --faults none --quiet')).toMatchObject({ exitCode: 0 })
   expect(readFileSync(join(project, 'results/runs/latest/report.html'), 'utf8')).toContain('<script')
   expect(await typed('run --system raft-kv-blind --time 2 --faults none --quiet')).toMatchObject({ exitCode: 0 })
   expect(await typed('simulate --runs 2 --jobs 1 --time 5 --faults none --first-seed v2-1')).toMatchObject({
     exitCode: 0,
   })
+})
 
+test("the package loads a user's TypeScript, and its types fit", async () => {
   writeFileSync(join(project, 'any.ts'), model)
   cpSync(join(root, 'checker/fixtures/valid-touching-intervals.jsonl'), join(project, 'history.jsonl'))
   expect(await typed('check --model ./any.ts history.jsonl')).toMatchObject({ exitCode: 0 })
