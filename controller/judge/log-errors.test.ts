@@ -2,6 +2,7 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { Scheduler } from '../../cluster/runtimes/sim/scheduler.ts'
 import { LogGrowth } from '../run/log-growth.ts'
 import { logErrorsOf, simulatedLines } from './log-errors.ts'
 
@@ -48,9 +49,11 @@ test('a log file needs no timestamps, and its shutdown does not count', () => {
   const n1 = join(dir, 'n1.log')
   const growth = new LogGrowth({ logs: () => ({ n1, n2: join(dir, 'absent.log') }) })
   appendFileSync(n1, 'ERROR → early\n')
-  growth.sample(0)
-  appendFileSync(n1, 'ERROR late\n')
-  growth.sample(2e6)
-  appendFileSync(n1, 'ERROR stopping\n')
+  const clock = new Scheduler()
+  growth.start(clock, () => clock.monotonicUs())
+  clock.after(1.95e6, () => appendFileSync(n1, 'ERROR late\n'))
+  clock.after(9e6, () => growth.stop())
+  clock.after(10e6, () => appendFileSync(n1, 'ERROR stopping\n'))
+  while (clock.step());
   expect(logErrorsOf(growth.lines(), faults).summary.logErrors).toMatchObject([{ text: 'ERROR late', timeUs: 2e6 }])
 })

@@ -1,5 +1,6 @@
 /** Dates the lines of log files by the sizes that the files had during the run, so the logs need no timestamps. */
 import { existsSync, statSync } from 'node:fs'
+import type { Cancel, Clock } from '../../cluster/base/clock.ts'
 import { fileLines } from '../../cluster/base/file-pieces.ts'
 import type { NodeId, QuotedLine, System } from '../../cluster/system/system.ts'
 import { longestLogLine } from '../../results/report/logs.ts'
@@ -9,15 +10,26 @@ const sampleEveryUs = 100_000
 export class LogGrowth {
   readonly #system: Pick<System, 'logs'>
   readonly #sizes = new Map<NodeId, { readonly timeUs: number; readonly bytes: number }[]>()
-  #sampledUs = Number.NEGATIVE_INFINITY
+  #cancel: Cancel = () => undefined
 
   constructor(system: Pick<System, 'logs'>) {
     this.#system = system
   }
 
-  sample(timeUs: number): void {
-    if (timeUs - this.#sampledUs < sampleEveryUs) return
-    this.#sampledUs = timeUs
+  /** Samples until `stop`, also while no client is active. Lines that exist already get a time before the history's. */
+  start(clock: Clock, historyUs: () => number): void {
+    const sampleAt = (timeUs: number): void => {
+      this.#sample(timeUs)
+      this.#cancel = clock.after(sampleEveryUs, () => sampleAt(historyUs()))
+    }
+    sampleAt(-1)
+  }
+
+  stop(): void {
+    this.#cancel()
+  }
+
+  #sample(timeUs: number): void {
     for (const [node, path] of Object.entries(this.#system.logs())) {
       const sizes = this.#sizes.get(node) ?? []
       const bytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0

@@ -51,14 +51,13 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     comparesReplicas: true,
     onHistory: (event) => {
       recorder.addToHistory(event)
-      logs.sample(event.timeUs)
       limitHistory(session, event, recorder.historyBytes, limits)
     },
     onSystem: (event) => recorder.addToEvents(event),
     onPhase: (phase) => {
       if (phase === 'main') {
         clientsBeganAt = new Date().toISOString()
-        logs.sample(-1)
+        logs.start(clock, () => clock.monotonicUs() - session.originUs)
         lag.reset()
         display?.enterMain(session)
       } else if (phase !== 'over') display?.enter(phase)
@@ -92,6 +91,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     // In a campaign the signal outlives the run. A remaining listener would keep the whole run in memory.
     signal.removeEventListener('abort', interrupt)
     lag.disable()
+    logs.stop()
   }
 }
 
