@@ -49,7 +49,7 @@ export function warningText(warning: Warning): string {
     return `Only ${count(warning.ok)} of ${plural(warning.total, 'operation')} succeeded, so bugs are easily missed.`
   const successor =
     warning.elected === undefined
-      ? 'and no other node was seen to take over'
+      ? 'and no other node was seen to take over while they lasted'
       : `although ${warning.elected} became leader during one`
   return (
     `Faults of up to ${(warning.longestFaultUs / 1e6).toFixed(1)} s stopped all writes, ${successor}. ` +
