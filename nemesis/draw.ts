@@ -121,7 +121,9 @@ function drawSlot(
   const mayWait = isRepeat && calmMs === undefined && reportsLeaders && nodes > 1
   const waits = mayWait && beginMs + triggerSlackMs + afterMs + forMs <= endMs && random.chance(0.3)
   return {
-    ...{ choice, beginMs, forMs },
+    choice,
+    beginMs,
+    forMs,
     begin: waits ? { on: 'leader-elected', notBeforeMs: previous?.beginMs ?? 0, afterMs } : { atMs: beginMs },
     busyUntilMs: Math.max(previous?.busyUntilMs ?? 0, beginMs + forMs + (waits ? afterMs : 0)),
   }

@@ -97,7 +97,9 @@ export class Schedule {
     this.#director =
       scenarios &&
       new Director({
-        ...{ scenarios, system, durationMs: scenarios.durationMs },
+        scenarios,
+        system,
+        durationMs: scenarios.durationMs,
         clock: { after: (delayUs, run) => this.after(delayUs, run), monotonicUs: () => this.#planClock.nowUs() },
         cues: options.cues,
         begin: (fault) => this.#beginNow(fault),
@@ -343,8 +345,14 @@ export class Schedule {
     const state = this.#states.get(fault) ?? new Map<string, unknown>()
     this.#states.set(fault, state)
     entry.occurrence = new Occurrence({
-      ...{ fault, nodes, state, system, clock, onMistake },
-      ...{ shared: this.#shared, draw: entry.planned.target.draw },
+      fault,
+      nodes,
+      state,
+      system,
+      clock,
+      onMistake,
+      shared: this.#shared,
+      draw: entry.planned.target.draw,
       leader: () => this.#leader(entry.planned),
       onHold: (begun) => entry.begun.push(begun),
       onEnded: () => {

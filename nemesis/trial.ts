@@ -14,7 +14,10 @@ export async function tryFault(fault: Fault, system: System, clock: Clock): Prom
   const [pick = 'one'] = fault === upgrade ? ['one'] : Object.keys(fault.picks)
   const mistakes: string[] = []
   const schedule = new Schedule({
-    ...{ system, clock, startUs: clock.monotonicUs(), known: { [fault.name]: fault } },
+    system,
+    clock,
+    startUs: clock.monotonicUs(),
+    known: { [fault.name]: fault },
     faults: [{ id: 'f1', fault: fault.name, target: { pick, draw: 0 }, begin: { atMs: 0 }, forMs }],
     onMistake: (what) => mistakes.push(what),
   })

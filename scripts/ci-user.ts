@@ -19,9 +19,13 @@ const asUser = isRoot ? ['setpriv', `--reuid=${id}`, `--regid=${id}`, '--clear-g
 const home = mkdtempSync('/tmp/faultline-user-')
 const clone = join(home, 'faultline')
 const env = {
-  ...{ HOME: home, TMPDIR: join(home, 'tmp'), CI: 'true', NO_COLOR: '1' },
+  HOME: home,
+  TMPDIR: join(home, 'tmp'),
+  CI: 'true',
+  NO_COLOR: '1',
   PATH: [process.env.PATH, join(home, 'bin')].join(delimiter),
-  ...{ npm_config_offline: 'true', npm_config_update_notifier: 'false' },
+  npm_config_offline: 'true',
+  npm_config_update_notifier: 'false',
 }
 // Commands run side by side, so each prints its output when it has ended.
 const sh = $({ cwd: clone, env, nothrow: true, quiet: true, timeout: '5m' })

@@ -51,7 +51,11 @@ function opsOf({ events, model }: History): readonly Fields[] {
     const { value: _, swapped = true, ...seen } = isStore && isFields(output) ? output : {}
     const value = event.type === 'ok' && telling.has(f) ? valueIn(output) : argument
     return {
-      ...{ index, time: Math.round(timeUs * 1000), process, type: swapped === false ? 'fail' : event.type, f },
+      index,
+      time: Math.round(timeUs * 1000),
+      process,
+      type: swapped === false ? 'fail' : event.type,
+      f,
       value: key === undefined ? value : [key, value],
       ...(swapped === false ? { swapped } : {}),
       ...seen,

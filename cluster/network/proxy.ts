@@ -148,7 +148,10 @@ export class Proxies {
     if (downstream.destroyed) return
     const isBetweenNodes = route.from !== route.to && route.from !== 'clients'
     const pair: Pair = new Pair({
-      ...{ downstream, forward, backward, targets: route.targets },
+      downstream,
+      forward,
+      backward,
+      targets: route.targets,
       ...(isBetweenNodes && { traffic: this.#traffic, reader: this.#reader, holding: this.#holding }),
       skipsUnknownFormats: this.#records === 'known',
       onClose: () => this.#pairs.delete(pair),

@@ -26,7 +26,8 @@ export const patroniSystem = thirdPartySystem(
         bootstrap: {
           dcs: {
             ...{ ttl: 20, loop_wait: 1, retry_timeout: 3 }, // Patroni allows no shorter lease.
-            ...{ synchronous_mode: true, synchronous_mode_strict: true },
+            synchronous_mode: true,
+            synchronous_mode_strict: true,
             // A commit that waits for a standby keeps its connection after the client has closed it.
             postgresql: { use_pg_rewind: true, parameters: { wal_log_hints: 'on', max_connections: 300 } },
           },

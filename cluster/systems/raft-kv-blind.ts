@@ -75,7 +75,10 @@ function placeOf(node: DefinedNode): NodePlace {
   const { all, dir, host, id, joins, options, port } = node
   return {
     setup: {
-      ...{ id, nodes: all.map((each) => each.id), addresses: {}, options: options.bug === '' ? {} : options },
+      id,
+      nodes: all.map((each) => each.id),
+      addresses: {},
+      options: options.bug === '' ? {} : options,
       ...(joins && { joinsAs: memberIdOf(node) }),
     },
     directory: dir,

@@ -75,7 +75,9 @@ export async function doRealHere(planned: PlannedRun, options: RealOptions): Pro
   const startMs = performance.now()
   const { outcome, dir, systemVersion, evidence, shortened } = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
-    ...{ root, signal, ...consent },
+    root,
+    signal,
+    ...consent,
   })
   if (!signal.aborted || outcomes[outcome.outcome].exitCode === 1) {
     const finished = finishedRun(planned, outcome, {

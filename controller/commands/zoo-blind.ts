@@ -37,7 +37,9 @@ const notRun: Search = { runs: 0, seconds: 0 }
 export async function blindRows(bugs: ReadonlyMap<string, string>, options: BlindOptions): Promise<string[][]> {
   const { audit, firstSeed, jobs = 1, realFor, signal, simulatedFor } = options
   const commonOf = (bug: string) => ({
-    ...{ system: 'raft-kv-blind', systemOptions: { bug }, ...(audit && { isAudited: true }) },
+    system: 'raft-kv-blind',
+    systemOptions: { bug },
+    ...(audit && { isAudited: true }),
     ...switchesFor(firstSeed, { hasChanges: true }),
   })
   const switches = switchesFor(firstSeed, { isVaried: true, hasScenarios: true })

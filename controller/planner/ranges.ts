@@ -125,7 +125,10 @@ function plainRanges({ bug, kind, preset }: Subject, given: PlanOptions): Settin
   // Faults and lengths that were chosen are played as they are.
   const isOpen = [given.faults ?? preset.faults, given.faultLengthMs, given.calmMs].every((each) => each === undefined)
   return {
-    ...{ nodes, nodesForMembership: nodes, rareNodes: [], rareWorkloads: [] },
+    nodes,
+    nodesForMembership: nodes,
+    rareNodes: [],
+    rareWorkloads: [],
     workloads: [preset.workload ?? usualWorkloads(kind)[0] ?? defaults.workload],
     durationsMs: [preset.timeLimitS ? preset.timeLimitS * 1000 : defaults.durationMs],
     clients: [defaults.clients],
@@ -191,7 +194,11 @@ function searchedSettings(subject: Subject, given: PlanOptions, search: Search):
   const searched = workloadsWithOptions(subject.kind, Object.keys(search.workloadOptions), given.workloadOptions)
   const { rare } = workloadCandidates(subject, given, { preset: {}, vary: {} })
   return {
-    ...{ nodes, durationsMs, clients, opTimeoutsMs, search },
+    nodes,
+    durationsMs,
+    clients,
+    opTimeoutsMs,
+    search,
     nodesForMembership: roomy(nodes),
     rareNodes: [],
     workloads: searched,

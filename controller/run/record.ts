@@ -45,7 +45,11 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
   const ended = withResolvers<SessionResult>()
   let clientsBeganAt: string | undefined
   const session: Session = new Session({
-    ...{ plan, parts, clock, kind: parts.system, system: run.nodes.system },
+    plan,
+    parts,
+    clock,
+    kind: parts.system,
+    system: run.nodes.system,
     failFast: run.watcher,
     audit: run.audit,
     comparesReplicas: true,

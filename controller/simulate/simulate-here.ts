@@ -90,7 +90,10 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
   for (const timeUs of keepsMessagesAt ?? []) traffic?.recorder.keepAround('failure', timeUs)
   const simulation = await runtime.create({
     ...setupOf(plan, workload),
-    ...{ seed, world, wire: traffic?.wire ?? (audit && wireTo(audit, kind)), ...observers },
+    seed,
+    world,
+    wire: traffic?.wire ?? (audit && wireTo(audit, kind)),
+    ...observers,
     durationMs: plan.durationMs,
     random: branches?.random(seed),
     onTrace: (hash ?? branches ?? onTrace) && traced,
@@ -99,7 +102,12 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
   traffic?.follow(system)
   let result: SessionResult | undefined
   const session = new Session({
-    ...{ plan, parts, kind, system, clock, audit },
+    plan,
+    parts,
+    kind,
+    system,
+    clock,
+    audit,
     isSimulated: true,
     random: branches?.random(plan.seed),
     comparesReplicas: kind.isBlackBox,

@@ -63,9 +63,15 @@ export function readReproducer(file: string): Reproducer {
   if (problem !== undefined || !isPlan(plan)) throw wrong(problem ?? 'it has no plan')
   if (keepsSeed && mode === 'sim') throw wrong('keepsSeed, with which all simulated tries would be the same')
   return {
-    ...{ finding: { signature: finding, sightings: [] }, title, mode, keepsSeed, isFromFile: true },
+    finding: { signature: finding, sightings: [] },
+    title,
+    mode,
+    keepsSeed,
+    isFromFile: true,
     plan: withPaths(plan, (path) => pathFrom('', resolve(dirname(file), path))),
-    ...{ rate: failedBefore, faults: mustTakeEffect, ...(operations !== undefined && { operations }) },
+    rate: failedBefore,
+    faults: mustTakeEffect,
+    ...(operations !== undefined && { operations }),
   }
 }
 
@@ -81,8 +87,15 @@ export function reproducerText(reproducer: Reproducer, file: string): string {
   const { Document, visit, isScalar, isPair } = yaml()
   const document = new Document(
     {
-      ...{ [marker]: version, finding: finding.signature, title, mode },
-      ...{ failedBefore: rate, mustTakeEffect: faults, operations, keepsSeed, plan },
+      [marker]: version,
+      finding: finding.signature,
+      title,
+      mode,
+      failedBefore: rate,
+      mustTakeEffect: faults,
+      operations,
+      keepsSeed,
+      plan,
     },
     { aliasDuplicateObjects: false },
   )

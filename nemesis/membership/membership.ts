@@ -29,7 +29,9 @@ export class Membership {
     const { clock, control, shared, system } = options
     this.#options = options
     this.#roster = new Roster({
-      ...{ clock, control, nodes: system.nodes },
+      clock,
+      control,
+      nodes: system.nodes,
       receiver: () => this.#receiver(),
       onFailure: (node) => this.#onFailure(node),
       start: (node) => shared.startUnlessKilled(node),
@@ -46,7 +48,11 @@ export class Membership {
     const { clock, control, system } = this.#options
     const damaged = (): number => control.damagedNodes?.().length ?? 0
     return new Change({
-      ...{ change, clock, draw, roster: this.#roster, subjects: from },
+      change,
+      clock,
+      draw,
+      roster: this.#roster,
+      subjects: from,
       receiver: () => nodes[0] ?? this.#receiver(),
       onFailure: (node) => nodes.length === 0 && this.#onFailure(node),
       // Damaged nodes must remain a minority.

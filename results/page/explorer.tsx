@@ -197,20 +197,28 @@ function Lanes({ data, ops, view, anomalous, moment }: LanesProps) {
     return { fromUs, toUs, kind: `tint${tint}`, text }
   })
   const states = data.states.map(({ node, state, text, fromUs, toUs }) => ({
-    ...{ fromUs, toUs, kind: state === 'leader' ? '' : 'fail' },
+    fromUs,
+    toUs,
+    kind: state === 'leader' ? '' : 'fail',
     text: `${node}: ${text}`,
   }))
   // Each period begins a moment late, so that it shares a lane with the one before it.
   const versions = data.versions.map(({ node, version, isSecond, fromUs, toUs }) => ({
-    ...{ fromUs: fromUs + 1, toUs, kind: isSecond ? 'tint1' : 'tint0' },
+    fromUs: fromUs + 1,
+    toUs,
+    kind: isSecond ? 'tint1' : 'tint0',
     text: `${node}: ${version}`,
   }))
   const members = data.members.periods.map(({ members, fromUs, toUs }, at) => ({
-    ...{ fromUs: fromUs + 1, toUs, kind: at % 2 === 0 ? 'tint0' : 'tint1' },
+    fromUs: fromUs + 1,
+    toUs,
+    kind: at % 2 === 0 ? 'tint0' : 'tint1',
     text: members.join(' '),
   }))
   const changes = data.members.states.map(({ node, text, fromUs, toUs }) => ({
-    ...{ fromUs: fromUs + 1, toUs, kind: 'info' },
+    fromUs: fromUs + 1,
+    toUs,
+    kind: 'info',
     text: `${node}: ${text}`,
   }))
   return (

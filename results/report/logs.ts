@@ -99,7 +99,9 @@ function readLog(path: string, stampOf: StampOf, { aroundUs, untilUs }: { around
     placeUs = stamp?.isCoarse && placeUs < ownUs + 1e6 ? Math.max(ownUs, placeUs) : ownUs
     const rest = omitted === 0 ? more : more.toSpliced(moreFirst, 0, `… ${plural(omitted, 'line')} omitted`)
     return {
-      ...{ node, text, timeUs: placeUs },
+      node,
+      text,
+      timeUs: placeUs,
       ...(stamp && { stamp: { end: stamp.end, isCoarse: stamp.isCoarse } }),
       ...(rest.length > 0 && { more: rest }),
     }

@@ -26,7 +26,11 @@ export function listedProblems(judged: Outcome | undefined): ListedProblem[] {
     const { example, output } = headlineOf(problem)
     const [firstUs] = timesUs
     return {
-      ...{ outcome, type, name, title, count: all },
+      outcome,
+      type,
+      name,
+      title,
+      count: all,
       ...(problem.anomaly?.damage !== undefined && { damage: problem.anomaly.damage }),
       ...(firstUs !== undefined && { firstUs }),
       ...(isAfterFault !== undefined && { isAfterFault }),

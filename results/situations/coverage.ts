@@ -83,7 +83,9 @@ export function missingRows({ rows }: Coverage): CoverageRow[] {
 function rowOf(offer: Offer, count: Count): CoverageRow {
   const { kind, name, isRequired, isBeyondDefaults } = offer
   return {
-    ...{ kind, name, times: count.effects },
+    kind,
+    name,
+    times: count.effects,
     ...(isRequired && !count.isNeedless && { isRequired }),
     ...(isBeyondDefaults && count.effects > 0 && { isBeyondDefaults }),
     ...(offer.leftOut !== undefined && count.tries === 0 && { isLeftOut: true }),

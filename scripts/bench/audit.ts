@@ -53,7 +53,10 @@ async function measure(bug: string | undefined): Promise<void> {
     console.log(`${bug ?? 'no bug'}: ${runs} runs, ${Math.round(seconds)} s: ${totals}`)
   }
   await (options.real ? doRuns : doRunsHere)({
-    ...{ mode, root, jobs: 1, signal: new AbortController().signal },
+    mode,
+    root,
+    jobs: 1,
+    signal: new AbortController().signal,
     next() {
       if (isOver || runs === options.runs) return undefined
       const seed = `v2-${options.firstSeed + runs++}`
@@ -81,7 +84,11 @@ async function measure(bug: string | undefined): Promise<void> {
 function planFor(seed: string, bug: string | undefined) {
   const { clients, faults, real, set, system, time } = options
   const asked = {
-    ...{ seed, system, isSimulated: !real, isVaried: true, isAudited: true },
+    seed,
+    system,
+    isSimulated: !real,
+    isVaried: true,
+    isAudited: true,
     systemOptions: { ...Object.fromEntries(set.map((each) => each.split('='))), ...(bug !== undefined && { bug }) },
     ...(faults !== undefined && { faults: faults.split(',') }),
     ...(clients !== undefined && { clients }),

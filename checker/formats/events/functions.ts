@@ -26,10 +26,18 @@ export function remembered<Name, Meaning>(meaningOf: (name: Name) => Meaning): (
 }
 
 const storeNames: Readonly<Record<string, string>> = {
-  ...{ read: 'read', get: 'read', finalread: 'read' },
-  ...{ write: 'write', put: 'write', set: 'write' },
-  ...{ append: 'append', delete: 'delete', del: 'delete' },
-  ...{ cas: 'cas', compareandset: 'cas', compareandswap: 'cas' },
+  read: 'read',
+  get: 'read',
+  finalread: 'read',
+  write: 'write',
+  put: 'write',
+  set: 'write',
+  append: 'append',
+  delete: 'delete',
+  del: 'delete',
+  cas: 'cas',
+  compareandset: 'cas',
+  compareandswap: 'cas',
 }
 
 /** The name of a function of a key-value store, such as `read` for `GET` or `OP_READ`. Other names stay as they are. */
@@ -47,10 +55,22 @@ export function takesNothing(f: string): boolean {
 }
 
 const objectNames: Readonly<Record<string, string>> = {
-  ...{ offer: 'enqueue', send: 'enqueue', poll: 'dequeue', receive: 'dequeue' },
-  ...{ lock: 'acquire', trylock: 'acquire', tryacquire: 'acquire', unlock: 'release' },
-  ...{ inc: 'add', incr: 'add', increment: 'add', dec: 'add', decr: 'add', decrement: 'add' },
-  ...{ transaction: 'txn', tx: 'txn' },
+  offer: 'enqueue',
+  send: 'enqueue',
+  poll: 'dequeue',
+  receive: 'dequeue',
+  lock: 'acquire',
+  trylock: 'acquire',
+  tryacquire: 'acquire',
+  unlock: 'release',
+  inc: 'add',
+  incr: 'add',
+  increment: 'add',
+  dec: 'add',
+  decr: 'add',
+  decrement: 'add',
+  transaction: 'txn',
+  tx: 'txn',
 }
 
 /** The name that a model with these functions has for a function. */

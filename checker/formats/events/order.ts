@@ -184,7 +184,8 @@ export function expandDrains(events: readonly HistoryEvent[]): readonly HistoryE
     const { output: _, value: __, ...rest } = event
     // The parts of a drain overlap, so each gets a process number that is not used otherwise.
     return (parts.get(event) ?? []).map((part, place) => ({
-      ...{ ...rest, ...part },
+      ...rest,
+      ...part,
       index: place === 0 ? event.index : ++lastIndex,
       process: free * (place + 1) + event.process,
       client: event.client ?? event.process,

@@ -174,7 +174,12 @@ function operationsIn(fields: Fields): readonly Op[] {
     const isTxn = isTxnFunction(f) || isTransaction(argument)
     const hasNoArgument = takesNothing(f) && !isTxn && !(hasEntries && isPoll(f))
     const invocation: Op = {
-      ...{ at, index: 0, type: 'invoke', process: fields.process(record), time, f },
+      at,
+      index: 0,
+      type: 'invoke',
+      process: fields.process(record),
+      time,
+      f,
       key: fields.value(record, 'key') ?? null,
       value: hasNoArgument ? null : (argument ?? null),
       answer: {},

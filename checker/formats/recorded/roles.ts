@@ -133,14 +133,44 @@ export type Units = ReadonlyMap<Role, number>
 
 const words: Readonly<Record<string, HistoryEvent['type']>> = {
   invoke: 'invoke',
-  ...{ ok: 'ok', success: 'ok', succeeded: 'ok', done: 'ok', completed: 'ok', value: 'ok', nil: 'ok', none: 'ok' },
-  ...{ fail: 'fail', failed: 'fail', failure: 'fail', rejected: 'fail', refused: 'fail', aborted: 'fail' },
-  ...{ committed: 'ok', commit: 'ok', abort: 'fail', rolledback: 'fail', rollback: 'fail' },
-  ...{ info: 'info', unknown: 'info', indeterminate: 'info', uncertain: 'info', maybe: 'info', pending: 'info' },
-  ...{ timeout: 'info', timedout: 'info', deadlineexceeded: 'info', error: 'info' },
-  ...{ cancelled: 'info', canceled: 'info', crashed: 'info', lost: 'info' },
+  ok: 'ok',
+  success: 'ok',
+  succeeded: 'ok',
+  done: 'ok',
+  completed: 'ok',
+  value: 'ok',
+  nil: 'ok',
+  none: 'ok',
+  fail: 'fail',
+  failed: 'fail',
+  failure: 'fail',
+  rejected: 'fail',
+  refused: 'fail',
+  aborted: 'fail',
+  committed: 'ok',
+  commit: 'ok',
+  abort: 'fail',
+  rolledback: 'fail',
+  rollback: 'fail',
+  info: 'info',
+  unknown: 'info',
+  indeterminate: 'info',
+  uncertain: 'info',
+  maybe: 'info',
+  pending: 'info',
+  timeout: 'info',
+  timedout: 'info',
+  deadlineexceeded: 'info',
+  error: 'info',
+  cancelled: 'info',
+  canceled: 'info',
+  crashed: 'info',
+  lost: 'info',
   // What a read found. `answers.ts` decides whether the key was absent.
-  ...{ found: 'ok', notfound: 'ok', keynotfound: 'ok', nokey: 'ok' },
+  found: 'ok',
+  notfound: 'ok',
+  keynotfound: 'ok',
+  nokey: 'ok',
 }
 
 /** What a word says of an operation; `undefined` for other values. */
@@ -150,8 +180,16 @@ export function outcomeIn(value: Json | Unreadable | undefined): HistoryEvent['t
 
 /** Other names for the beginning and the end of an operation. */
 const eventWords: typeof words = {
-  ...{ call: 'invoke', start: 'invoke', begin: 'invoke', request: 'invoke' },
-  ...{ return: 'ok', end: 'ok', stop: 'ok', finish: 'ok', response: 'ok', complete: 'ok' },
+  call: 'invoke',
+  start: 'invoke',
+  begin: 'invoke',
+  request: 'invoke',
+  return: 'ok',
+  end: 'ok',
+  stop: 'ok',
+  finish: 'ok',
+  response: 'ok',
+  complete: 'ok',
 }
 
 /** The type of an event. */

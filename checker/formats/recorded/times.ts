@@ -15,10 +15,19 @@ export function isTime(value: Json | Unreadable): boolean {
 
 /** How many decimal places each unit is above a nanosecond. */
 export const units: Readonly<Record<string, number>> = {
-  ...{ s: 9, sec: 9, secs: 9, seconds: 9 },
-  ...{ ms: 6, millis: 6, milliseconds: 6 },
-  ...{ us: 3, micros: 3, microseconds: 3 },
-  ...{ ns: 0, nanos: 0, nanoseconds: 0 },
+  s: 9,
+  sec: 9,
+  secs: 9,
+  seconds: 9,
+  ms: 6,
+  millis: 6,
+  milliseconds: 6,
+  us: 3,
+  micros: 3,
+  microseconds: 3,
+  ns: 0,
+  nanos: 0,
+  nanoseconds: 0,
 }
 
 /**

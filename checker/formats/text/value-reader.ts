@@ -38,7 +38,12 @@ const hexadecimal = /^([+-]?)(0[xX][\da-fA-F]+)N?$/
 const ratio = /^[+-]?\d+\/0*[1-9]\d*$/
 const closingOf: Readonly<Record<string, string>> = { '(': ')', '[': ']', '{': '}' }
 const characters: Readonly<Record<string, string>> = {
-  ...{ newline: '\n', space: ' ', tab: '\t', return: '\r', formfeed: '\f', backspace: '\b' },
+  newline: '\n',
+  space: ' ',
+  tab: '\t',
+  return: '\r',
+  formfeed: '\f',
+  backspace: '\b',
 }
 
 /** A value that has no counterpart in JSON, such as a number with too many digits. It is an error only if it is needed. */

@@ -41,7 +41,10 @@ export class Attachment {
     this.#options = options
     const [file = '', ...words] = [...orphanGuard(), 'strace', ...options.options]
     const strace = execa(file, [...words, ...pids.flatMap((pid) => ['-p', String(pid)])], {
-      ...{ cwd: options.directory, env: { LC_ALL: 'C' }, detached: true, reject: false },
+      cwd: options.directory,
+      env: { LC_ALL: 'C' },
+      detached: true,
+      reject: false,
       ...({ stdin: 'ignore', stdout: 'ignore', buffer: false } as const),
     })
     this.#pid = strace.pid

@@ -23,7 +23,11 @@ export function describedMessage({ message, ...delivery }: Delivery): NodeMessag
     sentUs,
     ...(receivedUs === undefined ? {} : { receivedUs }),
     ...(lost === undefined ? {} : { lost }),
-    ...{ from, to, type: message.type, term: message.term, text: describeMessage(message) },
+    from,
+    to,
+    type: message.type,
+    term: message.term,
+    text: describeMessage(message),
   }
 }
 

@@ -24,7 +24,13 @@ export function simulation(setup: SimulationOptions): Simulation {
   const scheduler = new Scheduler()
   const random = (setup.random ?? seededRandom(seed)).fork('world')
   const nodesInSimulation = new SimSystem({
-    ...{ program, links, nodes, options, sessions, scheduler, random },
+    program,
+    links,
+    nodes,
+    options,
+    sessions,
+    scheduler,
+    random,
     listener: setup.wire?.listener,
     encodesMessages: world.encodesMessages ?? false,
     ...(world.crashPoints !== undefined && {

@@ -50,9 +50,14 @@ function runningRuntime(definition: ClusterDefinition): RealRuntime {
     kill: missing('kill', 'restart'),
     pause: missing('pause', 'resume'),
     partition: nodes === 1 ? noLinks : missing('cut', 'heal'),
-    ...{ power: notStarted, disk: notStarted, clock: notStarted, weather: notStarted, 'crash-point': notStarted },
+    power: notStarted,
+    disk: notStarted,
+    clock: notStarted,
+    weather: notStarted,
+    'crash-point': notStarted,
     'disk-step': notStarted,
-    ...{ restart: notStarted, upgrade: notStarted },
+    restart: notStarted,
+    upgrade: notStarted,
     membership: 'faultline did not start the nodes, so it cannot wipe one and start it as a new member',
   })
   return {

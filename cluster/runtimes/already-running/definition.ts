@@ -177,7 +177,9 @@ export function clusterNodes({ nodes }: ClusterDefinition, options: DefinedNode[
     }
     all.push({
       ...known,
-      ...{ generation: 0, joins: false, members: all },
+      generation: 0,
+      joins: false,
+      members: all,
       all,
       get others() {
         return all.filter((node) => node.id !== id)

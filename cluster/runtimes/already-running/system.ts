@@ -74,7 +74,9 @@ export class RunningSystem implements System {
       this.status = (node, timeoutMs, done) => this.#monitor.status(this.#node(node), timeoutMs, done)
     }
     this.#faults = new CommandControls({
-      ...{ definition, clock, signal: this.#stop.signal },
+      definition,
+      clock,
+      signal: this.#stop.signal,
       node: (id) => this.#node(id),
       hasOwnFaults: () => this.#ownFaults.hasOpenFaults,
       emit: (event) => this.#emit(event),
@@ -91,7 +93,10 @@ export class RunningSystem implements System {
     }
     this.#probes = new Probes({
       workload: options.workload,
-      ...{ definition: this.#definition, nodes: this.#nodes, clock, status: this.status },
+      definition: this.#definition,
+      nodes: this.#nodes,
+      clock,
+      status: this.status,
       isBeforeFaults: () => this.#faults.outages.length === 0 && !this.#ownFaults.hasBegun,
       onResponse: (node, sentUs) => this.#faults.responded(node, sentUs),
     })

@@ -164,8 +164,19 @@ export class ProgramRunner implements NodeRunner {
       const port = this.#options.ports[id] ?? {}
       const listen = { client: `${host}:${port.client}`, peer: `${host}:${port.peer}` }
       all.push({
-        ...{ id, index: all.length, dir: join(this.#site.directory, id), host, address: listen.client },
-        ...{ port, listen, shownPort: port, shown: listen, all, generation: 0, joins: false, members: all },
+        id,
+        index: all.length,
+        dir: join(this.#site.directory, id),
+        host,
+        address: listen.client,
+        port,
+        listen,
+        shownPort: port,
+        shown: listen,
+        all,
+        generation: 0,
+        joins: false,
+        members: all,
         get others() {
           return all.filter((node) => node.id !== id)
         },
@@ -224,7 +235,10 @@ export class ProgramRunner implements NodeRunner {
     }
     try {
       const answer = await this.#agent.request({
-        ...{ origin: this.addresses()[node] ?? '', method, path, signal },
+        origin: this.addresses()[node] ?? '',
+        method,
+        path,
+        signal,
         ...content,
       })
       // An incomplete answer counts as a missing one: neither shows whether the request took effect.

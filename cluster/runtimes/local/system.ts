@@ -233,7 +233,10 @@ class ProcessSystem implements System {
       ...(leadership && { leadership }),
       ...(members && {
         members: processMembers({
-          ...{ runner: members, directory: this.#directory, wiped: this.#wiped, damaged: this.#damaged },
+          runner: members,
+          directory: this.#directory,
+          wiped: this.#wiped,
+          damaged: this.#damaged,
           retire: (node, done) => this.#child(node).retire(done),
           emit: (event) => this.#emit(event),
         }),

@@ -6,9 +6,19 @@ const commonFields = ['type', 'msg_id', 'in_reply_to']
 
 /** The further fields that Maelstrom's schemas allow in each reply to a client. */
 const replyFields: Readonly<Record<string, readonly string[]>> = {
-  ...{ add_ok: [], broadcast_ok: [], cas_ok: [], commit_offsets_ok: [], topology_ok: [], write_ok: [] },
-  ...{ echo_ok: ['echo'], generate_ok: ['id'], read_ok: ['value', 'messages'], txn_ok: ['txn'] },
-  ...{ send_ok: ['offset'], poll_ok: ['msgs'], list_committed_offsets_ok: ['offsets'] },
+  add_ok: [],
+  broadcast_ok: [],
+  cas_ok: [],
+  commit_offsets_ok: [],
+  topology_ok: [],
+  write_ok: [],
+  echo_ok: ['echo'],
+  generate_ok: ['id'],
+  read_ok: ['value', 'messages'],
+  txn_ok: ['txn'],
+  send_ok: ['offset'],
+  poll_ok: ['msgs'],
+  list_committed_offsets_ok: ['offsets'],
 }
 
 /** Returns the first field of a reply to a client that Maelstrom does not allow. */

@@ -99,7 +99,11 @@ function networkOption({ options = {} }: MaelstromDefinition, name: keyof typeof
 function optionsOf(definition: MaelstromDefinition, setup: RealSetup | SimulatedSetup): MaelstromOptions {
   const { nodes, options, seed, wire, workload } = setup
   return {
-    ...{ definition, options, seed, wire, workload },
+    definition,
+    options,
+    seed,
+    wire,
+    workload,
     requests: new ServedRequests({ workload: workload.name, workloads, nodes }),
     latencyMs: Number(networkOption(definition, 'latencyMs', options)),
     topology: neighbours(String(networkOption(definition, 'topology', options)), nodes),
@@ -110,7 +114,8 @@ function simulatedRuntime(definition: MaelstromDefinition): SimulatedRuntime {
   const always: Reasons = {
     ...unsimulatedFaults,
     'weather:duplicating': unsupported['weather:duplicating'],
-    ...{ 'crash-point:before-send': notTcp, 'crash-point:after-send': notTcp },
+    'crash-point:before-send': notTcp,
+    'crash-point:after-send': notTcp,
   }
   return {
     isolation: isolationOf({ ports: {}, start: definition.start }, definition.directory),

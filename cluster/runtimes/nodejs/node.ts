@@ -210,7 +210,9 @@ export class SimulatedNode implements Machine {
     log.add(`$ ${command.join(' ')}`)
     const self = loop.spawn(
       {
-        ...{ machine: this, cwd, pid: 1000 * (view.index + 1) + ++this.#starts },
+        machine: this,
+        cwd,
+        pid: 1000 * (view.index + 1) + ++this.#starts,
         program: programOf(command, cwd),
         random: random.fork(`start ${this.#starts}`),
         onOutput: (fd, bytes) => (fd === 1 ? stdout : stderr)(bytes),

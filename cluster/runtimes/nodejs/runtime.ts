@@ -14,8 +14,13 @@ const noSnapshots = 'faultline does not see when a third-party program takes a s
 
 export const unsimulatedFaults: Reasons = {
   ...fixedCluster,
-  ...{ membership: onlyReal, restart: onlyReal, upgrade: onlyReal, 'disk:flip': onlyReal, 'disk:truncate': onlyReal },
-  ...{ 'crash-point:before-snapshot': noSnapshots, 'crash-point:after-snapshot': noSnapshots },
+  membership: onlyReal,
+  restart: onlyReal,
+  upgrade: onlyReal,
+  'disk:flip': onlyReal,
+  'disk:truncate': onlyReal,
+  'crash-point:before-snapshot': noSnapshots,
+  'crash-point:after-snapshot': noSnapshots,
 }
 
 /** Adds the simulation to the system of a definition. */
@@ -29,7 +34,8 @@ export function withSimulation<Kind extends SystemKind & { readonly definition: 
         {
           ...unsimulatedFaults,
           ...(requestMapping(definition) ? {} : hiddenByTcp),
-          ...{ partition: noPeers, weather: noPeers },
+          partition: noPeers,
+          weather: noPeers,
           ...(nodes === 1 && { partition: noLinks, weather: noLinks }),
         },
         fault,

@@ -124,7 +124,9 @@ class NodeSystem implements System {
     const write = this.#log('clients').writer()
     this.#tester = loop.spawn({
       machine: { id: 'clients', clock: loop.clock, disk, files, network, pass: () => undefined },
-      ...{ cwd: process.cwd(), pid: 1, random: random.fork('clients') },
+      cwd: process.cwd(),
+      pid: 1,
+      random: random.fork('clients'),
       onOutput: (_fd, bytes) => write(bytes),
       onExit(_code, error) {
         const what = readable(`an error was not caught: ${describeThrown(error)}`)
@@ -236,7 +238,10 @@ class NodeSystem implements System {
     const { definition, router } = this.#programs
     const who = router ? `${id} does not follow Maelstrom's protocol` : 'the system definition is wrong'
     const connection = new ClientConnection({
-      ...{ definition, workload: this.#setup.workload, node: this.#view(id), clock: this.clock },
+      definition,
+      workload: this.#setup.workload,
+      node: this.#view(id),
+      clock: this.clock,
       onMistake: (what) =>
         this.#emit({ type: 'harness', what: `${who}: ${what}`, ...(!router && { isInDefinition: true }) }),
     })

@@ -61,17 +61,28 @@ function trialsOf({ controls, links, nodes }: System): Trial[] {
   if (crash === undefined) say(false, noKillCommands)
   const trials: (Trial | false | undefined)[] = [
     pause && {
-      ...{ ...atNode, control: 'pause', commands: 'pause and resume' },
-      ...{ begin: () => pause.pause(node), end: () => pause.resume(node) },
+      ...atNode,
+      control: 'pause',
+      commands: 'pause and resume',
+      begin: () => pause.pause(node),
+      end: () => pause.resume(node),
     },
     cuts !== undefined &&
       links.length > 0 && {
-        ...{ control: 'links', commands: 'cut and heal', nodes, links, forMs: cutMs },
-        ...{ begin: () => cuts.cut(links), end: () => cuts.heal(links) },
+        control: 'links',
+        commands: 'cut and heal',
+        nodes,
+        links,
+        forMs: cutMs,
+        begin: () => cuts.cut(links),
+        end: () => cuts.heal(links),
       },
     crash && {
-      ...{ ...atNode, control: 'crash', commands: 'kill and restart' },
-      ...{ begin: () => crash.kill(node), end: () => crash.restart(node) },
+      ...atNode,
+      control: 'crash',
+      commands: 'kill and restart',
+      begin: () => crash.kill(node),
+      end: () => crash.restart(node),
     },
   ]
   return trials.filter((trial) => typeof trial === 'object')

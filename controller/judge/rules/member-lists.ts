@@ -78,7 +78,10 @@ function suspicionOf({ calmUs, correctedBy, first, last, leader, term }: Contrad
   ]
   const stale = isCorrected ? 'a later list was right again' : 'these lists may only have been stale'
   return {
-    ...{ name: isMissing ? 'member-vanished' : 'removed-member-returned', node, timeUs, term },
+    name: isMissing ? 'member-vanished' : 'removed-member-returned',
+    node,
+    timeUs,
+    term,
     sentence: `${what}: ${lists.join('; ')}`,
     excuse: isCorrected || calmUs < catchUpUs ? `${stale}. Check that \`members.list\` is linearizable` : undefined,
   }

@@ -24,8 +24,14 @@ export interface Support {
 }
 
 const markedPoints = {
-  ...{ 'before-sync': 22, 'after-sync': 22, 'before-send': 16, 'after-send': 26 },
-  ...{ 'before-snapshot': 7, 'after-snapshot': 7, 'before-write': 0, 'before-rename': 0 },
+  'before-sync': 22,
+  'after-sync': 22,
+  'before-send': 16,
+  'after-send': 26,
+  'before-snapshot': 7,
+  'after-snapshot': 7,
+  'before-write': 0,
+  'before-rename': 0,
 }
 const tracedPoints = { 'before-write': 45, 'before-sync': 30, 'after-sync': 15, 'before-rename': 10 }
 

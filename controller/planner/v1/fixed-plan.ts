@@ -35,7 +35,8 @@ export function fixedPlan(subject: Subject, options: PlanOptions): Plan {
   const only = options.faults ? undefined : bug?.scenarios
   const drawn = {
     ...support.targetsOf(supported),
-    ...{ faults, durationMs },
+    faults,
+    durationMs,
     random: seededRandom(options.seed).fork('nemesis'),
     faultLengthMs: options.faultLengthMs ?? preset.faultLengthMs,
     calmMs: options.calmMs ?? preset.calmMs,

@@ -105,8 +105,13 @@ function esbuildCompiler(require: NodeJS.Require, tsconfig: string | undefined):
   const compile = (path: string, format: Format): string => {
     const common = { write: false, platform: 'node', target: `node${process.versions.node}`, logLevel: 'silent' }
     const { outputFiles } = esbuild.buildSync({
-      ...{ ...common, entryPoints: [path], absWorkingDir: dirname(path), tsconfig },
-      ...{ keepNames: true, sourcemap: 'inline', sourcesContent: false },
+      ...common,
+      entryPoints: [path],
+      absWorkingDir: dirname(path),
+      tsconfig,
+      keepNames: true,
+      sourcemap: 'inline',
+      sourcesContent: false,
       ...(format === 'module'
         ? { format: 'esm' }
         : { format: 'cjs', define: { 'import.meta.url': JSON.stringify(pathToFileURL(path).href) } }),
