@@ -97,7 +97,7 @@ export interface Link {
   readonly to: Endpoint
 }
 
-/** Cuts directed links. A cut link holds what is sent; healing resets the connections made during the cut. */
+/** Cuts directed links. A cut link buffers its data. Healing resets the connections opened during the cut. */
 export interface LinksControl {
   cut(links: readonly Link[]): void
   heal(links: readonly Link[]): void
