@@ -312,7 +312,7 @@ test('a failed run is shrunk, and its finding printed as the text of an issue th
   )
   const again = await typed('shrink', '--for', '30s', '--root', 'shrunk')
   const [, example] = /^ {2}reproducer {2}(.+)$/m.exec(again.out) ?? []
-  expect(again.out).toMatch(new RegExp(`repeat .* ${example}/plan\\.json$`))
+  expect(again.out).toMatch(new RegExp(`repeat .* ${example}/plan\\.json$`, 'm'))
   const issue = await typed('issue', 'raft-kv/illegal/stale-read', '--root', 'shrunk')
   const [, plan = ''] =
     /^cat > plan\.json <<'END'\n(.+)\nEND\nnpx faultline simulate --plan plan\.json$/m.exec(issue.out) ?? []
