@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { doRuns, doRunsHere } from '../../controller/batch/do-runs.ts'
+import { seedText } from '../../controller/plan/seed.ts'
 import { planOf } from '../../controller/planner/planner.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { wholeNumber } from './contenders.ts'
@@ -59,7 +60,7 @@ async function measure(bug: string | undefined): Promise<void> {
     signal: new AbortController().signal,
     next() {
       if (isOver || runs === options.runs) return undefined
-      const seed = `v2-${options.firstSeed + runs++}`
+      const seed = seedText({ number: options.firstSeed + runs++, isVaried: true })
       return { id: seed, mode, group: 'audit', plan: planFor(seed, bug) }
     },
     onFinished({ outcome, run }) {

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { execa } from 'execa'
+import { seedText } from '../../controller/plan/seed.ts'
 import { planOf } from '../../controller/planner/planner.ts'
 import { closeIdleProcesses, runSimulated } from '../../controller/simulate/simulate.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
@@ -40,7 +41,9 @@ const batchSize = 50
 
 for (const system of positionals.length > 0 ? positionals : ['antietcd', join(import.meta.dirname, 'own-store.ts')]) {
   const seeds = (count: string) =>
-    Array.from({ length: Number(count) }, (_none, at) => `v2-${Number(values['first-seed']) + at}`)
+    Array.from({ length: Number(count) }, (_none, at) =>
+      seedText({ number: Number(values['first-seed']) + at, isVaried: true }),
+    )
   console.log(system)
   const all: Measured[] = []
   const differing: string[] = []

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import { Comparison, losses, tracedRun } from '../../calibration/states/comparison.ts'
 import { bugs } from '../../cluster/systems/raft-kv.ts'
+import { seedText } from '../../controller/plan/seed.ts'
 import { planOf } from '../../controller/planner/planner.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { wholeNumber } from './contenders.ts'
@@ -27,7 +28,13 @@ const plans: Plan[] = [
       seed % 2 === 0
         ? { system: 'raft-kv', ...(bug && { bug }) }
         : { system: 'raft-kv-blind', systemOptions: bug ? { bug } : {} }
-    return planOf({ ...subject, seed: `v2-${seed}`, isSimulated: true, isVaried: true, durationMs: 15_000 })
+    return planOf({
+      ...subject,
+      seed: seedText({ number: seed, isVaried: true }),
+      isSimulated: true,
+      isVaried: true,
+      durationMs: 15_000,
+    })
   }),
 ]
 const rows = Object.entries(losses).map(([name, isStored]) => ({ name, isStored, comparison: new Comparison() }))
