@@ -39,7 +39,10 @@ const common = {
   // Node.js loads the modules itself, as it does for users. Calls between modules are then faster than through Vite, and
   // the guests' tests get the instances that Node.js has preloaded.
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  tags: [{ name: 'slow', description: 'Its parts have quicker tests, so `npm test` skips it.' }],
+  tags: [
+    { name: 'slow', description: 'Its parts have quicker tests, so `npm test` skips it.' },
+    { name: 'long', description: 'CI has no time for it, so `npm test` and `.ci/run` skip it.' },
+  ],
   testTimeout: 120_000,
   // Some hooks start a browser.
   hookTimeout: 120_000,

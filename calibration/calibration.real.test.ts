@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { faults, restartFaults } from '../nemesis/registry.ts'
-import { cases } from './cases.ts'
+import { cases, isAlsoSimulated } from './cases.ts'
 import { runCase } from './run-case.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'faultline-calibration-'))
@@ -26,7 +26,9 @@ function withPlan(options: string): string {
 for (const each of cases.filter(({ isShort }) => isShort)) {
   const finding = each.isCrash ? 'node-crash' : each.rule ? 'invariant' : 'illegal'
   const expected = each.isCorrect ? 'valid' : finding
-  test.concurrent(`run ${each.options} is ${expected}`, { tags: ['slow'] }, async ({ skip }) => {
+  // Without faults, real processes add little to what the simulation of the case shows.
+  const tags = [isAlsoSimulated(each) && each.options.includes('--faults none') ? 'long' : 'slow']
+  test.concurrent(`run ${each.options} is ${expected}`, { tags }, async ({ skip }) => {
     const { cause, mistake, outcome } = await runCase(each, 1, directory)
     skip(outcome === 'skipped', cause)
     expect({ outcome, mistake }, cause).toEqual({ outcome: expected, mistake: undefined })

@@ -307,3 +307,8 @@ export const cases: readonly Case[] = [
   ...lateRequests,
   ...thirdParty,
 ]
+
+/** Whether the tests also run this case in simulation, which needs nodes that are Node.js programs. */
+export function isAlsoSimulated({ isShort = false, options }: Case): boolean {
+  return isShort && /systems\/(store.ts|txn-store.ts|maelstrom.yaml)/.test(options) && !/restart|upgrade/.test(options)
+}

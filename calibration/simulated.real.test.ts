@@ -2,12 +2,9 @@
 import { expect, test } from 'vitest'
 import { plansOfCommand } from '../controller/planner/commands.fixture.ts'
 import { runSimulated } from '../controller/simulate/simulate.ts'
-import { cases } from './cases.ts'
+import { cases, isAlsoSimulated } from './cases.ts'
 
-const simulated = cases.filter(
-  ({ isShort, options }) =>
-    isShort && /systems\/(store.ts|txn-store.ts|maelstrom.yaml)/.test(options) && !/restart|upgrade/.test(options),
-)
+const simulated = cases.filter(isAlsoSimulated)
 
 test.each(simulated)('in simulation: $options', { tags: ['slow'] }, async ({ isCorrect, options }) => {
   const [plan] = plansOfCommand(['simulate', ...options.split(' '), '--seed', 'v2-plain-1'])

@@ -1,7 +1,11 @@
-/** The steps behind `.ci/run`. All of them run, also after a failure. The output ends with the counts and the failed steps. */
+/**
+ * The steps behind `.ci/run`. They go on after a failure, and the output ends with the counts and the failed steps.
+ * `--all` adds what does not fit into 20 minutes: the tests with the tag `long`, more real runs, and the example.
+ */
 import { existsSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
+import { parseArgs } from 'node:util'
 import { $, which } from 'zx'
 import { adminPath } from '../cluster/fixtures/namespaces.ts'
 
@@ -36,11 +40,13 @@ interface Step {
 
 const sh = $({ nothrow: true, stdio: 'inherit' })
 
-await installPackages()
-await installMongodb()
+const { all: isAll } = parseArgs({ options: { all: { type: 'boolean', default: false } } }).values
+const tagsFilter = isAll ? [] : ['--tags-filter=!long']
+
+const installation = installPackages().then(installMongodb)
 rmSync('.cache', { recursive: true, force: true })
 const lanes = await Promise.all([waitingSteps(), computingSteps()])
-const merged = await sh`vitest run --merge-reports=${reports}`
+const merged = await sh`vitest run --merge-reports=${reports} ${tagsFilter}`
 const summary = await sh`npm run --silent summary`
 const failed = lanes.flat().filter(({ ok }) => !ok)
 for (const { name } of failed) console.log(`FAILED: ${name}`)
@@ -48,13 +54,18 @@ process.exitCode = failed.length === 0 && merged.ok && summary.ok ? 0 : 1
 
 /** The steps that start real nodes. Their nodes must respond promptly, but leave the processors idle much of the time. */
 async function waitingSteps(): Promise<Step[]> {
+  await installation
   const asUser = await step('node scripts/ci-user.ts')
-  const clusters = await step(allTestsOf('clusters'))
-  const bugs = ['vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote']
+  const clusters = await step(testsOf('clusters'))
+  return [asUser, clusters, await findInTwoOfThree('leader-local-read'), ...(isAll ? await longSteps() : [])]
+}
+
+async function longSteps(): Promise<Step[]> {
+  const bugs = ['vote-no-log-check', 'rpc-failure-counts-as-vote']
   const correct = step(`${zoo} --runs 3 --at-least 2 --first-seed v2-1 none`)
   const known = await Promise.all([correct, ...bugs.map(findInTwoOfThree)])
   // The example packs what one of the tests above has built.
-  return [asUser, clusters, ...known, await step('npm run example -- --ignore-scripts')]
+  return [...known, await step('npm run example -- --ignore-scripts')]
 }
 
 /** Two of three real runs must find the bug. The third run is left out if it cannot change that result. */
@@ -69,18 +80,20 @@ async function findInTwoOfThree(bug: string): Promise<Step> {
 
 /** The steps that use the idle time, at a lower priority. */
 async function computingSteps(): Promise<Step[]> {
+  const checks = [await step('nice npm run lint'), await step('nice npm run types')]
+  await installation
   return [
-    await step('nice npm run lint'),
-    await step('nice npm run types'),
-    await step(`nice -n 7 ${allTestsOf('others', 'guests')}`),
+    ...checks,
+    await step(`nice -n 7 ${testsOf('others', 'guests')}`),
     ...(await Promise.all(otherNodes.map(testSimulationOn))),
   ]
 }
 
 /** The command for these projects of `vitest.config.ts`. It stores its results for the report at the end. */
-function allTestsOf(...projects: readonly string[]): string {
+function testsOf(...projects: readonly string[]): string {
   const report = `--reporter=dot --reporter=blob --outputFile.blob=${reports}/${projects.join('-')}.json`
-  return `env FAULTLINE_CASES=all vitest run ${projects.map((name) => `--project=${name}`).join(' ')} ${report}`
+  const filters = [...projects.map((name) => `--project=${name}`), ...tagsFilter]
+  return `env FAULTLINE_CASES=all vitest run ${filters.join(' ')} ${report}`
 }
 
 /** Steps run side by side, so each prints its output when it has ended. */

@@ -43,7 +43,7 @@ function skippedLines(skipped: readonly TestCase[]): string[] {
 /** The reason is a filter, the argument of `skip`, or is in parentheses in the title. */
 function reasonOf(test: TestCase): string {
   const { tagsFilter, testNamePattern } = test.project.config
-  if (tagsFilter?.includes('!slow') && test.tags.includes('slow')) return slow
+  if (test.tags.some((tag) => tagsFilter?.includes(`!${tag}`))) return slow
   if (testNamePattern?.test(test.fullName.replaceAll(' > ', ' ')) === false)
     return 'the title does not match the filter'
   const result = test.result()

@@ -10,14 +10,14 @@ const system = join(import.meta.dirname, 'kv.yaml')
 test.for([
   ['no-check-quorum', '--scenario holdout --nodes 5 --time 15', 'no progress'],
   ['no-pre-vote', '--scenario returnee --nodes 3 --time 9', 'needless election'],
-] as const)('%s breaks a promise that the correct store keeps', { tags: ['slow'] }, async ([bug, flags, kind]) => {
+] as const)('%s breaks a promise that the correct store keeps', { tags: ['long'] }, async ([bug, flags, kind]) => {
   const outcomeWith = (name: string) => outcomeOf(system, `--set bug=${name} ${flags}`)
   expect(await outcomeWith(bug)).toMatchObject({ outcome: 'illegal', anomaly: { class: kind } })
   const { outcome, warnings } = await outcomeWith('none')
   expect([outcome, warnings]).toEqual(['valid', undefined])
 })
 
-test('a store that needs four of five nodes fails without any promise', { tags: ['slow'] }, async () => {
+test('a store that needs four of five nodes fails without any promise', { tags: ['long'] }, async () => {
   const copy = mkdtempSync(join(tmpdir(), 'faultline-quorum-'))
   onTestFinished(() => rmSync(copy, { recursive: true }))
   cpSync(import.meta.dirname, copy, { recursive: true })

@@ -20,7 +20,7 @@ test.for([
     '--seed v2-plain-2 --nodes 3 --time 8 --set snapshotEvery=100',
     'illegal',
   ],
-])('%s finds %s, and the correct store passes', { tags: ['slow'] }, async ([scenario, bug, more, failure]) => {
+])('%s finds %s, and the correct store passes', { tags: ['long'] }, async ([scenario, bug, more, failure]) => {
   const outcomeWith = async (bug = 'none') => {
     const words = `${flags} ${more} --scenario ${scenario} --set bug=${bug}`.split(' ')
     const [plan] = plansOfCommand(['simulate', '--system', system, ...words])
@@ -29,7 +29,7 @@ test.for([
   expect([await outcomeWith(bug), await outcomeWith()]).toEqual([failure, 'valid'])
 })
 
-test('an append that was applied twice is shown as repeated', { tags: ['slow'] }, async () => {
+test('an append that was applied twice is shown as repeated', { tags: ['long'] }, async () => {
   const more = '--workload append --faults kill:all --time 8 --with opsPerKey=100 --set bug=sessions-not-in-snapshot'
   const [plan] = plansOfCommand(['simulate', '--system', system, ...`${flags} ${more}`.split(' ')])
   const { outcome } = await runSimulated({ ...plan!, repeatShare: 0.5 }, { repeats: 'never' })

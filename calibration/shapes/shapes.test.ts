@@ -4,7 +4,7 @@ import { caseCount } from '../../scripts/case-count.ts'
 import { record } from './recording.fixture.ts'
 import { audited, drawShape, type Shape } from './replay.fixture.ts'
 
-const slow = { tags: ['slow'], timeout: 300_000 }
+const slow = { tags: ['long'], timeout: 300_000 }
 
 function shapes(first: number, count: number): Shape[] {
   return Array.from({ length: caseCount(count) }, (_, at) => drawShape(first + at))

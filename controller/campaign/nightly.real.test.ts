@@ -7,7 +7,7 @@ import { killAll, launch, processesOf } from '../fixtures/launch.ts'
 
 const timeout = 600_000
 
-test('a night leaves one summary, with its canaries', { tags: ['slow'], timeout }, async () => {
+test('a night leaves one summary, with its canaries', { tags: ['long'], timeout }, async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'faultline-night-'))
   try {
     const args = ['--for', '1s', '--name', 'tiny', '--system', 'single-copy', '--time', '9', '--root', 'runs']
@@ -29,7 +29,7 @@ test('a night leaves one summary, with its canaries', { tags: ['slow'], timeout 
 })
 
 test('a night goes on with real processes if the store leaves the simulation', {
-  tags: ['slow'],
+  tags: ['long'],
   timeout,
 }, async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'faultline-night-'))
@@ -48,7 +48,7 @@ test('a night goes on with real processes if the store leaves the simulation', {
   }
 })
 
-test('a database that cannot be used does not take the name of the night', { timeout, tags: ['slow'] }, async () => {
+test('a database that cannot be used does not take the name of the night', { timeout, tags: ['long'] }, async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'faultline-night-'))
   try {
     const database = `postgres://localhost/none?host=${cwd}` // Its socket would be in this directory.

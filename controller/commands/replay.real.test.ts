@@ -36,7 +36,7 @@ afterAll(() => {
   rmSync(cwd, { recursive: true })
 })
 
-test('a real run is repeated several times, and the rate of failures is printed', { tags: ['slow'] }, async () => {
+test('a real run is repeated several times, and the rate of failures is printed', { tags: ['long'] }, async () => {
   await typed(...'run --bug leader-local-read --time 4 --seed 1 --root runs --quiet'.split(' '))
   const real = latest('runs')
   const times = caseCount(2)
@@ -69,7 +69,7 @@ test('a real run is repeated several times, and the rate of failures is printed'
 })
 
 describe('with --simulate, the failure of a real run', () => {
-  test('is reproduced with some world seed, and the printed command repeats it', { tags: ['slow'] }, async () => {
+  test('is reproduced with some world seed, and the printed command repeats it', { tags: ['long'] }, async () => {
     const wanted = 'raft-kv/illegal/stale-read'
     const dir = asIf('found', { outcome: 'illegal', anomaly: staleRead })
     const { exitCode, stdout } = await typed('replay', dir, '--simulate', '--root', 'found')
@@ -88,14 +88,14 @@ describe('with --simulate, the failure of a real run', () => {
     expect(history).toEqual(found.history)
   })
 
-  test('is reported as not reproduced if no run fails in the same way', { tags: ['slow'] }, async () => {
+  test('is reported as not reproduced if no run fails in the same way', { tags: ['long'] }, async () => {
     const dir = asIf('stuck', { outcome: 'stuck' })
     const { exitCode, stdout } = await typed('replay', dir, '--simulate', '--runs', '2', '--root', 'stuck')
     expect(stdout).toContain('not reproduced in simulation in 2 runs: raft-kv/stuck.')
     expect(exitCode).toBe(1) // The simulated runs had another failure, an anomaly.
   })
 
-  test('must exist: a valid run is refused', { tags: ['slow'] }, async () => {
+  test('must exist: a valid run is refused', { tags: ['long'] }, async () => {
     const { exitCode, stderr } = await typed('replay', asIf('valid', {}), '--simulate')
     expect([exitCode, stderr]).toEqual([254, expect.stringMatching(/^given: .*which was valid\n/)])
   })

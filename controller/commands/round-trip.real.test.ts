@@ -10,7 +10,7 @@ import { mistakesIn, printedCommands, wordsOf } from '../fixtures/printed-comman
 const cwd = mkdtempSync(join(tmpdir(), 'faultline round trip '))
 afterAll(() => rmSync(cwd, { recursive: true }))
 
-test('the check of printed commands finds wrong ones', { tags: ['slow'] }, async () => {
+test('the check of printed commands finds wrong ones', { tags: ['long'] }, async () => {
   const text = 'try:  --faults kill\nRun npx faultline shrink a b. Or `run --nodes x`, `mend --all` or `run --nodes 3`.'
   expect((await mistakesIn(text, 'replay')).map((mistake) => mistake.split(':')[0])).toEqual([
     'shrink a b',
@@ -20,7 +20,7 @@ test('the check of printed commands finds wrong ones', { tags: ['slow'] }, async
   ])
 })
 
-describe('the command line', { tags: ['slow'] }, () => {
+describe('the command line', { tags: ['long'] }, () => {
   let shared: ReturnType<typeof sharedProcess>
   beforeAll(() => {
     cpSync(join(import.meta.dirname, '../fixtures/stores'), cwd, { recursive: true })

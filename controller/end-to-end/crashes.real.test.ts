@@ -52,7 +52,7 @@ async function run(store: string, moreFields = '', flags: readonly string[] = []
 }
 
 test('a crash before the clients begin is a failure of the system, with its error and its log', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const { outcome, stdout } = await run(storeWith("throw new Error('no entry ' + process.pid)"))
   expect(outcome?.outcome).toBe('node-crash')
@@ -60,7 +60,7 @@ test('a crash before the clients begin is a failure of the system, with its erro
   expect(stdout).toMatch(/The log of n1 ends with:\n.*at Server\.serve/s)
 })
 
-test('a program that cannot start is an error of the setup', { tags: ['slow'] }, async () => {
+test('a program that cannot start is an error of the setup', { tags: ['long'] }, async () => {
   const { outcome } = await run("import 'no-such-package'")
   expect([outcome?.outcome, outcome?.setupError?.kind]).toEqual(['harness', 'start'])
 })
@@ -70,14 +70,14 @@ const crashesOnce = storeWith("if (isFirst && writes === 20) throw new Error('th
 test.each([
   ['the log is full', 'valid', []],
   ['another error', 'node-crash', ['--recovery', '1000']],
-])('with the expected crash `%s`, the run is %s', { tags: ['slow'] }, async (expected, name, flags) => {
+])('with the expected crash `%s`, the run is %s', { tags: ['long'] }, async (expected, name, flags) => {
   const { outcome, stdout, stored } = await run(crashesOnce, `expectedCrashes: [${expected}]`, flags)
   expect(outcome?.outcome).toBe(name)
   expect(/note: 1 expected crash of n1, first at .*: Error: the log is full in/.test(stdout)).toBe(name === 'valid')
   expect(stored).not.toContain('status 200')
 })
 
-test('the example of an anomaly shows its raw responses, without secrets', { tags: ['slow'] }, async () => {
+test('the example of an anomaly shows its raw responses, without secrets', { tags: ['long'] }, async () => {
   const refusal = `'{"success":false,"sessionToken":"' + 'hid' + 'den-9f"}'`
   const { outcome, stdout, stored } = await run(storeWith(`if (writes > 20) return response.end(${refusal})`))
   expect(outcome?.outcome).toBe('illegal')

@@ -16,7 +16,7 @@ afterEach(() => {
 
 const latest = () => readRun(realpathSync(join(cwd, 'runs', 'latest')))
 
-test('a run of nodes with a bug ends at the first violation, with all nodes frozen', { tags: ['slow'] }, async () => {
+test('a run of nodes with a bug ends at the first violation, with all nodes frozen', { tags: ['long'] }, async () => {
   const timeS = 60
   const args = ['run', '--bug', 'leader-local-read', '--seed', '1', '--time', `${timeS}`, '--root', 'runs', '--quiet']
   const { exitCode, stdout } = await launch([...args, '--fail-fast', '--keep-running'], { cwd })
@@ -47,7 +47,7 @@ test('a run of nodes with a bug ends at the first violation, with all nodes froz
   expect(existsSync(join(dir, 'report.html'))).toBe(true)
 })
 
-test('a run of correct nodes is not ended early, and is valid', { tags: ['slow'] }, async () => {
+test('a run of correct nodes is not ended early, and is valid', { tags: ['long'] }, async () => {
   const small = ['--clients', '4', '--nodes', '3', '--time', '6', '--seed', '1']
   const args = ['run', '--faults', 'kill', '--root', 'runs', '--quiet', '--fail-fast', ...small]
   const { exitCode } = await launch(args, { cwd })

@@ -28,7 +28,7 @@ function typed(kib: number, ...args: readonly string[]) {
 const args = '--system single-copy --faults none --seed 1 --with rate=200'.split(' ')
 
 test('a history that cannot be written ends the run early, with the outcome harness and the reason', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const startMs = performance.now()
   const { exitCode, stdout } = await typed(20, 'run', ...args, '--time', '60', '--quiet', '--root', 'run')
@@ -42,7 +42,7 @@ test('a history that cannot be written ends the run early, with the outcome harn
   expect(readdirSync(realpathSync(join(cwd, 'run', 'latest'))).filter((name) => name.endsWith('.new'))).toEqual([])
 })
 
-test('a run that fills the disk is still harness when there is space again', { tags: ['slow'] }, async ({ skip }) => {
+test('a run that fills the disk is still harness when there is space again', { tags: ['long'] }, async ({ skip }) => {
   mkdirSync(join(cwd, 'small'))
   const mount = 'mount -t tmpfs -o size=300k tmpfs small'
   skip(spawnSync('unshare', ['-Urm', 'sh', '-c', mount], { cwd }).status !== 0, 'needs a mount namespace')
@@ -63,7 +63,7 @@ test.each([
   ['simulated run', ['simulate', '--plain', '--time', '5', ...args]],
 ])(
   'a %s that cannot write its plan reports that, and exits with the code of harness',
-  { tags: ['slow'] },
+  { tags: ['long'] },
   async (kind, args) => {
     const { exitCode, stderr } = await typed(0, ...args, '--root', kind)
     expect([exitCode, stderr]).toEqual([
@@ -74,7 +74,7 @@ test.each([
 )
 
 test('a simulated campaign that cannot store a failure still reports it, and how to repeat it', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const { exitCode, stdout } = await typed(
     20,

@@ -16,6 +16,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'faultline-getting-started-'))
 afterAll(() => rmSync(scratch, { recursive: true }))
 
 const timeout = 300_000
+const tags = ['long']
 /** On a busy machine, a fault may have no effect. */
 const passes: readonly OutcomeName[] = ['valid', 'vacuous']
 
@@ -29,13 +30,16 @@ test('the pages have no other commands than those below, and the two that CI run
   expect([install, ownTests, ...moreInReadme, ...moreInTutorial]).toEqual(['npm ci', 'npm test'])
 })
 
-test.concurrent('README: the correct store passes', { timeout }, () => expectRun(start, passes))
+test.concurrent('README: the correct store passes', { timeout, tags }, () => expectRun(start, passes))
 
 // Whether one run shows this bug depends on timing. `zoo` in scripts/ci.ts demands it of two runs in three.
-test.concurrent('README: the store with a bug runs', { timeout }, () => expectRun(withBug, ['illegal', ...passes]))
+test.concurrent('README: the store with a bug runs', { timeout, tags }, () =>
+  expectRun(withBug, ['illegal', ...passes]),
+)
 
 test.concurrent('tutorial: the definition works, the store is illegal, and its fix passes (needs python3)', {
   timeout,
+  tags,
   skip: !isInstalled('python3'),
 }, async () => {
   const checked = await typed(check)

@@ -93,7 +93,7 @@ async function validRun(given: string, read: 'poll' | 'watch'): Promise<LoadedRu
   return run
 }
 
-describe.concurrent('on real processes', { tags: ['slow'] }, () => {
+describe.concurrent('on real processes', { tags: ['long'] }, () => {
   test.for(Object.entries(definitions))('the correct server is valid with $0', async ([name, text], { skip }) => {
     skip(text.includes('python3') && !hasPython, 'python3 is not installed')
     const read = name.startsWith('watch') ? 'watch' : 'poll'

@@ -12,7 +12,7 @@ import { runReal } from '../run/run.ts'
 const root = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-programs-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-const slow = { tags: ['slow'] }
+const slow = { tags: ['long'] }
 const programs = join(import.meta.dirname, '../../cluster/runtimes/maelstrom/fixtures')
 
 function run(program: string, workload: string, options: Partial<PlanOptions> = {}) {

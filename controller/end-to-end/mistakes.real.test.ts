@@ -75,19 +75,19 @@ async function storedBy(mistake: string, command: string): Promise<string[]> {
 const uncaught = expect.stringMatching(/^harness: an error was not caught: Error: socket closed \(.+parts.mjs:\d+\)$/)
 
 test('an error in a callback ends the run as harness, and the command exits although a timer is left', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   expect(await storedBy('callback throws', 'run --faults none')).toEqual([uncaught])
 })
 
-test('a promise without await ends the run as harness, and its fault is healed', { tags: ['slow'] }, async () => {
+test('a promise without await ends the run as harness, and its fault is healed', { tags: ['long'] }, async () => {
   expect(await storedBy('no await', 'run --faults mine --calm 1')).toEqual([
     expect.stringMatching(/^harness: a rejected promise was not awaited: Error: a forgotten request \(.+parts.mjs:/),
   ])
   expect(existsSync(join(cwd, 'healed'))).toBe(true)
 })
 
-test('a campaign stores each run with an uncaught error as harness', { tags: ['slow'] }, async () => {
+test('a campaign stores each run with an uncaught error as harness', { tags: ['long'] }, async () => {
   const stored = await storedBy('callback throws', 'campaign --faults none --seeds 1')
   expect(stored.length).toBeGreaterThan(1)
   expect(stored).toEqual(stored.map(() => uncaught))
@@ -95,7 +95,7 @@ test('a campaign stores each run with an uncaught error as harness', { tags: ['s
 
 test.each(['--seed 1', '--runs 2 --keep-going'])(
   'a promise without await makes `simulate %s` end as harness',
-  { tags: ['slow'] },
+  { tags: ['long'] },
   async (options) => {
     const workload = `import { defineWorkload } from 'faultline'
 export default defineWorkload({
@@ -117,13 +117,13 @@ export default defineWorkload({
   },
 )
 
-test('an endless loop in `returns` ends the run as harness', { tags: ['slow'] }, async () => {
+test('an endless loop in `returns` ends the run as harness', { tags: ['long'] }, async () => {
   expect(await storedBy('returns loops', 'run --faults none')).toEqual([
     expect.stringMatching(/^harness: .*`returns` of get did not return within 5 s$/),
   ])
 })
 
-test('a long log keeps its beginning and its end, and the report says so', { tags: ['slow'] }, async () => {
+test('a long log keeps its beginning and its end, and the report says so', { tags: ['long'] }, async () => {
   await storedBy('flood', 'run --faults none')
   const read = (file: string): string => readFileSync(join(cwd, 'runs/latest', file), 'latin1')
   const log = read('logs/n1.log')

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag long
 /** Runs the ssh recipe of docs/running-cluster.md with real sshd, iptables and etcd. Only sudo and systemd are stand-ins. */
 import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

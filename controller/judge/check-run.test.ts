@@ -38,7 +38,7 @@ async function compared(plan: Plan) {
   return anomaly
 }
 
-test('check names the lost writes of a run, although a shorter key has a stale read', { tags: ['slow'] }, async () => {
+test('check names the lost writes of a run, although a shorter key has a stale read', { tags: ['long'] }, async () => {
   const anomaly = await compared(
     planOf({ ...blind, systemOptions: { bug: 'commit-minority' }, seed: '6', isVaried: true }),
   )
@@ -47,7 +47,7 @@ test('check names the lost writes of a run, although a shorter key has a stale r
 
 test.each(['commit-minority', 'leader-local-read', 'double-vote'])(
   'check names the same anomaly and damage as each illegal run with %s',
-  { tags: ['slow'], timeout: 300_000 },
+  { tags: ['long'], timeout: 300_000 },
   async (bug) => {
     let illegal = 0
     for (let seed = 1; seed <= 40 && illegal < 3; seed++) {

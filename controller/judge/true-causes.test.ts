@@ -44,7 +44,7 @@ const cases = Object.keys(bugs).flatMap((bug) =>
 
 test.each(cases)(
   'every sentence about the causes of $bug ($source) is true',
-  { tags: ['slow'] },
+  { tags: ['long'] },
   async ({ bug, source }) => {
     const run = await runSimulated(planFor(bug, source))
     const { problems = [], why } = run.outcome

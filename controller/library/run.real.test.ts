@@ -21,7 +21,7 @@ function newFolder(): string {
 
 const stored = (dir: string, file: string) => JSON.parse(readFileSync(join(dir, file), 'utf8'))
 
-test.concurrent('a program does several runs, prints nothing, and exits by itself', { tags: ['slow'] }, async () => {
+test.concurrent('a program does several runs, prints nothing, and exits by itself', { tags: ['long'] }, async () => {
   const cwd = newFolder()
   const launcher = join(import.meta.dirname, 'fixtures/script.ts')
   const { exitCode, stderr, stdout } = await launch(['--its-own-flag'], { cwd, launcher })
@@ -56,7 +56,7 @@ test.concurrent('a program does several runs, prints nothing, and exits by itsel
   }
 })
 
-test.concurrent('commands load the file of a workload, and a report needs no code', { tags: ['slow'] }, async () => {
+test.concurrent('commands load the file of a workload, and a report needs no code', { tags: ['long'] }, async () => {
   const cwd = newFolder()
   const typed = (line: string, ...words: string[]) => launch([...line.split(' '), ...words], { cwd })
   const file = './my notes.ts'

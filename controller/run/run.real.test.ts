@@ -84,7 +84,7 @@ describe('Ctrl-C in the middle of a run', () => {
     })
   }
 
-  test('while the nodes start: ends at once and leaves no process', { tags: ['slow'] }, async () => {
+  test('while the nodes start: ends at once and leaves no process', { tags: ['long'] }, async () => {
     const child = launch(bigRun, { cwd })
     await eventually('a node', () => census().some((name) => name.startsWith('child.ts')))
     child.kill('SIGINT')
@@ -105,7 +105,7 @@ describe('a controller that is killed', () => {
     ['because its launcher is killed', true, (pid) => pid],
   ])(
     '%s leaves no processes, and its history can still be checked',
-    { tags: ['slow'] },
+    { tags: ['long'] },
     async ([, isLaunched, victim], { skip }) => {
       const older = olderNode()
       if (isLaunched && older === undefined)
@@ -129,7 +129,7 @@ describe('a controller that is killed', () => {
   )
 })
 
-test('with --keep-running the nodes can be used by HTTP until Ctrl-C', { tags: ['slow'] }, async () => {
+test('with --keep-running the nodes can be used by HTTP until Ctrl-C', { tags: ['long'] }, async () => {
   const args = [
     'run',
     '--time',
@@ -191,7 +191,7 @@ test('with --keep-running the nodes can be used by HTTP until Ctrl-C', { tags: [
   expect(latest().outcome).toMatchObject({ outcome: 'valid' })
 })
 
-test('a report that cannot be written does not change the outcome', { tags: ['slow'] }, async () => {
+test('a report that cannot be written does not change the outcome', { tags: ['long'] }, async () => {
   const child = launch(
     ['run', '--system', 'single-copy', '--faults', 'none', '--time', '2', '--root', 'runs', '--quiet'],
     { cwd },
@@ -205,7 +205,7 @@ test('a report that cannot be written does not change the outcome', { tags: ['sl
 })
 
 test('if a node cannot start, the outcome is harness with the end of its log, and no process is left', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const definition = `start: sh -c "sleep 1000 & echo cannot open my data; exit 1"
 ports: { http: clients }

@@ -38,7 +38,7 @@ function outcomeIn(root: string) {
   return { outcome, cause }
 }
 
-test('a campaign runs its seeds on two threads, and ends with a report', { tags: ['slow'] }, async () => {
+test('a campaign runs its seeds on two threads, and ends with a report', { tags: ['long'] }, async () => {
   const { code, out } = await typed('simulate', ...calmCampaign, '--runs', '6', '--jobs', '2', '--root', 'six')
   expect(out).toMatch(/^6 of 6 runs left, from seed v3-1; the campaign is in /)
   expect(out).toMatch(/^6 runs: 6 valid; summaries in /m)
@@ -46,7 +46,7 @@ test('a campaign runs its seeds on two threads, and ends with a report', { tags:
 })
 
 test('a campaign writes the same summaries with one thread and with two, and refuses an existing name', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const summaries = ['summary.json', 'junit.xml', 'summary.md']
   const left = async (jobs: string, name: string) => {
@@ -67,7 +67,7 @@ test('a campaign writes the same summaries with one thread and with two, and ref
   expect(again).toMatchObject([refused, refused])
 })
 
-describe('a campaign with a known bug', { tags: ['slow'] }, () => {
+describe('a campaign with a known bug', { tags: ['long'] }, () => {
   const root = 'stops'
   const bugged = '--plain --bug leader-local-read --time 10 --first-seed 7 --runs 5 --jobs 1 --name bugged'.split(' ')
   let campaign: ReturnType<typeof typed>
@@ -77,7 +77,7 @@ describe('a campaign with a known bug', { tags: ['slow'] }, () => {
 
   const first = /^new {7}raft-kv\/illegal\/stale-read-from-deposed-leader {2}1 of (\d+) runs?, first in seed (\d+): /m
 
-  test('stops at the first failure, prints its seed and cause, and stores it', { tags: ['slow'] }, async () => {
+  test('stops at the first failure, prints its seed and cause, and stores it', { tags: ['long'] }, async () => {
     const { code, out } = await campaign
     expect(code).toBe(1)
     expect(out).toMatch(/^ {2}Stale read from a deposed leader\n {2}.+\. Afterwards c\d .+\. .*n\d.* had been .+\.$/m)
@@ -107,7 +107,7 @@ describe('a campaign with a known bug', { tags: ['slow'] }, () => {
     expect((await typed('issue', name, '--root', root)).out).toBe(out)
   })
 
-  test('prints a command that repeats the failure', { tags: ['slow'] }, async () => {
+  test('prints a command that repeats the failure', { tags: ['long'] }, async () => {
     const { out } = await campaign
     const [, command = ''] = /^ {2}repeat {6}(.+)$/m.exec(out) ?? []
     expect(command).toMatch(/^npx faultline simulate --plain --bug leader-local-read --time 10 --seed \d+$/)
@@ -117,7 +117,7 @@ describe('a campaign with a known bug', { tags: ['slow'] }, () => {
   })
 
   test('with --keep-going collects equal failures in one finding, which is gone without the bug, and back with it', {
-    tags: ['slow'],
+    tags: ['long'],
   }, async () => {
     const night = async (name: string, ...more: readonly string[]) => {
       const args = 'simulate --plain --time 10 --first-seed 2 --runs 2 --jobs 1 --root nights'.split(' ')
@@ -135,7 +135,7 @@ describe('a campaign with a known bug', { tags: ['slow'] }, () => {
   })
 })
 
-test('with --for, a campaign begins no run after that time', { tags: ['slow'] }, async () => {
+test('with --for, a campaign begins no run after that time', { tags: ['long'] }, async () => {
   const startMs = performance.now()
   const { code, out } = await typed('simulate', '--for', '1s', '--jobs', '1', ...calmCampaign)
   expect(performance.now() - startMs).toBeLessThan(20_000)
@@ -143,7 +143,7 @@ test('with --for, a campaign begins no run after that time', { tags: ['slow'] },
 })
 
 test('after Ctrl-C a campaign finishes its current runs and prints its report, but has not passed', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const child = launch(['simulate', '--for', '10m', ...calmCampaign], { cwd })
   let out = ''
@@ -158,7 +158,7 @@ test('after Ctrl-C a campaign finishes its current runs and prints its report, b
   expect([exitCode, Number(next)]).toEqual([2, Number(runs) + 1])
 })
 
-test('a seed gives the same events in every process', { tags: ['slow'] }, async () => {
+test('a seed gives the same events in every process', { tags: ['long'] }, async () => {
   const digests = new Set<string>()
   for (let seed = 1; seed <= caseCount(16); seed++) {
     const { out } = await typed('simulate', '--seed', `${seed}`, '--time', '2', '--root', 'same')
@@ -173,7 +173,7 @@ test('a seed gives the same events in every process', { tags: ['slow'] }, async 
 })
 
 test('for a single seed the whole report is printed, with the fingerprint of its events', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const { code, out } = await typed('simulate', '--seed', '1', ...calm, '--root', 'one')
   const plan = planOf({ isVaried: true, faults: ['kill'], durationMs: 5_000, seed: '1', isSimulated: true })
@@ -187,7 +187,7 @@ test('for a single seed the whole report is printed, with the fingerprint of its
   expect(environment).toMatchObject({ mode: 'sim', repeat })
 })
 
-test('with --plan, the plan in the file is simulated unchanged', { tags: ['slow'] }, async () => {
+test('with --plan, the plan in the file is simulated unchanged', { tags: ['long'] }, async () => {
   const plan = planOf({ seed: '2', bug: 'leader-local-read', durationMs: 10_000 })
   writeFileSync(join(cwd, 'plan.json'), JSON.stringify(plan))
   const { outcome, cause } = (await runSimulated(plan)).outcome
@@ -301,7 +301,7 @@ function tampered(from: string, file: string, change: (text: string) => string):
 }
 
 test('a failed run is shrunk, and its finding printed as the text of an issue that repeats it', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const bugged = 'simulate --plain --bug leader-local-read --time 10 --first-seed 2 --runs 1 --jobs 1 --name shrunk'
   expect((await typed(...bugged.split(' '), '--root', 'shrunk')).code).toBe(1)

@@ -50,7 +50,7 @@ const run = ['--faults', 'none', '--time', '1', '--system']
 
 test.concurrent.each(stores)(
   'check-system shows the line that makes $name valid',
-  { tags: ['slow'] },
+  { tags: ['long'] },
   async ({ advice, first, name, wrong }) => {
     const checked = await faultline(name, first, 'check-system')
     expect([checked.exitCode, checked.stdout]).toEqual([3, expect.stringContaining(advice)])
@@ -62,13 +62,13 @@ test.concurrent.each(stores)(
   },
 )
 
-test.concurrent('no value of the trial or the probes returns in the run', { tags: ['slow'] }, async () => {
+test.concurrent('no value of the trial or the probes returns in the run', { tags: ['long'] }, async () => {
   const writes = ['--with', 'keys=64', '--with', 'reads=10', '--with', 'writes=90', '--with', 'rate=2', '--seed', '1']
   const ran = await faultline('value-as-id', stores[2]?.first ?? '', 'run', ...writes, ...run)
   expect(ran.stdout).toMatch(valid)
 })
 
-test.concurrent('a store with gRPC is valid on real processes', { tags: ['slow'] }, async () => {
+test.concurrent('a store with gRPC is valid on real processes', { tags: ['long'] }, async () => {
   const ran = await launch(['run', '--nodes', '2', ...run, join(primary, '../grpc.yaml')], { cwd: root })
   expect(ran.stdout).toMatch(valid)
 })
