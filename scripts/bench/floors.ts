@@ -49,9 +49,9 @@ export const benchmarks = {
   grouping: {
     command: 'scripts/bench/findings.ts --first-seed v2-1001',
     floors: [
-      { what: 'bugs with one finding', pattern: /^bugs with one finding: (\d+)/, atLeast: 18 },
+      { what: 'bugs with one finding', pattern: /^bugs with one finding: (\d+)/, atLeast: 20 },
       { what: 'unrelated pairs with two findings', pattern: /^unrelated pairs .*: (\d+)/, atLeast: 4 },
-      { what: 'pairs with two findings', pattern: /^all pairs .*: (\d+)/, atLeast: 110 },
+      { what: 'pairs with two findings', pattern: /^all pairs .*: (\d+)/, atLeast: 138 },
     ],
   },
   shrinking: {
