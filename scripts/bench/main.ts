@@ -99,7 +99,9 @@ async function cellsOf(job: Job, contenders: readonly Contender[]): Promise<read
     if (median === undefined) return ''
     const figures = `${median.seconds.toFixed(median.seconds < 10 ? 2 : 0)} s, ${median.peakMegabytes.toFixed(0)} MB`
     const remark =
-      job.program === 'random' ? median.stdout : /\((.*)\)/.exec(job.program === 'log-speed' ? median.stdout : '')?.[1]
+      job.program === 'random'
+        ? median.stdout.trim()
+        : /\((.*)\)/.exec(job.program === 'log-speed' ? median.stdout : '')?.[1]
     return failureIn(runs) ?? (remark === undefined ? figures : `${remark}, ${figures}`)
   })
 }
@@ -109,7 +111,7 @@ function failureOf({ stdout, stderr, seconds, exitCode }: Measurement, { program
   const verdicts = Array.from(stdout.matchAll(/^\S.*?: (valid|illegal|unknown)\b/gm), ([, verdict]) => verdict)
   const count = (verdict: string) => verdicts.filter((each) => each === verdict).length
   const { valid = 0, illegal = 0 } = expected
-  if (program === 'log-speed' && stdout.includes('too slow')) return `**${stdout}**`
+  if (program === 'log-speed' && stdout.includes('too slow')) return `**${stdout.trim()}**`
   if (program === 'random' ? exitCode === 0 : count('valid') === valid && count('illegal') === illegal) return undefined
   if (count('valid') > valid || count('illegal') > illegal) return '**wrong verdict**'
   const after = `after ${seconds.toFixed(0)} s`
