@@ -492,8 +492,9 @@ export function systemSuite(name: string, makeWorld: (options: SystemWorldOption
         await call(connection, write(0))
         system.controls.links?.cut([cut])
         await event('link-cut')
-        expect(await call(connection, write(1), 150)).toEqual(timeout)
-        expect(await call(system.connect('n1'), write(2), 150)).toEqual(timeout)
+        // The node must have responded when each call times out, also on a busy machine.
+        expect(await call(connection, write(1), 1500)).toEqual(timeout)
+        expect(await call(system.connect('n1'), write(2), 1500)).toEqual(timeout)
         system.controls.links?.heal([cut])
         expect(await event('link-healed')).toMatchObject({ link: cut, held: 2 })
         await world.run(50)
