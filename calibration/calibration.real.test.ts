@@ -26,8 +26,8 @@ function withPlan(options: string): string {
 for (const each of cases.filter(({ isShort }) => isShort)) {
   const finding = each.isCrash ? 'node-crash' : each.rule ? 'invariant' : 'illegal'
   const expected = each.isCorrect ? 'valid' : finding
-  // Without faults, real processes add little to what the simulation of the case shows.
-  const tags = [isAlsoSimulated(each) && each.options.includes('--faults none') ? 'long' : 'slow']
+  // CI runs each case once, and prefers the cheaper simulation.
+  const tags = [isAlsoSimulated(each) ? 'long' : 'slow']
   test.concurrent(`run ${each.options} is ${expected}`, { tags }, async ({ skip }) => {
     const { cause, mistake, outcome } = await runCase(each, 1, directory)
     skip(outcome === 'skipped', cause)

@@ -1,6 +1,6 @@
 /**
  * The steps behind `.ci/run`. They go on after a failure, and the output ends with the counts and the failed steps.
- * `--all` adds what does not fit into 20 minutes: the tests with the tag `long`, more real runs, and the example.
+ * `--all` adds what does not fit into 20 minutes: the tests with the tag `long`, the real zoo, and the example.
  */
 import { existsSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -57,11 +57,11 @@ async function waitingSteps(): Promise<Step[]> {
   await installation
   const asUser = await step('node scripts/ci-user.ts')
   const clusters = await step(testsOf('clusters'))
-  return [asUser, clusters, await findInTwoOfThree('leader-local-read'), ...(isAll ? await longSteps() : [])]
+  return [asUser, clusters, ...(isAll ? await longSteps() : [])]
 }
 
 async function longSteps(): Promise<Step[]> {
-  const bugs = ['vote-no-log-check', 'rpc-failure-counts-as-vote']
+  const bugs = ['vote-no-log-check', 'leader-local-read', 'rpc-failure-counts-as-vote']
   const correct = step(`${zoo} --runs 3 --at-least 2 --first-seed v2-1 none`)
   const known = await Promise.all([correct, ...bugs.map(findInTwoOfThree)])
   // The example packs what one of the tests above has built.

@@ -18,20 +18,20 @@ test('each bug belongs to exactly one set', () => {
   expect([bugs, furtherBugs, heldOutBugs].flatMap(Object.keys)).toEqual(Object.keys(allBugs))
 })
 
-test('the benchmark refuses an unknown set, and lists the known ones', async () => {
+test('the benchmark refuses an unknown set, and lists the known ones', { tags: ['slow'] }, async () => {
   const { exitCode, stderr } = await execaNode(bench, ['--set=other'], { reject: false })
   expect(exitCode).toBe(1)
   expect(stderr).toContain('tuned, further, held-out')
 })
 
-test('the correct store survives the loss of its leader', { tags: ['slow'] }, async () => {
+test('the correct store survives the loss of its leader', { tags: ['long'] }, async () => {
   const system = join(import.meta.dirname, 'kv.yaml')
   const [plan] = plansOfCommand(['simulate', '--system', system, '--seed', 'v2-plain-1', ...flags.split(' ')])
   const { outcome } = await runSimulated(plan!, { repeats: 'never' })
   expect(outcome.outcome, outcome.cause).toBe('valid')
 })
 
-test('the benchmark finds a bug with the same faults', { tags: ['slow'] }, async () => {
+test('the benchmark finds a bug with the same faults', { tags: ['long'] }, async () => {
   const words = ['commit-stops-at-old-term', '--first-seeds=v2-plain-1', `--flags=${flags} --recovery 3000`]
   const { stdout } = await execaNode(bench, words)
   expect(stdout).toMatch(/^commit-stops-at-old-term +v2-plain-1 +\d+ +[\d.]+ +kv\//m)

@@ -20,7 +20,9 @@ const rounds = Number(process.env.FAULTLINE_HISTORIES ?? caseCount(1600))
 const verdictOf = (level: IsolationLevel, history: readonly Transaction[], maxConfigurations = 5_000_000) =>
   check(transactions.withIsolation!(level), history, { maxConfigurations }).verdict
 
-test.each(Object.entries(shapes))('%s: each level agrees with brute force', { timeout: 3_600_000 }, (_name, shape) => {
+const exhaustive = { timeout: 3_600_000, tags: ['slow'] }
+
+test.each(Object.entries(shapes))('%s: each level agrees with brute force', exhaustive, (_name, shape) => {
   const below = chances(7)
   const verdicts = new Set<string>()
   for (let round = 0; round < rounds; round++) {

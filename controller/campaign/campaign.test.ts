@@ -39,7 +39,7 @@ async function campaign(name: string, onRun = (): void => undefined): Promise<nu
 }
 
 test('the first failure of each finding is on disk at once, and a known finding keeps its example', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const runs = join(root, 'runs')
   const exitCode = await campaign('one', () => {
@@ -57,7 +57,7 @@ test('the first failure of each finding is on disk at once, and a known finding 
   expect(readFindings(runs)[0]?.sightings).toMatchObject([{ campaign: 'one' }, { campaign: 'two', status: 'known' }])
 })
 
-test('a run whose controller was killed is judged from its history', { tags: ['slow'] }, async () => {
+test('a run whose controller was killed is judged from its history', { tags: ['long'] }, async () => {
   await campaign('one')
   const runs = join(root, 'runs')
   const dir = join(runs, listRuns(runs)[0] ?? '')
@@ -86,7 +86,7 @@ test.each([
 
 test.each(['a run', 'the summary'])(
   'a campaign with an illegal run exits with 1 if %s cannot be stored',
-  { tags: ['slow'] },
+  { tags: ['long'] },
   async (what) => {
     const exitCode = await campaign('one', () => {
       if (what === 'a run') throw new StoreError('plan.json', new Error('no space left on device'))
@@ -141,14 +141,14 @@ async function timeoutsOfSlowSystem(common: { opTimeoutMs?: number }) {
 }
 
 test('a campaign stops drawing a timeout that the system does not meet, and its commands say so', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const timeouts = await timeoutsOfSlowSystem({})
   expect(timeouts.map(({ ms }) => ms).sort((a, b) => a - b)).toEqual([150, 300, 300, 300, 1000, 1000, 1000, 1000, 1000])
   expect(timeouts.filter(({ isInCommand }) => isInCommand)).toHaveLength(2)
 })
 
-test('a campaign keeps the timeout that it was given', { tags: ['slow'] }, async () => {
+test('a campaign keeps the timeout that it was given', { tags: ['long'] }, async () => {
   const timeouts = await timeoutsOfSlowSystem({ opTimeoutMs: 150 })
   expect(new Set(timeouts.map(({ ms }) => ms))).toEqual(new Set([150]))
 })

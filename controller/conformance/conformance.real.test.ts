@@ -29,7 +29,7 @@ const faultSets: Record<keyof typeof kvWorkloads, readonly string[]> = {
 /** These runs mostly wait, so the workloads take turns on the same cores. */
 describe.concurrent.each(Object.entries(faultSets))('%s', (workload, faults) => {
   const options = { tags: workload === 'register' ? [] : ['slow'] }
-  test(`single-copy is valid under ${faults.join(', ')}, and each fault takes effect`, options, async () => {
+  test(`single-copy is valid under ${faults.join(', ')}, and each fault takes effect`, { tags: ['slow'] }, async () => {
     // A valid run needs 50 responses. On a busy machine, each client may get only one before the first fault.
     const settings = { durationMs: 6_000, opTimeoutMs: 3_000, clients: 80, workloadOptions: { rate: 3 } }
     // This seed plays the other faults before the node dies, so their effect does not depend on a quick restart.

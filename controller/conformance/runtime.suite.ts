@@ -150,7 +150,7 @@ export function runtimeSuite(name: string, options: () => Omit<PlanOptions, 'see
 export function simulationSuite(name: string, options: () => Omit<PlanOptions, 'seed'>): void {
   runtimeSuite(name, () => ({ ...options(), isSimulated: true }))
 
-  test(`the runtime of ${name} repeats a run exactly, also while it is observed`, async () => {
+  test(`the runtime of ${name} repeats a run exactly, also while it is observed`, { tags: ['slow'] }, async () => {
     const planFor = (seed: string) => planOf({ ...options(), seed, isSimulated: true, durationMs: 6000, clients: 3 })
     const plain = await runSimulated(planFor('v2-plain-1'))
     const observed = await runSimulated(planFor('v2-plain-1'), {

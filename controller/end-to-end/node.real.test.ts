@@ -54,7 +54,7 @@ async function put(url: string, value: string): Promise<void> {
 }
 
 describe.each(['raft-kv', 'single-copy'])('%s', (program) => {
-  const options = { tags: program === 'raft-kv' ? [] : ['slow'] }
+  const options = { tags: [program === 'raft-kv' ? 'slow' : 'long'] }
 
   test('serves as a single node, and still has all acknowledged writes after a restart', options, async () => {
     const first = await started(['--program', program])
@@ -87,7 +87,7 @@ describe.each(['raft-kv', 'single-copy'])('%s', (program) => {
   })
 
   test('refuses to start on a damaged file, reports the file and the place, and exits with 1', {
-    tags: ['slow'],
+    tags: ['long'],
   }, async () => {
     const node = await started(['--program', program])
     await put(`${node.url}/kv/a`, 'first')
@@ -106,7 +106,7 @@ describe.each(['raft-kv', 'single-copy'])('%s', (program) => {
 })
 
 test('a directory in use by a node is refused to others, and free again after the node was killed', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const first = await started()
   const second = await launch(['node', ...anyPort, '--id', 'n2'], { cwd })
@@ -121,7 +121,7 @@ test('a directory in use by a node is refused to others, and free again after th
   expect(await next.stop('SIGTERM')).toBe(0)
 })
 
-test('by default each node has its own data directory', { tags: ['slow'] }, async () => {
+test('by default each node has its own data directory', { tags: ['long'] }, async () => {
   for (const id of ['n1', 'n2']) {
     const child = launch(['node', ...anyPort.slice(0, 4), '--id', id], { cwd })
     await eventually('a directory', () => existsSync(join(cwd, 'faultline-node', id)))
@@ -132,7 +132,7 @@ test('by default each node has its own data directory', { tags: ['slow'] }, asyn
   expect([exitCode, stderr]).toEqual([254, expect.stringContaining('../n3')])
 })
 
-test('a port that is in use is reported, and the exit code is 1', { tags: ['slow'] }, async () => {
+test('a port that is in use is reported, and the exit code is 1', { tags: ['long'] }, async () => {
   const server = createServer().listen(0, '127.0.0.1')
   try {
     await eventually('a port', () => server.listening)
@@ -146,7 +146,7 @@ test('a port that is in use is reported, and the exit code is 1', { tags: ['slow
 })
 
 test('nodes that join find each other through the configuration, and outlive the founder', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const [p1, p2, p3, c2] = freePorts(4).map((port) => `127.0.0.1:${port}`)
   const argsOf = (id: string, peer = '') => ['--id', id, '--peer', peer, '--data', id, '--set', 'snapshotEvery=2']

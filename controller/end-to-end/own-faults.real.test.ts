@@ -20,7 +20,7 @@ const operations = `operations:
   write: { request: 'PUT /{key}', body: '{value}' }`
 
 test.concurrent('a fault that throws on our own nodes ends the run as harness, with its history and all faults ended', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const seen: string[] = []
   const wrong = defineFault<HttpClient>({
@@ -39,7 +39,7 @@ test.concurrent('a fault that throws on our own nodes ends the run as harness, w
 })
 
 test.concurrent('check-system tries each fault in YAML, and shows its evidence or why it has none', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   writeFileSync(
     join(root, 'store.yaml'),
@@ -63,7 +63,7 @@ faults:
   expect(existsSync(join(root, 'ended-n1'))).toBe(true)
 })
 
-test.concurrent('an own fault of a running cluster ends after the tester has died', { tags: ['slow'] }, async () => {
+test.concurrent('an own fault of a running cluster ends after the tester has died', { tags: ['long'] }, async () => {
   vi.stubEnv('XDG_STATE_HOME', root)
   const [port = 0] = freePorts(1)
   const child = spawn(process.execPath, [store, `127.0.0.1:${port}`])

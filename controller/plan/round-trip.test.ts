@@ -46,7 +46,7 @@ const comparable = ({ leftOut = {}, ...plan }: Plan) => ({ ...plan, leftOut: Obj
 
 for (const system of [...usersSystems, ...Object.keys(systems)]) {
   const modes = (['real', 'sim'] as const).filter((mode) => systemNamed(system).runtimes[mode])
-  const tags = [example, 'zookeeper'].includes(system) ? [] : ['slow']
+  const tags = system === example ? [] : ['slow']
   test.for(modes)(`the %s plans of ${system} are accepted, and their commands draw them again`, { tags }, (mode) => {
     for (const [at, seed] of seeds.entries()) {
       const switches = seed.startsWith('v') ? {} : { isVaried: true, hasScenarios: true, hasChanges: true }

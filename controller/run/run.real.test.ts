@@ -60,7 +60,7 @@ describe('Ctrl-C in the middle of a run', () => {
     { how: 'sent only to the process that was started', ownGroup: false },
   ]) {
     const title = `${how}: heals the faults, stops the nodes, checks the history and writes the report`
-    test(title, { tags: ownGroup ? [] : ['slow'] }, async () => {
+    test(title, { tags: [ownGroup ? 'slow' : 'long'] }, async () => {
       const child = launch(bigRun, { cwd, ownGroup, node: olderNode() ?? process.execPath })
       await underWay()
       process.kill(ownGroup ? -child.pid! : child.pid!, 'SIGINT')

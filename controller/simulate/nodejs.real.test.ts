@@ -72,7 +72,7 @@ describe('the verdict', () => {
   })
 })
 
-describe('the disk work of a store', { tags: ['slow'] }, () => {
+describe('the disk work of a store', { tags: ['long'] }, () => {
   // A lost write may be overwritten before a read, so each step is hit in three rounds.
   const rounds = { durationMs: 80_000, faultLengthMs: 77_000, workloadOptions: { rate: 3 } }
   const steps = (target: string) => ({ faults: [`disk-step:${target}`], ...rounds })
@@ -96,7 +96,7 @@ describe('the disk work of a store', { tags: ['slow'] }, () => {
 })
 
 test('a definition in YAML names a file that decodes its messages, and an exception there is only a note', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const directory = mkdtempSync(join(root, 'store-'))
   const definition = join(directory, 'raft.yaml')
@@ -119,7 +119,7 @@ test.each([
   ['grpc.ts', 'none', 'valid'],
   ['grpc.yaml', 'none', 'valid'],
   ['grpc.yaml', 'cached-reads', 'illegal'],
-])('the gRPC store of %s with the bug %s is %s, and repeats', { tags: ['slow'] }, async (file, bug, expected) => {
+])('the gRPC store of %s with the bug %s is %s, and repeats', { tags: ['long'] }, async (file, bug, expected) => {
   const options = { ...short, system: join(stores, file), isSimulated: true, durationMs: 5000 }
   const plan = planOf({ ...options, faults: ['partition'], systemOptions: { bug } })
   expect((await runSimulated(plan, { repeats: 'always' })).outcome.outcome).toBe(expected)
@@ -136,7 +136,7 @@ test('an HTTP/2 session does not connect to a closed port', async () => {
 })
 
 test('a file that all nodes write is a note in a valid run, and takes the place of a finding', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const system = primaryWith(
     (code) =>
@@ -148,7 +148,7 @@ test('a file that all nodes write is a note in a valid run, and takes the place 
   await expect(simulate(system, { faults: ['kill:n1'], faultLengthMs: 1200 })).rejects.toThrow(what)
 })
 
-test('nodes can destroy their HTTP/2 sessions while these write', { tags: ['slow'] }, async () => {
+test('nodes can destroy their HTTP/2 sessions while these write', { tags: ['long'] }, async () => {
   const system = primaryWith(
     (code) => `${code}const http2 = process.getBuiltinModule('http2'), ignore = () => 0
       http2.createServer().listen(7000 + Number(index)).on('stream', (stream) => {
@@ -178,7 +178,7 @@ test('earlier runs in the same process do not change a run', { tags: ['slow'] },
 })
 
 test('a store that takes each chunk for one message fails only if segments are split, and a note says so', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   const system = primaryWith(
     (code) => `${code}const net = process.getBuiltinModule('net')
@@ -216,7 +216,7 @@ test('a failure replays byte for byte in a new process, also with more log lines
   expect((await faultline('replay', dir)).all).toContain('the fingerprint of the sent bytes differs')
 })
 
-test('a debugger stops in the callback that crashes, and the replay stays exact', { tags: ['slow'] }, async () => {
+test('a debugger stops in the callback that crashes, and the replay stays exact', { tags: ['long'] }, async () => {
   const system = primaryWith((code) => `setTimeout(function doomed() { if (leads) null.x }, 2000)\n${code}`)
   const { dir } = await run({ ...short, system, root, faults: [], durationMs: 3000, isSimulated: true })
   const replay = faultline('replay', dir, '--inspect', '0')
@@ -255,7 +255,7 @@ test('the time limit ends a simulation that would take hours, and its run does n
   expect(tried).toEqual({ hits: [], tries: 0 })
 })
 
-test('the trial of check-system names what stands in the way', { tags: ['slow'] }, async () => {
+test('the trial of check-system names what stands in the way', { tags: ['long'] }, async () => {
   const why = (system: string) => whyNotSimulated(planOf({ ...short, system }))
   expect(await why(join(stores, 'primary.yaml'))).toBeUndefined()
   expect(await why(primaryWith((code) => `import 'node:wasi'\n${code}`))).toMatch(/loads node:wasi/)
@@ -277,7 +277,7 @@ describe('a simulation is refused', () => {
     await expect(run({ system, isSimulated: true, root })).rejects.toThrow('a name or a file')
   })
 
-  test('with the line that leaves it, and without a finding', { tags: ['slow'] }, async () => {
+  test('with the line that leaves it, and without a finding', { tags: ['long'] }, async () => {
     const system = primaryWith((code) => `${code}setTimeout(() => process.getBuiltinModule('fs').watch('.'), 2000)\n`)
     const line = readFileSync(system.replace(/yaml$/, 'mjs'), 'utf8').split('\n').length - 1
     const { all, exitCode } = await faultline('simulate', '--system', system, '--runs', '1', '--jobs', '1')
@@ -285,20 +285,20 @@ describe('a simulation is refused', () => {
     expect(all).not.toMatch(/^new /m)
   })
 
-  test('for a program that breaks the tester, which then cannot end the run', { tags: ['slow'] }, async () => {
+  test('for a program that breaks the tester, which then cannot end the run', { tags: ['long'] }, async () => {
     const system = primaryWith((code) => `setTimeout(() => { Array.prototype.flatMap = undefined }, 2000)\n${code}`)
     await expect(simulate(system, { faults: [], durationMs: 3000 })).rejects.toMatchObject({
       why: expect.stringContaining('the simulating process crashed: TypeError'),
     })
   })
 
-  test.each(['', 'await 0'])('for the endless loop `for (;;) %s`', { tags: ['slow'] }, async (body) => {
+  test.each(['', 'await 0'])('for the endless loop `for (;;) %s`', { tags: ['long'] }, async (body) => {
     vi.stubEnv('FAULTLINE_LOOP_LIMIT', '2')
     const system = primaryWith((code) => `setTimeout(async () => { for (;;) ${body}; }, 2000)\n${code}`)
     await expect(simulate(system, {})).rejects.toThrow(/n\d has run for 2 s .* at .*primary.mjs:1;/)
   })
 
-  test('for a failure that does not repeat, with the first difference', { tags: ['slow'] }, async () => {
+  test('for a failure that does not repeat, with the first difference', { tags: ['long'] }, async () => {
     const leak = "response.setHeader('x-clock', process.getBuiltinModule('perf_hooks').performance.nodeTiming.duration)"
     const failing = { faults: ['power:all'], systemOptions: { quirk: 'unsynced' } }
     await expect(simulate(primaryWith(onRequest(leak)), failing, true)).rejects.toThrow(

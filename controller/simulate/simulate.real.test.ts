@@ -197,7 +197,7 @@ test('with --plan, the plan in the file is simulated unchanged', { tags: ['long'
   expect(readRun(realpathSync(join(cwd, 'plan', 'latest'))).plan).toEqual(plan)
 })
 
-test('a trace contains only the events between --from and --until', async () => {
+test('a trace contains only the events between --from and --until', { tags: ['slow'] }, async () => {
   const trace = async (...window: readonly string[]) => {
     const { code, out } = await typed('simulate', '--seed', '1', ...calm, '--root', 'trace', ...window)
     expect(code).toBe(0)

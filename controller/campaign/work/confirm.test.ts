@@ -66,7 +66,7 @@ async function night(options: Night) {
 
 const stored = (): Finding => readFindings(root)[0] ?? expect.unreachable()
 
-describe('a simulated finding', () => {
+describe('a simulated finding', { tags: ['slow'] }, () => {
   test('is confirmed by the first real try that shows it, and is not tried again', async () => {
     const { order, summary, markdown } = await night({ outcomeOf: (plan) => (isTry(plan) ? failure : {}) })
     expect(order).toBe('rrrtrr')

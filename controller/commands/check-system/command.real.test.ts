@@ -15,7 +15,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }))
 const store = join(import.meta.dirname, '../../../cluster/runtimes/third-party/fixtures/store.ts')
 
 test('connections are found although the nodes use them only after a write, and why a node does not come back', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   writeFileSync(
     join(root, 'quiet.yaml'),
@@ -35,7 +35,7 @@ operations:
   expect(stdout).toMatch(/n1 was killed, and exited during its restart \(exit 3\).*I cannot read my files/s)
 })
 
-test('a system of one node passes, although it has no connections to cut', { tags: ['slow'] }, async () => {
+test('a system of one node passes, although it has no connections to cut', { tags: ['long'] }, async () => {
   writeFileSync(
     join(root, 'single.yaml'),
     `nodes: 1
@@ -52,7 +52,7 @@ operations:
   expect(stdout).toContain('npx faultline run --system ./single.yaml')
 })
 
-test('a node of a running cluster that completes no operation is named', { tags: ['slow'] }, async () => {
+test('a node of a running cluster that completes no operation is named', { tags: ['long'] }, async () => {
   vi.stubEnv('XDG_STATE_HOME', root)
   const other = createServer((_request, response) => response.writeHead(400).end('another protocol'))
   await once(other.listen(0, '127.0.0.1'), 'listening')
@@ -79,7 +79,7 @@ operations:
   }
 })
 
-test('a system on which a run without faults would be stuck does not pass', { tags: ['slow'] }, async () => {
+test('a system on which a run without faults would be stuck does not pass', { tags: ['long'] }, async () => {
   writeFileSync(
     join(root, 'hanging.mjs'),
     `const elements = []
@@ -101,7 +101,7 @@ export default {
 })
 
 test('a mistake in a definition is named, without advice to type the same command again', {
-  tags: ['slow'],
+  tags: ['long'],
 }, async () => {
   writeFileSync(join(root, 'typo.yaml'), 'ports: { http: both }\nstart: ls\nopertions: {}\n')
   const { stderr } = await launch(['check-system', './typo.yaml'], { cwd: root })
@@ -109,7 +109,7 @@ test('a mistake in a definition is named, without advice to type the same comman
   expect(stderr).not.toContain('type:')
 })
 
-test('if the probe fails before any fault, a run checks the recovery by its clients', { tags: ['slow'] }, async () => {
+test('if the probe fails before any fault, a run checks the recovery by its clients', { tags: ['long'] }, async () => {
   writeFileSync(
     join(root, 'topics.mjs'),
     `const logs = {}
