@@ -4,19 +4,19 @@ import { caseCount } from '../../scripts/case-count.ts'
 import { record } from './recording.fixture.ts'
 import { audited, drawShape, type Shape } from './replay.fixture.ts'
 
-const slow = { tags: ['long'], timeout: 300_000 }
+const long = { tags: ['long'], timeout: 300_000 }
 
 function shapes(first: number, count: number): Shape[] {
   return Array.from({ length: caseCount(count) }, (_, at) => drawShape(first + at))
 }
 
-test('no shape accuses a correct store', slow, async () => {
+test('no shape accuses a correct store', long, async () => {
   const recording = await record(2)
   expect(recording.messages.map(({ type }) => type)).toContain('InstallSnapshot')
   for (const shape of shapes(0, 96)) expect(audited([recording], shape).broken, JSON.stringify(shape)).toEqual([])
 })
 
-test('no shape accuses a correct store with two groups', slow, async () => {
+test('no shape accuses a correct store with two groups', long, async () => {
   const groups = [await record(1), await record(4, { group: 1 })]
   for (const shape of shapes(1_000, 24)) expect(audited(groups, shape).broken, JSON.stringify(shape)).toEqual([])
 })
@@ -39,7 +39,7 @@ test.for([
   ['rpc-failure-counts-as-vote', 2, 'leader-without-majority'],
   ['append-no-prev-check', 4, 'accepted-without-previous-entry'],
   ['vote-no-log-check', 3, 'vote-for-stale-log'],
-] as const)('%s is named in each shape, or a note says why not', slow, async ([bug, seed, rule]) => {
+] as const)('%s is named in each shape, or a note says why not', long, async ([bug, seed, rule]) => {
   const recording = await record(seed, { bug })
   for (const shape of understood) expect(audited([recording], shape).broken[0]?.rule).toBe(rule)
   for (const shape of shapes(2_000 * seed, 12)) {

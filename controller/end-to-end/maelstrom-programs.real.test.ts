@@ -12,7 +12,7 @@ import { runReal } from '../run/run.ts'
 const root = mkdtempSync(join(tmpdir(), 'faultline-maelstrom-programs-'))
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 
-const slow = { tags: ['long'] }
+const long = { tags: ['long'] }
 const programs = join(import.meta.dirname, '../../cluster/runtimes/maelstrom/fixtures')
 
 function run(program: string, workload: string, options: Partial<PlanOptions> = {}) {
@@ -25,19 +25,19 @@ function run(program: string, workload: string, options: Partial<PlanOptions> = 
   return runReal(plan, { root, signal: new AbortController().signal })
 }
 
-test('a partition affects a counter whose nodes talk only when a client reads', slow, async () => {
+test('a partition affects a counter whose nodes talk only when a client reads', long, async () => {
   const options = { nodes: 3, faults: ['partition'], durationMs: 8_000 }
   const { outcome } = await run('counter-asks-on-read', 'g-counter', options)
   expect(outcome.outcome, outcome.cause).toBe('valid')
   expect(outcome.faults.tookEffect).toBeGreaterThan(0)
 })
 
-test('a log that replies to the poll of an unwritten key with an error recovers', slow, async () => {
+test('a log that replies to the poll of an unwritten key with an error recovers', long, async () => {
   const { outcome } = await run('log-unknown-key-error', 'kafka', { workloadOptions: { keys: 8 } })
   expect([outcome.outcome, outcome.notes.join()]).toEqual(['valid', expect.not.stringContaining('probe')])
 })
 
-test("a program that forwards to n0 needs Maelstrom's names", slow, async () => {
+test("a program that forwards to n0 needs Maelstrom's names", long, async () => {
   const refused = run('log-leader-n0', 'kafka', { nodes: 2 })
   await expect(refused).rejects.toThrow(UsageError)
   await expect(refused).rejects.toThrow(/sent messages to n0, which does not exist.*--set maelstromNames=true/)
@@ -45,7 +45,7 @@ test("a program that forwards to n0 needs Maelstrom's names", slow, async () => 
   expect(outcome.outcome, outcome.cause).toBe('valid')
 })
 
-test("a log in which a client's later send gets a lower offset is illegal", slow, async () => {
+test("a log in which a client's later send gets a lower offset is illegal", long, async () => {
   const { outcome } = await run('log-swaps-pairs', 'kafka', { clients: 2 })
   expect(outcome.outcome, outcome.cause).toBe('illegal')
 })
@@ -57,12 +57,12 @@ test('offsets above 2^53 are refused with their limit, and no other workload is 
   expect(String(error)).not.toContain('--workload')
 })
 
-test('if no node shares its messages, all of them are lost', slow, async () => {
+test('if no node shares its messages, all of them are lost', long, async () => {
   const { summary } = await run('broadcast-shares-nothing', 'broadcast', { nodes: 2, recoveryMs: 3_000 })
   expect(summary.title).toMatch(/^Lost elements: ([\d,]+) of \1 elements \(100 %\)$/)
 })
 
-test('the title counts all transactions that read 0 for an absent key', slow, async () => {
+test('the title counts all transactions that read 0 for an absent key', long, async () => {
   const workloadOptions = { isolation: 'read-uncommitted', writesPerKey: 1 }
   const { summary, text } = await run('txn-absent-is-zero', 'txn-rw-register', { workloadOptions })
   expect(summary.title).toMatch(/^Garbage reads: \d[\d,]+ of [\d,]+ transactions/)
