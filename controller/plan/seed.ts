@@ -5,11 +5,15 @@
 import { randomInt } from 'node:crypto'
 import { UsageError } from '../../cluster/base/usage.ts'
 
-const newestVersion = 3
+/** `controller/planner/versions.ts` has the planner of each. */
+const versions = [2, 3] as const
+const newestVersion: SeedVersion = 3
+
+export type SeedVersion = (typeof versions)[number]
 
 /** A seed of version 2 or later. */
 export interface Seed {
-  readonly version: number
+  readonly version: SeedVersion
   readonly number: number
   readonly isVaried: boolean
 }
@@ -21,9 +25,9 @@ export function seedText({ version = newestVersion, number, isVaried }: Omit<See
 /** Returns `undefined` for a seed of version 1. Throws a `UsageError` for one of a later version. */
 export function parseSeed(text: string): Seed | undefined {
   const [, itsVersion = '1', plain, digits] = /^v([1-9]\d*)-(plain-)?(0|[1-9]\d{0,14})$/.exec(text) ?? []
-  const version = Number(itsVersion)
-  if (version === 1) return undefined
-  if (version <= newestVersion) return { version, number: Number(digits), isVaried: plain === undefined }
+  if (itsVersion === '1') return undefined
+  const version = versions.find((each) => each === Number(itsVersion))
+  if (version !== undefined) return { version, number: Number(digits), isVaried: plain === undefined }
   throw new UsageError({
     given: `the seed ${text}, which is for a later version of faultline`,
     expected: `a seed such as ${firstSeed}, or a newer faultline`,

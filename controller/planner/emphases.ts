@@ -26,7 +26,8 @@ export interface Emphasis {
   amend?(plan: Plan, draw: { readonly random: Random; readonly ranges: Ranges }): Plan
 }
 
-export const emphases: Readonly<Record<string, Emphasis>> = {
+/** Released, so a change of a row or of their order changes the plans of printed seeds. */
+export const emphasesOfV3: Readonly<Record<string, Emphasis>> = {
   /** The general scenarios, and faults at fixed times. */
   mixed: { weight: 4, narrow: (ranges) => (drawsMembership(ranges) ? { changes: [false] } : {}) },
   /** The same with changes of the cluster. */

@@ -4,7 +4,7 @@ import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import { emptyTally } from '../../results/situations/tally.ts'
 import { Steering } from '../batch/steering.ts'
 import type { PlanOptions } from '../plan/options.ts'
-import { emphases } from './emphases.ts'
+import { emphasesOfV3 as emphases } from './emphases.ts'
 import { hasOwnScenarios, planOf } from './planner.ts'
 import { repertoireOf } from './repertoire.ts'
 

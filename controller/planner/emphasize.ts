@@ -3,7 +3,7 @@
 import { type Picker, seededRandom, stratifiedPicker } from '../../cluster/base/random.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { isMembership } from '../../nemesis/registry.ts'
-import { allScenarios, minNodesOf, scenarioNamed } from '../../nemesis/scenarios/scenarios.ts'
+import { allScenarios, minNodesOf, scenarioNamed, whyUnplayable } from '../../nemesis/scenarios/scenarios.ts'
 import { allows } from '../../nemesis/scenarios/script.ts'
 import { keyRequestsOf } from '../../workloads/clients/cues.ts'
 import type { Workload } from '../../workloads/definition/workload.ts'
@@ -13,7 +13,7 @@ import { supportOf } from '../plan/subject.ts'
 import { checkedSystem } from '../plan/validate.ts'
 import { keepsToDefaults } from './candidates.ts'
 import { drawPlan } from './draw-plan.ts'
-import { type Emphasis, emphases } from './emphases.ts'
+import type { Emphasis } from './emphases.ts'
 import { withFaults } from './needs.ts'
 import type { Ranges } from './ranges.ts'
 
@@ -22,21 +22,23 @@ const patienceMs = 6000
 /** A run with a few scenarios has played them all by then, so a new run finds more. */
 const shortRunMs = 20_000
 
-export function hasEmphasis(seed: Seed | undefined): boolean {
-  return seed !== undefined && seed.version >= 3 && seed.isVaried
-}
-
-export function drawEmphasizedPlan(ranges: Ranges, seed: Seed): Plan {
-  const { pick, row } = emphasisOf(ranges, seed)
-  const open = row.scenarios ? cheaper(withScenarios(ranges, row)) : { ...ranges, among: keptScenarios(ranges) }
+export function drawEmphasizedPlan(ranges: Ranges, seed: Seed, emphases: readonly Emphasis[]): Plan {
+  const { pick, row } = emphasisOf(ranges, seed, emphases)
+  const open = row.scenarios
+    ? cheaper(withScenarios(ranges, row))
+    : { ...ranges, among: keptScenarios(ranges, emphases) }
   const drawn = drawPlan({ ...open, ...row.narrow?.(open) }, seed, pick)
   const plan = { ...drawn, ...drawClients(ranges, drawn, pick) }
   return row.amend?.(plan, { random: seededRandom(seedText(seed)).fork('emphasis'), ranges }) ?? plan
 }
 
 /** The picker counts only the runs of the row, so each row soon meets each value of a setting. */
-export function emphasisOf(ranges: Ranges, { number }: Seed): { readonly row: Emphasis; readonly pick: Picker } {
-  const round = emphasesFor(ranges).flatMap((row, index) =>
+export function emphasisOf(
+  ranges: Ranges,
+  { number }: Seed,
+  emphases: readonly Emphasis[],
+): { readonly row: Emphasis; readonly pick: Picker } {
+  const round = emphasesFor(ranges, emphases).flatMap((row, index) =>
     Array.from({ length: row.weight }, (_none, turn) => ({ row, index, turn })),
   )
   const { index, row, turn } = stratifiedPicker(number)('emphasis', round)
@@ -45,8 +47,8 @@ export function emphasisOf(ranges: Ranges, { number }: Seed): { readonly row: Em
 }
 
 /** The rows that these ranges allow, each with only its playable scenarios. */
-export function emphasesFor(ranges: Ranges): Emphasis[] {
-  return Object.values(emphases).flatMap((row) => {
+export function emphasesFor(ranges: Ranges, emphases: readonly Emphasis[]): Emphasis[] {
+  return emphases.flatMap((row) => {
     if (row.applies?.(ranges) === false) return []
     if (row.scenarios === undefined) return row
     const scenarios = playableScenarios(ranges, row)
@@ -58,14 +60,14 @@ export function emphasesFor(ranges: Ranges): Emphasis[] {
  * The scenario of an emphasis that does the work of a general one in fewer steps. Real processes keep both, because the
  * messages of many cannot be read.
  */
-export function replacementOf(name: string, ranges: Ranges): string | undefined {
+export function replacementOf(name: string, ranges: Ranges, emphases: readonly Emphasis[]): string | undefined {
   const { replacedBy } = scenarioNamed(name)
   if (replacedBy === undefined || ranges.subject.mode === 'real') return undefined
-  return emphasesFor(ranges).some(({ scenarios }) => scenarios?.includes(replacedBy)) ? replacedBy : undefined
+  return emphasesFor(ranges, emphases).some(({ scenarios }) => scenarios?.includes(replacedBy)) ? replacedBy : undefined
 }
 
-function keptScenarios(ranges: Ranges): string[] {
-  return Object.keys(allScenarios).filter((name) => replacementOf(name, ranges) === undefined)
+function keptScenarios(ranges: Ranges, emphases: readonly Emphasis[]): string[] {
+  return Object.keys(allScenarios).filter((name) => replacementOf(name, ranges, emphases) === undefined)
 }
 
 function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
@@ -78,10 +80,8 @@ function playableScenarios(ranges: Ranges, row: Emphasis): string[] {
   const allowed = [...new Set(ranges.workloads)].flatMap((name) =>
     allowedFaults(ranges, row, workloadFor(subject.kind, name, subject.inline)),
   )
-  return (row.scenarios ?? []).filter((name) => {
-    const scenario = scenarioNamed(name)
-    return nodes >= minNodesOf(scenario) && scenario.needs.every((fault) => allows(allowed, fault) && !whyNot(fault))
-  })
+  const hasFault = (fault: string): boolean => allows(allowed, fault) && !whyNot(fault)
+  return (row.scenarios ?? []).filter((name) => !whyUnplayable(scenarioNamed(name), { nodes, hasFault }))
 }
 
 function allowedFaults(ranges: Ranges, { adds = [] }: Emphasis, workload: Workload): string[] {

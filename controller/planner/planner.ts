@@ -10,12 +10,10 @@ import { repeatCommand } from '../plan/repeat.ts'
 import { parseSeed, withVariation } from '../plan/seed.ts'
 import { checkWithout, isLackOfMachine, leftOutOnRequest, type Subject, subjectOf } from '../plan/subject.ts'
 import { withFinalRestart } from './disk-emphases.ts'
-import { drawPlan } from './draw-plan.ts'
-import { drawEmphasizedPlan, emphasisOf, hasEmphasis } from './emphasize.ts'
-import { refuseNamedScenarios } from './needs.ts'
+import { emphasisOf } from './emphasize.ts'
 import { rangesOf } from './ranges.ts'
-import { planOfV1 } from './v1/planner.ts'
 import { namingVary } from './vary-errors.ts'
+import { drawByVersion, emphasesOf } from './versions.ts'
 
 /** Throws a `UsageError` for invalid options. */
 export function planOf(given: PlanOptions): Plan {
@@ -32,20 +30,16 @@ export function repeatablePlan(given: PlanOptions): { readonly plan: Plan; reado
 /** Whether the emphasis of the seed gives the whole run to a few scenarios. */
 export function hasOwnScenarios(given: PlanOptions): boolean {
   const seed = parseSeed(withVariation(given.seed, given.isVaried))
-  if (seed === undefined || !hasEmphasis(seed)) return false
+  const emphases = emphasesOf(seed)
+  if (seed === undefined || emphases === undefined) return false
   const subject = restricted(subjectOf(withOneBug(given)), given.without ?? [], new Set())
-  return emphasisOf(rangesOf(subject, given, true), seed).row.scenarios !== undefined
+  return emphasisOf(rangesOf(subject, given, true), seed, emphases).row.scenarios !== undefined
 }
 
 function drawnPlan(given: PlanOptions, lacking: Set<string>): Plan {
   const options = withOneBug({ ...given, seed: withVariation(given.seed, given.isVaried) })
   const subject = restricted(subjectOf(options), options.without ?? [], lacking)
-  const seed = parseSeed(options.seed)
-  if (seed === undefined) refuseNamedScenarios(options)
-  const draw = hasEmphasis(seed) ? drawEmphasizedPlan : drawPlan
-  const drawn = namingVary(subject, (each) =>
-    seed === undefined ? planOfV1(each, options) : draw(rangesOf(each, options, seed.isVaried), seed),
-  )
+  const drawn = namingVary(subject, (each) => drawByVersion(each, options))
   const plan = withAudit(withFinalRestart(drawn), subject, options.isAudited)
   return options.worldSeed === undefined ? plan : { ...plan, world: { ...plan.world, seed: options.worldSeed } }
 }

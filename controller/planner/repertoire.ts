@@ -6,8 +6,8 @@ import { changeScenarios } from '../../nemesis/scenarios/change-scenarios.ts'
 import {
   allScenarios,
   scenarios as generalScenarios,
-  minNodesOf,
   scenarioNamed,
+  whyUnplayable,
 } from '../../nemesis/scenarios/scenarios.ts'
 import { allows, type Scenario } from '../../nemesis/scenarios/script.ts'
 import type { Offer } from '../../results/situations/coverage.ts'
@@ -18,9 +18,11 @@ import { type Subject, subjectOf, supportOf, type WhyNot } from '../plan/subject
 import { checkedSystem } from '../plan/validate.ts'
 import { hasOptions, keepsToDefaults, servedWorkloads } from './candidates.ts'
 import { addedChanges, changesMembers } from './draw-plan.ts'
-import { emphasesFor, hasEmphasis, replacementOf } from './emphasize.ts'
+import type { Emphasis } from './emphases.ts'
+import { emphasesFor, replacementOf } from './emphasize.ts'
 import { fewestNodes, wantedFaults, withFaults } from './needs.ts'
 import { type Ranges, rangesOf } from './ranges.ts'
+import { emphasesOf } from './versions.ts'
 
 /** The ranges of a campaign, with what follows from them. */
 interface Drawn {
@@ -32,7 +34,9 @@ interface Drawn {
   /** As `NAME` or `NAME:TARGET`. The system supports them. */
   readonly faults: readonly string[]
   readonly whyNot: WhyNot
-  /** The scenarios of the emphases that apply. Absent if the seeds draw no emphasis. */
+  /** Both are absent if the seeds draw no emphasis. */
+  readonly emphases: readonly Emphasis[] | undefined
+  /** The scenarios of the emphases that apply. */
   readonly emphasized: readonly string[] | undefined
 }
 
@@ -42,23 +46,23 @@ const diskDamage = ['full', 'error', 'flip']
 /** The number in the seed of `given` does not matter. The faults and scenarios that it names are required. */
 export function repertoireOf(given: PlanOptions): Offer[] {
   const seed = parseSeed(withVariation(given.seed, given.isVaried))
-  return offersOf(given, seed, hasEmphasis(seed))
+  return offersOf(given, seed, emphasesOf(seed))
 }
 
 /** The part of the repertoire that any run can play. The scenarios and faults of an emphasis may need its settings. */
 export function generalRepertoireOf(given: PlanOptions): Offer[] {
-  return offersOf(given, parseSeed(withVariation(given.seed, given.isVaried)), false)
+  return offersOf(given, parseSeed(withVariation(given.seed, given.isVaried)))
 }
 
-function offersOf(given: PlanOptions, seed: Seed | undefined, hasEmphases: boolean): Offer[] {
-  const drawn = drawnOf(given, seed, hasEmphases)
+function offersOf(given: PlanOptions, seed: Seed | undefined, emphases?: readonly Emphasis[]): Offer[] {
+  const drawn = drawnOf(given, seed, emphases)
   const offers = [...workloadOffers(drawn), ...faultOffers(drawn), ...scenarioOffers(drawn)]
   if (seed !== undefined) return offers
   const leftOut = 'A seed without a version draws only what version 0.2.0 drew. Omit `--first-seed`.'
   return offers.map(({ isBeyondDefaults: _is, ...offer }) => (offer.isRequired ? offer : { leftOut, ...offer }))
 }
 
-function drawnOf(given: PlanOptions, seed: Seed | undefined, hasEmphases: boolean): Drawn {
+function drawnOf(given: PlanOptions, seed: Seed | undefined, emphases: readonly Emphasis[] | undefined): Drawn {
   const isVaried = seed?.isVaried ?? given.isVaried === true
   const subject = subjectOf({ ...given, ...(given.bug !== undefined && { bug: given.bug.split(',', 1).join() }) })
   const ranges = rangesOf(subject, given, isVaried)
@@ -76,10 +80,10 @@ function drawnOf(given: PlanOptions, seed: Seed | undefined, hasEmphases: boolea
     const wanted = wantedFaults(ranges, workloadFor(subject.kind, name, subject.inline))
     return [...wanted.names, ...(wanted.rare ?? []), ...(mayChange ? addedChanges(ranges, wanted, whyNot) : [])]
   })
-  const emphasized = hasEmphases ? emphasesFor(ranges).flatMap((row) => row.scenarios ?? []) : undefined
+  const emphasized = emphases && emphasesFor(ranges, emphases).flatMap((row) => row.scenarios ?? [])
   const needs = (emphasized ?? []).flatMap((name) => scenarioNamed(name).needs)
   const supported = withFaults([...new Set(faults)], needs).filter((each) => !whyNot(each))
-  return { ranges, isVaried, system, workloads, whyNot, emphasized, faults: supported }
+  return { ranges, isVaried, system, workloads, whyNot, emphases, emphasized, faults: supported }
 }
 
 function workloadOffers(drawn: Drawn): Offer[] {
@@ -184,7 +188,7 @@ function scenarioOffers(drawn: Drawn): Offer[] {
   return Object.entries(allScenarios).flatMap(([name, scenario]): Offer | [] => {
     if (named?.includes(name)) return { kind: 'scenario', name, isRequired: true }
     if (drawn.emphasized?.includes(name)) return { kind: 'scenario', name }
-    if (drawn.emphasized && replacementOf(name, drawn.ranges)) return []
+    if (drawn.emphases && replacementOf(name, drawn.ranges, drawn.emphases)) return []
     const isGeneral = Object.hasOwn(generalScenarios, name) || Object.hasOwn(changeScenarios, name)
     if (!isGeneral && drawn.emphasized === undefined) return []
     const undrawn = isGeneral
@@ -201,13 +205,12 @@ function whyNotPlayed(name: string, scenario: Scenario, { faults, ranges, system
   if (faults.length === 0) return 'The runs have no faults.'
   if (!scenarios.includes(true)) return `The faults of these runs have fixed times. Use ${command}.`
   if (onlyScenarios?.includes(name) === false) return `Not needed for the bug. Use ${command}.`
-  if (!scenario.needs.every((fault) => allows(faults, fault)))
-    return `Needs a fault that these runs lack. ${command} adds it, or says what is missing.`
-  const fewest = minNodesOf(scenario)
-  if (system.nodes >= fewest) return undefined
-  return fewest > subject.kind.nodes.max
-    ? `Needs ${fewest} nodes, which the system cannot have.`
-    : `Needs \`--nodes ${fewest}\` or more.`
+  const lack = whyUnplayable(scenario, { nodes: system.nodes, hasFault: (fault) => allows(faults, fault) })
+  if (lack === undefined) return undefined
+  if ('fault' in lack) return `Needs a fault that these runs lack. ${command} adds it, or says what is missing.`
+  return lack.nodes > subject.kind.nodes.max
+    ? `Needs ${lack.nodes} nodes, which the system cannot have.`
+    : `Needs \`--nodes ${lack.nodes}\` or more.`
 }
 
 /** Advice names its command, because `nightly` prints it too, and lacks some of these flags. */

@@ -247,6 +247,16 @@ export function minNodesOf({ minNodes = 3 }: Scenario): number {
   return minNodes
 }
 
+/** Says what a run lacks for a scenario: one of its faults, or its number of nodes. `undefined` if it can be played. */
+export function whyUnplayable(
+  scenario: Scenario,
+  { hasFault, nodes }: { readonly nodes: number; hasFault(fault: string): boolean },
+): { readonly fault: string } | { readonly nodes: number } | undefined {
+  const fault = scenario.needs.find((each) => !hasFault(each))
+  if (fault !== undefined) return { fault }
+  return nodes < minNodesOf(scenario) ? { nodes: minNodesOf(scenario) } : undefined
+}
+
 /** Default: a random fault. */
 function single(s: Script, fault?: string): void {
   s.drawn(fault)
@@ -281,9 +291,7 @@ export function drawScenarios(options: DrawScenariosOptions): Scenarios {
   const { requestFaults = [] } = options
   const count = Math.min(mostScenarios, Math.ceil(durationMs / faultLengthMs))
   const isPossible = ([name, scenario]: Card): boolean =>
-    among?.includes(name) !== false &&
-    nodes >= minNodesOf(scenario) &&
-    scenario.needs.every((fault) => allows(faults, fault))
+    among?.includes(name) !== false && !whyUnplayable(scenario, { nodes, hasFault: (fault) => allows(faults, fault) })
   const changesMembers = faults.some((choice) => isMembership(choice, options))
   const usual = deal(Object.entries(scenarios).filter(isPossible), count, random)
   const deck = changesMembers ? Object.entries(changeScenarios).filter(isPossible) : []
