@@ -4,7 +4,7 @@
  */
 
 import type { Cancel } from '../cluster/base/clock.ts'
-import type { Reply, Request } from '../cluster/system/operation.ts'
+import type { Refusal, Reply, Request } from '../cluster/system/operation.ts'
 import { type NodeId, servingNodesOf } from '../cluster/system/system.ts'
 import { scratchRequests } from '../cluster/system/workload-spec.ts'
 import type { Workload } from '../workloads/definition/workload.ts'
@@ -20,11 +20,6 @@ export interface Baseline {
   readonly refusals: readonly Refusal[]
   /** Why no node served the probe. Absent if one did. */
   readonly unserved?: string
-}
-
-export interface Refusal {
-  readonly node: NodeId
-  readonly error: string
 }
 
 export interface BaselineOptions extends Omit<RecoveryOptions, 'boundMs' | 'baseline' | 'done'> {

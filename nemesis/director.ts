@@ -3,10 +3,12 @@
  * that it leads, and which messages were held. Uses callbacks, never promises.
  */
 
-import type { Cancel, Clock } from '../cluster/base/clock.ts'
+import type { Clock } from '../cluster/base/clock.ts'
 import { seededRandom } from '../cluster/base/random.ts'
 import { membersOf, type NodeId, type System, votersOf } from '../cluster/system/system.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
+import { Coroutine, type Waiting } from './coroutine.ts'
+import type { Examination } from './examination/examination.ts'
 import { idInRound } from './fault-id.ts'
 import type { PlannedFault } from './plan.ts'
 import type {
@@ -36,6 +38,10 @@ export interface DirectorOptions {
   begin(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault
   /** Whether the last list of members contradicts an earlier one. */
   hasOddList(): boolean
+  /** Begins an examination, during which `clock` stands still. */
+  examine?(examination: Examination): void
+  /** The examination before the first scenario. */
+  readonly opening?: Examination | undefined
 }
 
 export interface DirectedFault {
@@ -43,15 +49,6 @@ export interface DirectedFault {
   /** Whether a fault that works towards a goal, such as a change of members or a hold, has reached it. True for other faults. */
   isDone(): boolean
 }
-
-/** A wait of `ms`, which ends early as soon as `until` holds. */
-interface Wait {
-  readonly ms: number
-  readonly until?: () => boolean
-}
-
-/** Code that yields what it waits for. */
-type Script<Result = void> = Generator<Wait, Result>
 
 /** One performance of a scenario. */
 interface Play {
@@ -78,7 +75,7 @@ const oddListMs = 5000
 
 export class Director {
   readonly #options: DirectorOptions
-  readonly #script: Script
+  readonly #coroutine: Coroutine
   readonly #startUs: number
   readonly #acknowledged = new Map<NodeId, number>()
   /** The nodes of the last acknowledgements, newest last. */
@@ -87,56 +84,54 @@ export class Director {
   #hasAwaitedFailover = false
   /** How often the leader was unknown. */
   #guesses = 0
-  #until: Wait['until']
-  #cancel: Cancel = () => {}
 
   constructor(options: DirectorOptions) {
     this.#options = options
     this.#startUs = options.clock.monotonicUs()
-    this.#script = this.#playAll()
-    this.#cancel = options.clock.after(0, () => this.#resume())
+    this.#coroutine = new Coroutine(this.#playAll(), options.clock)
   }
 
   /** Must be called for every acknowledged write. */
   acknowledged(node: NodeId): void {
     this.#acknowledged.set(node, (this.#acknowledged.get(node) ?? 0) + 1)
     this.#recent = [...this.#recent.slice(-4), node]
-    if (!this.#until?.()) return
-    this.stop()
-    // Not at once, because a client or a fault may have called this.
-    this.#cancel = this.#options.clock.after(0, () => this.#resume())
+    this.#coroutine.wake()
+  }
+
+  /** Adds the time of a failover that an examination has measured. */
+  measured(failoverMs: number): void {
+    this.#failoversMs.push(failoverMs)
+    this.#hasAwaitedFailover = true
   }
 
   /** Takes no further step. The schedule ends the faults that are active. */
   stop(): void {
-    this.#until = undefined
-    this.#cancel()
+    this.#coroutine.stop()
   }
 
-  #resume(): void {
-    this.#until = undefined
-    const { done, value } = this.#script.next()
-    if (done) return
-    this.#until = value.until
-    this.#cancel = this.#options.clock.after(Math.round(value.ms * 1000), () => this.#resume())
-  }
-
-  *#playAll(): Script {
-    const { durationMs, hasOddList, scenarios, system } = this.#options
+  *#playAll(): Waiting {
+    const { durationMs, examine, hasOddList, opening, scenarios, system } = this.#options
     const { healthyWrites = usualHealthyWrites } = scenarios
+    const healthy = () =>
+      this.#writes(system.nodes, healthyWrites, Math.min(patience * this.#failoverMs, durationMs / 3))
+    if (opening) {
+      yield* healthy()
+      examine?.(opening)
+    }
     for (let round = 1; scenarios.list.length > 0; round++) {
       for (const scenario of scenarios.list) {
         yield { ms: settleMs }
         if (hasOddList()) yield { ms: oddListMs, until: () => !hasOddList() }
-        yield* this.#writes(system.nodes, healthyWrites, Math.min(patience * this.#failoverMs, durationMs / 3))
+        yield* healthy()
         if (this.#nowMs > Math.max(durationMs / 2, durationMs - quietEndMs)) return
         yield* this.#play(scenario, round === 1 ? scenario.id : idInRound(scenario.id, round))
+        if (scenario.examination) examine?.(scenario.examination)
         if (scenarios.calmMs !== undefined) yield { ms: scenarios.calmMs }
       }
     }
   }
 
-  *#play({ name, steps }: PlannedScenario, id: string): Script {
+  *#play({ name, steps }: PlannedScenario, id: string): Waiting {
     const play: Play = { id, name, nodes: new Map(), faults: new Map() }
     for (const step of steps) {
       if (step.step !== 'failover') yield* this.#take(step, play)
@@ -146,7 +141,7 @@ export class Director {
     play.endSilence?.()
   }
 
-  *#take(step: Exclude<Step, FailoverStep>, play: Play): Script {
+  *#take(step: Exclude<Step, FailoverStep>, play: Play): Waiting {
     switch (step.step) {
       case 'choose':
         return void play.nodes.set(step.as, this.#choose(step, play))
@@ -185,11 +180,11 @@ export class Director {
     if (step.step === 'read') for (const node of play.nodes.get(step.on) ?? []) cues.read(node)
   }
 
-  *#untilDone({ failovers, fault }: FinishStep | HeldStep, { faults }: Play): Script {
+  *#untilDone({ failovers, fault }: FinishStep | HeldStep, { faults }: Play): Waiting {
     yield* this.#poll(() => faults.get(fault)?.isDone() ?? true, failovers)
   }
 
-  *#poll(isOver: () => boolean, failovers: number): Script {
+  *#poll(isOver: () => boolean, failovers: number): Waiting {
     const untilMs = this.#nowMs + failovers * this.#failoverMs
     while (!isOver() && this.#nowMs < untilMs) yield { ms: pollMs }
   }
@@ -225,14 +220,14 @@ export class Director {
   }
 
   /** Returns whether the nodes acknowledged the writes in time. */
-  *#writes(nodes: readonly NodeId[], count: number, ms: number): Script<boolean> {
+  *#writes(nodes: readonly NodeId[], count: number, ms: number): Waiting<boolean> {
     const sum = (): number => nodes.reduce((total, node) => total + (this.#acknowledged.get(node) ?? 0), 0)
     const goal = sum() + count
     yield { ms, until: () => sum() >= goal }
     return sum() >= goal
   }
 
-  *#failover({ outside }: FailoverStep, play: Play): Script<boolean> {
+  *#failover({ outside }: FailoverStep, play: Play): Waiting<boolean> {
     const fromMs = this.#nowMs
     // The first wait is long, because the guess may be far too short. Later ones are not, as some systems never fail over.
     const ms = Math.max(patience * this.#failoverMs, this.#hasAwaitedFailover ? 0 : this.#options.durationMs / 3)

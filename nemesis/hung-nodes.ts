@@ -1,6 +1,7 @@
 /**
- * Finds the nodes that responded earlier in a run, and hang after its faults. The other nodes can serve all requests
- * meanwhile. A refusal or a redirect is a response. Uses callbacks, never promises.
+ * Finds the nodes that worked earlier in a run, and fail every request after its faults. The other nodes can serve all
+ * requests meanwhile. A timeout or a reset connection always counts as failing. A refusal or a redirect counts only if
+ * the healthy cluster served every request at every node. Uses callbacks, never promises.
  */
 
 import { type HistoryEvent, matched } from 'porcupine-ts/formats'
@@ -16,30 +17,38 @@ export interface HungOptions extends Pick<RecoveryOptions, 'system' | 'clock' | 
   readonly healthyUntilUs: number
   /** When the last fault had ended. */
   readonly healedUs: number
+  /** The bound if the nodes may be healthy although they do not respond. */
+  readonly shortBoundMs: number
   /** Time limit of the first request to a node. */
   readonly timeoutMs: number
   /** Called once, unless the check was cancelled. Always called asynchronously. */
   readonly done: (hung: HungNodes | undefined) => void
 }
 
-/** The members that once responded, and whose last request timed out or ended before the heal. */
-export function suspectsOf({ healedUs, history, system }: Omit<HungOptions, 'done'>): NodeId[] {
+/** The members that once responded, and have not shown since the heal that they work. */
+export function suspectsOf(options: Omit<HungOptions, 'done'>): NodeId[] {
+  const { healedUs, history, system } = options
+  const works = signOfLife(options)
   const responded = new Set<NodeId>()
   const alive = new Set<NodeId>()
   for (const { error, node, timeUs } of repliesIn(history)) {
     if (error === undefined || isResponse(error)) responded.add(node)
-    if (error !== undefined && isSilent({ node, error })) alive.delete(node)
-    else if (timeUs >= healedUs) alive.add(node)
+    if (error !== undefined && !isResponse(error)) alive.delete(node)
+    else if (timeUs >= healedUs && works(error)) alive.add(node)
   }
   return servingNodesOf(system).filter(
     (node) => responded.has(node) && !alive.has(node) && (system.memberState?.(node) ?? 'member') === 'member',
   )
 }
 
-/** Sends requests to each suspect until it responds or `boundMs` has passed. */
+/** Sends requests to each suspect until it works or the time is over. */
 export function checkHungNodes(suspects: readonly NodeId[], options: HungOptions): Cancel {
-  const { boundMs, clock, done, probes, system, timeoutMs } = options
+  const { clock, done, probes, system, timeoutMs } = options
+  const works = signOfLife(options)
+  // A wait that can only lead to a note need not be generous.
+  const boundMs = mayBeNormal(suspects, options) ? options.shortBoundMs : options.boundMs
   const silent = new Set(suspects)
+  const errors = new Map<NodeId, string>()
   const cleanups: Cancel[] = []
   const cancel = (): void => {
     silent.clear()
@@ -48,7 +57,11 @@ export function checkHungNodes(suspects: readonly NodeId[], options: HungOptions
   const finish = (): void => {
     const nodes = [...silent]
     cancel()
-    done(nodes.length === 0 ? undefined : { nodes, forMs: boundMs, mayBeNormal: mayBeNormal(nodes, options) })
+    if (nodes.length === 0) return done(undefined)
+    const refusals = nodes
+      .map((node) => ({ node, error: errors.get(node) ?? 'time-out' }))
+      .filter((each) => !isSilent(each))
+    done({ nodes, forMs: boundMs, mayBeNormal: mayBeNormal(nodes, options), ...(refusals.length > 0 && { refusals }) })
   }
   // Requests overlap: a slow node needs a long timeout, and one that drops requests for a while needs a new request.
   const ask = (attempt: number): void => {
@@ -60,7 +73,7 @@ export function checkHungNodes(suspects: readonly NodeId[], options: HungOptions
       const connection = system.connect(node)
       cleanups.push(() => connection.close())
       connection.call(request, attempt === 1 ? boundMs : timeoutMs, (reply) => {
-        if (reply.type !== 'ok' && isSilent({ node, error: reply.error })) return
+        if (reply.type !== 'ok' && !works(reply.error)) return void errors.set(node, reply.error)
         if (silent.delete(node) && silent.size === 0) finish()
       })
     }
@@ -70,6 +83,26 @@ export function checkHungNodes(suspects: readonly NodeId[], options: HungOptions
     clock.after(0, () => ask(1)),
   )
   return cancel
+}
+
+/**
+ * Returns whether a request with this error shows a working node. In many systems a healthy follower refuses requests, so
+ * a refusal is suspicious only if each node has served some before the faults, and no node has refused one.
+ */
+function signOfLife({
+  healthyUntilUs,
+  history,
+  system,
+}: Omit<HungOptions, 'done'>): (error: string | undefined) => boolean {
+  const served = new Set<NodeId>()
+  let hasRefused = false
+  for (const { askedUs, error, node, timeUs } of repliesIn(history)) {
+    if (askedUs >= healthyUntilUs) break
+    if (error === undefined) served.add(node)
+    else hasRefused ||= timeUs < healthyUntilUs && isResponse(error)
+  }
+  const doAllServe = !hasRefused && servingNodesOf(system).every((node) => served.has(node))
+  return (error) => error === undefined || (isResponse(error) && !doAllServe)
 }
 
 /**

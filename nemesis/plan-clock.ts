@@ -1,6 +1,7 @@
 /**
  * The time of a plan. It stands still while commands begin or end a fault, so a slow command shortens neither a fault
- * nor the calm time after it, and faults overlap as planned. If it is never held, it is the tester's clock.
+ * nor the calm time after it, and faults overlap as planned. It also stands still during examinations, and may run slower
+ * for a slow system. Otherwise it is the tester's clock.
  */
 import type { Cancel, Clock } from '../cluster/base/clock.ts'
 
@@ -13,17 +14,19 @@ interface Timer {
 export class PlanClock {
   readonly #clock: Clock
   readonly #timers = new Set<Timer>()
-  /** How far this clock is behind the tester's. */
-  #behindUs = 0
   #holds = 0
+  /** When it was last held, and the tester's time when it went on. */
   #heldAtUs = 0
+  #releasedUs = 0
+  #pace = 1
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
   nowUs(): number {
-    return this.#holds > 0 ? this.#heldAtUs : this.#clock.monotonicUs() - this.#behindUs
+    const runningUs = this.#holds > 0 ? 0 : this.#clock.monotonicUs() - this.#releasedUs
+    return this.#heldAtUs + Math.floor(runningUs / this.#pace)
   }
 
   after(delayUs: number, run: () => void): Cancel {
@@ -43,13 +46,20 @@ export class PlanClock {
     for (const timer of this.#timers) timer.cancel()
     return () => {
       if (--this.#holds > 0) return
-      this.#behindUs = this.#clock.monotonicUs() - this.#heldAtUs
+      this.#releasedUs = this.#clock.monotonicUs()
       for (const timer of this.#timers) this.#arm(timer, Math.max(0, timer.dueUs - this.#heldAtUs))
     }
   }
 
+  /** From now on, each of its seconds lasts `pace` seconds. */
+  setPace(pace: number): void {
+    const release = this.hold()
+    this.#pace = pace
+    release()
+  }
+
   #arm(timer: Timer, delayUs: number): void {
-    timer.cancel = this.#clock.after(delayUs, () => {
+    timer.cancel = this.#clock.after(delayUs * this.#pace, () => {
       this.#timers.delete(timer)
       timer.run()
     })

@@ -48,12 +48,27 @@ const afterEvent = v.object({
   afterMs: v.pipe(v.number(), withinWeek),
 })
 
+const calmTask = object({ task: oneOf(['catch-up', 'idle']) })
+const faultTask = object({
+  task: oneOf(['restart', 'followers-away', 'leader-away', 'lead']),
+  fault: oneOf(['partition', 'kill', 'pause', 'power']),
+  draw: amount,
+  most: v.optional(wholeAbove0),
+  nodes: v.optional(names),
+})
+const examination = v.optional(
+  v.array(
+    v.lazy((task) => (isObject(task) && ['catch-up', 'idle'].includes(String(task.task)) ? calmTask : faultTask)),
+  ),
+)
+
 const fault = object({
   id: v.string(),
   fault: v.string(),
   target,
   forMs: v.pipe(atLeast0, withinWeek),
   begin: v.lazy((begin) => (isObject(begin) && 'on' in begin && typeof begin.atMs !== 'number' ? afterEvent : atTime)),
+  examination,
 })
 
 const steps: Readonly<Record<Step['step'], v.ObjectEntries>> = {
@@ -107,13 +122,16 @@ const plan = object({
   availability: optionalShare,
   prefersLeader: v.optional(v.boolean()),
   recoveryMs: v.pipe(above0, withinWeek),
+  hasOpenRecovery: v.optional(v.boolean()),
+  hasOpenPace: v.optional(v.boolean()),
+  examination,
   faults: v.array(fault),
   scenarios: v.optional(
     object({
       failoverMs: v.pipe(above0, within32Bits),
       calmMs: v.optional(amount),
       healthyWrites: v.optional(wholeAbove0),
-      list: v.array(object({ id: v.string(), name: v.string(), steps: v.array(step) })),
+      list: v.array(object({ id: v.string(), name: v.string(), steps: v.array(step), examination })),
     }),
   ),
   hasDrawnFaults: v.optional(v.boolean()),

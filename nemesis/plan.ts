@@ -5,9 +5,11 @@
 
 import type { Options } from '../cluster/base/settings.ts'
 import type { ResolvedTarget, Target } from '../cluster/system/fault-target.ts'
+import type { Refusal } from '../cluster/system/operation.ts'
 import type { Setup, World } from '../cluster/system/runtime.ts'
 import type { NodeId } from '../cluster/system/system.ts'
 import type { WorkloadSpec } from '../cluster/system/workload-spec.ts'
+import type { Examination } from './examination/examination.ts'
 import type { Scenarios } from './scenario.ts'
 
 export type { ResolvedTarget }
@@ -40,6 +42,8 @@ export interface PlannedFault {
   readonly begin: Trigger
   /** Duration of the fault. Faults may overlap. */
   readonly forMs: number
+  /** Follows as soon as it and all overlapping faults have ended. Default: none. */
+  readonly examination?: Examination
 }
 
 export interface Plan {
@@ -82,6 +86,12 @@ export interface Plan {
   readonly prefersLeader?: boolean
   /** A system that has not recovered this long after the last heal counts as stuck. */
   readonly recoveryMs: number
+  /** The system's timeouts are unknown, so it may take as long to recover as to fail over. Default: false. */
+  readonly hasOpenRecovery?: boolean
+  /** The times of the plan stretch if the calm cluster fails over slowly. Default: false. */
+  readonly hasOpenPace?: boolean
+  /** Takes place on the calm cluster, before the first fault. Default: none. */
+  readonly examination?: Examination
   /** The faults that begin at fixed times or events. */
   readonly faults: readonly PlannedFault[]
   /** Faults that react to the system. */
@@ -110,10 +120,28 @@ export interface Plan {
   readonly world?: World
 }
 
-/** All faults that a plan may begin, also those of its scenarios. */
-export function faultsOf({ faults, scenarios }: Plan): readonly Pick<PlannedFault, 'fault' | 'target'>[] {
-  const steps = (scenarios?.list ?? []).flatMap((scenario) => scenario.steps)
-  return [...faults, ...steps.filter((step) => step.step === 'begin')]
+/** All faults that a plan may begin, also those of its scenarios and examinations. */
+export function faultsOf(plan: Plan): readonly Pick<PlannedFault, 'fault' | 'target'>[] {
+  const { faults, scenarios: { list = [] } = {} } = plan
+  const steps = list.flatMap((scenario) => scenario.steps)
+  const tasks = [plan, ...faults, ...list].flatMap(({ examination = [] }) => examination)
+  return [
+    ...faults,
+    ...steps.filter((step) => step.step === 'begin'),
+    ...tasks.flatMap((task) =>
+      'fault' in task ? { fault: task.fault, target: { pick: 'these', draw: task.draw } } : [],
+    ),
+  ]
+}
+
+/** The examination of the calm cluster, and its latest time. The clients first work for a second, if the plan has room. */
+export function openingOf({
+  durationMs,
+  examination,
+  faults,
+}: Plan): { examination: Examination; atMs: number } | undefined {
+  const timesMs = faults.flatMap(({ begin }) => ('atMs' in begin ? begin.atMs : begin.notBeforeMs))
+  return examination && { examination, atMs: Math.min(1000, durationMs / 2, ...timesMs) }
 }
 
 /** What a runtime needs to create the system of a plan. */
@@ -188,13 +216,20 @@ export interface Recovery {
   /** Absent if no node of a black box has stopped responding. */
   readonly hung?: HungNodes
   /** The clients' operations that succeeded after the heal although the check failed. Absent if there were none. */
-  readonly stillServed?: { readonly nodes: readonly NodeId[]; readonly functions: readonly string[] }
+  readonly stillServed?: {
+    readonly nodes: readonly NodeId[]
+    readonly functions: readonly string[]
+    /** The nodes at which none succeeded. Absent in runs of older versions. */
+    readonly others?: readonly NodeId[]
+  }
 }
 
-/** Nodes that had responded earlier in the run, and let all requests time out after the final reads. */
+/** Nodes that had responded earlier in the run, and failed all requests after the final reads. */
 export interface HungNodes {
   readonly nodes: readonly NodeId[]
   readonly forMs: number
   /** The run does not show that healthy followers of this system respond. */
   readonly mayBeNormal: boolean
+  /** The nodes whose last error was no timeout. Absent if there were none. */
+  readonly refusals?: readonly Refusal[]
 }

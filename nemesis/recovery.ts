@@ -9,6 +9,7 @@ import type { Reply, Request } from '../cluster/system/operation.ts'
 import { type Connection, type NodeId, type NodeStatus, type System, servingNodesOf } from '../cluster/system/system.ts'
 import type { SystemEvent } from '../cluster/system/system-event.ts'
 import type { Recovery } from './plan.ts'
+import { refusalsText } from './refusals.ts'
 
 export interface RecoveryOptions {
   readonly system: System
@@ -34,6 +35,9 @@ export interface RecoveryOptions {
 const statusTimeoutMs = 500
 const retryUs = 20_000
 const pollUs = 50_000
+/** After this time, the check asks less often, which makes a long wait cheap to simulate. */
+const lateAfterMs = 60_000
+const lateUs = 500_000
 /** The longest retransmission timeout of Linux. */
 const maxBackoffUs = 120_000_000
 
@@ -75,7 +79,7 @@ class Check {
   #isOver = false
   #attempt = 0
   #node = 0
-  #lastError = 'no response yet'
+  readonly #lastErrors = new Map<NodeId, string>()
   /** The most requests of one attempt that were served. */
   #mostServed = 0
   #servedMs: number | undefined
@@ -143,7 +147,7 @@ class Check {
 
   #tryNext(node: NodeId, reply: Exclude<Reply, { type: 'ok' }>): void {
     const { clock } = this.#options
-    this.#lastError = `${node}: ${reply.error}`
+    this.#lastErrors.set(node, reply.error)
     if (reply.type === 'info') {
       this.#connections.get(node)?.close()
       this.#connections.delete(node)
@@ -151,7 +155,7 @@ class Check {
     const hinted = reply.type === 'fail' ? this.#nodes.indexOf(reply.leader ?? '') : -1
     // Every third attempt ignores the named leader, because two nodes may name each other forever.
     this.#node = hinted >= 0 && this.#attempt % 3 !== 0 ? hinted : this.#node + 1
-    this.#retry = clock.after(retryUs, () => this.#probe())
+    this.#retry = clock.after(this.#isLate ? lateUs : retryUs, () => this.#probe())
   }
 
   /**
@@ -185,7 +189,7 @@ class Check {
         if (open > 0) return
         this.#compare(nodes, statuses)
         if (this.#behind.length === 0) this.#finish(this.#elapsedMs())
-        else this.#retry = clock.after(pollUs, () => this.#poll())
+        else this.#retry = clock.after(this.#isLate ? lateUs : pollUs, () => this.#poll())
       })
     }
   }
@@ -204,15 +208,20 @@ class Check {
     if (this.#behind.length === 0) this.#compareLeaders()
   }
 
+  get #isLate(): boolean {
+    return this.#elapsedMs() > lateAfterMs
+  }
+
   #elapsedMs(): number {
     return Math.round((this.#options.clock.monotonicUs() - this.#startUs) / 1000)
   }
 
   #finish(caughtUpMs?: number): void {
     const { awaitOp, boundMs, done, probes } = this.#options
+    const errors = refusalsText(Array.from(this.#lastErrors, ([node, error]) => ({ node, error })))
     const unserved = awaitOp
       ? 'no client operation succeeded'
-      : `no node served the probe's ${probes(1)[this.#mostServed]?.f} (last error: ${this.#lastError})`
+      : `no node served the probe's ${probes(1)[this.#mostServed]?.f} (last error: ${errors || 'no response yet'})`
     const servedMs = this.#servedMs
     this.cancel()
     done({

@@ -3,6 +3,7 @@
  * Times are multiples of the measured failover time, so one scenario fits fast and slow systems.
  */
 import type { Target } from '../cluster/system/fault-target.ts'
+import type { Examination } from './examination/examination.ts'
 
 export interface PlannedScenario {
   /** `s1`, `s2` …; unique in the plan. */
@@ -11,6 +12,8 @@ export interface PlannedScenario {
   readonly name: string
   /** All faults that are still active end after the last step. */
   readonly steps: readonly Step[]
+  /** Follows each play. Default: none. */
+  readonly examination?: Examination
 }
 
 /** The name that a step `choose` has given to some nodes, such as `old`. */

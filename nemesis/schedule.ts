@@ -11,6 +11,7 @@ import { membersOf, type NodeId, type System } from '../cluster/system/system.ts
 import type { SystemEvent } from '../cluster/system/system-event.ts'
 import type { Cues } from '../workloads/clients/cues.ts'
 import { type DirectedFault, Director } from './director.ts'
+import { type Examination, examinationName } from './examination/examination.ts'
 import { eventsOfFault } from './fault-events.ts'
 import type { Change } from './membership/change.ts'
 import { Membership } from './membership/membership.ts'
@@ -30,6 +31,12 @@ export interface ScheduleOptions {
   readonly known: Readonly<Record<string, Fault>>
   /** With the length of the main phase. */
   readonly scenarios?: (Scenarios & { readonly durationMs: number }) | undefined
+  /** The examination of the calm cluster. Without scenarios, it begins at `atMs`. */
+  readonly opening?: { readonly examination: Examination; readonly atMs: number } | undefined
+  /** See `Plan`. Default: false. */
+  readonly hasOpenPace?: boolean | undefined
+  /** Called when an examination is due, with the nodes that faults have hit since the last one. */
+  readonly examine?: (examination: Examination, struck: readonly NodeId[]) => void
   readonly system: System
   /** The clients, for the steps of scenarios. */
   readonly cues?: Cues
@@ -65,6 +72,10 @@ interface Entry {
   cancel: Cancel
 }
 
+/** The usual lengths of faults and runs suffice for a failover of this time. */
+const plannedFailoverMs = 2500
+const slowestPace = 20
+
 export class Schedule {
   readonly #options: ScheduleOptions
   readonly #shared: SharedControls
@@ -78,6 +89,12 @@ export class Schedule {
   readonly #unsubscribe: () => void
   /** Exists if the plan may change the members. */
   readonly #membership: Membership | undefined
+  /** The examination that waits for the end of all faults, and the time of the last one. */
+  #due: Examination | undefined
+  #examinedUs = 0
+  #cancelOpening: Cancel = () => {}
+  #isHeld = false
+  #isHealed = false
   #isStopped = false
 
   /** Throws a `UsageError` for an unknown fault. Skips faults for which the system has no control. */
@@ -88,11 +105,13 @@ export class Schedule {
     this.#planClock = new PlanClock(options.clock)
     this.#entries = options.faults.map((planned) => this.#entry(planned))
     this.#unsubscribe = options.system.subscribe((event) => this.#see(event))
+    const { opening, scenarios, system } = options
+    if (opening && !scenarios)
+      this.#cancelOpening = this.after(opening.atMs * 1000, () => this.#examine(opening.examination))
     for (const entry of this.#entries) {
       const { begin } = entry.planned
       if (entry.state === 'planned' && 'atMs' in begin) this.#beginAt(entry, options.startUs + begin.atMs * 1000)
     }
-    const { scenarios, system } = options
     this.#membership = this.#newMembership()
     this.#director =
       scenarios &&
@@ -102,7 +121,9 @@ export class Schedule {
         durationMs: scenarios.durationMs,
         clock: { after: (delayUs, run) => this.after(delayUs, run), monotonicUs: () => this.#planClock.nowUs() },
         cues: options.cues,
-        begin: (fault) => this.#beginNow(fault),
+        begin: (fault) => this.beginNow(fault),
+        opening: opening?.examination,
+        examine: (examination) => this.#examine(examination),
         hasOddList: () => this.#membership?.hasContradiction === true,
       })
   }
@@ -110,6 +131,33 @@ export class Schedule {
   /** Calls `run` after this much time of the plan, which does not pass while commands begin or end a fault. */
   after(delayUs: number, run: () => void): Cancel {
     return this.#planClock.after(delayUs, run)
+  }
+
+  /** Stops the time of the plan until the returned function is called. Events meanwhile trigger no fault. */
+  hold(): Cancel {
+    const release = this.#planClock.hold()
+    this.#isHeld = true
+    return () => {
+      this.#isHeld = false
+      release()
+    }
+  }
+
+  /** Fits the plan to a failover that an examination has measured. Returns how many seconds each of its own now lasts. */
+  measured(failoverMs: number): number {
+    const mayStretch = this.#options.hasOpenPace && !this.#isHealed
+    const pace = mayStretch ? Math.min(slowestPace, Math.max(1, Math.floor(failoverMs / plannedFailoverMs))) : 1
+    if (pace > 1) this.#planClock.setPace(pace)
+    this.#director?.measured(failoverMs / pace)
+    return pace
+  }
+
+  /** Whether all faults have been undone, and all members are ready. */
+  isCalm(): boolean {
+    const { system } = this.#options
+    const isBack = (node: NodeId): boolean => this.#shared.isReady(node) && !system.absentNodes?.().includes(node)
+    const isOpen = this.active().length > 0 || this.hasOpenFaults() || system.hasOpenFaults?.()
+    return !isOpen && membersOf(system).every(isBack)
   }
 
   /** Must be called for every acknowledged write, because faults may wait for one. */
@@ -123,6 +171,8 @@ export class Schedule {
   heal(): void {
     if (this.#isStopped) return
     this.#director?.stop()
+    this.#cancelOpening()
+    this.#isHealed = true
     for (const entry of this.#entries) {
       entry.cancel()
       if (entry.state === 'planned') skip(entry, whyNever(entry.planned.begin, entry.counted))
@@ -143,6 +193,7 @@ export class Schedule {
     this.#isStopped = true
     this.#unsubscribe()
     this.#director?.stop()
+    this.#cancelOpening()
     this.#membership?.stop()
     this.#stepDeaths.stop()
     for (const entry of this.#entries) {
@@ -167,7 +218,8 @@ export class Schedule {
   evidence(): FaultEvidence[] {
     const { startUs } = this.#options
     return this.#entries.map((entry) => {
-      const { planned, resolved, skipped, brokenUs = entry.beganUs, repairedUs = entry.endedUs } = entry
+      const { resolved, skipped, brokenUs = entry.beganUs, repairedUs = entry.endedUs } = entry
+      const { examination: _examination, ...planned } = entry.planned
       return {
         planned,
         ...(entry.occurrence && { isOwn: true as const }),
@@ -256,6 +308,7 @@ export class Schedule {
   }
 
   #trigger(on: TriggerEvent): void {
+    if (this.#isHeld) return
     const { startUs } = this.#options
     const nowUs = this.#planClock.nowUs()
     for (const entry of this.#entries) {
@@ -273,8 +326,8 @@ export class Schedule {
     entry.cancel = this.after(Math.max(0, atUs - this.#planClock.nowUs()), () => this.#begin(entry))
   }
 
-  /** Begins a fault of a scenario. Its evidence shows it as if its times had been planned. */
-  #beginNow(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault {
+  /** Begins a fault of a scenario or an examination. Its evidence shows it as if its times had been planned. */
+  beginNow(fault: Omit<PlannedFault, 'begin' | 'forMs'>): DirectedFault {
     const nowMs = (): number => Math.round((this.#planClock.nowUs() - this.#options.startUs) / 1000)
     const atMs = nowMs()
     const untilEndMs = Math.max(0, (this.#options.scenarios?.durationMs ?? 0) - atMs)
@@ -304,7 +357,10 @@ export class Schedule {
     const refusal = 'action' in fault && this.#shared.whyRefused(fault.action(planned.target), resolved.nodes)
     if (refusal) return skip(entry, refusal)
     Object.assign(entry, { state: 'active', resolved, beganUs: clock.monotonicUs() })
-    entry.cancel = this.after(planned.forMs * 1000, () => this.#end(entry))
+    entry.cancel = this.after(planned.forMs * 1000, () => {
+      this.#end(entry)
+      if (!entry.occurrence) this.#examineIfDue(entry)
+    })
     if ('code' in fault) return this.#beginCode(entry, fault, resolved)
     const action = fault.action(planned.target)
     entry.change = this.#beginChange(entry, action)
@@ -359,6 +415,7 @@ export class Schedule {
         entry.cancel()
         entry.state = 'ended'
         entry.endedUs = clock.monotonicUs()
+        this.#examineIfDue(entry)
       },
     })
   }
@@ -378,6 +435,27 @@ export class Schedule {
     entry.steps?.end()
     for (const begun of entry.begun) this.#shared.end(begun)
     this.#awaitCommands(entry, 'repairedUs')
+  }
+
+  #examineIfDue({ planned }: Entry): void {
+    const due = planned.examination ?? this.#due
+    this.#due = due
+    if (due === undefined || this.#isHeld || this.#isHealed || this.#isStopped || this.active().length > 0) return
+    this.#examine(due)
+  }
+
+  /** A fault that hits most nodes does not single one out. */
+  #examine(examination: Examination): void {
+    const { examine, system } = this.#options
+    const hit = this.#entries.filter(
+      ({ beganUs = -1, planned }) => beganUs >= this.#examinedUs && planned.composite !== examinationName,
+    )
+    const struck = hit.flatMap(({ resolved: { nodes = [] } = {} }) =>
+      2 * nodes.length < system.nodes.length ? nodes : [],
+    )
+    this.#due = undefined
+    this.#examinedUs = this.#options.clock.monotonicUs()
+    examine?.(examination, struck)
   }
 
   /** Stops the time of the plan until the commands have finished, and records when they did. */

@@ -20,6 +20,8 @@ interface Subject {
   readonly workload: WorkloadSpec
   /** Aborted when the system is stopped. */
   readonly signal?: AbortSignal
+  /** The time for the first election, if more than the usual one is affordable. */
+  readonly patienceMs?: number
 }
 
 /** The first election may take this long, or as long as the definition allows for a recovery. */
@@ -43,7 +45,8 @@ export class TrialError extends Error {}
  * never written, and an error with the last responses if no node completes them in time.
  */
 async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): Promise<DefinedNode> {
-  const endMs = performance.now() + Math.max(limitMs, subject.definition.defaults?.recoveryMs ?? 0)
+  const usualEndMs = performance.now() + Math.max(limitMs, subject.definition.defaults?.recoveryMs ?? 0)
+  const endMs = Math.max(usualEndMs, performance.now() + (subject.patienceMs ?? 0))
   const lastErrors = new Map<DefinedNode, string>()
   /** Nodes that ignored a value that was written before. If all nodes do, more attempts would not help. */
   const missing = new Set<DefinedNode>()
@@ -53,7 +56,7 @@ async function tryOperations(subject: Subject, nodes: readonly DefinedNode[]): P
     const failure = await attemptAt(subject, node, attempt, () => missing.add(node))
     if (failure === undefined) return node
     lastErrors.set(node, failure)
-    await sleep(50, undefined, { signal: subject.signal })
+    await sleep(performance.now() < usualEndMs ? 50 : 500, undefined, { signal: subject.signal })
   }
   const errors = Array.from(lastErrors, ([node, error]) => `\n  ${node.id}: ${error}`)
   throw new TrialError(`no node completed each operation once. The last errors were:${errors.join('')}`)

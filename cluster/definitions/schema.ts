@@ -146,6 +146,10 @@ export const promises = object({
       ),
     ),
   ),
+  catchesUpIdle: described(
+    'All members apply every committed entry without any further request.',
+    v.optional(v.boolean()),
+  ),
   exactlyOnce: described('A write that is repeated with its ids takes effect only once.', v.optional(v.boolean())),
   syncsDirectories: described(
     'A node syncs a directory before it relies on a changed name in it.',

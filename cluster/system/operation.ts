@@ -63,6 +63,12 @@ export type Reply =
   | { readonly type: 'fail'; readonly error: string; readonly leader?: NodeId }
   | { readonly type: 'info'; readonly error: string }
 
+/** The last error of a node that did not serve a request. */
+export interface Refusal {
+  readonly node: NodeId
+  readonly error: string
+}
+
 /** The placeholders by which a store can recognize a repeated request. */
 export type RequestIds = Readonly<Record<'requestId' | 'clientId' | 'serial', number>>
 

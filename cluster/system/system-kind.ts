@@ -83,6 +83,8 @@ export interface Promises {
   readonly progress?: 'clean-partitions' | 'partial-partitions' | false | undefined
   /** A leader stays while it reaches a majority, as with pre-votes. */
   readonly stableLeader?: boolean | undefined
+  /** All members apply every committed entry without any further request. */
+  readonly catchesUpIdle?: boolean | undefined
   /** A node syncs a directory before it relies on a changed name in it. Simulated campaigns then draw `disk-step:names`. */
   readonly syncsDirectories?: boolean | undefined
   /** A write that is sent again with its `{clientId}` and `{serial}` takes effect only once. Only YAML can promise it. */
@@ -100,6 +102,17 @@ export interface PromisedIsolation {
   readonly level: string
   /** The reason, as a clause for the report: `PostgreSQL implements repeatable read as snapshot isolation`. */
   readonly why: string
+}
+
+/** The partitions under which a system promises that a connected majority acknowledges writes, if any. */
+export function promisedProgress({
+  audit,
+  promises,
+  protocol,
+}: Pick<SystemKind, 'audit' | 'promises' | 'protocol'>): Promises['progress'] {
+  const { durable = true, skip = [] } = audit || {}
+  const isPlainRaft = protocol === 'raft' && durable && !skip.some((rule) => rule.endsWith('-majority'))
+  return promises?.progress ?? (isPlainRaft && 'clean-partitions')
 }
 
 /** Whether a fault can wait for an election. */

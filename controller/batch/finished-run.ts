@@ -1,5 +1,6 @@
 /** The result of one run of a campaign: plain data, so that it can be sent between threads and machines. */
 
+import { planTimeUs } from '../../nemesis/examination/examination.ts'
 import { effectiveKinds, type FaultEvidence, type Plan } from '../../nemesis/plan.ts'
 import { failuresOf } from '../../results/findings/failures.ts'
 import type { CampaignRun } from '../../results/findings/finding.ts'
@@ -59,7 +60,7 @@ export function withFaults(
     ...finished,
     effects: effectiveKinds(evidence),
     ...(isFailure(finished.run.outcome) && { evidence }),
-    ...(shortened && { mainMs: shortened.timeUs / 1000 }),
+    ...(shortened && { mainMs: planTimeUs(shortened.timeUs, finished.outcome.examinations) / 1000 }),
   }
 }
 
@@ -97,6 +98,7 @@ export function finishedRun(
     ...(bug === undefined ? {} : { bug }),
     ...(outcome.audited?.blindSpots?.length ? { blindSpots: outcome.audited.blindSpots } : {}),
     ...(hints.length > 0 && { hints }),
+    ...(outcome.hasFailedOver !== undefined && { hasFailedOver: outcome.hasFailedOver }),
     ...(outcome.usualLogErrors && { usualLogErrors: outcome.usualLogErrors }),
     ...more,
     ...(repeat === undefined ? {} : { repeat, seedNumber: numberOf(plan.seed) }),

@@ -32,6 +32,8 @@ export interface PlannedRun {
   readonly repeat?: string
   /** The campaign has added options, so the seed alone draws another plan. Default: false. */
   readonly isSteered?: boolean
+  /** How long a run on real processes waits for a majority. See `MajorityWaits`. */
+  readonly majorityWaitMs?: number
 }
 
 /** Runs in order. Their plans are drawn when they are needed, as there may be millions of them. */
@@ -204,7 +206,7 @@ export function asWord(workload: string): string {
   return workload.replaceAll(' ', '%20')
 }
 
-/** `v3-20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
+/** `v4-20260131412340` on 31 January 2026 (UTC), 41,234 s after midnight. A later campaign begins with a higher seed. */
 export function seedOfNow(): string {
   const now = new Date()
   const day = Number(now.toISOString().slice(0, 10).replaceAll('-', ''))

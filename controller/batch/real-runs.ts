@@ -75,6 +75,7 @@ export async function doRealHere(planned: PlannedRun, options: RealOptions): Pro
   const startMs = performance.now()
   const { outcome, dir, systemVersion, evidence, shortened } = await runReal(planned.plan, {
     ...(planned.repeat === undefined ? {} : { repeat: planned.repeat }),
+    majorityWaitMs: planned.majorityWaitMs,
     root,
     signal,
     ...consent,

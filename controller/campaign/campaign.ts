@@ -32,6 +32,7 @@ import { DiskLimit } from './disk-limit.ts'
 import { endingText } from './ending.ts'
 import { ResponseTests } from './first-anomaly.ts'
 import { HintExamples } from './hint-examples.ts'
+import { MajorityWaits } from './majority-waits.ts'
 import { CampaignResults, finishedFile, type ResultsOptions } from './results.ts'
 import { Budget } from './work/budget.ts'
 import { CampaignFindings } from './work/campaign-findings.ts'
@@ -107,6 +108,7 @@ export class Campaign {
     if (this.#responses.mistake) return
     const { mode } = planned
     const budget = new Budget(planned, forMs, () => nowOf(this.#options))
+    const waits = new MajorityWaits(forMs)
     this.results.begin(planned, { isTimed: Number.isFinite(forMs) })
     if (mode === 'real') this.#list(this.results.runs(), writeFileSync)
     const { left } = this.results
@@ -116,7 +118,7 @@ export class Campaign {
     this.#write()
     // The findings may need less than the time that was reserved for them. Further runs then get the rest.
     for (let isFirst = true, mayGoOn = true; mayGoOn; isFirst = false) {
-      mayGoOn = await this.#doRuns(planned, budget, { isFirst })
+      mayGoOn = await this.#doRuns(planned, budget, { isFirst, waits })
       await this.#queue.work(budget).catch((error: unknown) => {
         mayGoOn = false
         this.fail(error)
@@ -130,7 +132,11 @@ export class Campaign {
   }
 
   /** Returns whether only the time has ended the runs. */
-  async #doRuns(planned: PlannedRuns, budget: Budget, round: { isFirst: boolean }): Promise<boolean> {
+  async #doRuns(
+    planned: PlannedRuns,
+    budget: Budget,
+    round: { isFirst: boolean; waits: MajorityWaits },
+  ): Promise<boolean> {
     const { root, keepGoing = true } = this.#options
     const { mode } = planned
     const timeUp = new AbortController()
@@ -158,7 +164,8 @@ export class Campaign {
         next: () => {
           const mayBegin = !isOver && (hasTime() || (round.isFirst && given === 0 && !signal.aborted))
           given += Number(mayBegin)
-          return mayBegin ? this.results.next() : undefined
+          const next = mayBegin ? this.results.next() : undefined
+          return next && round.waits.limited(next)
         },
         isTimeOver: () => signal.aborted || (ended > 0 && !hasTime()),
         onFinished: async (finished) => {
@@ -171,7 +178,7 @@ export class Campaign {
           }
           const { run } = finished
           ended++
-          budget.addRun(run.seconds)
+          budget.addRun(run.seconds - round.waits.learn(finished) / 1000)
           startTimer()
           if (isFailure(run.outcome)) this.#failed++
           planned.learn?.(finished.plan, finished.outcome)

@@ -20,7 +20,7 @@ import { siteFiles } from '../../results/site/files.ts'
 import { briefRows, missingText } from '../../results/situations/table.ts'
 import { blindSpotLines } from '../../results/summaries/blind-spots.ts'
 import { hintText } from '../../results/summaries/hints.ts'
-import type { CampaignSummary } from '../../results/summaries/of-campaign.ts'
+import { type CampaignSummary, noFailoverText } from '../../results/summaries/of-campaign.ts'
 import { wrapped } from '../terminal/display.ts'
 
 export interface Ending {
@@ -125,6 +125,7 @@ function resultLines(ending: Ending, layout: Layout): Line[] {
     isInterrupted && continuation === undefined && 'The campaign was interrupted.',
     mistake && 'The definition seems to misread a response, as described above.',
     missing && `The campaign has not passed: ${missing}`,
+    summary.lacksFailover && noFailoverText,
     canary?.isCaught === false && `canary: ${canary.text}`,
     notSimulated && `The system cannot be simulated: ${notSimulated}`,
     onlySimulated && `No real runs: ${onlySimulated}`,

@@ -35,7 +35,7 @@ import { soughtIn } from '../findings/example.ts'
 import { focusedTries } from '../findings/focus.ts'
 import { asUsage, requireObjects, runtimeOf, systemNamed } from '../plan/parts.ts'
 import { repeatPlan } from '../plan/repeat.ts'
-import { runSimulated } from '../simulate/simulate.ts'
+import { runSimulated, type SimulatedRun, type SimulateOptions } from '../simulate/simulate.ts'
 import { storeSimulated, writeLogs } from '../simulate/store-simulated.ts'
 import { coloured, showProgress } from '../terminal/display.ts'
 import { interruptSignal } from '../terminal/interrupt.ts'
@@ -142,11 +142,7 @@ function refuseUnusedOptions(
 /** Repeats a simulated run and prints any difference: a bug in the simulation, or the run is of another version. */
 async function replaySimulated(run: LoadedRun, options: ReplayOptions): Promise<number> {
   const inspect = options.inspect === undefined ? undefined : await inspectionOf(run, options)
-  const again = await runSimulated(run.plan, {
-    inspect,
-    repeats: 'never',
-    failFast: run.environment.hasFailedFast === true,
-  })
+  const again = await simulatedAgain(run, inspect)
   const { faultline, fingerprint, git, node } = run.environment
   const bytes = fingerprint && differing('the fingerprint of the sent bytes', fingerprint, again.digest)
   const different = [...differences(run, again), ...(bytes ? [bytes] : [])]
@@ -181,6 +177,21 @@ async function replaySimulated(run: LoadedRun, options: ReplayOptions): Promise<
   )
   console.log(`${outcome}: ${explanationOf(again.outcome)}`)
   return outcomes[outcome].exitCode
+}
+
+/**
+ * Versions up to 0.3.0 examined no stall, so their runs repeat exactly only without that. If they called a stall a failure,
+ * a second simulation examines it and gives the outcome.
+ */
+async function simulatedAgain(
+  { environment, outcome, plan }: LoadedRun,
+  inspect: SimulateOptions['inspect'],
+): Promise<SimulatedRun> {
+  const options = { repeats: 'never', failFast: environment.hasFailedFast === true } as const
+  const ignoresStalls = outcome !== undefined && outcome.examinations === undefined
+  const again = await runSimulated(plan, { ...options, inspect, ignoresStalls })
+  const hasStalled = ignoresStalls && outcome.anomaly?.class === 'no progress'
+  return hasStalled ? { ...again, outcome: (await runSimulated(plan, options)).outcome } : again
 }
 
 /** Other options move the whole schedule, so the run cannot be compared with the stored one. */

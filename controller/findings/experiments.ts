@@ -2,7 +2,7 @@
 import { faultsOf } from '../../nemesis/plan.ts'
 import type { Rate } from '../../results/findings/finding.ts'
 import type { Experiment, Variation } from '../../results/store/experiments.ts'
-import { withoutKind } from '../plan/fewer-faults.ts'
+import { withoutKind, withTasks } from '../plan/fewer-faults.ts'
 import { type Attempts, type Tally, untried } from './attempts.ts'
 import { chanceOfPasses } from './chance.ts'
 import { canRun, changed, type Loop, withoutFaults, withScenarios } from './loop.ts'
@@ -57,11 +57,14 @@ function variationsOf(loop: Loop, mode: Attempts['mode']): { readonly variation:
 }
 
 function replaced(loop: Loop, kind: string, fault: string): Loop {
-  const { faults, scenarios } = loop.plan
+  const plan = withTasks(loop.plan, (tasks) =>
+    tasks.map((task) => ('fault' in task && task.fault === kind ? { ...task, fault } : task)),
+  )
+  const { faults, scenarios } = plan
   const list = (scenarios?.list ?? []).map((scenario) => ({
     ...scenario,
     steps: scenario.steps.map((step) => (step.step === 'begin' && step.fault === kind ? { ...step, fault } : step)),
   }))
   const timed = faults.map((each) => (each.fault === kind ? { ...each, fault } : each))
-  return withScenarios(changed(loop, { faults: timed }), list)
+  return withScenarios(changed(loop, { ...plan, faults: timed }), list)
 }

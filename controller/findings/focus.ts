@@ -2,6 +2,7 @@
  * Lists the loops that may repeat the failure of a run: the scenario that was playing at the moment of the damage, its
  * neighbours, and pairs. Timed faults give windows in the same way. The weights only order the first tries.
  */
+import { historyTimeUs, planTimeUs } from '../../nemesis/examination/examination.ts'
 import { parseFaultId, scenarioOf } from '../../nemesis/fault-id.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
@@ -11,7 +12,17 @@ import type { Loss } from '../../results/store/origin.ts'
 import type { Outcome } from '../../results/store/outcome.ts'
 import { type Problem, problemsOf } from '../../results/store/problems.ts'
 import { endingAtViolation } from '../batch/try-plans.ts'
-import { beginMs, changed, type Loop, roundedMs, shifted, unrolled, withoutFaults, withScenarios } from './loop.ts'
+import {
+  beginMs,
+  changed,
+  type Loop,
+  roundedMs,
+  shifted,
+  unrolled,
+  withoutExaminations,
+  withoutFaults,
+  withScenarios,
+} from './loop.ts'
 
 /** The records of a failed run that guide a search. A stored run and a simulated one both have them. */
 export interface FailedRun {
@@ -57,7 +68,11 @@ export function isAmbiguous(run: FailedRun, sought: Sought): boolean {
 /** When the failure first showed, which may be in the sweep. A failed recovery gets the end of the main phase. */
 export function shownMs(run: FailedRun, sought: Sought): number {
   const firstMs = firstMsOf(soughtProblems(run, sought))
-  return Number.isFinite(firstMs) ? firstMs : run.plan.durationMs
+  const { examinations } = run.outcome ?? {}
+  const lastUs = examinations?.find(({ isLast }) => isLast)?.fromUs
+  // An examination waits for long after the damage.
+  if (lastUs !== undefined) return Math.min(firstMs, lastUs / 1000)
+  return Number.isFinite(firstMs) ? firstMs : historyTimeUs(run.plan.durationMs * 1000, examinations) / 1000
 }
 
 /** Whether tries should end at the broken rule of this failure, because clients noticed it much later or never. */
@@ -81,11 +96,16 @@ function firstMsOf(problems: readonly Problem[]): number {
 export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
   const { plan } = run
   const problems = soughtProblems(run, sought)
-  const firstMs = Math.max(0, firstMsOf(problems))
-  const moments = momentsOf(problems, firstMs, plan.durationMs)
+  const firstMs = Math.max(0, planMsOf(run, firstMsOf(problems) * 1000))
+  const moments = momentsOf(run, problems, firstMs)
   const { sweep: _sweep, ...unswept } = plan
-  const base: Loop = { plan: mayNeedSweep(plan, problems, firstMs) ? plan : unswept }
-  const plays = playsOf(run)
+  const whole: Loop = { plan: mayNeedSweep(run, problems, firstMs) ? plan : unswept }
+  const isExamined = isShownByExamination(run, problems)
+  const { examination: opening, ...unopened } = whole.plan
+  const short = isExamined ? { plan: unopened } : withoutExaminations(whole)
+  // The loops of a slow system need the examination that stretches their times.
+  const base = opening && run.outcome?.examinations?.[0]?.pace ? changed(short, { examination: opening }) : short
+  const plays = playsOf(run, base.plan)
   const weights = weightsOf(plays, moments)
   const singles = plays.map((play, at) => candidateOf(base, [play], weights[at] ?? 0))
   const pairs = plays.slice(1).flatMap((play, at) => {
@@ -104,10 +124,14 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
       return active.length === 0 ? [] : candidateOf(base, active, weight * share)
     }),
   )
-  const until = (ms: number): Loop => changed(base, { durationMs: Math.min(plan.durationMs, roundedMs(ms)) })
+  const until = (ms: number): Loop => changed(whole, { durationMs: Math.min(plan.durationMs, roundedMs(ms)) })
   const isBeforeFaults = run.evidence !== undefined && plays.every(({ fromMs }) => fromMs > firstMs)
+  const faultless = withoutFaults(until(2 * firstMs + 2_000))
   const all: Candidate[] = [
-    ...(isBeforeFaults ? [{ key: 'no faults', loop: withoutFaults(until(2 * firstMs + 2_000)), weight: 2 }] : []),
+    ...(isBeforeFaults ? [{ key: 'no faults', loop: faultless, weight: isExamined ? 0.4 : 2 }] : []),
+    ...(isBeforeFaults && opening
+      ? [{ key: 'opening', loop: changed(faultless, { examination: opening }), weight: isExamined ? 2 : 1 }]
+      : []),
     ...windows,
     ...singles,
     ...pairs,
@@ -118,6 +142,19 @@ export function candidatesOf(run: FailedRun, sought: Sought): Candidate[] {
     { key: 'whole', loop: { plan }, weight: 0.36, isBroad: true },
   ].sort((a, b) => b.weight - a.weight)
   return all.filter((candidate) => all.find(({ key }) => key === candidate.key) === candidate)
+}
+
+/** Plans and their loops count no time while an examination lasts. */
+function planMsOf({ outcome }: FailedRun, timeUs: number): number {
+  return planTimeUs(timeUs, outcome?.examinations) / 1000
+}
+
+/** Other failures get loops without examinations, which are shorter and have fewer faults. */
+function isShownByExamination({ outcome }: FailedRun, problems: readonly Problem[]): boolean {
+  const firstUs = firstMsOf(problems) * 1000
+  return (outcome?.examinations ?? []).some(
+    ({ fromUs, isLast, toUs }) => isLast || (fromUs <= firstUs && firstUs <= toUs + 1),
+  )
 }
 
 /** The usual time of the recovery and the final reads. */
@@ -147,9 +184,10 @@ function soughtProblems({ outcome, plan }: FailedRun, { finding }: Sought): read
 }
 
 /** A sweep can take longer than the main phase, so it stays only if the failure first showed after one of its kills. */
-function mayNeedSweep({ durationMs, opTimeoutMs }: Plan, problems: readonly Problem[], firstMs: number): boolean {
-  const outages = lossesOf(problems).flatMap((loss) => loss.outages)
-  const isAfterKill = outages.some(({ timeUs }) => timeUs / 1000 > durationMs && timeUs / 1000 < firstMs)
+function mayNeedSweep(run: FailedRun, problems: readonly Problem[], firstMs: number): boolean {
+  const { durationMs, opTimeoutMs } = run.plan
+  const outagesMs = lossesOf(problems).flatMap(({ outages }) => outages.map(({ timeUs }) => planMsOf(run, timeUs)))
+  const isAfterKill = outagesMs.some((ms) => ms > durationMs && ms < firstMs)
   return isAfterKill || firstMs > durationMs + opTimeoutMs + finalReadsMs
 }
 
@@ -163,9 +201,10 @@ interface Moment {
 }
 
 /** The first violation counts most. Later ones may be its effects. The final reads show only that damage was done. */
-function momentsOf(problems: readonly Problem[], firstMs: number, durationMs: number): Moment[] {
-  const at = (weight: number, timeUs: number | undefined): Moment[] =>
-    timeUs === undefined || timeUs > durationMs * 1000 ? [] : [{ atMs: timeUs / 1000, weight }]
+function momentsOf(run: FailedRun, problems: readonly Problem[], firstMs: number): Moment[] {
+  const { durationMs } = run.plan
+  const at = (weight: number, timeUs = Infinity): Moment[] =>
+    planMsOf(run, timeUs) > durationMs ? [] : [{ atMs: planMsOf(run, timeUs), weight }]
   const moments = problems.flatMap((problem) => {
     const { anomaly, timesUs } = problem
     const example = anomaly?.core.filter((_op, place) => anomaly.mentioned?.includes(place) ?? true) ?? []
@@ -190,9 +229,15 @@ interface Play {
 }
 
 /** In the order in which they began. */
-function playsOf({ evidence = [], plan }: FailedRun): Play[] {
-  const begun = evidence.flatMap(({ planned, beganUs, endedUs = plan.durationMs * 1000 }) =>
-    beganUs === undefined ? [] : { planned, fromMs: beganUs / 1000, toMs: endedUs / 1000 },
+function playsOf(run: FailedRun, plan: Plan): Play[] {
+  const begun = (run.evidence ?? []).flatMap(({ planned, beganUs, endedUs }) =>
+    beganUs === undefined
+      ? []
+      : {
+          planned,
+          fromMs: planMsOf(run, beganUs),
+          toMs: endedUs === undefined ? plan.durationMs : planMsOf(run, endedUs),
+        },
   )
   const plays = [...Map.groupBy(begun, ({ planned }) => parseFaultId(planned.id).play)].map(([group, parts]) => {
     const faults = plan.faults.filter(({ id }) => parts.some(({ planned }) => planned.id === id))

@@ -5,7 +5,7 @@ import type { Mode } from '../../cluster/system/runtime.ts'
 import { idInRound } from '../../nemesis/fault-id.ts'
 import type { Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { PlannedScenario } from '../../nemesis/scenario.ts'
-import { withOnlyScenarios } from '../plan/fewer-faults.ts'
+import { withOnlyScenarios, withTasks } from '../plan/fewer-faults.ts'
 import { checkedPlan } from '../plan/read-plan.ts'
 
 export interface Loop {
@@ -52,7 +52,11 @@ export function withScenarios(loop: Loop, all: readonly PlannedScenario[]): Loop
 }
 
 export function withoutFaults({ plan }: Loop): Loop {
-  return withScenarios({ plan: { ...plan, faults: [] } }, [])
+  return withScenarios(withoutExaminations({ plan: { ...plan, faults: [] } }), [])
+}
+
+export function withoutExaminations(loop: Loop): Loop {
+  return { ...loop, plan: withTasks(loop.plan, () => []) }
 }
 
 /** The earliest time at which a fault may begin. */

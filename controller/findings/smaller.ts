@@ -1,10 +1,20 @@
 /** The ways to make a loop smaller. */
+import type { Examination } from '../../nemesis/examination/examination.ts'
 import { faultsOf, type Plan } from '../../nemesis/plan.ts'
 import type { PlannedScenario, Step } from '../../nemesis/scenario.ts'
-import { withoutSteps } from '../plan/fewer-faults.ts'
+import { withoutSteps, withTasks } from '../plan/fewer-faults.ts'
 import { defaults } from '../plan/options.ts'
 import { partsOf } from '../plan/parts.ts'
-import { beginMs, changed, type Loop, roundedMs, shifted, withoutFaults, withScenarios } from './loop.ts'
+import {
+  beginMs,
+  changed,
+  type Loop,
+  roundedMs,
+  shifted,
+  withoutExaminations,
+  withoutFaults,
+  withScenarios,
+} from './loop.ts'
 
 /** Lists the loops that are smaller in one respect, the smallest first. */
 export type Pass = (loop: Loop) => readonly Loop[]
@@ -13,6 +23,7 @@ export type Pass = (loop: Loop) => readonly Loop[]
 export const mainPasses: readonly Pass[] = [
   (loop) => fewer(loop.plan.scenarios?.list ?? []).map((list) => withScenarios(loop, list)),
   (loop) => fewer(loop.plan.faults).map((faults) => changed(loop, { faults })),
+  fewerTasks,
   inEachScenario(fewerFaults),
   (loop) => (faultsOf(loop.plan).length === 1 ? [withoutFaults(loop)] : []),
   fewerNodes,
@@ -74,6 +85,24 @@ function fewerFaults(scenario: PlannedScenario): PlannedScenario[] {
   })
   const removed = fewer(names).map((left) => names.filter((name) => !left.includes(name)))
   return [...starts, ...removed.map((each) => withoutSteps(scenario, each))]
+}
+
+/** Leaves out all examinations, then each one, and then each of their tasks. */
+function fewerTasks(loop: Loop): Loop[] {
+  const { plan } = loop
+  const all = [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap(({ examination }) =>
+    examination ? [examination] : [],
+  )
+  if (all.length === 0) return []
+  const replacing = (examination: Examination, others: Examination): Loop => ({
+    ...loop,
+    plan: withTasks(plan, (each) => (each === examination ? others : each)),
+  })
+  return [
+    withoutExaminations(loop),
+    ...all.map((examination) => replacing(examination, [])),
+    ...all.flatMap((examination) => fewer(examination).map((tasks) => replacing(examination, tasks))),
+  ]
 }
 
 function fewerWaits(scenario: PlannedScenario): PlannedScenario[] {

@@ -11,7 +11,7 @@ import { outcomeOf, shownOperation } from '../../results/store/operations.ts'
 import type { Anomaly } from '../../results/store/outcome.ts'
 import { overlap, type Period, type Timeline, timelineOf } from '../../results/store/timeline.ts'
 import { damageOf } from '../../workloads/checking/op.ts'
-import type { SessionResult } from '../session/result.ts'
+import { mainEndUs, type SessionResult } from '../session/result.ts'
 
 export interface Availability {
   /** Present if too few requests succeeded. */
@@ -23,7 +23,7 @@ export interface Availability {
   readonly notes?: readonly string[]
 }
 
-type Recorded = Pick<SessionResult, 'events' | 'evidence' | 'isInterrupted' | 'shortened'>
+type Recorded = Pick<SessionResult, 'events' | 'evidence' | 'examinations' | 'isInterrupted' | 'shortened'>
 
 interface Outage extends Period {
   readonly node: NodeId
@@ -41,7 +41,7 @@ const maxShown = 10
 export function availabilityOf(plan: Plan, result: Recorded, recorded: readonly Matched[]): Availability {
   const { availability: required } = plan
   if (required === undefined || result.isInterrupted) return {}
-  const endUs = result.shortened?.timeUs ?? plan.durationMs * 1000
+  const endUs = mainEndUs(plan, result)
   const sent = recorded.filter(
     ({ invocation, completion }) => invocation.timeUs < endUs && !completion?.error?.startsWith(unsupported),
   )

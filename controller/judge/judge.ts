@@ -21,10 +21,12 @@ import { crashProblems } from './crashes.ts'
 import { decide } from './decide.ts'
 import { measure } from './durations.ts'
 import type { Verdict } from './key-value.ts'
-import { livenessOf, type Promising } from './liveness/liveness.ts'
+import type { Promising } from './liveness/excuses.ts'
+import { failoverOf } from './liveness/failover.ts'
+import { livenessOf } from './liveness/liveness.ts'
 import { maelstromNotes } from './maelstrom-notes.ts'
 import { malformedProblem } from './malformed.ts'
-import { lagNotes, misreadNotes, notesOf, segmentNotes, shortenedNotes } from './notes.ts'
+import { lagNotes, misreadNotes, notesOf, progressNotes, segmentNotes, shortenedNotes } from './notes.ts'
 import {
   absenceReasons,
   harnessReasons,
@@ -81,7 +83,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const changes = recorded.filter(({ invocation }) => !workload.operations[invocation.f]?.readOnly)
   const liveness =
     conditions.kind && !isInterrupted
-      ? livenessOf({ ...result, plan, changes, lagMs, messages: rules.messages }, conditions.kind)
+      ? livenessOf({ ...result, plan, changes, lagMs }, conditions.kind)
       : { problems: [], warnings: [] }
   const malformed = malformedProblem(result, recorded)
   const hasBegun = history.length > 0 || result.harness.length + result.crashes.length === 0
@@ -117,17 +119,14 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
   const outcome = worst?.outcome ?? 'valid'
   const [headline] = worst !== undefined && isProblem(worst) ? problems : []
   // Only a black box has a baseline. The faults of the built-in store fit its timeouts.
+  const { events, examinations } = result
+  const absences = examinations?.flatMap((each) => each.absences) ?? []
+  const failover = result.baseline && failoverOf({ changes, evidence, events, absences, nodes: plan.system.nodes })
   const warnings =
-    outcome === 'valid' && result.baseline !== undefined
-      ? warningsOf({
-          counts: verdict.counts,
-          evidence,
-          events: result.events,
-          nodes: plan.system.nodes,
-          changes,
-          liveness: liveness.warnings,
-        })
+    outcome === 'valid' && failover
+      ? warningsOf({ counts: verdict.counts, events, failover, liveness: liveness.warnings })
       : []
+  const isFailoverTested = failover && (failover.isSeen || failover.missed || failover.outages.length > 0)
   const judged: Outcome = {
     ...verdict,
     ...(headline?.anomaly && anomalies.length === 0 && { anomaly: headline.anomaly }),
@@ -142,6 +141,8 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     ...(worst?.setupError && { setupError: worst.setupError }),
     ...(isInterrupted && { isInterrupted }),
     ...(result.recovery ? { recovery: result.recovery } : {}),
+    ...(examinations && { examinations }),
+    ...(isFailoverTested && { hasFailedOver: failover.isSeen }),
     ...(result.traffic && { messages: result.traffic }),
     ...(rules.messages && { audited: coverageOf(rules.messages) }),
     ...(repetitions && { repeatedWrites: repetitions.writes.length }),
@@ -151,6 +152,7 @@ export function judge(plan: Plan, workload: Workload, result: SessionResult, con
     notes: [
       ...misreadNotes(plan, problems),
       ...notes,
+      ...progressNotes(result),
       ...shortenedNotes(result, plan),
       ...(problems.length > 0 ? [...undoneNameNotes(result.events), ...segmentNotes(plan)] : []),
       ...reasons

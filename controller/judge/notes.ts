@@ -2,6 +2,7 @@
 import { crashText, failedExitsIn, joinNotes } from '../../cluster/system/crashes.ts'
 import { isDefinitionFile } from '../../cluster/systems/load.ts'
 import { baselineNotes, isFollowersRefusal, isResponse, unservedNote } from '../../nemesis/baseline.ts'
+import { hasFailed, planTimeUs } from '../../nemesis/examination/examination.ts'
 import { sparedNotes } from '../../nemesis/node-faults.ts'
 import type { FaultEvidence, Plan } from '../../nemesis/plan.ts'
 import { stopNotes } from '../../nemesis/restart-faults.ts'
@@ -11,8 +12,8 @@ import { noticeableLagMs } from '../../results/store/outcome.ts'
 import type { Problem } from '../../results/store/problems.ts'
 import type { SessionResult } from '../session/result.ts'
 import { expectedCrashNotes } from './crashes.ts'
+import { electionsIn } from './liveness/failover.ts'
 import { hungNotes, needlessFaults } from './reasons.ts'
-import { electionsIn } from './warnings.ts'
 
 /** Loopback rarely splits or merges segments, so such a failure may look impossible. */
 export function segmentNotes({ world }: Plan): string[] {
@@ -25,7 +26,9 @@ export function segmentNotes({ world }: Plan): string[] {
 
 export function notesOf(plan: Plan, result: SessionResult): string[] {
   const { baseline, events, evidence, onlyLeader } = result
-  const hadFaults = plan.system.nodes > 1 && evidence.some(({ effect }) => effect !== undefined)
+  // An examination that waited in vain has tested the failover.
+  const isUnserved = result.examinations?.some(({ absences }) => absences.some(({ servedBy }) => !servedBy))
+  const hadFaults = !isUnserved && plan.system.nodes > 1 && evidence.some(({ effect }) => effect !== undefined)
   return [
     ...(onlyLeader !== undefined && hadFaults ? [`only ${onlyLeader} was ever leader, so no failover was tested`] : []),
     ...(baseline ? baselineNotes(baseline) : []),
@@ -50,6 +53,15 @@ export function misreadNotes({ system, workload }: Plan, problems: readonly Prob
   if (!isDefinitionFile(system.name) || !problems.some(isEarly)) return []
   return [
     `an anomaly showed before any fault, so the definition may misread a response. To test that, run: npx faultline check-system ${quoted(system.name)} --workload ${quoted(workload.name)}`,
+  ]
+}
+
+/** The tester cannot know the timeouts and the quorums of a system, so it says how to correct its assumptions. */
+export function progressNotes({ examinations = [] }: SessionResult): string[] {
+  if (!examinations.some(({ absences }) => absences.some(hasFailed))) return []
+  return [
+    'if a failover may take longer, raise `defaults.recoveryMs` or --recovery to a quarter of that time. ' +
+      'If the system does not claim to serve with any majority, write `promises: { progress: false }`',
   ]
 }
 
@@ -101,9 +113,9 @@ function removedExitNotes({ crashes, events }: SessionResult): string[] {
   ]
 }
 
-export function shortenedNotes({ shortened }: SessionResult, { durationMs }: Plan): string[] {
+export function shortenedNotes({ examinations, shortened }: SessionResult, { durationMs }: Plan): string[] {
   if (shortened === undefined) return []
-  const when = `after ${Math.round(shortened.timeUs / 1e6)} of ${durationMs / 1000} s`
+  const when = `after ${Math.round(planTimeUs(shortened.timeUs, examinations) / 1e6)} of ${durationMs / 1000} s`
   const advice = shortened.isPlanned ? '' : '. To test for longer, use a campaign of several runs'
   return [`the clients stopped ${when}, because ${shortened.reason}${advice}`]
 }

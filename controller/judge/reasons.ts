@@ -1,9 +1,11 @@
 /** What can be wrong with a run besides an anomaly: crashes, a failed recovery, no verdict, or too little evidence. */
-import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
+import type { Matched } from 'porcupine-ts/formats'
 import { TrialError } from '../../cluster/clients/trial.ts'
 import type { NodeId } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
-import { type FaultEvidence, faultsOf, type HungNodes, type Plan } from '../../nemesis/plan.ts'
+import { examinationName, planTimeUs } from '../../nemesis/examination/examination.ts'
+import type { FaultEvidence, HungNodes, Plan } from '../../nemesis/plan.ts'
+import { refusalsText } from '../../nemesis/refusals.ts'
 import { count, plural } from '../../results/report/figures.ts'
 import { outcomeTitles } from '../../results/report/headline.ts'
 import { stillServedText } from '../../results/report/why.ts'
@@ -11,7 +13,7 @@ import type { OutcomeName, SetupError } from '../../results/store/outcome.ts'
 import type { Problem, Reason } from '../../results/store/problems.ts'
 import { ofNode, spansAt, timelineOf } from '../../results/store/timeline.ts'
 import type { Guarantee } from '../../workloads/definition/guarantee.ts'
-import type { SessionResult } from '../session/result.ts'
+import { mainEndUs, type SessionResult } from '../session/result.ts'
 import type { Verdict } from './key-value.ts'
 
 /** A run with fewer `ok` ops than this number, or this share of the ops that a node could have served, is `vacuous`. */
@@ -104,12 +106,20 @@ function hasDamagedFiles(node: NodeId, events: readonly SystemEvent[]): boolean 
   )
 }
 
+function hadDiskError(node: NodeId, events: readonly SystemEvent[]): boolean {
+  const { disks, starting } = timelineOf(events)
+  const startedUs = ofNode(starting, node).at(-1)?.fromUs ?? -Infinity
+  return ofNode(disks, node).some(({ how, toUs }) => how !== 'slow' && toUs > startedUs)
+}
+
 /** A hung node may also be behind or unreadable. That is one problem, so the hang is then only a note. */
 export function recoveryProblems(result: SessionResult): Problem[] {
   const problems = serviceProblems(result)
   const { hung } = result.recovery ?? {}
   if (problems.length > 0 || hung === undefined || excuseFor(hung, result) !== undefined) return problems
-  return [stuck('hung node', hungText(hung), `${hung.nodes.join(', ')} stopped responding`)]
+  return [
+    stuck('hung node', hungText(hung), `${hung.nodes.join(', ')} stopped ${hung.refusals ? 'serving' : 'responding'}`),
+  ]
 }
 
 /** Names the hung nodes that are not reported as a separate problem. */
@@ -121,13 +131,20 @@ export function hungNotes(result: SessionResult): string[] {
   return excuse === undefined ? [] : [`${hungText(hung)}. This does not count as stuck, because ${excuse}`]
 }
 
-function hungText({ forMs, nodes }: HungNodes): string {
-  return `${nodes.join(', ')} had responded earlier, but let every request time out for ${forMs / 1000} s at the end of the run`
+function hungText({ forMs, nodes, refusals }: HungNodes): string {
+  const when = `for ${forMs / 1000} s at the end of the run`
+  if (refusals === undefined) return `${nodes.join(', ')} had responded earlier, but let every request time out ${when}`
+  return `${nodes.join(', ')} had worked earlier, but failed every request ${when}. The last errors were ${refusalsText(refusals)}`
 }
 
-function excuseFor({ mayBeNormal, nodes }: HungNodes, { crashes, events }: SessionResult): string | undefined {
+function excuseFor(
+  { mayBeNormal, nodes, refusals = [] }: HungNodes,
+  { crashes, events }: SessionResult,
+): string | undefined {
   if (mayBeNormal) return 'healthy followers of this system may ignore requests'
   if (crashes.length > 0) return 'a crash may explain it'
+  if (nodes.every((node) => refusals.some((each) => each.node === node) && hadDiskError(node, events)))
+    return 'a node may refuse requests from a disk error until its restart'
   return nodes.every((node) => hasDamagedFiles(node, events)) ? 'faultline had damaged files there' : undefined
 }
 
@@ -196,7 +213,8 @@ export function vacuousReasons(
   plan: Plan,
   result: SessionResult,
 ): Reason[] {
-  const { evidence } = result
+  // The faults of examinations are no substitute for those that the run was meant to test.
+  const evidence = result.evidence.filter(({ planned }) => planned.composite !== examinationName)
   if (result.isInterrupted) {
     const missing = result.recovery ? 'before its final reads' : 'before the recovery'
     return [reasonFor('vacuous', `the run was interrupted ${missing}`, 'interrupted')]
@@ -211,7 +229,8 @@ export function vacuousReasons(
       ),
     ]
   // The final reads have a longer timeout, and alone they prove nothing.
-  const isServed = result.history.some(({ timeUs, type }) => type === 'ok' && timeUs < plan.durationMs * 1000)
+  const endUs = mainEndUs(plan, { examinations: result.examinations })
+  const isServed = result.history.some(({ timeUs, type }) => type === 'ok' && timeUs < endUs)
   if (!isServed && counts.info > 0 && plan.opTimeoutMs < shortTimeoutMs) {
     const advice = `The timeout of ${plan.opTimeoutMs} ms may be too short. Use --op-timeout 1000`
     return [reasonFor('vacuous', `no operation of the main phase succeeded. ${advice}`, 'all operations timed out')]
@@ -220,7 +239,7 @@ export function vacuousReasons(
   if (total === 0 && result.harness.length + result.crashes.length > 0) return [] // The clients never began.
   if (counts.ok < fewOks || counts.ok < (total - refusedByDeadNodes(result)) * fewOksShare) {
     // Few answers can still prove that a history is illegal.
-    const meaning = verdict === 'illegal' ? '' : ', too few to prove anything'
+    const meaning = verdict === 'illegal' || result.examinations?.at(-1)?.isLast ? '' : ', too few to prove anything'
     return [
       reasonFor(
         'vacuous',
@@ -229,12 +248,12 @@ export function vacuousReasons(
       ),
     ]
   }
-  const { served, seconds } = servedUnderFaults(evidence, result.history)
+  const { served, seconds } = servedUnderFaults(evidence, result)
   if (seconds >= fewestFaultSeconds && served < seconds * fewServedShare) {
     const text = `the system was down. From the first to the last fault, it served requests in only ${served} of ${seconds} seconds`
     return [reasonFor('vacuous', text, 'the system was down')]
   }
-  if (evidence.length === 0 && faultsOf(plan).length > 0)
+  if (evidence.length === 0 && plan.scenarios?.list.some(({ steps }) => steps.some(({ step }) => step === 'begin')))
     return [reasonFor('vacuous', 'no scenario began in time', 'no fault began')]
   const effects = evidence.filter(({ effect }) => effect !== undefined).length
   if (plan.hasDrawnFaults && effects >= enoughEffects) return []
@@ -291,9 +310,9 @@ function refusedByDeadNodes({ events, history }: SessionResult): number {
 /** Counts the seconds from the first fault to the end of the last one, and those of them in which an op was answered. */
 function servedUnderFaults(
   evidence: readonly FaultEvidence[],
-  history: readonly HistoryEvent[],
+  { examinations, history }: SessionResult,
 ): { readonly served: number; readonly seconds: number } {
-  const secondOf = (timeUs: number): number => Math.floor(timeUs / 1_000_000)
+  const secondOf = (timeUs: number): number => Math.floor(planTimeUs(timeUs, examinations) / 1_000_000)
   const times = evidence
     .filter(({ effect }) => effect !== undefined)
     .flatMap(({ beganUs, endedUs }) => [beganUs ?? [], endedUs ?? []].flat())

@@ -1,9 +1,11 @@
 /** Removes faults from a plan. */
+import type { Examination } from '../../nemesis/examination/examination.ts'
 import type { Plan } from '../../nemesis/plan.ts'
 import { labelsOf, type PlannedScenario } from '../../nemesis/scenario.ts'
 
-/** Removes all faults of one kind, also from the scenarios. */
-export function withoutKind(plan: Plan, kind: string): Plan {
+/** Removes all faults of one kind, also from the scenarios and examinations. */
+export function withoutKind(whole: Plan, kind: string): Plan {
+  const plan = withTasks(whole, (tasks) => tasks.filter((task) => !('fault' in task && task.fault === kind)))
   const list = (plan.scenarios?.list ?? []).map((scenario) =>
     withoutSteps(
       scenario,
@@ -11,6 +13,21 @@ export function withoutKind(plan: Plan, kind: string): Plan {
     ),
   )
   return withOnlyScenarios({ ...plan, faults: plan.faults.filter(({ fault }) => fault !== kind) }, list)
+}
+
+/** Changes the tasks of each examination. One without tasks is removed. */
+export function withTasks(plan: Plan, change: (examination: Examination) => Examination): Plan {
+  const { faults, scenarios } = plan
+  const changed = <Owner extends Pick<Plan, 'examination'>>(owner: Owner): Owner => {
+    const copy = { ...owner, examination: change(owner.examination ?? []) }
+    if (!owner.examination || copy.examination.length === 0) Reflect.deleteProperty(copy, 'examination')
+    return copy
+  }
+  return {
+    ...changed(plan),
+    faults: faults.map(changed),
+    ...(scenarios && { scenarios: { ...scenarios, list: scenarios.list.map(changed) } }),
+  }
 }
 
 /** Replaces the scenarios with those of `all` that begin a fault. */

@@ -194,7 +194,13 @@ function checkTargets({ known }: Subject, plan: Plan): void {
   const steps = (plan.scenarios?.list ?? []).flatMap(({ id, steps }) =>
     steps.flatMap((step) => (step.step === 'begin' ? { ...step, id } : [])),
   )
-  for (const planned of [...plan.faults, ...steps]) {
+  const tasks = [plan, ...plan.faults, ...(plan.scenarios?.list ?? [])].flatMap(({ examination = [] }) => examination)
+  const named = tasks.flatMap((task) =>
+    'fault' in task && task.nodes
+      ? { id: task.task, fault: task.fault, target: { pick: 'these', draw: 0, nodes: task.nodes } }
+      : [],
+  )
+  for (const planned of [...plan.faults, ...steps, ...named]) {
     const { id, fault, target } = planned
     const { picks: weights, places, takesNodes } = faultIn(known, fault)
     const picks = Object.keys(weights)

@@ -9,18 +9,22 @@ import type { Subject } from '../plan/subject.ts'
 import { drawPlan } from './draw-plan.ts'
 import { type Emphasis, emphasesOfV3 } from './emphases.ts'
 import { drawEmphasizedPlan } from './emphasize.ts'
+import { examined } from './examined.ts'
 import { refuseNamedScenarios } from './needs.ts'
-import { rangesOf } from './ranges.ts'
+import { type Ranges, rangesOf } from './ranges.ts'
 import { planOfV1 } from './v1/planner.ts'
 
 interface Planner {
   /** Each varied run concentrates on one of these. Default: the runs have no emphasis. */
   readonly emphases?: readonly Emphasis[]
+  /** Adds to the drawn plan. */
+  complete?(plan: Plan, ranges: Ranges, seed: Seed): Plan
 }
 
 const planners: Readonly<Record<SeedVersion, Planner>> = {
   2: {},
   3: { emphases: Object.values(emphasesOfV3) },
+  4: { emphases: Object.values(emphasesOfV3), complete: examined },
 }
 
 /** Draws the plan with the planner that the seed names. Seeds without a version have their own, in `v1/`. */
@@ -32,7 +36,8 @@ export function drawByVersion(subject: Subject, options: PlanOptions): Plan {
   }
   const ranges = rangesOf(subject, options, seed.isVaried)
   const emphases = emphasesOf(seed)
-  return emphases ? drawEmphasizedPlan(ranges, seed, emphases) : drawPlan(ranges, seed)
+  const plan = emphases ? drawEmphasizedPlan(ranges, seed, emphases) : drawPlan(ranges, seed)
+  return planners[seed.version].complete?.(plan, ranges, seed) ?? plan
 }
 
 /** Returns `undefined` if the run of this seed has no emphasis. */

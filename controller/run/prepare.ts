@@ -31,6 +31,8 @@ export interface RunOptions extends DirectoryOptions {
   readonly failFast?: boolean
   /** The user agrees that the tester breaks a cluster that it has not started. Otherwise it asks. */
   readonly mayTouch?: boolean
+  /** See `PatienceOptions`. */
+  readonly majorityWaitMs?: number | undefined
   /** Default: those of `history-limits.ts`. */
   readonly limits?: HistorySize
   /** Ends the run early. The history up to then is still checked. */

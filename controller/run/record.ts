@@ -53,6 +53,7 @@ export async function record(run: PreparedRun, options: RunOptions, failure: Abo
     failFast: run.watcher,
     audit: run.audit,
     comparesReplicas: true,
+    majorityWaitMs: options.majorityWaitMs,
     onHistory: (event) => {
       recorder.addToHistory(event)
       limitHistory(session, event, recorder.historyBytes, limits)

@@ -21,7 +21,7 @@ export interface FinalReadsOptions {
   /** Read every key at every node at the end. Not in simulations, since those of earlier versions must repeat exactly. */
   readonly comparesReplicas?: boolean
   /** The session observes a black box before the first fault, and repeats its final reads until the recovery time is over. */
-  readonly kind: Pick<SystemKind, 'operations' | 'isBlackBox' | 'promises' | 'protocol'>
+  readonly kind: Pick<SystemKind, 'operations' | 'isBlackBox' | 'promises' | 'protocol' | 'audit'>
 }
 
 /** Maximum duration of one round of final ops, unless the history has more keys than one batch. */

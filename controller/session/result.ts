@@ -7,10 +7,12 @@ import {
   type NodeId,
   type NodeStatus,
   type System,
+  servingNodesOf,
 } from '../../cluster/system/system.ts'
 import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import type { Baseline } from '../../nemesis/baseline.ts'
-import type { FaultEvidence, Recovery } from '../../nemesis/plan.ts'
+import { type Examined, historyTimeUs } from '../../nemesis/examination/examination.ts'
+import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan.ts'
 import type { Traffic } from '../../results/store/outcome.ts'
 import type { Repetitions } from '../../workloads/clients/repeated-writes.ts'
 import type { Responses } from '../../workloads/clients/responses.ts'
@@ -26,6 +28,8 @@ export interface SessionResult {
   /** How a third-party system behaved before the first fault. */
   readonly baseline?: Baseline
   readonly recovery: Recovery | undefined
+  /** Absent if the run had none. */
+  readonly examinations?: readonly Examined[] | undefined
   readonly nodes: readonly NodeStatus[]
   /** Keys for which no final read was answered, although the system had recovered. */
   readonly unread: readonly string[]
@@ -51,6 +55,14 @@ export interface SessionResult {
   readonly frozen?: { readonly alarm: Alarm; readonly timeUs: number }
 }
 
+/** When the main phase ended, on the history's clock. Its length does not include the examinations. */
+export function mainEndUs(
+  { durationMs }: Pick<Plan, 'durationMs'>,
+  { examinations, shortened }: Pick<SessionResult, 'examinations' | 'shortened'>,
+): number {
+  return shortened?.timeUs ?? historyTimeUs(durationMs * 1000, examinations)
+}
+
 const statusTimeoutMs = 2_000
 
 /** Requests the status of all members. `done` receives those that have responded, sorted by node. */
@@ -69,12 +81,17 @@ export function requestStatuses(system: System, done: (statuses: readonly NodeSt
 }
 
 /** Adds to a failed recovery what the clients were served after the heal, because the probe is no part of the history. */
-export function withLaterService(recovery: Recovery, history: readonly HistoryEvent[], healedUs: number): Recovery {
+export function withLaterService(
+  recovery: Recovery,
+  { history, healedUs, system }: { history: readonly HistoryEvent[]; healedUs: number; system: System },
+): Recovery {
   if (recovery.servedMs !== undefined) return recovery
   const served = history.filter(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)
   if (served.length === 0) return recovery
   const nodes = [...new Set(served.flatMap(({ node }) => node ?? []))].sort()
-  return { ...recovery, stillServed: { nodes, functions: [...new Set(served.map(({ f }) => f))].sort() } }
+  const functions = [...new Set(served.map(({ f }) => f))].sort()
+  const others = servingNodesOf(system).filter((node) => !nodes.includes(node))
+  return { ...recovery, stillServed: { nodes, functions, others } }
 }
 
 /** Counts the messages that the system has carried since `before`, for the ops of this history. */

@@ -1,7 +1,7 @@
 /**
  * One run from the start of the nodes to the last final op, as a state machine. It works on real processes and in
  * simulation, as it uses only the given clock and system. Phases: start → main (clients and faults) → recover → final →
- * sweep (optional) → over.
+ * sweep (optional) → examine (optional) → over.
  */
 import type { HistoryEvent } from 'porcupine-ts/formats'
 import type { MessageAudit } from '../../cluster/audit/messages/audit.ts'
@@ -14,8 +14,9 @@ import type { SystemEvent } from '../../cluster/system/system-event.ts'
 import { probeValue } from '../../cluster/system/workload-spec.ts'
 import { checkFullRecovery } from '../../nemesis/absent-nodes.ts'
 import { type Baseline, measureBaseline, probesOf } from '../../nemesis/baseline.ts'
+import { Patience } from '../../nemesis/examination/patience.ts'
 import { checkHungNodes, suspectsOf } from '../../nemesis/hung-nodes.ts'
-import type { PlannedFault, Recovery } from '../../nemesis/plan.ts'
+import { openingOf, type PlannedFault, type Recovery } from '../../nemesis/plan.ts'
 import { remainingBackoffMs } from '../../nemesis/recovery.ts'
 import { isAcknowledgedWrite, Schedule } from '../../nemesis/schedule.ts'
 import type { Traffic } from '../../results/store/outcome.ts'
@@ -26,13 +27,14 @@ import { atEveryNode } from '../../workloads/generators/every-node.ts'
 import { checkRules, mayBreakRule } from '../judge/rules/rules.ts'
 import { Clients } from './clients.ts'
 import { EventLog } from './event-log.ts'
+import { Examinations } from './examinations.ts'
 import { FailFast } from './fail-fast.ts'
 import { FinalReads, type FinalReadsOptions } from './final-reads.ts'
 import { requestStatuses, type SessionResult, trafficSince, withLaterService } from './result.ts'
 import { sweep } from './sweep.ts'
 import { type Alarm, type Watcher, watcherIfAny } from './watcher.ts'
 
-export type Phase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'over'
+export type Phase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'examine' | 'over'
 
 export interface SessionOptions extends FinalReadsOptions {
   /** Receives every event at once, so that the history is on disk even if the tester crashes. */
@@ -44,6 +46,10 @@ export interface SessionOptions extends FinalReadsOptions {
   /** Listens to the messages of the system. The session passes the events on to it, and may end at a violation. */
   readonly audit?: MessageAudit | undefined
   readonly isSimulated?: boolean
+  /** See `PatienceOptions`. */
+  readonly majorityWaitMs?: number | undefined
+  /** See `ExaminationsOptions`. */
+  readonly ignoresStalls?: boolean | undefined
   /** Draws the operations. Default: the stream of the plan's seed. */
   readonly random?: Random | undefined
   readonly done: (result: SessionResult) => void
@@ -66,6 +72,8 @@ export class Session {
   #schedule: Schedule | undefined
   #clients: Clients | undefined
   #finalReads: FinalReads | undefined
+  #examinations: Examinations | undefined
+  #patience: Patience | undefined
   #shortened: SessionResult['shortened']
   #baseline: Baseline | undefined
   #recovery: Recovery | undefined
@@ -123,6 +131,10 @@ export class Session {
     return this.#schedule?.active() ?? []
   }
 
+  get isExamining(): boolean {
+    return this.#examinations?.isBusy === true
+  }
+
   start(): void {
     this.#enter('start')
     this.#options.system.start((error) => {
@@ -134,10 +146,11 @@ export class Session {
         return this.#finish([])
       }
       const { clock, system, kind } = this.#options
-      if (!kind.isBlackBox) return this.#main()
+      const startMs = (clock.monotonicUs() - this.#startUs) / 1000
+      if (!kind.isBlackBox) return this.#main(startMs)
       const done = (baseline: Baseline): void => {
         this.#baseline = baseline
-        this.#main()
+        this.#main(startMs)
       }
       this.#cancelTimer = measureBaseline({
         system,
@@ -170,7 +183,7 @@ export class Session {
     if (this.#isInterrupted || this.#phase === 'over') return
     this.#isInterrupted = true
     this.#cancelTimer()
-    this.#schedule?.heal()
+    this.#heal()
     switch (this.#phase) {
       case 'start':
         return this.#finish([])
@@ -179,13 +192,15 @@ export class Session {
       case 'sweep':
         return this.#clients?.stop()
       case 'recover':
+      case 'examine':
         return this.#clients?.finish(() => this.#collectStatuses())
       default:
         return this.#phase satisfies never
     }
   }
 
-  #main(): void {
+  /** `startMs` is the time that the system needed to start. */
+  #main(startMs: number): void {
     this.#enter('main')
     const { plan, parts, system, clock, failFast, random = seededRandom(plan.seed) } = this.#options
     const startUs = clock.monotonicUs()
@@ -205,6 +220,7 @@ export class Session {
         this.#options.onHistory(event)
         this.#failFast?.observe(event)
         this.#clients?.observe(event)
+        this.#examinations?.observe(event)
         if (isAcknowledgedWrite(event) && !this.#workload.operations[event.f]?.readOnly)
           this.#schedule?.acknowledged(event.node)
       },
@@ -229,11 +245,15 @@ export class Session {
       known: this.#options.parts.faults,
       cues: clients.cues,
       scenarios,
+      opening: openingOf(plan),
+      hasOpenPace: plan.hasOpenPace,
+      examine: (examination, struck) => this.#examinations?.examine(examination, struck),
       system,
       clock,
       startUs,
       onMistake: (what) => this.fail(what),
     })
+    this.#prepareExaminations({ clients, schedule: this.#schedule, startMs })
     const generator = this.#workload.generator(plan.workload.options, random.fork('workload'))
     const spread = plan.availability === undefined ? generator : atEveryNode(generator)
     clients.run(
@@ -245,13 +265,51 @@ export class Session {
     if (plan.endsAtBrokenRule) this.#endIfRuleIsBroken()
   }
 
+  #prepareExaminations({
+    clients,
+    schedule,
+    startMs,
+  }: {
+    clients: Clients
+    schedule: Schedule
+    startMs: number
+  }): void {
+    const { clock, isSimulated = false, kind, majorityWaitMs, plan } = this.#options
+    const { events } = this.#log
+    const patience = new Patience({
+      plan,
+      startMs,
+      isSimulated,
+      majorityWaitMs,
+      timeoutMs: this.#probes().timeoutMs,
+      expectsIdleCatchUp: kind.promises?.catchesUpIdle !== false,
+      backoffMs: () => remainingBackoffMs(events, clock.monotonicUs() - this.#startUs),
+    })
+    this.#patience = patience
+    this.#examinations = new Examinations({
+      ...this.#options,
+      clients,
+      schedule,
+      patience,
+      events,
+      startUs: this.#startUs,
+      baseline: this.#baseline,
+      endMain: (reason) => this.shorten(reason, { isPlanned: true }),
+    })
+  }
+
+  #heal(): void {
+    this.#schedule?.heal()
+    this.#examinations?.endMain()
+  }
+
   #endIfRuleIsBroken(): void {
     const rule = this.#ruleBrokenAtStart ?? checkRules(this.#log.events, this.#options.kind.protocol).broken[0]?.name
     if (rule !== undefined) this.#endAtViolation(`the rule ${rule} had been broken`)
   }
 
   #endMain(): void {
-    this.#schedule?.heal()
+    this.#heal()
     this.#clients?.endMain()
     // Without probes, only the ops of the workload can show that the system serves requests again.
     if (this.#probes().probes(1).length > 0) this.#clients?.stop()
@@ -269,14 +327,15 @@ export class Session {
     this.#isInterrupted = true
     this.#cancelTimer()
     this.#schedule?.stop()
+    this.#examinations?.stop()
     this.#failFast?.freeze(alarm)
-    if (this.#phase === 'recover') this.#clients?.finish(() => this.#collectStatuses())
+    if (this.#phase === 'recover' || this.#phase === 'examine') this.#clients?.finish(() => this.#collectStatuses())
     else this.#clients?.stop()
   }
 
   #recover(): void {
     this.#cancelTimer()
-    this.#schedule?.heal()
+    this.#heal()
     if (this.#isInterrupted) return this.#collectStatuses()
     this.#awaitRecovery((recovery) => {
       if (this.#isInterrupted) return
@@ -308,7 +367,8 @@ export class Session {
     if (!history.some(({ timeUs, type }) => type === 'ok' && timeUs > healedUs)) return then()
     const faultsUs = (this.#schedule?.evidence() ?? []).flatMap(({ beganUs }) => beganUs ?? [])
     const healthyUntilUs = Math.min(plan.durationMs * 1000, ...faultsUs)
-    const options = { system, clock, probes, timeoutMs, history, healedUs, healthyUntilUs, boundMs: this.#recoveryMs() }
+    const bounds = { boundMs: this.#recoveryMs(), shortBoundMs: this.#patience?.catchUpMs(0) ?? plan.recoveryMs }
+    const options = { system, clock, probes, timeoutMs, history, healedUs, healthyUntilUs, ...bounds }
     const suspects = suspectsOf(options)
     if (suspects.length === 0) return then()
     const cancel = checkHungNodes(suspects, {
@@ -337,7 +397,8 @@ export class Session {
 
   #sweep(reads: FinalReads): void {
     const isStuck = !hasRecovered(this.#recovery) || this.#recovery?.absent !== undefined || reads.unread.length > 0
-    if (!this.#options.plan.sweep || this.#hasViolation || isStuck) return this.#collectStatuses()
+    if (this.#hasViolation || isStuck) return this.#collectStatuses()
+    if (!this.#options.plan.sweep) return this.#close()
     sweep({
       ...this.#options,
       leaders: this.leaders,
@@ -348,7 +409,7 @@ export class Session {
       done: (end) => {
         if (end === 'complete') this.#recoverOnceMore()
         else if (end === 'frozen') this.#finish([])
-        else this.#collectStatuses()
+        else this.#close()
       },
     })
   }
@@ -356,9 +417,18 @@ export class Session {
   /** After the sweep all nodes run again, so the system must recover in the same way as after the heal. */
   #recoverOnceMore(): void {
     this.#awaitRecovery((recovery) => {
-      if (!hasRecovered(recovery) && !this.#isInterrupted) this.#recovery = recovery
+      if (hasRecovered(recovery)) return this.#close()
+      if (!this.#isInterrupted) this.#recovery = recovery
       this.#collectStatuses()
     })
+  }
+
+  /** Examines the calm cluster, if the main phase has left a doubt whether a majority serves. */
+  #close(): void {
+    const examination = this.#isInterrupted ? undefined : this.#examinations?.closing()
+    if (examination === undefined) return this.#collectStatuses()
+    this.#enter('examine')
+    this.#examinations?.close(examination, () => this.#collectStatuses())
   }
 
   #awaitRecovery(done: (recovery: Recovery) => void): void {
@@ -384,8 +454,7 @@ export class Session {
   }
 
   #recoveryMs(): number {
-    const { clock, plan } = this.#options
-    return plan.recoveryMs + remainingBackoffMs(this.#log.events, clock.monotonicUs() - this.#startUs)
+    return this.#patience?.recoveryMs() ?? this.#options.plan.recoveryMs
   }
 
   /** Requests the status of all nodes, and then ends the run. */
@@ -403,18 +472,23 @@ export class Session {
     this.#enter('over')
     this.#failFast?.stop()
     this.#schedule?.stop()
+    this.#examinations?.stop()
     this.#unsubscribe()
+    const { examined = [] } = this.#examinations ?? {}
+    const { system } = this.#options
+    const history = this.history?.events ?? []
     const onlyLeader = this.leaders.previous === undefined ? this.leaders.newest : undefined
     const mayExitIfRemoved = this.#options.kind.isBlackBox
     // The error of a failed start already describes its crashes.
     const crashes = this.#startError ? [] : crashesIn(this.#log.events, { mayExitIfRemoved })
     this.#options.done({
-      history: this.history?.events ?? [],
+      history,
       ...(this.history && { responses: this.history.responses }),
       events: this.#log.events,
       evidence: this.#schedule?.evidence() ?? [],
       ...(this.#baseline && { baseline: this.#baseline }),
-      recovery: this.#recovery && withLaterService(this.#recovery, this.history?.events ?? [], this.#healedUs),
+      recovery: this.#recovery && withLaterService(this.#recovery, { history, healedUs: this.#healedUs, system }),
+      ...(examined.length > 0 && { examinations: examined }),
       nodes,
       unread: this.#finalReads?.unread ?? [],
       crashes,
@@ -423,7 +497,7 @@ export class Session {
       ...(this.#startError && { startError: this.#startError }),
       ...(this.#clients?.repeats.repetitions && { repetitions: this.#clients.repeats.repetitions }),
       ...(this.#traffic && { traffic: this.#traffic }),
-      ...(this.#options.system.messageCounts?.()?.betweenNodes === 0 && { hasSilentNodes: true }),
+      ...(system.messageCounts?.()?.betweenNodes === 0 && { hasSilentNodes: true }),
       isInterrupted: this.#isInterrupted,
       ...(this.#shortened && { shortened: this.#shortened }),
       ...(onlyLeader === undefined ? {} : { onlyLeader }),

@@ -41,10 +41,11 @@ async function perform(request: Request): Promise<Response> {
   return 'responsesOf' in request ? { findings: await testInSimulation(request.responsesOf) } : simulate(request)
 }
 
-async function simulate({ plan, failFast, inspect, isDiscarded, isObserved }: Job): Promise<Response> {
+async function simulate({ plan, failFast, ignoresStalls, inspect, isDiscarded, isObserved }: Job): Promise<Response> {
   const observed: Observed[] = []
   const { responses, ...run } = await simulateHere(plan, {
     failFast,
+    ignoresStalls,
     inspect,
     isDiscarded,
     hashes: true,

@@ -10,6 +10,7 @@ import type { SimulatedRun } from './simulate-here.ts'
 export interface Job {
   readonly plan: Plan
   readonly failFast: boolean
+  readonly ignoresStalls: boolean | undefined
   readonly isDiscarded: boolean | undefined
   /** Whether the response has `observed`. */
   readonly isObserved: boolean

@@ -40,9 +40,16 @@ const repeated = new Set<string>()
  * `Interrupted` as soon as the signal is aborted.
  */
 export async function simulateIsolated({ plan, flags }: Isolated, options: SimulateOptions): Promise<SimulatedRun> {
-  const { onTrace, onSystem, failFast = false, inspect, isDiscarded, signal } = options
+  const { onTrace, onSystem, failFast = false, ignoresStalls, inspect, isDiscarded, signal } = options
   const { repeats = ({ outcome }: Outcome) => isFailure(outcome) } = options
-  const job = { plan, failFast, inspect, isDiscarded, isObserved: onTrace !== undefined || onSystem !== undefined }
+  const job = {
+    plan,
+    failFast,
+    ignoresStalls,
+    inspect,
+    isDiscarded,
+    isObserved: onTrace !== undefined || onSystem !== undefined,
+  }
   const key = keyOf(flags)
   let simulator = (!inspect && takeIdle(key)) || new Simulator(flags, key)
   const inNewProcess = (again: Job): Promise<Simulated> => {

@@ -52,6 +52,8 @@ export interface SimulateOptions extends Observers {
   readonly keepsMessagesAt?: readonly number[]
   /** Freeze the nodes and end the run as soon as the history is illegal. */
   readonly failFast?: boolean
+  /** Examine no stall, as versions up to 0.3.0 did. Their stored runs then repeat exactly. Default: false. */
+  readonly ignoresStalls?: boolean | undefined
   /** The run will not be stored, so it needs no messages and no logs. They take a sixth of its time. Default: false. */
   readonly isDiscarded?: boolean | undefined
   /** When a run of the user's programs is repeated in a new process, and compared. Default: if it fails. */
@@ -66,6 +68,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     onSystem,
     hashes = false,
     failFast = false,
+    ignoresStalls,
     repeats,
     signal,
     isDiscarded,
@@ -109,6 +112,7 @@ export async function simulateHere(plan: Plan, options: SimulateOptions = {}): P
     clock,
     audit,
     isSimulated: true,
+    ignoresStalls,
     random: branches?.random(plan.seed),
     comparesReplicas: kind.isBlackBox,
     onHistory: () => undefined,

@@ -6,7 +6,7 @@ import { count } from '../../results/report/figures.ts'
 import type { Session } from '../session/session.ts'
 import { type ProgressLine, showProgress } from './display.ts'
 
-type RunPhase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'stop' | 'check' | 'report'
+type RunPhase = 'start' | 'main' | 'recover' | 'final' | 'sweep' | 'examine' | 'stop' | 'check' | 'report'
 
 export interface Display {
   enter(phase: Exclude<RunPhase, 'main'>): void
@@ -51,6 +51,7 @@ function titlesOf(plan: Plan): Record<RunPhase, string> {
     recover: 'heal all faults, and wait until the system has recovered',
     final: 'final reads of all keys',
     sweep: 'kill each leader in turn, and read all keys again',
+    examine: 'a fault stopped all writes, so take its nodes away again, and wait until the others serve',
     stop: 'stop the nodes',
     check: 'check the history',
     report: 'write the report',
@@ -77,6 +78,7 @@ function describeWork(session: Session, startMs: number, reportsLeaders: boolean
       `fail ${count(fail)}`,
       `${pc.yellow('info')} ${count(info)}`,
       ...(reportsLeaders ? [leader] : []),
+      ...(session.isExamining ? ['examination'] : []),
       faults.length > 0 ? pc.red(faults.join(', ')) : pc.dim('no fault'),
     ].join(' · ')
   }

@@ -180,6 +180,8 @@ export interface CampaignRun {
   readonly isFromShrinking?: boolean
   /** The campaign has added options, so only `repeat` gives its plan. */
   readonly isSteered?: boolean
+  /** As in its outcome. */
+  readonly hasFailedOver?: boolean
   /** The known bug of the nodes. */
   readonly bug?: string
   /** The version of a third-party system, as its program prints it. */

@@ -41,20 +41,29 @@ const warningTitles: Readonly<Record<Warning['kind'], string>> = {
   'no-failover': 'no failover was tested',
   'no-progress': 'a majority made no progress',
   'needless-election': 'no fault explains an election',
+  'idle-lag': 'an idle node did not catch up',
 }
 
 export function warningText(warning: Warning): string {
   if ('excuse' in warning) return `${warning.sentence} This is no failure, because ${warning.excuse}.`
   if (warning.kind === 'few-successes')
     return `Only ${count(warning.ok)} of ${plural(warning.total, 'operation')} succeeded, so bugs are easily missed.`
+  const { elected, longestFaultUs, measuredUs, waited } = warning
+  const seconds = (us: number): string => `${(us / 1e6).toFixed(1)} s`
+  if (waited) {
+    return (
+      `No other node acknowledged a write in the ${seconds(waited.forUs)} without ${waited.absent.join(', ')}. ` +
+      'If the system should fail over, add `promises: { progress: clean-partitions }`, which makes that a failure.'
+    )
+  }
+  const outage = `Faults of up to ${seconds(longestFaultUs)} stopped all writes`
+  if (measuredUs !== undefined)
+    return `${outage}, because a failover takes ${seconds(measuredUs)}. Use longer faults, as with \`--fault-length ${Math.ceil((2 * measuredUs) / 1e6)}\`.`
   const successor =
-    warning.elected === undefined
+    elected === undefined
       ? 'and no other node was seen to take over while they lasted'
-      : `although ${warning.elected} became leader during one`
-  return (
-    `Faults of up to ${(warning.longestFaultUs / 1e6).toFixed(1)} s stopped all writes, ${successor}. ` +
-    'If the system should fail over, use longer faults. `check-system` measures how long they must be.'
-  )
+      : `although ${elected} became leader during one`
+  return `${outage}, ${successor}. \`check-system\` shows whether the system fails over, and how long that takes.`
 }
 
 /** The lines of a headline below its title. */

@@ -155,7 +155,7 @@ const fewFaults = 6
 const faultColumns = ['target', 'began', 'ended', 'took effect?', 'next success after']
 
 /** The faults by kind: when each was active, and the evidence that it took effect. `timeUs` is the moment of the failure. */
-function faultsPanel({ plan, evidence, operations }: LoadedRun, timeUs: number): Html {
+function faultsPanel({ plan, evidence, operations, outcome }: LoadedRun, timeUs: number): Html {
   const planned = faultsOf(plan).length
   if (evidence.length === 0) {
     const missing = `${plural(planned, 'fault')} ${planned === 1 ? 'was' : 'were'} planned, but the run recorded no evidence of faults.`
@@ -163,7 +163,7 @@ function faultsPanel({ plan, evidence, operations }: LoadedRun, timeUs: number):
   }
   const active = evidence.filter(({ beganUs = timeUs + 1, endedUs = timeUs }) => beganUs <= timeUs && endedUs >= timeUs)
   const names = active.map(({ planned: { id, fault }, resolved }) => `${id}, ${fault} ${resolved?.text ?? ''}`.trim())
-  const served = new Map(recoveries(operations, evidence).map((one) => [one.id, one]))
+  const served = new Map(recoveries(operations, evidence, outcome?.examinations).map((one) => [one.id, one]))
   const kinds = Map.groupBy(evidence, ({ planned }) => planned.fault)
   return html`<section class="panel" id="faults">
 <h2>Faults</h2>

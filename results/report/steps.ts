@@ -4,6 +4,7 @@ import { scenarioOf } from '../../nemesis/fault-id.ts'
 import { holdOf, isHold } from '../../nemesis/hold-fault.ts'
 import type { FaultEvidence, Plan, PlannedFault } from '../../nemesis/plan.ts'
 import type { ChooseStep, PlannedScenario, Scenarios, Step } from '../../nemesis/scenario.ts'
+import { examinationStep } from './examinations.ts'
 import { plural } from './figures.ts'
 
 export interface Steps {
@@ -23,9 +24,14 @@ export function stepsOf(plan: Plan, begun?: readonly FaultEvidence[]): Steps {
   const faults = lastOf(plan.faults, ids, most.faults)
   const played = ids?.map((id) => scenarioOf(scenarios?.list ?? [], id)?.id ?? id)
   const list = lastOf(scenarios?.list ?? [], played, most.scenarios)
+  const examined = ({ examination }: Pick<Plan, 'examination'>): string[] =>
+    examination ? [examinationStep(examination)] : []
   const steps = [
-    ...faults.map(timedStep),
-    ...list.flatMap((scenario) => (scenarios ? scenarioSteps(scenario, scenarios, system.nodes) : [])),
+    ...examined(plan).map((step) => (list.length > 0 ? `Only the first time: ${step}` : step)),
+    ...faults.flatMap((fault) => [timedStep(fault), ...examined(fault)]),
+    ...list.flatMap((scenario) =>
+      scenarios ? [...scenarioSteps(scenario, scenarios, system.nodes), ...examined(scenario)] : [],
+    ),
   ]
   const isPart = faults.length < plan.faults.length || list.length < (scenarios?.list.length ?? 0)
   const how = isPart

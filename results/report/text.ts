@@ -7,8 +7,9 @@ import type { Recovery } from '../../nemesis/plan.ts'
 import { actorOf, type ShownOperation } from '../store/operations.ts'
 import { type Anomaly, type Durations, hasNotBegun, type Outcome, outcomes, type Traffic } from '../store/outcome.ts'
 import { type LoadedRun, revisionText } from '../store/run.ts'
-import { countsOf, longestUnavailability, probeSuccessOf, recoveries } from '../store/statistics.ts'
+import { countsOf, longestOutage, recoveries } from '../store/statistics.ts'
 import { hintLines, violationLines } from './audit.ts'
+import { examinedText } from './examinations.ts'
 import { experimentsHeading, reproducerLines } from './experiments.ts'
 import { count, duration, moment, momentsOf, plural, share, shortened } from './figures.ts'
 import { anomalyTitle, asSentence, exampleOf, headlineOf, linesBelowTitle } from './headline.ts'
@@ -155,7 +156,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
     const all = `${count(lost)} of ${count(acknowledged)} acknowledged appends (${share(lost, acknowledged)})`
     facts.push(['lost', `${all} are missing in the final reads`])
   }
-  const gap = longestUnavailability(operations, probeSuccessOf(operations, plan, outcome?.recovery))
+  const gap = longestOutage(operations, plan, outcome)
   if (gap !== undefined && gap.toUs > gap.fromUs) {
     const long = duration(gap.toUs - gap.fromUs)
     facts.push(['outage', `at most ${long} without a successful operation, starting at ${moment(gap.fromUs)}`])
@@ -165,6 +166,7 @@ export function factsOf(run: LoadedRun): [name: string, text: string][] {
   return [
     ...facts,
     ['faults', faultLine(run, outcome.faults)],
+    ...(outcome.examinations ? [['examined', examinedText(outcome.examinations)] satisfies [string, string]] : []),
     ...(recovery === '' ? [] : [['recovery', recovery] satisfies [string, string]]),
     ...(outcome.audited?.messages
       ? [
@@ -209,7 +211,7 @@ function faultLine({ evidence }: LoadedRun, faults: { planned: number; begun: nu
 }
 
 function recoveryText({ outcome, evidence, operations }: LoadedRun): string {
-  const all = recoveries(operations, evidence)
+  const all = recoveries(operations, evidence, outcome?.examinations)
   const never = all.filter(({ nextOkUs }) => nextOkUs === undefined).map(({ id, fault }) => `${id} ${fault}`)
   const times = all.flatMap(({ endedUs, nextOkUs }) => (nextOkUs === undefined ? [] : [nextOkUs - endedUs]))
   return [
@@ -231,7 +233,8 @@ function recoverySentence({ servedMs, caughtUpMs, behind, boundMs, hung, stillSe
     return `After the last heal, the system did not recover within ${bound}.${others}`
   }
   const served = `After the last heal, requests were served within ${duration(servedMs * 1000)}`
-  if (hung && behind.length === 0) return `${served}, but ${hung.nodes.join(', ')} no longer responded.`
+  if (hung && behind.length === 0)
+    return `${served}, but ${hung.nodes.join(', ')} no longer ${hung.refusals ? 'served any' : 'responded'}.`
   if (caughtUpMs !== undefined) return `${served}, and every node had caught up after ${duration(caughtUpMs * 1000)}.`
   if (behind.length === 0) return `${served}.`
   return `${served}, but not every node caught up within ${bound} (${behind.join('; ')}).`

@@ -288,8 +288,9 @@ function faultSentence({ response, fault: named, isOwn }: Extract<Fact, { type: 
   return `The fault ${fault} on ${target} ${when} ${responseText(response)} (${effect})`
 }
 
-export function stillServedText({ functions, nodes }: NonNullable<Recovery['stillServed']>): string {
-  return `Other operations (${functions.join(', ')}) later succeeded at ${nodes.join(', ')}`
+export function stillServedText({ functions, nodes, others = [] }: NonNullable<Recovery['stillServed']>): string {
+  const rest = others.length === 0 ? '' : `, but ${others.join(', ')} served nothing`
+  return `${nodes.join(', ')} still served other operations (${functions.join(', ')})${rest}`
 }
 
 /** `n3 served this read` */

@@ -8,7 +8,13 @@ import { outcomes } from '../store/outcome.ts'
 import { revisionText } from '../store/run.ts'
 import { blindSpotLines } from '../summaries/blind-spots.ts'
 import { hintText } from '../summaries/hints.ts'
-import { type CampaignSummary, notSimulatedText, onlySimulatedText, timeText } from '../summaries/of-campaign.ts'
+import {
+  type CampaignSummary,
+  noFailoverText,
+  notSimulatedText,
+  onlySimulatedText,
+  timeText,
+} from '../summaries/of-campaign.ts'
 import { briefCard, findingCard } from './finding-cards.ts'
 import { runsTable } from './finding-page.ts'
 import { commandsNote, definitions, type Links, linked, type Page, type Place, tableOf } from './frame.ts'
@@ -84,6 +90,7 @@ function notices({ summary, state }: ShownCampaign): string[] {
       `The campaign is still running, or was killed. This page is from ${timeText(endedAt)} UTC.`,
     state === 'interrupted' && 'The campaign was interrupted.',
     mistake,
+    summary.lacksFailover && noFailoverText,
     canary?.isCaught === false && `Canary: ${canary.text}.`,
     state === 'ended' && asSentence(missingText(summary) ?? ''),
     exitCode > outcomes.harness.exitCode && !mistake && 'An error ended the campaign. Its output has the details.',

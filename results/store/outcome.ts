@@ -4,6 +4,7 @@ import type { Arrow, UnknownAdvice, WeakerConsistency } from 'porcupine-ts'
 import type { ProofLine } from 'porcupine-ts/visualize'
 import type { ReachedCounts } from '../../cluster/audit/messages/reached.ts'
 import type { AuditResult, MessageCounts, NodeStatus, QuotedLine } from '../../cluster/system/system.ts'
+import type { Examined } from '../../nemesis/examination/examination.ts'
 import type { Recovery } from '../../nemesis/plan.ts'
 import type { ReproducerFacts } from './experiments.ts'
 import { isFields } from './fields.ts'
@@ -143,7 +144,7 @@ export interface Problem extends Reason {
 export type Warning =
   /** `excuse` says why this is no failure, as a clause. */
   | { readonly kind: 'no-progress'; readonly sentence: string; readonly excuse: string; readonly isPartial: boolean }
-  | { readonly kind: 'needless-election'; readonly sentence: string; readonly excuse: string }
+  | { readonly kind: 'needless-election' | 'idle-lag'; readonly sentence: string; readonly excuse: string }
   | { readonly kind: 'few-successes'; readonly ok: number; readonly total: number }
   /** Faults of a minority stopped all writes until they ended, and no fault led to a failover. */
   | {
@@ -151,6 +152,10 @@ export type Warning =
       readonly longestFaultUs: number
       /** A node that became leader during such a fault, although no write succeeded. */
       readonly elected?: string
+      /** An examination has seen a failover, which took longer than the faults. */
+      readonly measuredUs?: number
+      /** An examination has waited in vain while these nodes were away. */
+      readonly waited?: { readonly absent: readonly string[]; readonly forUs: number }
     }
 
 /** The first line of one kind of error in the logs of the nodes. */
@@ -192,6 +197,10 @@ export interface Outcome extends AuditResult {
   readonly counts: Counts
   readonly checker: { readonly configurations: number; readonly ms: number; readonly partitions: number }
   readonly recovery?: Recovery
+  /** Absent if the run had none. */
+  readonly examinations?: readonly Examined[]
+  /** Whether other nodes took over when a black box lost its leader. Absent if the run does not show that. */
+  readonly hasFailedOver?: boolean
   /** Only runs of programs for Maelstrom have it. */
   readonly messages?: Traffic
   /** When `--fail-fast` paused all nodes. */

@@ -43,7 +43,7 @@ export function isMembershipRule(name: string): boolean {
 
 /** Whether an anomaly is about service that was missing, and not about a wrong response. */
 export function isAboutLiveness(kind: string | undefined): boolean {
-  return kind === 'unavailable' || kind === 'no progress' || kind === 'needless election'
+  return ['unavailable', 'no progress', 'needless election', 'idle lag'].includes(kind ?? '')
 }
 
 /** The count and the sampled times of a problem, from the times of all its occurrences. */

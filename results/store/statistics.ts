@@ -1,5 +1,6 @@
 /** Statistics of a run: latency, throughput, unavailability and recovery, as pure functions of its ops. */
 import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
+import { type Examined, historyTimeUs } from '../../nemesis/examination/examination.ts'
 import type { FaultEvidence, Plan, Recovery } from '../../nemesis/plan.ts'
 import { isTransaction, outcomeOf } from './operations.ts'
 
@@ -98,14 +99,30 @@ export function latencies(operations: readonly Matched[]): Latency[] {
     })
 }
 
+/** The longest time in which the clients or an examination waited, and no request succeeded. */
+export function longestOutage(
+  operations: readonly Matched[],
+  plan: Pick<Plan, 'durationMs'>,
+  { examinations = [], recovery }: { readonly examinations?: readonly Examined[]; readonly recovery?: Recovery } = {},
+): Gap | undefined {
+  const durationMs = historyTimeUs(plan.durationMs * 1000, examinations) / 1000
+  const passedUs = examinations.flatMap(({ isLast, toUs }) => (isLast ? [] : toUs))
+  const gap = longestUnavailability(operations, probeSuccessOf(operations, { durationMs }, recovery), ...passedUs)
+  const waits = examinations.flatMap(({ absences }) => absences.map(({ fromUs, toUs }) => ({ fromUs, toUs })))
+  return gap && waits.reduce(longer, gap)
+}
+
 /** If no client asks anything for so long, as before the last reads, the history does not show an outage. */
 const silenceUs = 500_000
 
 /**
  * The longest time in which clients waited and no op succeeded; `undefined` without ops. A silence of the clients ends an
- * outage unless ops fail again after it. `probedUs` is a success that the history lacks; see `probeSuccessOf`.
+ * outage unless ops fail again after it. `probedUs` are successes that the history lacks.
  */
-export function longestUnavailability(operations: readonly Matched[], probedUs?: number): Gap | undefined {
+export function longestUnavailability(
+  operations: readonly Matched[],
+  ...probedUs: (number | undefined)[]
+): Gap | undefined {
   const [first] = operations
   if (first === undefined) return undefined
   let fromUs = first.invocation.timeUs
@@ -157,13 +174,21 @@ function longer(a: Gap, b: Gap): Gap {
   return b.toUs - b.fromUs > a.toUs - a.fromUs ? b : a
 }
 
-/** The first successful op after each fault that ended, in the order in which the faults ended. */
-export function recoveries(operations: readonly Matched[], evidence: readonly FaultEvidence[]): FaultRecovery[] {
+/**
+ * The first successful op after each fault that ended, in the order in which the faults ended. A fault is left out if an
+ * examination silenced the clients before that op.
+ */
+export function recoveries(
+  operations: readonly Matched[],
+  evidence: readonly FaultEvidence[],
+  examinations: readonly Gap[] = [],
+): FaultRecovery[] {
   const times = okTimes(operations)
   return evidence
     .flatMap(({ planned, endedUs }) => {
       if (endedUs === undefined) return []
       const nextOkUs = firstFrom(times, endedUs)
+      if (examinations.some(({ fromUs, toUs }) => endedUs <= toUs && fromUs < (nextOkUs ?? Infinity))) return []
       const recovery = { id: planned.id, fault: planned.fault, endedUs }
       return [nextOkUs === undefined ? recovery : { ...recovery, nextOkUs }]
     })
@@ -180,10 +205,10 @@ function isAnswered(operation: Matched): operation is Matched & { readonly compl
 }
 
 /** The times at which ops succeeded, in order. */
-function okTimes(operations: readonly Matched[], probedUs?: number): Float64Array {
-  const times = new Float64Array(operations.length + 1)
+function okTimes(operations: readonly Matched[], probedUs: readonly (number | undefined)[] = []): Float64Array {
+  const times = new Float64Array(operations.length + probedUs.length)
   let count = 0
-  if (probedUs !== undefined) times[count++] = probedUs
+  for (const us of probedUs) if (us !== undefined) times[count++] = us
   for (const operation of operations) if (isAnswered(operation)) times[count++] = operation.completion.timeUs
   return times.subarray(0, count).sort()
 }

@@ -25,7 +25,7 @@ import { commandOn } from '../report/shell.ts'
 import type { Coverage } from '../situations/coverage.ts'
 import type { SituationRow } from '../situations/rows.ts'
 import { missingText, tableHeads, tableRows } from '../situations/table.ts'
-import { type OutcomeName, outcomes } from '../store/outcome.ts'
+import { isFailure, type OutcomeName, outcomes } from '../store/outcome.ts'
 import { campaignIndex, files, type Revision, revisionText } from '../store/run.ts'
 import { defaultRoot, writeAtomically } from '../store/store.ts'
 import { type BlindSpotRow, blindSpotLines, blindSpotMarkdown } from './blind-spots.ts'
@@ -73,6 +73,8 @@ export interface CampaignSummary extends CampaignOrigin {
   readonly notSimulated?: string
   /** Why a nightly campaign ran no real processes. A clause. */
   readonly onlySimulated?: string
+  /** Some runs took the leader away, and in none did other nodes take over. Absent otherwise. */
+  readonly lacksFailover?: true
   /** Describes the response that the definition misreads, if that has ended the campaign. */
   readonly mistake?: string
   /** The most important first. Absent in summaries of older versions. */
@@ -129,6 +131,9 @@ export function originText(origin: CampaignOrigin): string {
   return `${timeText(startedAt)} to ${timeText(endedAt)} (UTC)${store}, by faultline ${version}: ${command}`
 }
 
+export const noFailoverText =
+  'No failover was ever seen: without its leader, the system acknowledged no write. If it should fail over, add `promises: { progress: clean-partitions }`.'
+
 export function notSimulatedText(why: string): string {
   return `The campaign went on with real processes only. The system cannot be simulated: ${why}`
 }
@@ -174,6 +179,10 @@ export function campaignSummary(facts: CampaignFacts): CampaignSummary {
   const { exitCode, runs, onlyCounted = 0 } = facts
   const finished = runs.length + onlyCounted
   const systemVersions = [...new Set(runs.flatMap(({ systemVersion }) => systemVersion ?? []))]
+  // A run that failed for the lack of a failover is a finding.
+  const isMissed = runs.some(({ hasFailedOver, outcome }) => hasFailedOver === false && !isFailure(outcome))
+  const isPromised = runs.some(({ failures = [] }) => failures.some(({ symptoms }) => symptoms.includes('no progress')))
+  const lacksFailover = isMissed && !isPromised && !runs.some(({ hasFailedOver }) => hasFailedOver)
   return {
     'faultline-campaign-summary': 1,
     ...facts,
@@ -181,6 +190,7 @@ export function campaignSummary(facts: CampaignFacts): CampaignSummary {
     finished,
     outcomes: tallyOf(runs, onlyCounted),
     ...(systemVersions.length === 0 ? {} : { systemVersions }),
+    ...(lacksFailover && { lacksFailover }),
   }
 }
 
@@ -269,6 +279,7 @@ export function campaignMarkdown(summary: CampaignSummary, root = defaultRoot, a
       : ['', escapeMarkdown(originText(summary)), '', pageLink(name, artifacts)]),
     ...(planned === finished ? [] : ['', `${plural(planned - finished, 'planned run')} without a result.`]),
     ...(missing === undefined ? [] : ['', `✕ ${escapeMarkdown(missing)}`]),
+    ...(summary.lacksFailover ? ['', escapeAroundCode(noFailoverText)] : []),
     ...(canary === undefined ? [] : ['', `${canary.isCaught ? '✓' : '✕'} canary: ${escapeMarkdown(canary.text)}`]),
     ...(summary.mistake === undefined ? [] : ['', `✕ ${escapeMarkdown(summary.mistake)}`]),
     ...(summary.notSimulated === undefined ? [] : ['', escapeMarkdown(notSimulatedText(summary.notSimulated))]),

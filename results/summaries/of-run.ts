@@ -22,8 +22,7 @@ import {
   faultCounts,
   type Latency,
   latencies,
-  longestUnavailability,
-  probeSuccessOf,
+  longestOutage,
 } from '../store/statistics.ts'
 import { readRun, writeAtomically } from '../store/store.ts'
 import { junitXml } from './junit.ts'
@@ -175,7 +174,7 @@ export function summaryOf(
   const outcome = run.outcome?.asStored ?? run.outcome
   const lost = lostAppends(operations)
   const upgrade = upgradeOf(run.events ?? [])
-  const gap = longestUnavailability(operations, probeSuccessOf(operations, plan, outcome?.recovery))
+  const gap = longestOutage(operations, plan, outcome)
   const { anomaly, durations, invariant, messages, recovery } = outcome ?? {}
   const { title, example, output } = headlineOf(run.outcome)
   const problems = listedProblems(run.outcome)

@@ -15,8 +15,8 @@ export interface Cues {
   silence(): () => void
   /** Sends concurrent writes, by default one. They follow no hint to the leader. */
   write(node: NodeId, options?: { readonly count?: number; readonly timeoutMs?: number }): Cued
-  /** Reads the key of the newest acknowledged write, and follows no hint to the leader. */
-  read(node: NodeId, options?: { readonly timeoutMs?: number }): Cued
+  /** Reads the keys of the newest acknowledged writes, by default one. It follows no hint to the leader. */
+  read(node: NodeId, options?: { readonly keys?: number; readonly timeoutMs?: number }): Cued
   /** Why `write` and `read` send nothing with this workload. */
   readonly whyNot: string | undefined
 }
@@ -45,6 +45,7 @@ export interface KeyRequests {
 }
 
 const defaultTimeoutMs = 5000
+const rememberedKeys = 8
 /** Many indeterminate writes on one key would be slow to check. */
 const writesPerKey = 8
 /** The probes of the recovery use the values below this one. */
@@ -75,7 +76,8 @@ export class CuedClients implements Cues {
   readonly #idleConnections = new Map<NodeId, Connection>()
   #writes = 0
   #open = 0
-  #newestKey: string | undefined
+  /** The keys of the last acknowledged writes, each once and the newest first. */
+  #newestKeys: readonly string[] = []
   #isStopped = false
   #onIdle: (() => void) | undefined
 
@@ -96,16 +98,18 @@ export class CuedClients implements Cues {
     return this.#sendAll(node, writes, timeoutMs)
   }
 
-  read(node: NodeId, { timeoutMs = defaultTimeoutMs } = {}): Cued {
+  read(node: NodeId, { keys = 1, timeoutMs = defaultTimeoutMs } = {}): Cued {
     const { anyReads, previousReads } = this.#options.options
     // With these options, the user has asked for reads at the leader only.
-    const key = anyReads === 0 && previousReads === 0 ? undefined : this.#newestKey
-    return this.#sendAll(node, key !== undefined && this.#requests ? [this.#requests.read(key)] : [], timeoutMs)
+    const wanted = anyReads === 0 && previousReads === 0 ? [] : this.#newestKeys.slice(0, keys)
+    const reads = wanted.flatMap((key) => this.#requests?.read(key) ?? [])
+    return this.#sendAll(node, reads, timeoutMs)
   }
 
   /** Must be called for every acknowledged write. */
   acknowledged({ key }: HistoryEvent): void {
-    this.#newestKey = key
+    if (key === undefined || key === this.#newestKeys[0]) return
+    this.#newestKeys = [key, ...this.#newestKeys.filter((each) => each !== key)].slice(0, rememberedKeys)
   }
 
   /** Ignores all further cues. */

@@ -39,18 +39,6 @@ export interface MessageAuditResult {
   readonly reached?: ReachedCounts
   /** Absent if `reached` is. */
   readonly sightings?: readonly Sighting[]
-  /** The nodes that have asked for a vote or granted one. */
-  readonly voters: readonly NodeId[]
-  readonly candidacies: readonly Candidacy[]
-  /** When a leader announced new commits, at most once a second. */
-  readonly commitTimesUs: readonly number[]
-}
-
-/** The first request of a node for votes in a term. */
-export interface Candidacy {
-  readonly node: NodeId
-  readonly term: number
-  readonly timeUs: number
 }
 
 /** Is called at once. A later message may still show that an assumption was wrong. */
@@ -212,18 +200,14 @@ export class MessageAudit implements WireListener {
       mapping,
       unseenRoles,
       ...(isCounted && { reached: { ...this.#reached.counts }, sightings: this.#sightings.result(startUs) }),
-      voters: [...this.#cluster.voters],
-      candidacies: this.#candidacies(startUs),
-      commitTimesUs: this.#cluster.commitTimesUs.map((timeUs) => timeUs - startUs),
     }
   }
 
-  #candidacies(startUs: number): Candidacy[] {
-    return [...this.#cluster.terms].flatMap(([term, { parts }]) =>
-      [...parts].flatMap(([node, { candidacy }]) =>
-        candidacy ? { node, term, timeUs: candidacy.wire.sentUs - startUs } : [],
-      ),
-    )
+  /** The nodes that have asked for a vote so far, and those that have asked for one or granted one. */
+  electorate(): { readonly candidates: readonly NodeId[]; readonly voters: readonly NodeId[] } {
+    const parts = [...this.#cluster.terms.values()].flatMap((term) => [...term.parts])
+    const candidates = parts.flatMap(([node, { candidacy }]) => (candidacy ? node : []))
+    return { candidates: [...new Set(candidates)], voters: [...this.#cluster.voters] }
   }
 
   #review(): void {

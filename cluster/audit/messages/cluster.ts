@@ -144,8 +144,6 @@ export class Cluster {
   readonly voters = new Set<NodeId>()
   /** The highest index that any leader has surely committed. */
   committed = none
-  /** When that index rose, at most once a second. */
-  readonly commitTimesUs: number[] = []
   /** The first commit index of the run. Every node may have it from the setup. */
   initialCommit = none
   firstFaultUs = Number.POSITIVE_INFINITY

@@ -181,9 +181,6 @@ function checkCommit(cluster: Cluster, leader: Leader, message: RaftMessage, ann
   const index = habits.exactCommits >= manyCommits && !habits.countsCommits ? announced : announced - 1
   if (cluster.committed === none) cluster.initialCommit = announced
   leader.commit = { index, message }
-  const { sentUs } = message.wire
-  if (index > cluster.committed && sentUs - (cluster.commitTimesUs.at(-1) ?? none) >= 1e6)
-    cluster.commitTimesUs.push(sentUs)
   cluster.committed = Math.max(cluster.committed, index)
   if (isFree) node.knownCommit = Math.max(node.knownCommit, announced)
   if (index <= Math.max(node.knownCommit, cluster.initialCommit)) return

@@ -43,6 +43,8 @@ export interface Site {
 }
 
 const defaultStartMs = 30_000
+/** Virtual time is cheap, so the first election may be slow without any setting. */
+const firstElectionMs = 120_000
 /** The tester's modules outlive the run. This time lets them close their connections and finish their timers. */
 const windDownUs = 10_000_000
 /** A run ends soon after an uncaught error in the tester, unless that error has also broken the session. */
@@ -200,7 +202,11 @@ class NodeSystem implements System {
         if (event.type === 'node-dead' && !event.wanted) end(deathAtStart(event, ready))
       })
       const limitUs = startTimeoutMs * 1000 * (startsInOrder ? this.nodes.length : 1)
-      const cancel = this.clock.after(limitUs, () => end(this.#whyNotReady()))
+      const giveUp = (): void => end(this.#whyNotReady())
+      let cancel = this.clock.after(limitUs, () => {
+        if (ready.size < this.nodes.length) giveUp()
+        else cancel = this.clock.after(firstElectionMs * 1000, giveUp)
+      })
       this.#begin().then(() => end(), end)
     })
   }
@@ -213,7 +219,10 @@ class NodeSystem implements System {
       for (const node of group) node.start()
       while (!group.every((node) => node.isReady)) await sleep(10, undefined, { signal })
     }
-    await prepareSystem({ definition, workload: this.#setup.workload, signal }, this.#views)
+    await prepareSystem(
+      { definition, workload: this.#setup.workload, signal, patienceMs: firstElectionMs },
+      this.#views,
+    )
   }
 
   #whyNotReady(): Error {

@@ -1,19 +1,18 @@
 /** The facts about the main phase of a run that the checks of liveness share. */
 import type { Matched } from 'porcupine-ts/formats'
 import { majorityOf } from '../../../cluster/audit/elections.ts'
-import type { Candidacy, MessageAuditResult } from '../../../cluster/audit/messages/audit.ts'
 import type { SystemEvent } from '../../../cluster/system/system-event.ts'
+import type { Absence, Idleness } from '../../../nemesis/examination/examination.ts'
 import { nodeNames, type Plan } from '../../../nemesis/plan.ts'
 import { type Phase, peersOf, phasesOf } from '../../../results/store/phases.ts'
 import type { Reign } from '../../../results/store/reigns.ts'
-import { overlap, type Period, timelineOf } from '../../../results/store/timeline.ts'
-import type { SessionResult } from '../../session/result.ts'
+import { type Period, timelineOf } from '../../../results/store/timeline.ts'
+import { mainEndUs, type SessionResult } from '../../session/result.ts'
 
-export interface LivenessRun extends Pick<SessionResult, 'events' | 'evidence' | 'shortened'> {
+export interface LivenessRun extends Pick<SessionResult, 'events' | 'evidence' | 'examinations' | 'shortened'> {
   readonly plan: Pick<Plan, 'system' | 'durationMs' | 'recoveryMs' | 'scenarios'>
   /** The operations that can change data, in the order of their invocations. */
   readonly changes: readonly Matched[]
-  readonly messages?: Partial<Pick<MessageAuditResult, 'candidacies' | 'commitTimesUs' | 'voters'>> | undefined
   /** The longest delay of the tester's event loop. Absent in a simulation. */
   readonly lagMs?: number | undefined
 }
@@ -24,14 +23,13 @@ export interface Scene extends LivenessRun {
   /** The faults that the phases do not show, such as slow links and disks, wrong clocks and held messages. */
   readonly disturbances: readonly Period[]
   readonly reigns: readonly Reign[]
-  readonly candidacies: readonly Candidacy[]
-  /** The changes that succeeded, from request to response. */
+  readonly absences: readonly Absence[]
+  readonly idle: readonly Idleness[]
+  /** The changes that succeeded, from request to response. Those of examinations count too. */
   readonly writes: readonly Period[]
   readonly majority: number
   /** The longest failover of the run, and at least the time that its plan expects. */
   readonly failoverUs: number
-  /** Whether an election has shown how long the system waits for a leader. */
-  readonly isFailoverMeasured: boolean
 }
 
 /** The phases show all that these faults do. Any other fault, also a future one, is an excuse for the system. */
@@ -39,41 +37,45 @@ const plainFaults = ['partition', 'kill', 'pause', 'power', 'crash-point']
 /** A faster failover has not waited for a timeout. */
 const shortestFailoverUs = 100_000
 
-export function sceneOf(run: LivenessRun): Scene {
-  const { changes, events, evidence, messages, plan, shortened } = run
-  const toUs = Math.min(shortened?.timeUs ?? plan.durationMs * 1000, events.find(hasLastingEffect)?.timeUs ?? Infinity)
+export function sceneOf(run: LivenessRun, endUs = mainEndUs(run.plan, run)): Scene {
+  const { changes, events, evidence, examinations = [], plan } = run
+  const toUs = Math.min(endUs, events.find(hasLastingEffect)?.timeUs ?? Infinity)
   const timeline = timelineOf(events)
   const phases = phasesOf(timeline, nodeNames(plan.system), { fromUs: 0, toUs })
   const disturbances = evidence.flatMap(({ beganUs, endedUs = Infinity, isOwn, planned }) =>
     beganUs === undefined || (plainFaults.includes(planned.fault) && !isOwn) ? [] : { fromUs: beganUs, toUs: endedUs },
   )
-  const writes = changes.flatMap(({ invocation, completion }) =>
-    completion?.type === 'ok' ? { fromUs: invocation.timeUs, toUs: completion.timeUs } : [],
-  )
+  const absences = examinations.flatMap((each) => each.absences)
+  const writes = [
+    ...changes.flatMap(({ invocation, completion }) =>
+      completion?.type === 'ok' ? { fromUs: invocation.timeUs, toUs: completion.timeUs } : [],
+    ),
+    ...absences.flatMap(({ servedBy, toUs }) => (servedBy === undefined ? [] : { fromUs: toUs, toUs })),
+  ]
   const facts = { phases, writes, reigns: timeline.reigns, majority: majorityOf(plan.system.nodes) }
   const failovers = failoversIn(facts).filter(({ fromUs, toUs }) => toUs - fromUs >= shortestFailoverUs)
   return {
     ...run,
     ...facts,
     disturbances,
-    candidacies: [...(messages?.candidacies ?? []), ...events.flatMap(candidacyIn)],
+    absences,
+    idle: examinations.flatMap(({ idle = [] }) => idle),
     failoverUs: Math.max(
       (plan.scenarios?.failoverMs ?? 1000) * 1000,
       firstElectionUs(events, facts.reigns),
       ...failovers.map(({ fromUs, toUs }) => toUs - fromUs),
     ),
-    isFailoverMeasured: failovers.some((each) => each.isSilent && !disturbances.some((other) => overlap(each, other))),
   }
+}
+
+/** Each shard has its own majority and its own terms, so the checks of liveness do not apply. */
+export function isSharded(reigns: readonly Reign[]): boolean {
+  return new Set(reigns.flatMap(({ shard }) => shard ?? [])).size > 1
 }
 
 /** A node may refuse to serve long after its disk has failed, and a change of members moves the majority. */
 function hasLastingEffect(event: SystemEvent): boolean {
   return event.type === 'member' || (event.type === 'disk-broken' && event.how !== 'slow')
-}
-
-function candidacyIn(each: SystemEvent): Candidacy[] {
-  if (each.type !== 'trace' || each.event.type !== 'role' || each.event.role !== 'candidate') return []
-  return [{ node: each.node, term: each.event.term, timeUs: each.timeUs }]
 }
 
 /**
@@ -85,13 +87,8 @@ function firstElectionUs(events: readonly SystemEvent[], [first]: readonly Reign
   return start ? (first.fromUs - start.timeUs) / 2 : 0
 }
 
-interface Failover extends Period {
-  /** The old leader's process stayed. Its exit closes connections, so followers may not have waited for a timeout. */
-  readonly isSilent: boolean
-}
-
 /** Each time from a leader's loss of its majority to the first write without it, even if other faults came in between. */
-function failoversIn(facts: Pick<Scene, 'phases' | 'writes' | 'reigns' | 'majority'>): Failover[] {
+function failoversIn(facts: Pick<Scene, 'phases' | 'writes' | 'reigns' | 'majority'>): Period[] {
   const { majority, phases, reigns, writes } = facts
   return phases.flatMap(({ fromUs }, at) => {
     const leader = reigns.findLast((reign) => reign.fromUs <= fromUs)?.node
@@ -102,6 +99,6 @@ function failoversIn(facts: Pick<Scene, 'phases' | 'writes' | 'reigns' | 'majori
     const toUs = writes.reduce((us, write) => (write.fromUs > fromUs ? Math.min(us, write.toUs) : us), Infinity)
     const during = phases.slice(at).filter((phase) => phase.fromUs < toUs)
     if (toUs > (during.at(-1)?.toUs ?? 0) || !during.every(isLost)) return []
-    return { fromUs, toUs, isSilent: during.every(({ nodes }) => nodes.get(leader) !== 'dead') }
+    return { fromUs, toUs }
   })
 }

@@ -1,0 +1,53 @@
+/**
+ * Decides how long the runs of a campaign on real processes wait for a majority. Only one of them waits in vain for the
+ * whole bound. Later runs wait for a multiple of the failovers that were measured, and cannot fail for that.
+ */
+import { promisedProgress } from '../../cluster/system/system-kind.ts'
+import { failoverBoundMs, stallMs } from '../../nemesis/examination/bound.ts'
+import { measuredFailoverUs } from '../../nemesis/examination/examination.ts'
+import { isFailure } from '../../results/store/outcome.ts'
+import type { FinishedRun } from '../batch/finished-run.ts'
+import type { PlannedRun } from '../batch/planned-runs.ts'
+import { systemNamed } from '../plan/parts.ts'
+
+/** A wait that cannot fail the campaign gets at most this share of its time. */
+const unpromisedShare = 0.25
+
+export class MajorityWaits {
+  readonly #forMs: number
+  /** The run that may wait for long although the system promises no progress. */
+  #patientId: string | undefined
+  #slowestMs: number | undefined
+  #hasWaitedInVain = false
+
+  constructor(forMs: number) {
+    this.#forMs = forMs
+  }
+
+  /** Virtual time is cheap, and a simulated run must not depend on earlier ones. */
+  limited(planned: PlannedRun): PlannedRun {
+    const majorityWaitMs = planned.mode === 'real' ? this.#waitMsFor(planned) : undefined
+    return majorityWaitMs === undefined ? planned : { ...planned, majorityWaitMs }
+  }
+
+  /** Returns the time for which the run has waited in vain, which later runs will not need. */
+  learn({ mainMs, outcome, plan, run }: FinishedRun): number {
+    const absences = outcome.examinations?.flatMap((each) => each.absences) ?? []
+    const measuredUs = measuredFailoverUs(absences)
+    if (measuredUs !== undefined) this.#slowestMs = Math.max(this.#slowestMs ?? 0, measuredUs / 1000)
+    const boundMs = failoverBoundMs(plan.recoveryMs)
+    const hasUsedBound = isFailure(run.outcome) && run.seconds * 1000 - (mainMs ?? plan.durationMs) >= boundMs
+    const missed = run.id === this.#patientId ? absences.find(({ servedBy }) => servedBy === undefined) : undefined
+    this.#hasWaitedInVain ||= hasUsedBound || missed !== undefined
+    return hasUsedBound ? boundMs : missed ? (missed.toUs - missed.fromUs) / 1000 : 0
+  }
+
+  #waitMsFor({ id, plan }: PlannedRun): number | undefined {
+    const measuredMs = this.#slowestMs === undefined ? undefined : Math.ceil(stallMs(this.#slowestMs))
+    if (this.#hasWaitedInVain) return measuredMs ?? 0
+    if (plan.examination === undefined || promisedProgress(systemNamed(plan.system.name))) return undefined
+    if ((this.#patientId ?? id) !== id) return measuredMs
+    this.#patientId = id
+    return Math.min(failoverBoundMs(plan.recoveryMs), Math.max(stallMs(0), Math.round(unpromisedShare * this.#forMs)))
+  }
+}

@@ -1,0 +1,53 @@
+/** Judges whether a connected majority served. Only an examination can fail the run, and a stall alone is a warning. */
+import type { Refusal } from '../../../cluster/system/operation.ts'
+import { type Absence, hasFailed } from '../../../nemesis/examination/examination.ts'
+import { refusalsText } from '../../../nemesis/refusals.ts'
+import { moment } from '../../../results/report/figures.ts'
+import { shownOperation } from '../../../results/store/operations.ts'
+import type { Problem, Warning } from '../../../results/store/outcome.ts'
+import { anomalyProblem } from '../../../results/store/problems.ts'
+import { overlap } from '../../../results/store/timeline.ts'
+import { type Promising, whyUnpromised } from './excuses.ts'
+import type { Scene } from './scene.ts'
+import { type Stall, stallsIn } from './stalls.ts'
+
+export function judgeProgress(scene: Scene, kind: Promising): (Problem | Warning)[] {
+  if (kind.promises?.progress === false) return []
+  const { absences } = scene
+  const failed = absences.find(hasFailed)
+  if (failed) return [noProgress(failed, scene)]
+  // If a system that promises nothing never fails over, the warning about that says it all.
+  const unserved = absences.filter(
+    (each) =>
+      each.servedBy === undefined &&
+      (whyUnpromised(each, kind) === undefined || each.nodes.includes(each.leader ?? '')),
+  )
+  const stalls = stallsIn(scene).filter((stall) => !absences.some((each) => overlap(each, stall)))
+  const first = unserved[0] ?? stalls[0]
+  if (first === undefined) return []
+  const excuse = unserved[0]?.excuse?.text ?? whyUnpromised(first, kind) ?? 'a correct system may need longer'
+  return [{ kind: 'no-progress', sentence: stallText(first, scene), excuse, isPartial: first.isPartial === true }]
+}
+
+function noProgress(absence: Absence, scene: Scene): Problem {
+  const { fromUs, nodes, toUs } = absence
+  const during = scene.changes.filter(({ invocation }) => fromUs < invocation.timeUs && invocation.timeUs < toUs)
+  const failed = nodes.flatMap((node) => during.findLast(({ invocation }) => invocation.node === node) ?? [])
+  const core = failed.map(shownOperation).sort((a, b) => a.callUs - b.callUs)
+  const guarantee = 'a connected majority acknowledges writes'
+  const sentence = stallText(absence, scene)
+  return anomalyProblem({ key: '', class: 'no progress', sentence, core, guarantee, confirmed: false }, [toUs])
+}
+
+function stallText(stall: Stall & { readonly refusals?: readonly Refusal[] }, { reigns }: Scene): string {
+  const { faults, fromUs, isCalm, isPartial, nodes, refusals = [], toUs } = stall
+  const during = faults.map(({ fault, text }) => `${fault} (${text})`).join(' and ')
+  const leaders = reigns.flatMap((reign) => (reign.fromUs < toUs && toUs <= reign.toUs ? reign.node : []))
+  return [
+    `No write succeeded from ${moment(fromUs)} to ${moment(toUs)}, although the majority ${nodes.join(', ')} was connected.`,
+    ...(during === '' ? [] : [`This was during ${during}${isCalm ? ', on a cluster that had been healthy' : ''}.`]),
+    ...(isPartial ? ['The partition was partial.'] : []),
+    ...(leaders.length > 0 ? [`${leaders.join(' and ')} still acted as leader.`] : []),
+    ...(refusals.length > 0 ? [`The last errors were ${refusalsText(refusals)}.`] : []),
+  ].join(' ')
+}

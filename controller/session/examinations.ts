@@ -1,0 +1,212 @@
+/**
+ * Decides when a session examines its system. The plan asks for most examinations. Two more follow from what the run shows,
+ * if the system promises progress:
+ *
+ * - While a connected majority stalls, its faults last until it serves.
+ * - If that would prove nothing, or no fault has lasted long enough for a failover, the run ends by taking the same nodes
+ *   away from the calm cluster.
+ */
+import type { HistoryEvent, Matched } from 'porcupine-ts/formats'
+import type { MessageAudit } from '../../cluster/audit/messages/audit.ts'
+import type { Cancel } from '../../cluster/base/clock.ts'
+import type { NodeId } from '../../cluster/system/system.ts'
+import type { SystemEvent } from '../../cluster/system/system-event.ts'
+import { promisedProgress } from '../../cluster/system/system-kind.ts'
+import type { Baseline } from '../../nemesis/baseline.ts'
+import { stallMs } from '../../nemesis/examination/bound.ts'
+import {
+  type Absence,
+  type Examination,
+  type Examined,
+  type Excuse,
+  hasFailed,
+  type Majority,
+} from '../../nemesis/examination/examination.ts'
+import { Examiner } from '../../nemesis/examination/examiner.ts'
+import type { Patience } from '../../nemesis/examination/patience.ts'
+import { type Service, serviceFor } from '../../nemesis/examination/service.ts'
+import type { Schedule } from '../../nemesis/schedule.ts'
+import { matchedOperations } from '../../results/store/operations.ts'
+import { reignsOf } from '../../results/store/reigns.ts'
+import { excuseFor, whyUnpromised } from '../judge/liveness/excuses.ts'
+import { failoverOf } from '../judge/liveness/failover.ts'
+import { isSharded, sceneOf } from '../judge/liveness/scene.ts'
+import { stallsIn } from '../judge/liveness/stalls.ts'
+import type { Clients } from './clients.ts'
+import type { FinalReadsOptions } from './final-reads.ts'
+
+export interface ExaminationsOptions extends FinalReadsOptions {
+  /** Time 0 of the history, on `clock`. */
+  readonly startUs: number
+  readonly schedule: Schedule
+  readonly clients: Clients
+  readonly patience: Patience
+  /** The events of the system so far, on the history's clock. */
+  readonly events: readonly SystemEvent[]
+  readonly baseline: Baseline | undefined
+  readonly audit?: MessageAudit | undefined
+  /** Only the plan's examinations take place, as in versions up to 0.3.0. Default: false. */
+  readonly ignoresStalls?: boolean | undefined
+  endMain(reason: string): void
+}
+
+/** The shortest interval of the checks for a stall. */
+const watchMs = 1000
+
+export class Examinations {
+  readonly #options: ExaminationsOptions
+  readonly #examiner: Examiner
+  readonly #service: Service
+  readonly #examinesStalls: boolean
+  #cancelWatch: Cancel = () => undefined
+  /** When the clients last had reason to expect no further wait. */
+  #servedUs = 0
+  /** The first stall that only the calm cluster can decide. */
+  #undecided: Majority | undefined
+
+  constructor(options: ExaminationsOptions) {
+    const { baseline, clients, ignoresStalls, kind, parts, patience } = options
+    const { workload } = parts
+    const hasMajorities = baseline?.hasOneLeader !== false && !isSharded(reignsOf(options.events))
+    // A Raft store may have failed the baseline only because its commit index travels with the next entry.
+    const mayLagByOne = kind.protocol === 'raft' && hasMajorities
+    this.#options = options
+    this.#service = serviceFor({ ...options, workload, operations: kind.operations, timeoutMs: patience.timeoutMs })
+    this.#examiner = new Examiner({
+      ...options,
+      cues: clients.cues,
+      service: this.#service,
+      hasMajorities: hasMajorities && kind.promises?.progress !== false,
+      catchesUp: baseline?.behind.length && mayLagByOne ? undefined : !baseline?.behind.length,
+      excuseFor: (absence) => this.#excuseFor(absence),
+    })
+    this.#examinesStalls = !ignoresStalls && hasMajorities && !!promisedProgress(kind) && !patience.hasGivenUp
+    if (this.#examinesStalls) this.#watch()
+  }
+
+  get examined(): readonly Examined[] {
+    return this.#examiner.examined
+  }
+
+  get isBusy(): boolean {
+    return this.#examiner.isBusy
+  }
+
+  /** Performs an examination of the plan. */
+  examine(examination: Examination, struck: readonly NodeId[]): void {
+    const { baseline, plan } = this.#options
+    // A probe that failed before any fault says nothing about the system.
+    if (this.#examiner.isBusy || baseline?.unserved !== undefined) return
+    const isCalm = examination === plan.examination
+    this.#examiner.examine(examination, { struck, isCalm }, () => {
+      this.#servedUs = this.#nowUs
+    })
+  }
+
+  /** Must be called with each event of the history. */
+  observe(event: HistoryEvent): void {
+    if (this.#options.parts.workload.operations[event.f]?.readOnly) return
+    this.#service.observe?.(event)
+    if (event.type === 'ok') this.#servedUs = event.timeUs
+  }
+
+  /** Ends the examination in progress, and watches no further stall. */
+  endMain(): void {
+    this.#cancelWatch()
+    this.#examiner.abandon()
+  }
+
+  stop(): void {
+    this.endMain()
+    this.#examiner.stop()
+  }
+
+  /** The examination that decides what the main phase has left open, if there is any. */
+  closing(): Examination | undefined {
+    const absences = this.#absences
+    if (!this.#examinesStalls || this.#service.needsClients || absences.some(hasFailed)) return undefined
+    const open = absences.find(({ excuse }) => excuse?.needsCalm) ?? this.#undecided ?? this.#withoutFailover()
+    if (open === undefined) return undefined
+    const { absent, faults, leader } = open
+    // A crash point may never be reached on a calm cluster.
+    const [fault = 'kill'] = faults.flatMap((each) => (each.fault === 'crash-point' ? [] : each.fault))
+    const common = { fault, draw: 0, most: absent.length }
+    const hasHitLeader = leader === undefined || absent.includes(leader)
+    return [
+      { task: 'followers-away', ...common, nodes: absent },
+      ...(hasHitLeader ? [{ task: 'leader-away', ...common } as const] : []),
+    ]
+  }
+
+  /** Performs the result of `closing`. */
+  close(examination: Examination, done: () => void): void {
+    this.#examiner.examine(examination, { struck: [], isCalm: true }, done)
+  }
+
+  /** The faults of the built-in store fit its timeouts, so only a black box may need longer ones. */
+  #withoutFailover(): Omit<Majority, 'nodes'> | undefined {
+    const { baseline, events, plan, schedule } = this.#options
+    if (baseline === undefined || this.#absences.some(({ isCalm }) => isCalm)) return undefined
+    const run = { events, changes: this.#changes(), evidence: schedule.evidence(), nodes: plan.system.nodes }
+    const { isSeen, outages } = failoverOf({ ...run, absences: this.#absences })
+    return isSeen ? undefined : outages[0]
+  }
+
+  /** The history is searched only while no write succeeds, and less often the longer that lasts. */
+  #watch(): void {
+    const { clock } = this.#options
+    const waitedMs = (this.#nowUs - this.#servedUs) / 1000
+    if (waitedMs > stallMs(0) && !this.#examiner.isBusy) this.#examineStall()
+    this.#cancelWatch = clock.after(1000 * Math.max(watchMs, Math.round(waitedMs / 16)), () => this.#watch())
+  }
+
+  #examineStall(): void {
+    const { events, kind, plan, schedule } = this.#options
+    const nowUs = this.#nowUs
+    const { examined: examinations } = this
+    const scene = sceneOf(
+      { plan, events, examinations, evidence: schedule.evidence(), changes: this.#changes() },
+      nowUs,
+    )
+    const stall = stallsIn(scene).find(({ toUs }) => toUs === nowUs)
+    if (stall === undefined || isSharded(scene.reigns) || whyUnpromised(stall, kind)) return
+    if (this.#absences.some(({ fromUs }) => fromUs === stall.fromUs)) return
+    const { fromUs, toUs: _toUs, ...majority } = stall
+    const excuse = this.#excuseFor({ ...stall, refusals: [] })
+    if (excuse?.needsCalm) this.#undecided ??= majority
+    else if (excuse === undefined) this.#examiner.prolong(majority, fromUs)
+  }
+
+  #excuseFor(absence: Absence): Excuse | undefined {
+    const { audit, events, kind } = this.#options
+    const { candidates = [], voters = [] } = audit?.electorate() ?? {}
+    const reported = events.flatMap((each) =>
+      each.type === 'trace' && each.event.type === 'role' && ['candidate', 'leader'].includes(each.event.role)
+        ? each.node
+        : [],
+    )
+    const hasChangedMembers = events.some(({ type }) => type === 'member')
+    return excuseFor(absence, {
+      kind,
+      // A removed node has voted, and a new one may not have yet. The member list says which nodes are learners.
+      voters: hasChangedMembers ? [] : voters,
+      candidates: [...candidates, ...reported],
+      hasChangedMembers,
+      ...(this.#service.needsClients && { clientWrites: this.#changes() }),
+    })
+  }
+
+  #changes(): Matched[] {
+    const { clients, parts } = this.#options
+    const all = matchedOperations(clients.history.events)
+    return all.filter(({ invocation }) => !parts.workload.operations[invocation.f]?.readOnly)
+  }
+
+  get #absences(): Absence[] {
+    return this.examined.flatMap(({ absences }) => absences)
+  }
+
+  get #nowUs(): number {
+    return this.#options.clock.monotonicUs() - this.#options.startUs
+  }
+}

@@ -1,0 +1,101 @@
+/** All time limits of the examinations and the recovery of one run. They grow with the failovers that the run has measured. */
+import type { Plan } from '../plan.ts'
+import { failoverBoundMs, stallMs } from './bound.ts'
+import { type Absence, type Excuse, isFailover, type Majority } from './examination.ts'
+
+export interface PatienceOptions {
+  readonly plan: Pick<Plan, 'recoveryMs' | 'hasOpenRecovery' | 'scenarios'>
+  /** The time that the nodes needed to start and to serve their first requests. */
+  readonly startMs: number
+  /** The time limit of a request to a healthy system. */
+  readonly timeoutMs: number
+  readonly isSimulated: boolean
+  /** Whether a node that lags on an idle cluster is worth a hint. */
+  readonly expectsIdleCatchUp: boolean
+  /**
+   * How long a campaign on real processes lets this run wait for a majority, from what earlier runs have measured. With 0,
+   * no minority is taken away. Default: the run decides.
+   */
+  readonly majorityWaitMs?: number | undefined
+  /** For how much longer TCP may be silent on healed links. */
+  backoffMs(): number
+}
+
+const usualFailoverMs = 1000
+
+export class Patience {
+  readonly #options: PatienceOptions
+  /** Only half of the start counts as an election, because it includes the start of the processes. */
+  #slowestMs: number
+  #hasWaitedInVain = false
+
+  constructor(options: PatienceOptions) {
+    this.#options = options
+    this.#slowestMs = options.startMs / 2
+  }
+
+  /** The longest failover so far, and at least the time that the plan expects. */
+  get failoverMs(): number {
+    return Math.max(this.#options.plan.scenarios?.failoverMs ?? usualFailoverMs, this.#slowestMs)
+  }
+
+  get stallMs(): number {
+    return stallMs(this.failoverMs)
+  }
+
+  get timeoutMs(): number {
+    return this.#options.timeoutMs
+  }
+
+  get expectsIdleCatchUp(): boolean {
+    return this.#options.expectsIdleCatchUp
+  }
+
+  /** Whether the campaign expects no failover any more. */
+  get hasGivenUp(): boolean {
+    return this.#options.majorityWaitMs === 0
+  }
+
+  /** Present if the waits for a majority end before the bound. */
+  get excuse(): Excuse | undefined {
+    const { majorityWaitMs = Infinity } = this.#options
+    return majorityWaitMs < this.#boundMs
+      ? { text: 'an earlier run of the campaign has waited for the whole bound' }
+      : undefined
+  }
+
+  /** A wait that cannot fail the run is short, unless it is cheap or the campaign asks for it. */
+  majorityMs({ isCalm }: Majority, { isExcused }: { readonly isExcused: boolean }): number {
+    const { backoffMs, isSimulated, majorityWaitMs } = this.#options
+    const isLong = !isExcused || (isCalm && (isSimulated || majorityWaitMs !== undefined))
+    return Math.min(isLong ? this.#boundMs : this.stallMs, majorityWaitMs ?? Infinity) + (isExcused ? 0 : backoffMs())
+  }
+
+  /** How long a cluster without faults may serve no request. */
+  recoveryMs(): number {
+    const { backoffMs, majorityWaitMs = Infinity, plan } = this.#options
+    const isGenerous = plan.hasOpenRecovery && !this.#hasWaitedInVain && majorityWaitMs >= this.#boundMs
+    return isGenerous ? this.#boundMs + backoffMs() : this.catchUpMs(0)
+  }
+
+  /** How long a node may need to catch up after it has been away for `awayMs`. Its return may cause elections. */
+  catchUpMs(awayMs: number): number {
+    const { backoffMs, plan } = this.#options
+    const electionsMs = plan.hasOpenRecovery ? 1000 * Math.floor((8 * this.#slowestMs) / 1000) : 0
+    return plan.recoveryMs + electionsMs + Math.min(awayMs, this.#boundMs) + backoffMs()
+  }
+
+  learn(absence: Absence): void {
+    const isTelling = isFailover(absence) || (absence.servedBy !== undefined && absence.leader === undefined)
+    if (isTelling) this.#slowestMs = Math.max(this.#slowestMs, (absence.toUs - absence.fromUs) / 1000)
+  }
+
+  /** The system has had its time, so the check of the recovery need not be generous too. */
+  waitedInVain(): void {
+    this.#hasWaitedInVain = true
+  }
+
+  get #boundMs(): number {
+    return failoverBoundMs(this.#options.plan.recoveryMs, this.#slowestMs)
+  }
+}
