@@ -1,4 +1,5 @@
 /** Ways to spell the messages of Raft. None of them changes what the nodes did. */
+import assert from 'node:assert/strict'
 import type { Random } from '../../cluster/base/random.ts'
 import type { Body, Recorded } from './recording.fixture.ts'
 
@@ -32,6 +33,34 @@ const otherNames = {
   rejectedIndex: ['hint', 'matchIndex', 'prevLogIndex'],
   lastIncludedIndex: ['snap_last_idx', 'lastIndex', 'index'],
   lastIncludedTerm: ['snap_last_term', 'lastTerm'],
+}
+
+interface Entry {
+  readonly index: number
+  readonly term: number
+  readonly command: unknown
+  /** The number of the node that sends it. */
+  readonly sender: number
+}
+
+const withTerm: Readonly<Record<string, (entry: Entry) => unknown[]>> = {
+  '[term, command]': ({ term, command }) => [term, command],
+  '[command, term]': ({ term, command }) => [command, term],
+  '[index, term, command]': ({ index, term, command }) => [index, term, command],
+  '[type, term, value]': ({ index, term }) => [1, term, index % 3],
+}
+/** Each has a number that equals the term for a while. */
+const withoutTerm: typeof withTerm = {
+  '[index, command]': ({ index, command }) => [index, command],
+  '[type, command]': ({ command }) => [1, command],
+  '[sender, command]': ({ sender, command }) => [sender, command],
+  '[value, { term }]': ({ index, term }) => [Math.min(term, 1 + (index % 3)), { term }],
+  '[term up to 2, command]': ({ term, command }) => [Math.min(term, 2), command],
+}
+/** One array for all entries of a term. */
+const ofRuns: Readonly<Record<string, (term: number, commands: unknown[]) => unknown[]>> = {
+  '[term, commands]': (term, commands) => [term, commands],
+  '[term, ...commands]': (term, commands) => [term, ...commands],
 }
 const zeros = { prevLogIndex: 0, prevLogTerm: 0, entries: [], leaderCommit: 0, success: false, matchIndex: 0 }
 
@@ -149,6 +178,20 @@ export const habits: Readonly<Record<string, Habit>> = {
     const encode = random.pick([btoa, String])
     return ({ body }) => random.chance(0.1) && { body: { z: encode(JSON.stringify(body)) } }
   },
+}
+
+export const arraysWithTerm = Object.keys(withTerm)
+export const arrayForms = [...arraysWithTerm, ...Object.keys(withoutTerm), ...Object.keys(ofRuns)]
+
+/** Rewrites the entries of a message as arrays of this form. */
+export function withArrays(message: Recorded, form: string): Body {
+  const { body, from } = message
+  if (!Array.isArray(body.entries)) return body
+  const runOf = ofRuns[form]
+  if (runOf) return { ...body, entries: [...Map.groupBy(body.entries, ({ term }) => term)].map((run) => runOf(...run)) }
+  const arrayOf = withTerm[form] ?? withoutTerm[form] ?? assert.fail(form)
+  const [first, sender] = [Number(body.prevLogIndex ?? 0) + 1, Number(from.slice(1))]
+  return { ...body, entries: body.entries.map((entry, at) => arrayOf({ ...entry, index: first + at, sender })) }
 }
 
 function isEmpty(value: unknown): boolean {

@@ -4,7 +4,7 @@ import { MessageAudit, type MessageAuditResult } from '../../cluster/audit/messa
 import { seededRandom } from '../../cluster/base/random.ts'
 import { decodingTap } from '../../cluster/messages/decode/tap.ts'
 import type { TappedConnection } from '../../cluster/messages/wire.ts'
-import { type Draft, habits } from './habits.fixture.ts'
+import { arrayForms, type Draft, habits, withArrays } from './habits.fixture.ts'
 import type { Body, Recorded, Recording } from './recording.fixture.ts'
 
 export interface Shape {
@@ -13,6 +13,8 @@ export interface Shape {
   /** `calls`: a reply is the response to its request. `posts`: each message is a request, and gets a receipt. */
   readonly transport: 'lines' | 'calls' | 'posts'
   readonly batch?: keyof typeof batches | undefined
+  /** The form of entries that are arrays. */
+  readonly arrays?: string | undefined
   readonly ids?: 'of the node' | 'of the link' | 'echoed' | undefined
   /** Followers forward proposals with this term. */
   readonly proposals?: 'zero' | 'current' | undefined
@@ -51,6 +53,7 @@ export function drawShape(seed: number): Shape {
       'port',
       ...(transport === 'lines' ? (['handshake'] as const) : (['path', 'query', 'header'] as const)),
     ]),
+    arrays: drawn.includes('entries by term') ? undefined : sometimes(...arrayForms),
   }
 }
 
@@ -125,7 +128,7 @@ function draftsOf(messages: readonly Recorded[], shape: Shape): Map<Recorded | u
   const counters = new Map<string, number>()
   for (const message of messages) {
     const { from, to, group, openedUs, request } = message
-    const draft: Draft = { type: message.type, body: message.body }
+    const draft: Draft = { type: message.type, body: shape.arrays ? withArrays(message, shape.arrays) : message.body }
     for (const rewrite of rewrites) Object.assign(draft, rewrite(draft, message))
     let { type, body } = draft
     if (shape.group === 'field' && group > 0) body = { ...body, ring: group }

@@ -1,6 +1,7 @@
 /** Another shape of the same messages accuses no correct store, and hides no bug without a note. */
 import { expect, test } from 'vitest'
 import { caseCount } from '../../scripts/case-count.ts'
+import { arrayForms, arraysWithTerm } from './habits.fixture.ts'
 import { record } from './recording.fixture.ts'
 import { audited, drawShape, type Shape } from './replay.fixture.ts'
 
@@ -10,10 +11,15 @@ function shapes(first: number, count: number): Shape[] {
   return Array.from({ length: caseCount(count) }, (_, at) => drawShape(first + at))
 }
 
+function ofArrays(arrays: string): Shape[] {
+  return (['lines', 'calls'] as const).map((transport) => ({ seed: 0, transport, habits: [], arrays }))
+}
+
 test('no shape accuses a correct store', long, async () => {
   const recording = await record(2)
   expect(recording.messages.map(({ type }) => type)).toContain('InstallSnapshot')
-  for (const shape of shapes(0, 96)) expect(audited([recording], shape).broken, JSON.stringify(shape)).toEqual([])
+  for (const shape of [...shapes(0, 96), ...arrayForms.flatMap(ofArrays)])
+    expect(audited([recording], shape).broken, JSON.stringify(shape)).toEqual([])
 })
 
 test('no shape accuses a correct store with two groups', long, async () => {
@@ -42,7 +48,10 @@ test.for([
 ] as const)('%s is named in each shape, or a note says why not', long, async ([bug, seed, rule]) => {
   const recording = await record(seed, { bug })
   for (const shape of understood) expect(audited([recording], shape).broken[0]?.rule).toBe(rule)
-  for (const shape of shapes(2_000 * seed, 12)) {
+  // A wrong previous term may as well show that the number in the arrays is no term.
+  for (const shape of bug.startsWith('heartbeat') ? [] : arraysWithTerm.flatMap(ofArrays))
+    expect(audited([recording], shape).broken[0]?.rule, JSON.stringify(shape)).toBe(rule)
+  for (const shape of [...shapes(2_000 * seed, 12), ...arrayForms.flatMap(ofArrays)]) {
     // Heartbeats without a position do not have this bug.
     if (bug.startsWith('heartbeat') && shape.habits.includes('heartbeats with their own type')) continue
     const { broken, switchedOff } = audited([recording], shape)

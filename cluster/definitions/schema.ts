@@ -163,12 +163,17 @@ const keyAmong = (known: readonly string[]) =>
     v.string(),
     v.check((key) => known.includes(key), `one of ${known.join(', ')}`),
   )
-const fieldNames = v.union([v.string(), names, v.literal(false)], 'the name of a field, a list of names, or false')
+const fieldExpected = 'the name of a field, a position in an array from 0, a list of these, or false'
+const position = v.pipe(v.number(), v.integer(fieldExpected), v.minValue(0, fieldExpected))
+const fieldNames = v.union(
+  [v.string(), position, v.array(v.union([v.string(), position])), v.literal(false)],
+  fieldExpected,
+)
 const mark = v.union([v.string(), v.number()])
 const marks = v.union([v.string(), v.number(), v.array(mark)], 'a path, a value of the field type, or a list of these')
 const auditSettings = object({
   fields: described(
-    'The name of the field with each role, or the end of its path. false says that no field has the role.',
+    'The name of the field with each role, the end of its path, or its position in an array. false says that no field has the role.',
     v.optional(v.record(keyAmong(fieldRoles), fieldNames, 'an object such as { prevIndex: before.index }')),
   ),
   kinds: described(

@@ -34,8 +34,11 @@ type OneOrMore<Value> = Value | readonly Value[]
 
 /** Corrects the guess of what a store's messages mean. */
 export interface RaftMapping {
-  /** The name of the field with each role, or the end of its path: `before.index`. `false`: no field has the role. */
-  readonly fields?: Readonly<Partial<Record<FieldRole, OneOrMore<string> | false>>>
+  /**
+   * The name of the field with each role, or the end of its path: `before.index`. A number is a position in an array,
+   * from 0. `false`: no field has the role.
+   */
+  readonly fields?: Readonly<Partial<Record<FieldRole, OneOrMore<string | number> | false>>>
   /** The path of the request, or the value of the field `type`, that marks each kind of message. */
   readonly kinds?: Readonly<Partial<Record<MessageKind, OneOrMore<string | number>>>>
 }

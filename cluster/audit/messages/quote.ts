@@ -22,7 +22,9 @@ export function quoteEntries(
     shown.push(...entries.slice(at, at + 1))
     next = at + 1
   }
-  return quoteOf(wire, (key, value) => (value === entries ? shown : brief(key, value)))
+  // An entry that is an array may have its term at any position.
+  const isShownArray = (value: unknown): boolean => Array.isArray(value) && shown.includes(value)
+  return quoteOf(wire, (key, value) => (value === entries ? shown : isShownArray(value) ? value : brief(key, value)))
 }
 
 export function quoteOf({ body, from, id, path, sentUs, status, to }: WireMessage, shorten = brief): QuotedLine {

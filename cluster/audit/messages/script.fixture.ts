@@ -17,6 +17,8 @@ interface Append {
 export class Script {
   readonly audit: MessageAudit
   nowUs = 0
+  /** Makes the entries of `append`. */
+  entryOf = (term: number, _index: number): unknown => ({ term })
   #id = 0
   readonly #isPaired: boolean
 
@@ -54,8 +56,9 @@ export class Script {
 
   /** Sends and delivers an append. */
   append(from: string, to: string, { term, prev, entries = [], commit = 0 }: Append): WireMessage {
-    const [prevLogIndex, prevLogTerm] = prev.split('/').map(Number)
-    const body = { term, prevLogIndex, prevLogTerm, entries: entries.map((each) => ({ term: each })), commit }
+    const [prevLogIndex = 0, prevLogTerm] = prev.split('/').map(Number)
+    const sent = entries.map((each, at) => this.entryOf(each, prevLogIndex + 1 + at))
+    const body = { term, prevLogIndex, prevLogTerm, entries: sent, commit }
     return this.deliver(this.send(from, to, body))
   }
 

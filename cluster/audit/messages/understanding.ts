@@ -58,6 +58,11 @@ export class Understanding {
     if (this.#groups && (kind === 'vote' || message.entryTerms.length > 0)) this.#comparePort(message)
     if (kind === 'append') this.#countEntries(message)
     if (kind === 'append') this.#compareOrder(message)
+    if (kind === 'append' && this.#reader.termPosition?.isMisread)
+      this.#cluster.assumptions.end('positions', {
+        why: 'the number that was read as the term of an entry does not fit the appends',
+        fix: { roles: ['entryTerm'] },
+      })
     if (kind === 'vote') this.#voteRequested(message)
     if (kind !== 'snapshot' && (wire.status ?? 200) < 400) this.#compareOutline(message)
     // openraft orders leaders by their term and their node, so a term may have several.
@@ -222,8 +227,10 @@ export class Understanding {
   }
 }
 
+/** An array without a list in it may be a term that is followed by several commands. */
 function listIn(item: unknown): unknown[] | undefined {
-  return typeof item === 'object' && item !== null ? Object.values(item).find(Array.isArray) : undefined
+  if (typeof item !== 'object' || item === null) return undefined
+  return Object.values(item).find(Array.isArray) ?? (Array.isArray(item) ? item.slice(1) : undefined)
 }
 
 /** A path may also have the number of a node, a term or a request. */

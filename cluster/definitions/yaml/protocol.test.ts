@@ -42,6 +42,8 @@ test.each([
 test('the settings of the audit reach the system, and unknown names are refused', () => {
   const withAudit = (audit: string) => templateDefinition(`${started}protocol: raft\naudit: ${audit}`)
   expect(thirdPartySystem(withAudit('false')).audit).toBe(false)
+  expect(thirdPartySystem(withAudit('{ fields: { entryTerm: 0 } }')).audit).toEqual({ fields: { entryTerm: 0 } })
+  expect(() => withAudit('{ fields: { entryTerm: -1 } }')).toThrow('a position in an array from 0')
   expect(thirdPartySystem(withAudit('{ fields: { term: epoch }, kinds: { append: 3 } }')).audit).toEqual({
     fields: { term: 'epoch' },
     kinds: { append: 3 },

@@ -39,7 +39,10 @@ export function realEntries({ entryTerms, fields: { entries = [] } }: RaftMessag
   return unknown < 0 ? entryTerms.length : unknown
 }
 
+/** In an array, any word may be the type. */
 export function typeOfEntry(entry: unknown): string {
+  if (Array.isArray(entry))
+    return entry.filter((item) => typeof item === 'string' && /^[a-z_-]+$/i.test(item)).join(' ')
   if (typeof entry !== 'object' || entry === null) return ''
   const { kind, type, Type, entryType, entry_type } = entry as Readonly<Record<string, unknown>>
   const name = kind ?? type ?? Type ?? entryType ?? entry_type

@@ -10,6 +10,7 @@ import { contradicts, hasFlag, isReplyBy, mayMatter, requestKind, topicOf } from
 import { type Label, Labels, type Topic } from './labels.ts'
 import { LibraryReader } from './libraries.ts'
 import { Roles, rolesOfKind } from './roles.ts'
+import { TermPosition } from './term-position.ts'
 
 export interface RaftMessage {
   readonly wire: WireMessage
@@ -82,10 +83,13 @@ export class RaftReader {
   #hasWrongPairs = false
   /** The roles that two fields have claimed with different values. */
   readonly rivals = new Map<FieldRole, Rivals['paths']>()
+  /** Absent if the definition says where entries have their term. */
+  readonly termPosition: TermPosition | undefined
 
   constructor({ fields, kinds }: RaftMapping = {}) {
     this.#finder = new FieldFinder(fields)
     this.#labels = new Labels(kinds)
+    this.termPosition = fields?.entryTerm === undefined ? new TermPosition() : undefined
   }
 
   /** Messages must be read in the order in which they were sent. Reading one again gives the same result. */
@@ -110,7 +114,8 @@ export class RaftReader {
   }
 
   summary(): KindSummary[] {
-    const { entryTermName } = this.#finder
+    const position = this.termPosition?.isFound ? String(this.termPosition.position) : undefined
+    const { entryTermName = position } = this.#finder
     return [...this.#seen].map(([kind, { count, example, paths, unread }]) => {
       const found = [...paths].flatMap((path) => (path.role === undefined ? [] : [[roleIn(kind, path), path.text]]))
       const ofEntries = kind === 'append' && entryTermName !== undefined && { entryTerm: entryTermName }
@@ -166,10 +171,15 @@ export class RaftReader {
       fields,
       request,
       isYes: kind.endsWith('-reply') ? this.#isYes(wire, fields, topic, paired !== undefined) : undefined,
-      entryTerms: fields.entries?.length ? fields.entries.map((entry) => this.#finder.termOfEntry(entry)) : noTerms,
+      entryTerms: this.#entryTerms(kind, fields, wire),
       isOpaque: false,
       deliveredUs: undefined,
     }
+  }
+
+  #entryTerms(kind: MessageKind, fields: Fields, { to }: WireMessage): RaftMessage['entryTerms'] {
+    const inArrays = kind === 'append' ? this.termPosition?.termsOf(fields, to) : undefined
+    return inArrays ?? (fields.entries?.length ? fields.entries.map((each) => this.#finder.termOfEntry(each)) : noTerms)
   }
 
   /** Whether a message is the reply to the request that the transport or an id has paired it with. */

@@ -57,10 +57,10 @@ export class Roles {
       const own = given[role]
       if (role === 'entryTerm' || own === false) continue
       for (const name of usual.split(' ')) this.#usual.set(name, role)
-      for (const name of [own ?? []].flat()) this.#given.set(plain(name), role)
+      for (const name of [own ?? []].flat()) this.#given.set(plain(String(name)), role)
     }
     const { entryTerm = usualNames.entryTerm.split(' ') } = given
-    this.entryTermNames = entryTerm === false ? [] : [entryTerm].flat().map(plain)
+    this.entryTermNames = entryTerm === false ? [] : [entryTerm].flat().map(String).map(plain)
   }
 
   /** `names` is the path of a field, as `plain` spells it. */

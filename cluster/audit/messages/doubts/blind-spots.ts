@@ -2,7 +2,7 @@
 import type { KindSummary, RaftReader } from '../../../messages/raft/reader.ts'
 import { rolesOfKind, valueAs } from '../../../messages/raft/roles.ts'
 import type { FieldRole, MessageRule } from '../../../system/audit-settings.ts'
-import { type Assumptions, assumptionsOf, type Doubt, type Fix, helpful, needing } from './assumptions.ts'
+import { type Assumptions, assumptionsOf, type Doubt, type Fix, type Habits, helpful, needing } from './assumptions.ts'
 
 export interface BlindSpot {
   /** A clause. */
@@ -19,10 +19,8 @@ export interface BlindSpot {
 export function blindSpots(assumptions: Assumptions, checked: readonly MessageRule[], reader: RaftReader): BlindSpot[] {
   const end = Number.POSITIVE_INFINITY
   const weakened = [...assumptions.weakened.values()]
-  if (!assumptions.habits.hasEntryTerms)
-    weakened.push({ rules: needing('positions'), doubt: { why: 'no entry had a term', fix: { roles: ['entryTerm'] } } })
-  else if (assumptions.habits.lacksEntryTerms)
-    weakened.push({ rules: needing('positions'), doubt: { why: 'some entries had no term' } })
+  const ofTerms = missingTerms(assumptions.habits, reader)
+  if (ofTerms) weakened.push({ rules: needing('positions'), doubt: ofTerms })
   const all = checked.flatMap((rule): { rule: MessageRule; isOff: boolean; doubt: Doubt }[] => {
     const doubt = assumptions.doubtAt(end, assumptionsOf(rule))
     const off = doubt ? [{ rule, isOff: true, doubt }] : []
@@ -64,14 +62,31 @@ export function blindness(rules: readonly MessageRule[], reader: RaftReader, gap
   return { ...off, why: 'it understood none of the messages between the nodes', advice: adviceFor(fix, reader) }
 }
 
+function missingTerms({ hasEntryTerms, lacksEntryTerms }: Habits, { termPosition }: RaftReader): Doubt | undefined {
+  const fix = { roles: ['entryTerm'] } as const
+  if (!hasEntryTerms) return { why: 'no entry had a term', fix }
+  if (termPosition?.hasUnread || (termPosition?.hasArrays && lacksEntryTerms))
+    return { why: 'the term of some entries was not found', fix }
+  return lacksEntryTerms ? { why: 'some entries had no term' } : undefined
+}
+
 function adviceFor(fix: Fix, reader: RaftReader): string {
   if ('decodes' in fix) return 'Unpack them with `messages: { decode: FILE }` (docs/audit.md#other-formats)'
   if ('hasOneGroup' in fix) return 'If there is only one group, add `audit: { fields: { group: false } }`'
+  if ('roles' in fix && fix.roles[0] === 'entryTerm' && reader.termPosition?.hasArrays)
+    return adviceOnPosition(reader.termPosition.position)
   if ('roles' in fix) return adviceOnFields(fix.roles, reader)
   if (fix.label === undefined) return 'Name the field that tells their kind with `audit: { fields: { type: FIELD } }`'
   const line = `\`audit: { kinds: { ${fix.kind ?? 'other'}: ${JSON.stringify(fix.label)} } }\``
   if (fix.kind === undefined) return `If they are no part of Raft, add ${line}. Otherwise list them under their kind`
   return `If they are plain messages of the kind ${fix.kind}, add ${line}`
+}
+
+function adviceOnPosition(position: number | undefined): string {
+  const line = `\`audit: { fields: { entryTerm: ${position ?? 'POSITION'} } }\``
+  return position === undefined
+    ? `If the arrays have a term, add ${line}, counting from 0`
+    : `If an entry has its term at position ${position}, add ${line}`
 }
 
 /** Fills in the field of a role if only one is likely. */
